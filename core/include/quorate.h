@@ -258,8 +258,8 @@ QRT_API qrt_status qrt_client_submit(qrt_cluster *c, uint16_t client, const qrt_
  * true). */
 QRT_API qrt_status qrt_client_submit_raw(qrt_cluster *c, uint16_t client, bool read, const uint8_t *data, size_t size,
                                          uint64_t *ticket);
-/* As the two above, with the guarantee for reads: "linearizable", "leased", "follower" or "stale" (docs/reads.md).
- * NULL: linearizable; in qrt_client_read_raw NULL means that the command is not a read. */
+/* As the two above, with the guarantee for reads: "linearizable", "leased", "follower", "stale", "cached"
+ * (docs/reads.md). NULL: linearizable; in qrt_client_read_raw NULL means that the command is not a read. */
 QRT_API qrt_status qrt_client_read(qrt_cluster *c, uint16_t client, const char *read, const qrt_command *command,
                                    uint64_t *ticket);
 QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const char *read, const uint8_t *data,

@@ -91,10 +91,10 @@ class Client(KeyValue):
     """Sends operations to the cluster's state machine and waits for the answer, in the cluster's time.
 
     Keys and values are text (UTF-8) or bytes. Reads take `read`, the guarantee: "linearizable" (the default),
-    "leased", "follower" or "stale" (docs/reads.md). Every call takes `timeout` in seconds (default: the
-    cluster's option). It raises FailedError if the operation was certainly not executed, and UnknownOutcome
-    if it may have been; the client is then busy until it knows. Other errors: NoLeaderError, TooLargeError,
-    SessionError.
+    "leased", "follower", "stale" or "cached" (docs/reads.md). Every call takes `timeout` in seconds (default:
+    the cluster's option). It raises FailedError if the operation was certainly not executed, and
+    UnknownOutcome if it may have been; the client is then busy until it knows. Other errors: NoLeaderError,
+    TooLargeError, SessionError.
 
     ``client.start("put", key, value)`` sends without waiting and returns a :class:`quorate.Pending`, so that
     several clients can have operations under way at once.

@@ -26,7 +26,7 @@ class Workload:
     `retry_after` sets as well (None: the cluster's `client_retry`, if given). `think` is the mean pause
     between two operations, in seconds.
 
-    `read`: "linearizable", "leased", "follower", "stale", or weights of these.
+    `read`: "linearizable", "leased", "follower", "stale", "cached", or weights of these.
 
     `rate` is the number of operations that all clients together start in a second. If a client is still busy,
     its operation starts late, but its latency counts from the planned start, so that an outage shows in full.

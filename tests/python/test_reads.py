@@ -57,7 +57,7 @@ def test_a_machine_of_ones_own_is_read_so_too():
     ("ask", "says"),
     [
         (lambda k: k.get("x", read="stael"), "there is no read mode 'stael'; did you mean 'stale'?"),
-        (lambda k: k.get("x", read="quorum"), "there are linearizable, leased, follower and stale"),
+        (lambda k: k.get("x", read="quorum"), "there are linearizable, leased, follower, stale and cached"),
         (lambda k: k.start("put", "x", "1", read="stale"), "put is not a read"),
         (lambda k: k.get("x", read="leased"), "leased reads need a cluster with a lease"),
         (lambda k: k.cluster.load(clients=1, operations=1, read="leased"), "need a cluster with a lease"),

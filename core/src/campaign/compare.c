@@ -196,6 +196,7 @@ static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
     load.clients = (uint32_t)w->clients;
     load.operations = (uint64_t)w->operations;
     load.think_ns = 5 * UNIT;
+    if (c->config.options.cache_lease) load.reads[load.read_count++] = (struct weighted){CLIENT_CACHED, 1};
     qrt_status s = cluster_load(c, &load, e);
     if (!s) {
         c->class->run(c->runtime, RUN_MOST, &idle, 0);

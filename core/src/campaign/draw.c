@@ -407,7 +407,9 @@ static void draw_reads(struct workload *w, struct random *r, bool leases, bool a
     uint8_t only = leases && place < 6 ? CLIENT_LEASED : anywhere && place < 8 ? CLIENT_FOLLOWER : 0;
     for (size_t i = 0; i < sizeof kinds; i++) {
         double weight = 0.1 + random_unit(r);
-        if (has[i] && (!only || kinds[i] == only)) w->reads[w->read_count++] = (struct weighted){kinds[i], weight};
+        bool room = w->read_count < WORKLOAD_READS_MAX;
+        if (room && has[i] && (!only || kinds[i] == only))
+            w->reads[w->read_count++] = (struct weighted){kinds[i], weight};
     }
     for (uint32_t i = 0; i < w->mix_count; i++)
         if (w->mix[i].operation == COMMAND_GET) w->mix[i].weight *= 6;
@@ -437,10 +439,56 @@ static void draw_ways_to_read(struct run_spec *spec, const struct protocol *prot
         add_standing(spec, FAULT_DUPLICATE, 0.3, spec->election_timeout / 8, end);
 }
 
-static bool needs_changes(const struct draw_request *request) {
+/* Whether clients have caches: the request says so, or its mistake needs them. Then a few clients read a few keys often, so that
+ * most writes meet a lease. */
+static bool draw_cache_load(struct run_spec *spec, bool needed, int64_t duration) {
+    struct random r = random_stream(spec->seed, 20, RANDOM_CONFIG);
+    struct workload *w = &spec->workload;
+    int64_t lease = random_between(&r, spec->election_timeout / 4, 3 * spec->election_timeout);
+    if (needed && !spec_get(spec, "cache_lease")) spec_set(spec, "cache_lease", "%lldns", (long long)lease);
+    const char *given = spec_get(spec, "cache_lease");
+    if (!given || option_parse_duration(given, &lease, NULL) || !lease) return false;
+    w->clients = (uint32_t)random_between(&r, 3, 6);
+    w->keys = (uint32_t)random_between(&r, 2, 4);
+    w->think_ns = duration * (int64_t)w->clients / 2000;
+    for (uint32_t i = 0; i < w->mix_count; i++)
+        if (w->mix[i].operation == COMMAND_GET) w->mix[i].weight *= 12;
+    return true;
+}
+
+/* Call-backs are lost, or overtake answers; leaders are replaced; and each node's clock drifts as far as the model allows. Outside of the model, clocks
+ * run 2 to 50 percent too fast. */
+static void draw_cache_faults(struct run_spec *spec, const struct draw_request *request, int64_t end) {
+    struct random r = random_stream(spec->seed, 21, RANDOM_CONFIG);
+    int64_t t = spec->election_timeout;
+    if (random_chance(&r, 0.5)) add_standing(spec, FAULT_LOSS, 0.03, 0, end);
+    if (random_chance(&r, 0.5)) add_standing(spec, FAULT_REORDER, 0.2, t / 8, end);
+    if (random_chance(&r, 0.3)) add_standing(spec, FAULT_DUPLICATE, 0.2, t, end);
+    if (random_chance(&r, 0.3)) add_naps(spec, 7 * t, 3 * t, end);
+    for (uint16_t node = 1; node <= spec->nodes; node++) {
+        struct directive d = directive_at(FAULT_SKEW, t, end - t);
+        d.target = FAULT_NODE;
+        d.node = node;
+        d.drift_ppm = request->protocol->model->drift_ppm * (random_chance(&r, 0.7) ? 1 : -1);
+        if (request->outside) d.drift_ppm = (double)random_between(&r, 20000, 500000);
+        plan_add(&spec->plan, &d);
+    }
+}
+
+/* Beside the ways to read that are drawn already, and in the order in which a workload is parsed. */
+static void draw_cache_reads(struct workload *w) {
+    if (!w->read_count) {
+        w->reads[w->read_count++] = (struct weighted){CLIENT_READ, 0.25};
+        w->reads[w->read_count++] = (struct weighted){CLIENT_STALE, 0.25};
+    }
+    w->reads[w->read_count++] = (struct weighted){CLIENT_CACHED, 4};
+}
+
+/* All zero where none is switched on. */
+static struct bug bug_wanted(const struct draw_request *request) {
     for (const struct bug *b = protocol_bugs(request->protocol); b && b->name; b++)
-        if (!strcmp(b->name, request->bug)) return b->changes;
-    return false;
+        if (!strcmp(b->name, request->bug)) return *b;
+    return (struct bug){0};
 }
 
 /* The value that a request fixes, or one of its values; NULL: it leaves the option to the seed. Each option has a stream of its
@@ -494,19 +542,25 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     json_object_foreach(request->options, name, given) spec_replace(spec, name, option_wanted(request, name, seed));
     int64_t duration = 30 * spec->election_timeout;
     draw_workload(spec, request->protocol, &r, duration, temper);
+    bool caches = draw_cache_load(spec, bug_wanted(request).caches, duration);
     struct error ignored; /* the campaign has read it once */
     if (request->workload) workload_parse(&spec->workload, bytes_text(request->workload), &ignored);
     if (request->plan) {
         plan_clone(&spec->plan, request->plan);
         plan_end_random(&spec->plan);
     } else {
-        draw_plan(spec, request, &r, duration, temper);
+        struct draw_request faults = *request;
+        faults.outside &= !caches; /* then only clocks leave the model, so that a violation is theirs */
+        draw_plan(spec, &faults, &r, duration, temper);
+        if (caches) draw_cache_faults(spec, request, duration);
     }
+    bool reads_given = spec->workload.read_count;
     finish_protocol(spec, request->protocol, &r, temper, duration, !request->plan);
     if (!request->plan && heeds_machines(spec)) draw_decline(spec, duration);
     if (!request->plan && spec_get(spec, "shards")) draw_moves(spec, duration);
-    bool changes = request->changes || needs_changes(request);
+    bool changes = request->changes || bug_wanted(request).changes;
     if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum"))
         draw_changes(spec, duration);
     if (changes && !request->protocol->values) draw_ways_to_read(spec, request->protocol, duration);
+    if (caches && !reads_given) draw_cache_reads(&spec->workload);
 }

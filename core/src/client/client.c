@@ -30,15 +30,16 @@
  * judges them. */
 #include "client/client.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/real.h"
+#include "client/cache.h"
 #include "client/errand.h"
 #include "client/mover.h"
+#include "client/reading.h"
 #include "client/reply.h"
 #include "client/routes.h"
 #include "client/scan.h"
@@ -47,7 +48,6 @@ enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3 };
 
 enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_THINKING = 4 };
 
-#define CLIENT_SCAN_MAX (1u << 30)    /* bytes of a scan's whole answer */
 #define PERIOD_MAX (INT64_C(1) << 55) /* ns: a year */
 #define PROCESS_STEP 100000u /* client 7 goes on as process 100007, 200007, ...: no client has so great a number */
 
@@ -117,6 +117,7 @@ struct client {
     uint64_t ok, failed, unknown; /* outcomes so far */
     struct mover *mover;          /* NULL: it works for itself */
     struct errand *errand;        /* NULL: no transaction has to do with the operation under way */
+    struct cache *cache;
     struct answered answered;
     bool retired;
     uint64_t seen_hash, answer_hash; /* of what it had when it retired */
@@ -202,9 +203,9 @@ static void exchange_send(struct client *c, struct client_io *io) {
     if (x->operation == CLIENT_WRITE) {
         r->session = c->seat.session;
         r->sequence = c->seat.sequence;
-    } else if (x->operation == CLIENT_LEASED || x->operation == CLIENT_FOLLOWER) {
+    } else if (reading_how(x->operation)) {
         r->operation = CLIENT_READ;
-        r->sequence = x->operation == CLIENT_LEASED ? READ_LEASED : READ_ANYWHERE;
+        r->sequence = reading_how(x->operation);
     }
     x->pausing = false;
     c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
@@ -374,8 +375,22 @@ static void operation_expire(struct client *c, struct client_io *io) {
         operation_end(c, io, HISTORY_FAILED, QRT_EFAILED, NULL);
 }
 
+/* A cached read looks into the cache first, which takes a moment. False: it has found nothing. */
+static bool operation_looks_up(struct client *c, struct client_io *io) {
+    struct wire_client_reply kept;
+    c->exchange.anew = !c->exchange.anew;
+    if (c->exchange.anew)
+        outbox_timer(io->out, TIMER_RESEND, CACHE_LOOKUP_NS);
+    else if (cache_find(c->cache, &c->operation.request, io->now, &kept))
+        operation_end(c, io, HISTORY_OK, (qrt_status)(int32_t)kept.status, &kept);
+    else
+        return false;
+    return true;
+}
+
 /* Sends the operation's request for the first time, after opening a session where it needs one. */
 static void operation_send(struct client *c, struct client_io *io) {
+    if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
     if (c->errand) errand_next(c->errand, &c->routes, bytes_of(c->operation.request.data, c->operation.request.size));
     if (c->routes.shards.count) group_enter(c);
     uint8_t kind = runs_errand(c) ? CLIENT_WRITE : c->operation.kind;
@@ -399,6 +414,7 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
     op->invoked = io->now;
     c->begun++;
     c->result = (struct client_result){.last_leader = c->result.last_leader};
+    cache_on_command(c->cache, command);
     history_begin(c, io, command);
     outbox_timer(io->out, TIMER_DEADLINE, deadline - io->now);
 }
@@ -527,42 +543,11 @@ static void on_open_reply(struct client *c, struct client_io *io, const struct w
 /* An answer is cut before the pair that would be too much for it. Where one may have been, what is behind it is asked for as
  * well, by a read of its own. */
 static bool scan_goes_on(struct client *c, struct client_io *io, struct bytes data) {
-    struct command command;
-    struct bytes last = {0};
-    struct buffer key = {0}, request = {0};
-    uint64_t count;
-    int64_t limit = INT64_MAX;
-    char left[24];
-    if (data.size <= COMMAND_SCAN_MAX - (8 + COMMAND_KEY_MAX + COMMAND_VALUE_MAX)) return false;
-    if (c->pages.size + data.size > CLIENT_SCAN_MAX || !scan_pairs(data, &count, &last)) return false;
-    command_decode(bytes_of(c->operation.request.data, c->operation.request.size), &command);
-    if (command.value.size) command_number(command.value, &limit);
-    bool more = count < (uint64_t)limit && scan_after(last, &key);
-    if (more) {
-        command.key = bytes_of(key.data, key.size);
-        if (command.value.size)
-            command.value = bytes_of(left, text_format(left, sizeof left, "%" PRId64, limit - (int64_t)count));
-        command_encode(&command, &request);
-        buffer_append(&c->pages, data.data, data.size);
-        buffer_free(&c->operation.request);
-        c->operation.request = request;
-        outbox_timer(io->out, TIMER_DEADLINE, c->timeout_ns);
-        exchange_begin(c, io, c->operation.kind);
-    }
-    buffer_free(&key);
-    return more;
-}
-
-/* What all reads of the scan gave; *data is that of the last. */
-static qrt_status scan_whole(struct client *c, struct bytes *data) {
-    if (c->pages.size + data->size > CLIENT_SCAN_MAX) {
-        *data = bytes_text("the scan found more than 1 GiB: use a limit or an end");
-        return QRT_ETOOLARGE;
-    }
-    if (!c->pages.size) return QRT_OK;
-    buffer_append(&c->pages, data->data, data->size);
-    *data = bytes_of(c->pages.data, c->pages.size);
-    return QRT_OK;
+    if (c->pages.size + data.size > CLIENT_SCAN_MAX || !scan_next(&c->operation.request, data)) return false;
+    buffer_append(&c->pages, data.data, data.size);
+    outbox_timer(io->out, TIMER_DEADLINE, c->timeout_ns);
+    exchange_begin(c, io, c->operation.kind);
+    return true;
 }
 
 /* The group does not have the slot, and so has not executed the operation. It never will: its session knows of the refusal. */
@@ -606,10 +591,11 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
     struct wire_client_reply whole = *r;
     if (c->manual && c->operation.function == COMMAND_SCAN && status == QRT_OK) {
         if (scan_goes_on(c, io, r->data)) return;
-        whole.status = (uint32_t)scan_whole(c, &whole.data);
+        whole.status = (uint32_t)scan_whole(&c->pages, &whole.data);
         r = &whole;
         status = (qrt_status)(int32_t)r->status;
     }
+    if (c->operation.kind == CLIENT_CACHED) cache_keep(c->cache, &c->operation.request, c->operation.invoked, r);
     bool command = c->operation.kind == CLIENT_WRITE;
     bool known = status == QRT_OK || status == QRT_ECAS || status == QRT_ENOTFOUND;
     c->result.expired = command && status == QRT_ESESSION;
@@ -649,6 +635,7 @@ struct client *client_new(const struct client_config *config) {
     c->nodes = mem_copy(config->nodes, config->node_count * sizeof *config->nodes);
     c->left = config->left;
     c->apart = config->apart;
+    c->cache = cache_new(&config->cache);
     c->routes.shards = config->shards;
     if (config->shards.count) {
         c->seats = mem_zero(config->shards.count + 1u, sizeof *c->seats);
@@ -676,6 +663,7 @@ void client_meet(struct client *c, const uint16_t *nodes) {
 
 void client_free(struct client *c) {
     if (!c) return;
+    cache_free(c->cache);
     free(c->nodes);
     free(c->seats);
     free(c->routes.moved);
@@ -698,6 +686,7 @@ void client_retire(struct client *c) {
     c->seen_hash = tree_fingerprint(&c->seen);
     c->answer_hash = answer_hash(c);
     c->retired = true;
+    cache_clear(c->cache);
     tree_free(&c->seen);
     buffer_free(&c->operation.request);
     buffer_free(&c->answer);
@@ -722,6 +711,7 @@ struct client *client_clone(const struct client *c) {
     routes_clone(&to->routes, &c->routes);
     to->mover = mover_clone(c->mover);
     to->errand = errand_clone(c->errand);
+    to->cache = cache_clone(c->cache);
     tree_clone(&to->seen, &c->seen);
     to->operation.request = buffer_copy(&c->operation.request);
     to->answer = buffer_copy(&c->answer);
@@ -777,7 +767,7 @@ uint64_t client_fingerprint(const struct client *c) {
     hash = hash_fold_all(hash_fold_all(hash, c->draws.s, 4), c->timing.s, 4);
     if (op->busy) hash = hash_fold(hash, hash_bytes(op->request.data, op->request.size, op->request.size));
     if (c->pages.size) hash = hash_fold(hash, hash_bytes(c->pages.data, c->pages.size, 0));
-    return hash_fold(hash, c->retired ? c->answer_hash : answer_hash(c));
+    return hash_fold(cache_fold(hash, c->cache), c->retired ? c->answer_hash : answer_hash(c));
 }
 
 void client_start(struct client *c, struct client_io *io) {
@@ -796,6 +786,10 @@ static void count_answer(struct client *c, struct history *h, const struct messa
 
 void client_message(struct client *c, struct client_io *io, const struct message *m) {
     const struct wire_client_reply *r = &m->as.client_reply;
+    if (m->kind == WIRE_LEASE_CALL_BACK) {
+        cache_on_call_back(c->cache, m, io->out);
+        return;
+    }
     if (m->kind != WIRE_CLIENT_REPLY || !node_is_known(c, m->from)) {
         outbox_note(io->out, QRT_KIND_REJECT, QRT_DROP_FOREIGN, m->from, 0, 0, 0, 0);
         return;
@@ -845,7 +839,7 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id) {
 qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operation, struct bytes command,
                          int64_t deadline_ns) {
     struct command decoded;
-    if (!c->manual || operation < CLIENT_WRITE || (operation > CLIENT_FOLLOWER && operation != CLIENT_CONFIRM))
+    if (!c->manual || operation < CLIENT_WRITE || (operation > CLIENT_CACHED && operation != CLIENT_CONFIRM))
         return QRT_EINVAL;
     if (c->operation.busy) return QRT_EBUSY;
     if (command.size > COMMAND_SIZE_MAX) return QRT_ETOOLARGE;

@@ -5,6 +5,7 @@
 
 #include "client/workload.h"
 #include "history/history.h"
+#include "protocol/caches.h"
 #include "protocol/protocol.h"
 #include "protocol/shards.h"
 
@@ -20,6 +21,7 @@ struct client_config {
     bool apart;                      /* reads are taken by another node than writes (protocol_reads.apart) */
     uint64_t first;                  /* requests are numbered from here: others may have had its id before */
     struct shards shards;            /* count 0: all keys are in one group, of all nodes */
+    struct cache_config cache;
 };
 
 /* What the runtime passes in with each call; now is the client's own clock. */

@@ -6,10 +6,10 @@
 #include "base/option.h"
 #include "protocol/message.h"
 
-#define READINGS 4
+#define READINGS 5
 
-static const char *const NAMES[READINGS] = {"linearizable", "leased", "follower", "stale"};
-static const uint8_t OPERATIONS[READINGS] = {CLIENT_READ, CLIENT_LEASED, CLIENT_FOLLOWER, CLIENT_STALE};
+static const char *const NAMES[READINGS] = {"linearizable", "leased", "follower", "stale", "cached"};
+static const uint8_t OPERATIONS[READINGS] = {CLIENT_READ, CLIENT_LEASED, CLIENT_FOLLOWER, CLIENT_STALE, CLIENT_CACHED};
 
 uint8_t reading_find(const char *name) {
     size_t i = 0;
@@ -29,5 +29,6 @@ void reading_refuse(const char *name, char *out, size_t size) {
     if (nearest)
         snprintf(out, size, "there is no read mode '%.40s'; did you mean '%s'?", name, nearest);
     else
-        snprintf(out, size, "there is no read mode '%.40s'; there are linearizable, leased, follower and stale", name);
+        snprintf(out, size, "there is no read mode '%.40s'; there are linearizable, leased, follower, stale and cached",
+                 name);
 }

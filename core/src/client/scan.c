@@ -1,8 +1,12 @@
 #include "client/scan.h"
 
+#include <inttypes.h>
+
+#include "base/text.h"
 #include "machine/command.h"
 
-bool scan_pairs(struct bytes data, uint64_t *count, struct bytes *last) {
+/* The pairs of an answer, and the last key. False: these are no pairs. */
+static bool scan_pairs(struct bytes data, uint64_t *count, struct bytes *last) {
     struct reader r = reader_of(data);
     for (*count = 0; reader_left(&r); ++*count) {
         *last = read_bytes(&r);
@@ -12,7 +16,8 @@ bool scan_pairs(struct bytes data, uint64_t *count, struct bytes *last) {
     return *count > 0 && last->size <= COMMAND_KEY_MAX;
 }
 
-bool scan_after(struct bytes last, struct buffer *key) {
+/* The least key behind that one; false: there is none. */
+static bool scan_after(struct bytes last, struct buffer *key) {
     buffer_append(key, last.data, last.size);
     if (last.size < COMMAND_KEY_MAX) {
         buffer_append(key, "", 1);
@@ -21,4 +26,39 @@ bool scan_after(struct bytes last, struct buffer *key) {
     while (key->size && key->data[key->size - 1] == UINT8_MAX) key->size--;
     if (key->size) key->data[key->size - 1]++;
     return key->size > 0;
+}
+
+bool scan_next(struct buffer *request, struct bytes data) {
+    struct command command;
+    struct bytes last = {0};
+    struct buffer key = {0}, next = {0};
+    uint64_t count;
+    int64_t limit = INT64_MAX;
+    char left[24];
+    if (data.size <= COMMAND_SCAN_MAX - (8 + COMMAND_KEY_MAX + COMMAND_VALUE_MAX)) return false;
+    if (!scan_pairs(data, &count, &last)) return false;
+    command_decode(bytes_of(request->data, request->size), &command);
+    if (command.value.size) command_number(command.value, &limit);
+    bool more = count < (uint64_t)limit && scan_after(last, &key);
+    if (more) {
+        command.key = bytes_of(key.data, key.size);
+        if (command.value.size)
+            command.value = bytes_of(left, text_format(left, sizeof left, "%" PRId64, limit - (int64_t)count));
+        command_encode(&command, &next);
+        buffer_free(request);
+        *request = next;
+    }
+    buffer_free(&key);
+    return more;
+}
+
+qrt_status scan_whole(struct buffer *pages, struct bytes *data) {
+    if (pages->size + data->size > CLIENT_SCAN_MAX) {
+        *data = bytes_text("the scan found more than 1 GiB: use a limit or an end");
+        return QRT_ETOOLARGE;
+    }
+    if (!pages->size) return QRT_OK;
+    buffer_append(pages, data->data, data->size);
+    *data = bytes_of(pages->data, pages->size);
+    return QRT_OK;
 }

@@ -3,8 +3,11 @@
 
 #include "base/bytes.h"
 #include "base/memory.h"
+#include "quorate.h"
 
-/* The pairs of an answer, and the last key. False: these are no pairs. */
-bool scan_pairs(struct bytes data, uint64_t *count, struct bytes *last);
-/* The least key behind that one; false: there is none. */
-bool scan_after(struct bytes last, struct buffer *key);
+#define CLIENT_SCAN_MAX (1u << 30) /* bytes of a scan's whole answer */
+
+/* If the answer `data` may have been cut, turns its request into the one for the rest. False: nothing is left. */
+bool scan_next(struct buffer *request, struct bytes data);
+/* What all reads of the scan gave; *data is that of the last. */
+qrt_status scan_whole(struct buffer *pages, struct bytes *data);

@@ -233,7 +233,7 @@ static qrt_status refuse_reading(const struct parse *p, const char *name) {
 /* A name, or names with their weights. */
 static qrt_status read_reads(const struct parse *p, json_t *reads) {
     static const struct weighted known[] = {
-        {CLIENT_READ, 1}, {CLIENT_STALE, 0}, {CLIENT_LEASED, 0}, {CLIENT_FOLLOWER, 0}};
+        {CLIENT_READ, 1}, {CLIENT_STALE, 0}, {CLIENT_LEASED, 0}, {CLIENT_FOLLOWER, 0}, {CLIENT_CACHED, 0}};
     const char *name = json_string_value(reads);
     json_t *value;
     if (name) {

@@ -12,7 +12,7 @@
 #include "machine/tree.h"
 
 #define WORKLOAD_MIX_MAX 12
-#define WORKLOAD_READS_MAX 4
+#define WORKLOAD_READS_MAX 5
 #define WORKLOAD_MACHINE_MAX 16 /* bytes of a machine's name, with its end */
 #define WORKLOAD_VALUE_MAX 4000 /* bytes of a drawn value */
 

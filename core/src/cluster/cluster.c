@@ -150,7 +150,7 @@ struct cluster *cluster_configured(const char *protocol, const qrt_option *setti
     if (set_options(c, settings, count, e) || find_machine(c, machine, e) ||
         protocol_bug(c->config.protocol, c->config.options.bug, &c->config.bugs, e))
         goto fail;
-    if (cluster_spread(c, e)) goto fail;
+    if (cluster_caches(c, e) || cluster_spread(c, e)) goto fail;
     if (watch_configure(&c->config.watch, &c->config.options, e) || set_quorum(c, e)) goto fail;
     if (c->config.options.spares) c->config.founders = (uint16_t)c->config.options.nodes;
     if (c->config.options.check) new_checkers(c);

@@ -210,6 +210,8 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
                           struct error *e);
 /* Whether its machine has the operations of the built-in ones (enum command_operation). */
 qrt_status cluster_commands(struct cluster *c, uint8_t operation, struct error *e);
+/* reads.c: whether its other options go with cache_lease. */
+qrt_status cluster_caches(const struct cluster *c, struct error *e);
 /* reads.c: what a plan does to clocks, where there are leases. */
 void cluster_note_clocks(struct cluster *c, const struct plan *plan);
 /* A load's reads can be had so, or why not. */

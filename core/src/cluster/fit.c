@@ -92,7 +92,12 @@ enum option_use cluster_uses(const struct cluster *c, const char *option, struct
 
 void cluster_doubt(const struct cluster *c) {
     const struct option_spec *tables[] = {cluster_option_table.specs, c->config.protocol->options.specs};
+    const struct cluster_options *o = &c->config.options;
     struct error why;
+    if (o->cache_lease >= o->timeout)
+        warning_set("cache_lease is %g s and timeout is %g s, so writes will time out after a change of leader: use a "
+                    "shorter lease or a longer timeout",
+                    (double)o->cache_lease / 1e9, (double)o->timeout / 1e9);
     for (size_t i = 0; i < 2; i++)
         for (const struct option_spec *s = tables[i]; s && s->name; s++) {
             if (cluster_uses(c, s->name, &why) != OPTION_IDLE) continue;

@@ -79,6 +79,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     blob_ref(to->book);
     blob_ref(to->slots);
     to->locks = key_locks_clone(&from->locks);
+    to->leases = leases_clone(&from->leases);
     to->checkpoint_meta = buffer_clone(&from->checkpoint_meta);
     to->checkpoint.meta = bytes_of(to->checkpoint_meta.data, to->checkpoint_meta.size);
     blob_ref(to->checkpoint.blob);
@@ -109,6 +110,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         if (in->book) f = hash_bytes(in->book->data, in->book->size, f);
         if (in->slots)
             f = hash_fold(hash_bytes(in->slots->data, in->slots->size, f), key_locks_fingerprint(&in->locks));
+        if (in->leases.term) f = hash_fold(f, leases_fingerprint(&in->leases));
         f = hash_fold(f, in->applied);
         f = hash_fold(f, in->issued - in->durable);
         for (size_t k = in->held_head; k < in->held_count; k++) {
@@ -198,6 +200,7 @@ static void note_start(struct host *h, uint8_t how) {
 
 /* After every input: a step that met its armed crash is the last of this incarnation. */
 static inline void input_end(struct host *h) {
+    if (__builtin_expect(h->config.cache.lease_ns != 0, 0)) leases_follow(h, h->instances);
     /* An armed crash behind the last effect of a step falls here: what the step wrote is not yet synced. */
     if (__builtin_expect(h->effects_done >= h->crash_after, 0) && h->effects_done) driver_die(h);
     if (__builtin_expect(h->capture != NULL, 0)) note_outcome(h);
@@ -297,7 +300,8 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
     }
     struct instance *in = host_instance(h, m.group);
     bool request = m.kind == WIRE_CLIENT_REQUEST, from_client = m.from > QRT_CLIENT;
-    if (m.to != h->config.node || !in || m.from == h->config.node || m.from == 0 || request != from_client) {
+    bool for_clients = request || m.kind == WIRE_LEASE_RELEASE; /* only they may send it */
+    if (m.to != h->config.node || !in || m.from == h->config.node || m.from == 0 || for_clients != from_client) {
         reject(h, m.from, QRT_DROP_FOREIGN, m.id);
         return;
     }
@@ -310,6 +314,8 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
     host_emit(h, m.group, QRT_KIND_RECEIVE, m.kind, m.from, 0, 0, m.id, wire_checksum(frame.data));
     if (request) {
         service_request(h, in, &m);
+    } else if (__builtin_expect(from_client, 0)) {
+        leases_on_release(h, in, &m);
     } else if (__builtin_expect(m.kind == WIRE_HEARTBEAT || m.kind == WIRE_SAMPLE, 0)) {
         watch_receive(h, &m);
     } else {
@@ -357,7 +363,9 @@ void host_timer(struct host *h, uint16_t group, uint32_t id) {
     host_emit(h, group, QRT_KIND_TIMER, 0, 0, 0, id, 0, 0);
     struct event event = {.kind = EVENT_TIMER, .mono = h->mono, .wall = h->wall};
     event.as.timer.id = id;
-    if (in)
+    if (id == LEASES_TIMER && in && h->config.cache.lease_ns)
+        leases_on_timer(h, in);
+    else if (in)
         driver_step(h, in, &event);
     else
         watch_timer(h, id);

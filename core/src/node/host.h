@@ -21,7 +21,9 @@
 #include "node/book.h"
 #include "node/digest.h"
 #include "node/key_locks.h"
+#include "node/leases.h"
 #include "node/watch.h"
+#include "protocol/caches.h"
 #include "protocol/protocol.h"
 #include "protocol/shards.h"
 #include "store/store.h"
@@ -103,6 +105,7 @@ struct instance {
     struct blob *slots; /* slots.h; NULL: there are no shards */
     uint16_t served;    /* slots that are here */
     struct key_locks locks;
+    struct leases leases;
     uint64_t applied;
     struct buffer reply;       /* scratch */
     struct skipping *skipping; /* skip.h; NULL: a command that fails ends the node */
@@ -133,6 +136,7 @@ struct host_config {
     const struct watch_config *watch; /* NULL or off: no failure detector */
     const struct quorum_rule *quorum; /* NULL: majority */
     struct shards shards;             /* count 0: every node is a member of the one group */
+    struct cache_config cache;
 };
 
 #define HOST_NO_CRASH UINT64_MAX

@@ -207,11 +207,14 @@ void service_request(struct host *h, struct instance *in, const struct message *
         refuse(h, in, m, QRT_EFULL, 0);
         return;
     }
-    uint64_t token = service_pend(in, r->operation, m->from, r->number, read ? r->data : (struct bytes){0});
+    bool cached = r->operation == CLIENT_READ && r->sequence == READ_CACHED;
+    uint64_t token =
+        service_pend(in, cached ? CLIENT_CACHED : r->operation, m->from, r->number, read ? r->data : (struct bytes){0});
     if (!token) {
         refuse(h, in, m, QRT_EFULL, h->config.node);
         return;
     }
+    if (in->leases.term && r->operation == CLIENT_WRITE && leases_hold(h, in, m, token)) return;
     switch (r->operation) {
     case CLIENT_OPEN: service_propose(h, in, ENTRY_OPEN, 0, 0, (struct bytes){0}, token); break;
     case CLIENT_WRITE: service_propose(h, in, ENTRY_COMMAND, r->session, r->sequence, r->data, token); break;
@@ -242,6 +245,8 @@ void service_read_ready(struct host *h, struct instance *in, uint64_t token) {
     struct answer a = {.index = in->applied, .leader = h->config.node};
     buffer_clear(&in->reply);
     if (p->operation != CLIENT_CONFIRM) a.status = query(in, bytes_of(p->command.data, p->command.size), false);
+    if (p->operation == CLIENT_CACHED && (a.status == QRT_OK || a.status == QRT_ENOTFOUND))
+        a.term = leases_grant(h, in, p->client, p->number, bytes_of(p->command.data, p->command.size));
     a.data = bytes_of(in->reply.data, in->reply.size);
     finish(in, token, &a);
 }
@@ -583,6 +588,7 @@ void service_end(struct instance *in) {
 void service_clear(struct instance *in) {
     service_end(in);
     if (in->skipping) skipping_clear(in->skipping);
+    leases_free(&in->leases);
     in->applied = 0;
     in->checkpoint_pending = false;
     blob_unref(&in->checkpoint.blob);

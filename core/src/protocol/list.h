@@ -52,7 +52,10 @@
     /* Behind a heartbeat, of the same number, where a detector wants it: what its sender's machine is like. In millionths; all
      * bits set: not known (detect/health.h). */ \
     M(5, sample, SAMPLE, "sample", \
-      F(uint64_t, number) F(uint64_t, processor) F(uint64_t, memory) F(uint64_t, queue) F(uint64_t, disk))
+      F(uint64_t, number) F(uint64_t, processor) F(uint64_t, memory) F(uint64_t, queue) F(uint64_t, disk)) \
+    /* A leader wants the lease back that a client got by its request `number`, and the client's answer (node/leases.c). */ \
+    M(120, lease_call_back, LEASE_CALL_BACK, "call back", F(uint64_t, number) B(key)) \
+    M(121, lease_release, LEASE_RELEASE, "release", F(uint64_t, number) B(key))
 
 #define MESSAGES_OF(M, name, NAME) NAME##_MESSAGES(M)
 #define WIRE_MESSAGES(M) NODE_MESSAGES(M) SCRIPT_MESSAGES(M) SHARED_MESSAGES(M) PROTOCOLS(MESSAGES_OF, M)

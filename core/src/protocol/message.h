@@ -53,6 +53,7 @@ enum client_operation {
     /* These go as CLIENT_READ, with what else may answer (enum read_how) as their sequence. */
     CLIENT_LEASED = 6,
     CLIENT_FOLLOWER = 7,
+    CLIENT_CACHED = 8, /* a term in the reply grants a lease */
     /* Asks nothing of the machine: all that was answered before is within the reply's index. */
     CLIENT_CONFIRM = 16,
 };

@@ -99,6 +99,7 @@ enum read_how {
     READ_CONFIRMED = 0,
     READ_LEASED = 1,   /* the leader alone, while it has a lease */
     READ_ANYWHERE = 2, /* the node that is asked, once it has applied what its leader names */
+    READ_CACHED = 3,   /* the client itself, from now on, while it has a lease; protocols see READ_CONFIRMED */
 };
 
 struct event {
@@ -302,6 +303,7 @@ struct fault_model {
 struct bug { /* one switchable published mistake */
     const char *name, *mistake, *property, *source;
     bool changes; /* it shows only while members come and go: campaigns draw that */
+    bool caches;  /* it is one of CACHE_BUGS (protocol/caches.h): campaigns draw a lease */
 };
 
 typedef void inspect_fn(void *context, const char *name, const char *value);
@@ -346,10 +348,13 @@ struct protocol_log {
     const char *store; /* of values: the protocol that runs a machine by the same rules; refusals name it */
 };
 
-/* Needed when other nodes than the leader answer reads, or the leader does so alone while it has a lease. */
+/* Needed when other nodes than the leader answer reads, or the leader or clients do so alone while they have a lease. */
 struct protocol_reads {
     bool anywhere; /* followers answer linearizable reads too: READ_ANYWHERE */
     bool apart;    /* writes go to the leader, reads to another node, which refusals name */
+    /* Clients may keep what they read (protocol/caches.h). That needs a leader that appends each proposal at once, commits an entry
+     * of its own before it answers reads, and has each read confirmed by a quorum; and fault_model.drift_ppm. */
+    bool caches;
     /* How long its leader may answer alone, ns: READ_LEASED; 0: not at all. NULL: it never does. */
     int64_t (*lease)(const void *options);
 };

@@ -26,6 +26,7 @@ struct client_config clients_config(const struct runtime_config *c, const uint16
         .retry_ns = c->options.client_retry,
         .apart = c->protocol->reads && c->protocol->reads->apart,
         .shards = c->shards,
+        .cache = cache_config_of(c->protocol, c->options.cache_lease, c->bugs, c->acts),
     };
 }
 
@@ -49,8 +50,8 @@ int64_t clients_due(const struct client_place *p, const struct effect *e) {
 }
 
 bool clients_receive(const struct client_place *p, const struct client *c, struct bytes frame, struct message *m) {
-    bool sound = c && wire_decode(frame, p->cluster_id, m) && m->to == p->id && m->kind == WIRE_CLIENT_REPLY &&
-                 m->from < QRT_CLIENT;
+    bool sound = c && wire_decode(frame, p->cluster_id, m) && m->to == p->id && m->from < QRT_CLIENT &&
+                 (m->kind == WIRE_CLIENT_REPLY || m->kind == WIRE_LEASE_CALL_BACK);
     qrt_event e = {p->now, p->id, 0, QRT_KIND_REJECT,     QRT_DROP_CORRUPT,
                    0,      0,     0, wire_id(frame.data), wire_checksum(frame.data)};
     if (sound) {

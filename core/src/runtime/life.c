@@ -23,6 +23,7 @@ struct host_config life_config(const struct runtime_config *c, const uint16_t *m
         .watch = &c->watch,
         .quorum = &c->quorum,
         .shards = c->shards,
+        .cache = cache_config_of(c->protocol, o->cache_lease, c->bugs, c->acts),
     };
 }
 

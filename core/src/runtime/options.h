@@ -20,6 +20,7 @@ struct cluster_options {
     int64_t record_last, sessions;
     int64_t message_time, processor, card;
     int64_t delay, jitter, write, sync, disk_jitter, timeout, client_retry;
+    int64_t cache_lease;
     bool curve, check;
     char quorum[OPTION_TEXT_MAX];
     char detector[HEALTH_MIXTURE_MAX]; /* its name, or a mixture as JSON */
@@ -33,6 +34,11 @@ struct cluster_options {
     char log[OPTION_TEXT_MAX];
     int64_t metrics;
 };
+
+#define CACHES_NOT_BY_HAND                                                                              \
+    "nodes by hand have no caches: nothing ensures that all nodes and clients use the same lease; use " \
+    "read=\"leased\", "                                                                                 \
+    "or a simulated or live cluster"
 
 extern const struct option_table cluster_option_table;
 

@@ -70,18 +70,16 @@ def _protocol(sub: Parser) -> None:
     )
 
 
+def _option(sub: Parser, text: str) -> None:
+    sub.add_argument("--option", metavar="NAME=VALUE", action="append", default=[], help=text)
+
+
 def _soak(sub: Parser) -> None:
     from quorate.trouble import FAULTS
 
     sub.add_argument("--rounds", metavar="R", type=int, default=100, help="how many (default: 100)")
     _protocol(sub)
-    sub.add_argument(
-        "--option",
-        metavar="NAME=VALUE",
-        action="append",
-        default=[],
-        help="option of the cluster, see `quorate options P`; repeatable",
-    )
+    _option(sub, "option of the cluster, see `quorate options P`; repeatable")
     sub.add_argument("--transport", choices=("ipc", "tcp"), default="tcp", help="default: tcp")
     sub.add_argument("--nodes", metavar="N", type=int, default=5, help="processes (default: 5)")
     sub.add_argument("--clients", metavar="C", type=int, default=8, help="number of clients (default: 8)")
@@ -145,12 +143,8 @@ def _campaign(sub: Parser) -> None:
         "--damage", action="store_true", help="also draw damaged disks, if the protocol tolerates a lost disk"
     )
     sub.add_argument("--save", metavar="DIR", default=".", help="folder for failing runs (default: here)")
-    sub.add_argument(
-        "--option",
-        metavar="NAME=VALUE",
-        action="append",
-        default=[],
-        help="option of the clusters, instead of a drawn one; if repeated, each seed draws one of the values",
+    _option(
+        sub, "option of the clusters, instead of a drawn one; if repeated, each seed draws one of the values"
     )
 
 
@@ -201,6 +195,7 @@ def _compare(sub: Parser) -> None:
     sub.add_argument("--clients", metavar="C", type=int, default=4, help="default: 4")
     sub.add_argument("--operations", metavar="K", type=int, default=400, help="altogether (default: 400)")
     sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON; default: none)")
+    _option(sub, "option of every cluster; repeatable")
 
 
 def _sweep(sub: Parser) -> None:

@@ -204,7 +204,8 @@ def compare(arguments: argparse.Namespace) -> int:
     """Measures each protocol on the same seed, load and plan."""
     plan = Plan.load(arguments.plan) if arguments.plan else None
     fields = {name: getattr(arguments, name) for name in ("nodes", "seed", "clients", "operations")}
-    result = run_compare(arguments.protocols, plan=plan, **fields)
+    options = {name: values[-1] for name, values in _option_values(arguments.option).items()}
+    result = run_compare(arguments.protocols, **{"plan": plan, **fields, **options})
     show(arguments, {"protocols": result}, result)
     return EXIT[worst([report["verdict"] for report in result.values()])]
 

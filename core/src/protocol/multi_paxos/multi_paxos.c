@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 
+#include "protocol/caches.h"
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/timing.h"
@@ -343,6 +344,7 @@ static const struct bug bugs[] = {
         "linearizability", "d-engine#381"},
     [MULTI_AMNESIA_VOTES] = {"amnesia-votes", "a member with a wiped or damaged disk votes as if nothing were lost",
         "durability", "tapir#15"},
+    CACHE_BUGS,
     {0},
 };
 /* clang-format on */
@@ -352,6 +354,7 @@ static const struct fault_model model = {
     .crash_wipes = true,
     .crashes = "(n-1)/2",
     .liars = "0",
+    .drift_ppm = MODEL_DRIFT_PPM,
     .assumes = "synced writes survive, except on a minority of nodes whose disks are wiped and that then catch up; no "
                "node is Byzantine",
 };
@@ -397,6 +400,7 @@ const struct protocol protocol_multi_paxos = {
     .invariants = multi_invariants,
     .members = &members,
     .log = &entries,
+    .reads = &(const struct protocol_reads){.caches = true},
     .deployment = &deployment,
     .campaign = &campaign,
     .pictures =

@@ -5,7 +5,7 @@
  *
  * Whoever leads next holds every entry that its predecessors have committed, or ever will: a quorum had it before it voted. It
  * got each of them after it was made. So it commits nothing before the last entry that it got from others is as old as a
- * lease, and a hundredth older, as clocks may run at different rates (RAFT_DRIFT_PPM). After a restart, all that the log holds
+ * lease, and a hundredth older, as clocks may run at different rates (MODEL_DRIFT_PPM). After a restart, all that the log holds
  * came just now. What is proposed meanwhile is replicated, and committed together.
  *
  * As a lease is at most one election timeout long, and who stands has heard nothing for as long, it seldom waits at all: only where
@@ -17,9 +17,10 @@
  *
  * All of it rests on clocks that run on while a host sleeps. */
 #include "protocol/raft/raft.h"
+#include "protocol/shared/models.h"
 
 static int64_t lease_of_others(const struct raft *r) {
-    return r->options.lease + r->options.lease / (1000000 / RAFT_DRIFT_PPM) + 1;
+    return r->options.lease + r->options.lease / (1000000 / MODEL_DRIFT_PPM) + 1;
 }
 
 void raft_lease_heard(struct raft *r) {

@@ -20,6 +20,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "protocol/caches.h"
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/timing.h"
@@ -463,6 +464,7 @@ static const struct bug bugs[] = {
     [RAFT_COMMIT_IN_LEASE] = {"commit-in-lease",
         "a new leader commits while its predecessor may still answer reads alone",
         "linearizability", "sofastack/sofa-jraft#25", .changes = true},
+    CACHE_BUGS,
     {0},
 };
 /* clang-format on */
@@ -472,7 +474,7 @@ static const struct fault_model model = {
     .crash_wipes = true,
     .crashes = "(n-1)/2",
     .liars = "0",
-    .drift_ppm = RAFT_DRIFT_PPM,
+    .drift_ppm = MODEL_DRIFT_PPM,
     .assumes = "synced writes survive, except on a minority of nodes whose disks are wiped and that then catch up; no "
                "node is Byzantine",
 };
@@ -490,6 +492,7 @@ static const struct protocol_log entries = {
 
 static const struct protocol_reads reads = {
     .anywhere = true,
+    .caches = true,
     .lease = raft_lease,
 };
 

@@ -32,7 +32,6 @@
 #define RAFT_CONFIG_MAX (3 + 3 * MEMBERS_MAX)
 #define RAFT_HEAD_MAX (18 + RAFT_CONFIG_MAX)
 #define RAFT_SNAPSHOT_MAX (UINT64_C(1) << 31)
-#define RAFT_DRIFT_PPM 10000 /* leases assume that clocks' rates differ by no more */
 
 /* identifies timers in the trace */
 enum raft_timer {
