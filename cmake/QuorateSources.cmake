@@ -12,3 +12,19 @@ add_custom_command(
   DEPENDS ${viewer}.css ${viewer}.js ${embed}
   VERBATIM)
 list(APPEND core_sources ${CMAKE_CURRENT_BINARY_DIR}/viewer.c)
+
+# The commit is written again whenever a source or Git's HEAD changes.
+execute_process(
+  COMMAND git rev-parse --path-format=absolute --git-path logs/HEAD
+  WORKING_DIRECTORY ${sources}
+  OUTPUT_VARIABLE head_log
+  OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+if(NOT EXISTS "${head_log}")
+  set(head_log "")
+endif()
+add_custom_command(
+  OUTPUT commit.c
+  COMMAND ${CMAKE_COMMAND} -DSOURCES=${sources} -DOUT=commit.c -P ${CMAKE_CURRENT_LIST_DIR}/commit.cmake
+  DEPENDS ${core_sources} ${head_log} ${CMAKE_CURRENT_LIST_DIR}/commit.cmake
+  VERBATIM)
+list(APPEND core_sources ${CMAKE_CURRENT_BINARY_DIR}/commit.c)

@@ -18,6 +18,26 @@ static int order_names(const void *a, const void *b) {
     return strcmp(((const qrt_option *)a)->name, ((const qrt_option *)b)->name);
 }
 
+static const char *push_network(lua_State *L, int index) {
+    int top = lua_gettop(L);
+    const char *json = qrt_topology(face_json_or_text(L, index, "network"));
+    if (!json) face_raise(L, "%s", qrt_last_error(NULL));
+    lua_settop(L, top);
+    return lua_pushstring(L, json);
+}
+
+/* { "150ms", "155ms" } */
+static const char *push_range(lua_State *L, int index, const char *name) {
+    for (int i = 1; i <= 2; i++) {
+        lua_rawgeti(L, index, i);
+        if (!lua_isstring(L, -1))
+            face_raise(L, "option '%s': a range is two times, not a %s", name, luaL_typename(L, -1));
+        if (i == 1) lua_pushliteral(L, "..");
+    }
+    lua_concat(L, 3);
+    return lua_tostring(L, -1);
+}
+
 /* Pushes the value at that index as the core reads it. */
 static const char *push_option(lua_State *L, int index, const char *name) {
     char text[40];
@@ -27,6 +47,9 @@ static const char *push_option(lua_State *L, int index, const char *name) {
         return json ? lua_pushstring(L, json) : (face_raise(L, "%s", qrt_last_error(*mixture)), NULL);
     }
     int type = lua_type(L, index);
+    if (type == LUA_TTABLE && !strcmp(name, "network")) return push_network(L, index);
+    bool ranged = !strcmp(name, "election_timeout") || !strcmp(name, "delay");
+    if (type == LUA_TTABLE && ranged && lua_rawlen(L, index) == 2) return push_range(L, index, name);
     if (type != LUA_TSTRING && type != LUA_TNUMBER && type != LUA_TBOOLEAN)
         face_raise(L, "option '%s' takes text, a number or a truth value, not a %s", name, luaL_typename(L, index));
     if (type != LUA_TNUMBER || lua_isinteger(L, index)) return luaL_tolstring(L, index, NULL);

@@ -323,6 +323,8 @@ QRT_API const char *qrt_cluster_draw(qrt_cluster *c, uint64_t seed, int64_t dura
  * | "fixed" | "weibull" | "lognormal" | {"weibull": shape} | {"lognormal": deviation}, "repair": a distribution for
  * repairs alone, "start", "until"}. The run's seed decides the times. Thread-local. */
 QRT_API const char *qrt_plan_random(const char *random_json);
+/* Checks a network (docs/networks.md) and reads its CSV file. Gives the text for the option `network`. Thread-local. */
+QRT_API const char *qrt_topology(const char *topology_json);
 /* Parses a plan and prints it in canonical form. Thread-local. */
 QRT_API const char *qrt_plan_canonical(const char *plan_json, uint16_t nodes);
 
@@ -930,9 +932,9 @@ QRT_API const char *qrt_cluster_shrunk(qrt_cluster *c);
 
 typedef struct qrt_sweep qrt_sweep; /* options times seeds: each pair is a row, one simulated run that is measured */
 
-/* spec: {"protocol": "raft", "over": {option: [texts]}, "options": {name: text}, "seeds": 100, "first": 1,
+/* spec: {"protocol": "raft", "over": {axis: [texts]}, "options": {name: text}, "seeds": 100, "first": 1,
  *        "time": 10 (seconds, of each run), "plan": {..} or "drawn" (one for each seed), "workload": {..}, "measure": [names,
- *        of qrt_cluster_measures], "own": [..], "jobs": 0, "save": file, "from": 0, "to": rows}
+ *        of qrt_cluster_measures], "own": [..], "jobs": 0, "save": file, "from": 0, "to": rows, "warmup": 0}
  *   save: a file that keeps the rows as they come; the same sweep continues from it. from, to: run these rows alone.
  *   own: names of all columns, if the rows come from elsewhere; "measure" then says which of them are measures.
  * Rows are in the order of the options, the last option changes first, then of the seeds. A workload without
@@ -949,12 +951,14 @@ QRT_API qrt_status qrt_sweep_stop(qrt_sweep *s);
  * "measure" (NaN: none). Then free the cluster. */
 QRT_API qrt_status qrt_sweep_new_script(qrt_sweep **out, const qrt_script *script, const char *spec_json);
 QRT_API qrt_status qrt_sweep_next(qrt_sweep *s, qrt_cluster **out);
+/* The value of an axis, such as "protocol.fanout", in the row that qrt_sweep_next gives next; "": no row is missing. */
+QRT_API const char *qrt_sweep_parameter(qrt_sweep *s, const char *axis);
 QRT_API qrt_status qrt_sweep_enter(qrt_sweep *s, qrt_cluster *run, const double *values, size_t count);
 
 /* The values, row by row; they live as long as s. hashes: of the rows' traces; 0: the row is missing. This function and
  * the next two return NULL while the sweep runs. */
 QRT_API const double *qrt_sweep_values(qrt_sweep *s, size_t *rows, size_t *columns, const uint64_t **hashes);
-/* {"protocol","over":[{"name","values"}],"columns":[..],"seeds","first","rows","done","hash","seconds","unsaved","points":
+/* {"protocol","over":[{"name","values"}],"columns":[..],"seeds","first","rows","done","hash","version","commit","seconds","unsaved","points":
  *  [{"options":{..},"medians":{column:[median, low, high]}}]}
  *  From low to high: the interval that holds the true median with 95 %; null for fewer than 6 seeds. A measure that a run
  *  does not have, as it never had a leader, counts as larger than all others. */

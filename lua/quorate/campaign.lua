@@ -48,7 +48,8 @@ function campaign.texts(given)
    local lists = {}
    for name, values in pairs(given) do
       lists[name] = {}
-      for i, one in ipairs(type(values) == "table" and values or { values }) do
+      local is_list = type(values) == "table" and (values[1] ~= nil or not next(values))
+      for i, one in ipairs(is_list and values or { values }) do
          lists[name][i] = core.option(name, one)
       end
    end

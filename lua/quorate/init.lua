@@ -15,6 +15,7 @@ local plan = require "quorate.plan"
 local play = require "quorate.play"
 local remote = require "quorate.remote"
 local replays = require "quorate.replays"
+local sweep = require "quorate.sweep"
 
 ---@class quorate
 local quorate = {
@@ -24,7 +25,7 @@ local quorate = {
    connect = remote.connect, keygen = remote.keygen, read_backup = remote.read_backup, restore = remote.restore,
    serve = remote.serve,
    campaign = campaign.run, run_file = campaign.run_file, bench = campaign.bench, compare = campaign.compare,
-   sweep = require "quorate.sweep", explore = campaign.explore,
+   sweep = sweep.run, curve = sweep.curve, topology = require "quorate.topology", explore = campaign.explore,
    replay = replays.replay, shrink = replays.shrink,
    grade = grading.grade, twice = grading.twice, play = play,
    history = { parse = history.parse, load = history.load },

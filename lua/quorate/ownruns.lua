@@ -96,6 +96,9 @@ end
 function ownruns.all(of, make, enter, runs, progress)
    local count = 0
    while true do
+      if runs.prepare then
+         runs:prepare()
+      end
       local run <close>, message, name = of[make](of)
       if not run then
          return message == nil or nil, message, name

@@ -21,6 +21,8 @@
 ---@field compare fun(spec: table): quorate.Comparison?, string?, string? protocols on the same load: `{ "raft", "paxos", nodes = 5, clients = 4, plan = p }`
 ---@field explore fun(spec: table): table?, string?, string? every order of events: `{ protocol = "paxos", proposals = { "a", "b" } }`
 ---@field sweep fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? measures combinations of options
+---@field curve fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? goodput and latency over a list of `clients` or `rates`
+---@field topology fun(fields: table): quorate.Topology?, string?, string? a network, for the option `network`
 ---@field bench fun(name: string?): table[]?, string?, string? speed, compared with a baseline
 ---@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table? }?): quorate.Grade points for a protocol, or for the file of a hand-in
 ---@field play fun(options: table?): string?, string?, string? the path of a page to play with, written as `html`, or else opened in the browser
@@ -241,6 +243,7 @@
 ---@field seeds integer
 ---@field first integer
 ---@field time quorate.Seconds
+---@field warmup quorate.Seconds
 ---@field plan quorate.Plan|string|table
 ---@field workload quorate.Workload|table
 ---@field jobs integer
@@ -404,6 +407,10 @@
 ---@field hash string
 ---@field rows table[]
 
+---@class quorate.Topology
+---@field regions table<string, integer[]>
+---@field apart fun(self, ...: string): integer[][]
+
 ---@class quorate.SweepResult
 ---@field points table[]
 ---@field columns string[]
@@ -412,6 +419,8 @@
 ---@field first integer
 ---@field over table[]
 ---@field hash string
+---@field version string
+---@field commit string
 ---@field seconds number
 ---@field column fun(self, name: string): number[]
 ---@field csv fun(self): string

@@ -41,14 +41,26 @@ function metatable.__tostring(result)
 end
 
 local known <const> = { seeds = true, first = true, time = true, jobs = true, save = true, workload = true, plan = true,
-   over = false, measure = false, protocol = false }
+   warmup = true, over = false, measure = false, protocol = false }
+
+--- A value of an axis as the core reads it and tables show it.
+local function axis_text(axis, value)
+   local is_data = type(value) == "table" and (axis:find "^workload%." or axis:find "^protocol%.")
+   arguments.need(axis ~= "protocol" or type(value) == "string", "the axis 'protocol' takes names, not a %s",
+      type(value))
+   return is_data and core.json_encode(value) or core.option(axis, value)
+end
 
 local function spec_of(given)
    local spec = campaign.spec(given, known)
-   for _, values in pairs(given.over or {}) do
-      arguments.need(type(values) == "table", "over takes lists of values")
+   spec.over = {}
+   for axis, values in pairs(given.over or {}) do
+      arguments.need(type(axis) == "string" and type(values) == "table", "over takes lists of values")
+      spec.over[axis] = {}
+      for i, value in ipairs(values) do
+         spec.over[axis][i] = axis_text(axis, value)
+      end
    end
-   spec.over = campaign.texts(given.over or {}) or {}
    if given.plan and given.plan ~= "drawn" then
       spec.plan = plan.data(given.plan)
    end
@@ -70,11 +82,34 @@ local function measures_of(given)
    return names, functions, arguments.names(functions)
 end
 
-return function(given, progress)
+--- For each axis "protocol.name" of a class, its values by their texts.
+local function parameters_of(class, over)
+   local parameters = {}
+   for axis, values in pairs(over or {}) do
+      local field = axis:match "^protocol%.(.*)"
+      if field then
+         arguments.need(class and class[field] ~= nil, "the axis '%s' needs a protocol of your own with the field '%s'",
+            axis, field)
+         parameters[field] = {}
+         for _, value in ipairs(values) do
+            parameters[field][axis_text(axis, value)] = value
+         end
+      end
+   end
+   return parameters
+end
+
+local sweep = {}
+
+function sweep.run(given, progress)
    arguments.is(given, "table", "sweep takes its arguments by name, { over = { delay = { \"1ms\", \"5ms\" } } }, not a")
    local spec, names, functions, own = spec_of(given), measures_of(given.measure or { "leaderless" })
    spec.measure = names
    local class = type(given.protocol) == "table" and given.protocol
+   local parameters = parameters_of(class, given.over)
+   if next(parameters) then -- the user's table stays as it is
+      class = setmetatable(arguments.copy(class), getmetatable(class))
+   end
    local apart = class or #own > 0
    local made, message, name
    if apart then
@@ -87,6 +122,11 @@ return function(given, progress)
       return nil, message, name
    end
    local runs = {}
+   function runs.prepare()
+      for field, values in pairs(parameters) do
+         class[field] = values[made:_parameter("protocol." .. field)]
+      end
+   end
    function runs:finish(run)
       local done, why, what = cluster.finish(run)
       local values = {}
@@ -103,3 +143,20 @@ return function(given, progress)
    report._sweep = made
    return results.as("sweep", report)
 end
+
+--- Goodput and latency for each number of `clients`, or each of the `rates`.
+function sweep.curve(given, progress)
+   arguments.is(given, "table", "curve takes its arguments by name, { message_time = \"20us\" }, not a")
+   arguments.need(not (given.clients and given.rates),
+      "a curve varies clients or rates; with rates, write workload = { clients = 100 }")
+   local spec = { seeds = 6, time = 2, warmup = 1, measure = { "goodput", "p50", "p99" } }
+   for name, value in pairs(given) do
+      spec[name] = value
+   end
+   spec.over, spec.clients, spec.rates = arguments.copy(given.over), nil, nil
+   spec.over[given.rates and "workload.rate" or "workload.clients"] =
+      given.rates or given.clients or { 1, 2, 4, 8, 16, 32, 64, 128 }
+   return sweep.run(spec, progress)
+end
+
+return sweep

@@ -31,6 +31,7 @@ _OFFERED = {
     "client": "Client",
     "cluster": "Cluster",
     "compare": "Comparison compare",
+    "curves": "curve",
     "detect": (
         "BertierDetector Detector MixtureDetector NfdEDetector NfdSDetector Opinions PhiDetector "
         "PhiExponentialDetector PollingDetector ThresholdDetector TimeoutDetector phi"
@@ -67,6 +68,7 @@ _OFFERED = {
     "soak": "Soak soak",
     "status": "NodeStatus Status",
     "sweeps": "SweepResult sweep",
+    "topology": "Topology",
     "trace": "Trace",
     "twice": "Twice twice",
     "workload": "Workload",
@@ -101,6 +103,7 @@ if TYPE_CHECKING:
     from quorate.client import Client as Client
     from quorate.cluster import Cluster as Cluster
     from quorate.compare import Comparison as Comparison, compare as compare
+    from quorate.curves import curve as curve
     from quorate.detect import (
         BertierDetector as BertierDetector,
         Detector as Detector,
@@ -203,6 +206,7 @@ if TYPE_CHECKING:
     from quorate.soak import Soak as Soak, soak as soak
     from quorate.status import NodeStatus as NodeStatus, Status as Status
     from quorate.sweeps import SweepResult as SweepResult, sweep as sweep
+    from quorate.topology import Topology as Topology
     from quorate.trace import Trace as Trace
     from quorate.twice import Twice as Twice, twice as twice
     from quorate.workload import Workload as Workload

@@ -137,8 +137,14 @@ def option_text(name: str, value: Any) -> str:
         return "true" if value else "false"
     if isinstance(value, str | PathLike):
         return str(fspath(value))
-    if name == "detector" and hasattr(value, "to_json"):  # a mixture
+    if name in ("detector", "network") and hasattr(value, "to_json"):  # a mixture, a topology
         return str(value.to_json())
+    if name == "network" and isinstance(value, Mapping):
+        from quorate.topology import topology_text
+
+        return topology_text(value)
+    if name in ("election_timeout", "delay") and isinstance(value, tuple | list) and len(value) == 2:
+        return "..".join(option_text(name, end) for end in value)
     if hasattr(value, "__index__") and not isinstance(value, type):
         return str(int(value))
     if hasattr(value, "__float__") and not isinstance(value, type):

@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from quorate.scripts import Scripts
     from quorate.workload import Workload
 
-Option: TypeAlias = "bool | int | float | str | GaussianMixture"
+Option: TypeAlias = "Seconds | tuple[Seconds, Seconds] | GaussianMixture | quorate.Topology | dict[str, Any]"
 
 _step = lib.qrt_cluster_step  # looked up once: a step of a hundred events lasts as long as ten calls
 _STEPS = 10000  # events in one call of C: some milliseconds

@@ -64,7 +64,7 @@ class CampaignResult(Report, kind="campaign"):
     """The result of a campaign. `properties` counts violations by name. `sometimes` counts the seeds that met
     each condition; a condition with 0 was never exercised. `unknown` counts the seeds whose check reached its
     limit of time or memory. `hash` covers all trace hashes, in the order of the seeds, and does not depend on
-    `jobs`."""
+    `jobs`. `version` and `commit` are those of Quorate."""
 
     seeds: int
     violations: tuple[Violation, ...]
@@ -77,6 +77,8 @@ class CampaignResult(Report, kind="campaign"):
     hash: str
     report: Mapping[str, Any] = field(repr=False)
     _rows: memoryview = field(repr=False, compare=False)
+    version: str = ""
+    commit: str = field(default="", compare=False)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:

@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from itertools import groupby
 from math import nan
 from typing import Any
 
 from quorate._arrays import Given
 from quorate._ffi import Handle, encode, ffi, lib
 from quorate._json import written
+from quorate.base import option_text
 from quorate.cluster import Cluster
+from quorate.errors import ArgumentError, OptionError, WrongTypeError
 from quorate.node import Node
 from quorate.ownruns import OwnRuns
+from quorate.scripts import is_script
 
 Measure = str | Callable[[Cluster], Any]
 Row = tuple[int, int, list[float]]  # its number, trace hash and values
@@ -28,16 +32,69 @@ def table_of(handle: Handle) -> tuple[Any, Any, int]:
     return hashes[0], values, int(columns[0])
 
 
+def axis_text(axis: str, value: Any) -> str:
+    """A value of an axis as the core reads it and tables show it."""
+    if axis.startswith("workload.") and isinstance(value, Mapping):
+        return written(dict(value))
+    if axis == "protocol" or axis.startswith("protocol."):
+        return str(getattr(value, "__name__", value))
+    return option_text(axis, value)
+
+
+class Protocols:
+    """The user's class for each row of a sweep, with the row's parameters as its attributes."""
+
+    def __init__(self, protocol: str | type[Node], axes: Mapping[str, list[Any]], seeds: int) -> None:
+        self._protocol, self.seeds = protocol, seeds
+        self._axes = {  # of the other axes only their length matters
+            name: values if name.partition(".")[0] == "protocol" else [None] * len(values)
+            for name, values in axes.items()
+        }
+        self.classes = [one for one in axes.get("protocol", [protocol]) if not isinstance(one, str)]
+        for one in self.classes:
+            if not is_script(one):
+                raise WrongTypeError(
+                    f"a protocol is a name, or a class derived from quorate.Node, not {one!r}"
+                )
+        names = [axis_text("protocol", one) for one in axes.get("protocol", [])]
+        if len(set(names)) < len(names):
+            raise ArgumentError(f"the protocols of a sweep need different names, not {', '.join(names)}")
+        for name in axes:
+            of, _, attribute = name.partition(".")
+            if of == "protocol" and attribute and not any(hasattr(one, attribute) for one in self.classes):
+                raise OptionError(
+                    f"the axis {name!r} needs a class of your own with the attribute {attribute!r}"
+                )
+
+    def at(self, row: int) -> type[Node] | None:
+        """None: the row's protocol is a built-in one."""
+        point, chosen = row // self.seeds, {}
+        for name, values in reversed(self._axes.items()):
+            if values:  # the core refuses an empty axis
+                point, place = divmod(point, len(values))
+                chosen[name] = values[place]
+        kind = chosen.get("protocol", self._protocol)
+        if isinstance(kind, str):
+            return None
+        parameters = {name[9:]: value for name, value in chosen.items() if name.startswith("protocol.")}
+        made: type[Node] = type(kind.__name__, (kind,), parameters) if parameters else kind
+        return made
+
+
 class Rows:
-    """Runs some rows of a sweep. `kind`: a protocol of the user's own; `functions`: their measures."""
+    """Runs some rows of a sweep. `functions`: the user's own measures."""
 
     def __init__(
-        self, spec: dict[str, Any], kind: type[Node] | None, functions: list[Callable[[Cluster], Any]]
+        self, spec: dict[str, Any], protocols: Protocols, functions: list[Callable[[Cluster], Any]]
     ) -> None:
-        self._spec, self._kind, self._functions = spec, kind, functions
+        self._spec, self._protocols, self._functions = spec, protocols, functions
 
     def __call__(self, rows: range) -> list[Row]:
-        own = OwnRuns(self._kind)
+        points = [list(same) for _, same in groupby(rows, lambda row: row // self._protocols.seeds)]
+        return [row for point in points for row in self._run(range(point[0], point[-1] + 1))]
+
+    def _run(self, rows: range) -> list[Row]:
+        own = OwnRuns(self._protocols.at(rows.start))
         handle = new_sweep({**self._spec, "from": rows.start, "to": rows.stop, "jobs": 1}, own)
         if "own" in self._spec:
             while run := own.next(handle, lib.qrt_sweep_next):

@@ -22,7 +22,7 @@ from quorate.ownruns import OwnRuns
 from quorate.plan import Plan
 from quorate.progress import Progress
 from quorate.spread import ranges, spread
-from quorate.sweeprows import Measure, Rows, new_sweep, table_of
+from quorate.sweeprows import Measure, Protocols, Rows, axis_text, new_sweep, table_of
 from quorate.workload import Workload
 
 if TYPE_CHECKING:
@@ -36,7 +36,7 @@ class SweepResult:
     ``result["leaderless"]`` is a column. ``result.median("leaderless")`` has one number for each combination
     of options, in an array with an axis for each option, ready for ``imshow`` and ``plot``. A value that a
     run never reached (nan: no leader, no answer) counts as longer than all others. `hash` covers the trace
-    hashes of all runs.
+    hashes of all runs; `version` and `commit` are those of Quorate.
     """
 
     def __init__(self, handle: Handle) -> None:
@@ -46,6 +46,8 @@ class SweepResult:
         self.columns: list[str] = self.report["columns"]
         self.seeds = range(self.report["first"], self.report["first"] + self.report["seeds"])
         self.hash: str = self.report["hash"]
+        self.version: str = self.report["version"]
+        self.commit: str = self.report["commit"]
 
     def _table(self) -> numpy.ndarray[Any, Any]:
         need("numpy")
@@ -99,6 +101,7 @@ class SweepResult:
         frame["seed"] = numpy.arange(len(self)) % len(self.seeds) + self.seeds.start
         frame.update({name: self[name] for name in self.columns})
         made: pandas.DataFrame = pandas.DataFrame(frame)
+        made.attrs.update(version=self.version, commit=self.commit, hash=self.hash)
         return made
 
     def to_csv(self, path: str | Path | None = None) -> str:
@@ -108,16 +111,20 @@ class SweepResult:
             Path(path).write_text(text, encoding="utf-8")
         return text
 
-    def plot(self, name: str, ax: Any = None, *, against: str | None = None) -> Any:
+    def plot(self, name: str | None = None, ax: Any = None, *, against: str | None = None) -> Any:
         """Draws the medians over the sweep's last option, with matplotlib: a line for each choice of the
         other options, in its 95 % interval. `against`: another measure instead of that option, such as
-        "goodput" for the latency. Returns the Axes."""
+        "goodput" for the latency. Without a name, it draws the first measure; if that is the goodput, the
+        second over it. Returns the Axes."""
         if not self.over:
             raise ArgumentError("plot() needs an option with several values, and over= has no option")
         need("matplotlib")
         from matplotlib import pyplot
 
         ax = ax or pyplot.gca()
+        if name is None and self.columns[0] == "goodput" and self.columns[1:]:
+            name, against = self.columns[1], against or "goodput"
+        name = name or self.columns[0]
         middle, (low, high) = self.median(name), self.interval(name)
         *others, (last, values) = self.over.items()
         for chosen in product(*(range(len(texts)) for _, texts in others)):
@@ -164,6 +171,7 @@ def sweep(
     seeds: int | range = 100,
     measure: Iterable[Measure] = ("leaderless",),
     time: Seconds = 10.0,
+    warmup: Seconds = 0,
     plan: Plan | str | Mapping[str, Any] | None = None,
     workload: Workload | Mapping[str, Any] | None = None,
     jobs: int | None = None,
@@ -171,8 +179,9 @@ def sweep(
     save: str | Path | None = None,
     **options: Any,
 ) -> SweepResult:
-    """Measures runs: every combination of the options in `over`, on the same seeds, each for `time` seconds
-    of virtual time.
+    """Measures runs: every combination of the axes in `over`, on the same seeds, each for `time` seconds of
+    virtual time. Operations that end in the first `warmup` seconds do not count. An axis is an option,
+    "protocol", a field of the workload ("workload.rate"), or an attribute of your class ("protocol.fanout").
 
     `measure` lists names of :meth:`quorate.Cluster.measures`, and functions that take the cluster at the end
     of the run and return a number. `plan` is applied at the beginning; "drawn": one for each seed, within the
@@ -189,7 +198,8 @@ def sweep(
     for one in wanted:
         if not isinstance(one, str) and not callable(one):
             raise WrongTypeError(f"a measure is a name or a function of the cluster, not {one!r:.60}")
-    spec = _spec(protocol, over or {}, seeds, time, options)
+    axes = {name: several(f"over takes a list for {name!r}", values) for name, values in (over or {}).items()}
+    spec = _spec(protocol, axes, seeds, time, options) | ({"warmup": warmup} if warmup else {})
     if plan is not None:
         spec["plan"] = plan if plan == "drawn" else list_plan(plan)
     if isinstance(workload, Workload):
@@ -199,12 +209,14 @@ def sweep(
     elif workload is not None:
         raise WrongTypeError(f"workload takes a Workload, or its fields as a mapping, not {workload!r:.60}")
     functions = [m for m in wanted if callable(m)]
-    kind = None if isinstance(protocol, str) else protocol
+    protocols = Protocols(protocol, axes, spec["seeds"])
     spec["measure"] = [m for m in wanted if isinstance(m, str)]
-    if functions or kind is not None:
+    if functions or protocols.classes:
         spec["own"] = [m if isinstance(m, str) else getattr(m, "__name__", str(m)) for m in wanted]
-    handle = new_sweep({**spec, "jobs": jobs or 0, "save": save and os.fspath(save)}, OwnRuns(kind))
-    rows = Rows(spec, kind, functions)
+    handle = new_sweep(
+        {**spec, "jobs": jobs or 0, "save": save and os.fspath(save)}, OwnRuns(protocols.at(0))
+    )
+    rows = Rows(spec, protocols, functions)
     if executor is not None:
         _gather(handle, executor, rows)
     elif "own" in spec:
@@ -227,10 +239,7 @@ def _spec(
         raise ArgumentError(f"seeds must be a count or a range of step 1 that is not empty, not {seeds}")
     return {
         "protocol": protocol if isinstance(protocol, str) else protocol.__name__,
-        "over": {
-            name: [option_text(name, value) for value in several(f"over takes a list for {name!r}", values)]
-            for name, values in over.items()
-        },
+        "over": {name: [axis_text(name, value) for value in values] for name, values in over.items()},
         "options": {name: option_text(name, value) for name, value in options.items()},
         "seeds": len(numbers),
         "first": numbers.start,

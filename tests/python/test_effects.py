@@ -73,6 +73,7 @@ TEXTS = {
     "bug": "vote-before-sync",
     "data": "folder",
     "log": "info",
+    "network": '{"jitter": "1ms"}',
 }
 # What must be so for an option to show.
 BESIDE = {
@@ -406,6 +407,7 @@ LARGER = {
         "seeds": 4,
         "measure": ["elections"],
         "time": 2,
+        "warmup": 0.5,
         "plan": q.Plan().at(0.4, "crash", node="leader"),
         "workload": {"clients": 2},
         "options": {"election_timeout": "50ms"},

@@ -22,6 +22,7 @@ NOT_REACHED = {
         "qrt_maglev_fill": "of offsets and skips, which follow from names: qrt_maglev_weighted",
         "qrt_maglev_names": "qrt_maglev_weighted, with equal weights",
         "qrt_sweep_new": "qrt_sweep_new_script does the same",
+        "qrt_sweep_parameter": "Python keeps the values themselves, which need not be text",
         "qrt_trace_page": "qrt_trace_page_beside, with no other run",
         "qrt_trace_svg": "qrt_trace_picture, without times",
         "qrt_ring_lookup": "qrt_ring_slot, which is faster; positions come with qrt_ring_distances",

@@ -157,6 +157,14 @@ QRT_API const char *qrt_campaign_run_file(const char *spec_json, uint64_t seed) 
     return buffer_text(&text);
 }
 
+QRT_API const char *qrt_topology(const char *topology_json) {
+    struct error e = {0};
+    buffer_clear(&text);
+    if (!topology_json) return last_error_null("topology_json"), NULL;
+    if (network_complete(topology_json, &text, &e)) return last_error_set(&e), NULL;
+    return buffer_text(&text);
+}
+
 QRT_API const char *qrt_compare(const char *spec_json) {
     struct error e = {0};
     if (!spec_json) return last_error_null("spec_json"), NULL;

@@ -107,6 +107,14 @@ static const char *say(qrt_sweep *s, const char *(*what)(struct sweep *)) {
     return handle_text(&s->handle, what(s->sweep));
 }
 
+QRT_API const char *qrt_sweep_parameter(qrt_sweep *s, const char *axis) {
+    if (!axis) return handle_null(s, "axis"), NULL;
+    if (!enter_still(s)) return NULL;
+    const char *value = sweep_parameter(s->sweep, axis, &s->handle.error);
+    handle_leave(&s->handle, value ? QRT_OK : s->handle.error.status);
+    return value;
+}
+
 QRT_API const char *qrt_sweep_report(qrt_sweep *s) {
     return say(s, sweep_report);
 }

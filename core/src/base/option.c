@@ -11,8 +11,8 @@
 #include "base/real.h"
 #include "base/text.h"
 
-static const char *const type_names[] = {"", "bool", "integer", "real", "duration", "size", "choice", "text"};
-static const char *const type_units[] = {"", "", "", "", "s", "B", "", ""};
+static const char *const type_names[] = {"", "bool", "integer", "real", "duration", "size", "choice", "text", "text"};
+static const char *const type_units[] = {"", "", "", "", "s", "B", "", "", ""};
 
 struct unit {
     const char *name;
@@ -165,12 +165,37 @@ static qrt_status set_value(const struct option_spec *s, void *options, const ch
         strcpy(place, text);
         return QRT_OK;
     }
+    case OPTION_DOCUMENT: *(const char **)(void *)place = *text ? text : NULL; return QRT_OK;
     case OPTION_INTEGER:
     case OPTION_REAL:
     case OPTION_DURATION:
     case OPTION_SIZE: return set_number(s, place, text, e);
     }
     return error_set(e, QRT_EINTERNAL, "option '%s' has no type", s->name);
+}
+
+/* Copies the lower end of a range, and gives the upper one; NULL: the text is no range. */
+static const char *split_range(const char *text, char low[64]) {
+    const char *dots = strstr(text, "..");
+    if (!dots || dots - text >= 64) return NULL;
+    text_format(low, 64, "%.*s", (int)(dots - text), text);
+    return dots + 2;
+}
+
+/* One value, or a range. A spread of 0 would mean its default, so the narrowest range has 1 ns. */
+static qrt_status set_given(const struct option_table *table, const struct option_spec *s, void *options,
+                            const char *text, struct error *e) {
+    char low[64], width[32];
+    const char *high = s->spread ? split_range(text, low) : NULL;
+    if (!high) return set_value(s, options, text, e);
+    const int64_t *value = (const int64_t *)(void *)((char *)options + s->offset);
+    qrt_status status = set_value(s, options, high, e);
+    int64_t upper = *value;
+    if (status || (status = set_value(s, options, low, e))) return status;
+    if (upper < *value)
+        return error_set(e, QRT_ERANGE, "option '%s': the range %s ends before it begins", s->name, text);
+    text_format(width, sizeof width, "%lldns", (long long)(upper > *value ? upper - *value : 1));
+    return option_set(table, &options, 1, s->spread, width, e);
 }
 
 void option_defaults(const struct option_table *table, void *options) {
@@ -226,7 +251,7 @@ qrt_status option_set(const struct option_table *tables, void *const *options, s
     size_t n = 0;
     for (size_t i = 0; i < count; i++)
         for (const struct option_spec *s = tables[i].specs; s->name; s++) {
-            if (!strcmp(s->name, name)) return set_value(s, options[i], text, e);
+            if (!strcmp(s->name, name)) return set_given(&tables[i], s, options[i], text, e);
             if (n < 256) known[n++] = s->name;
         }
     const char *nearest = option_nearest(name, known, n);
@@ -259,6 +284,11 @@ qrt_status option_parse_duration(const char *text, int64_t *ns, struct error *e)
     return QRT_OK;
 }
 
+qrt_status option_parse_least(const char *text, int64_t *ns, struct error *e) {
+    char low[64];
+    return option_parse_duration(split_range(text, low) ? low : text, ns, e);
+}
+
 void option_print(const struct option_spec *s, const void *options, struct buffer *out) {
     const char *place = (const char *)options + s->offset;
     switch (s->type) {
@@ -272,6 +302,11 @@ void option_print(const struct option_spec *s, const void *options, struct buffe
         break;
     }
     case OPTION_TEXT: buffer_printf(out, "%s", place); break;
+    case OPTION_DOCUMENT: {
+        const char *text = *(const char *const *)(const void *)place;
+        buffer_printf(out, "%s", text ? text : "");
+        break;
+    }
     case OPTION_REAL: {
         double v;
         memcpy(&v, place, sizeof v);
@@ -299,6 +334,7 @@ bool option_at_default(const struct option_spec *s, const void *options) {
     int64_t standard = 0;
     struct error e;
     if (s->type == OPTION_TEXT) return !strcmp(place, s->standard);
+    if (s->type == OPTION_DOCUMENT) return !*(const char *const *)(const void *)place;
     alone.offset = 0;
     set_value(&alone, &standard, s->standard, &e);
     return !memcmp(place, &standard, size);

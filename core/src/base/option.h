@@ -17,6 +17,7 @@ enum option_type {
     OPTION_SIZE = 5,     /* int64_t bytes; text in bytes, or with a unit B, KiB, MiB, GiB */
     OPTION_CHOICE = 6,   /* int32_t, the index into choices ("a|b|c") */
     OPTION_TEXT = 7,     /* char[OPTION_TEXT_MAX], or as many as `high` says; with choices: one of them, or JSON */
+    OPTION_DOCUMENT = 8, /* const char *: text of any length, borrowed from whoever sets it; NULL: empty */
 };
 
 #define OPTION_TEXT_MAX 256
@@ -32,6 +33,8 @@ struct option_spec {
     /* Other options without which it has no effect: "record=last", "detector=phi|mixture", "capture" (at any value but its default);
      * several are separated by spaces. NULL: it has one by itself. */
     const char *needs;
+    /* A duration that may be given as a range, "150ms..155ms": the duration of the same table that takes the range's width. */
+    const char *spread;
 };
 
 /* A section is one module's table: "cluster", "network", a protocol's. Tables end with a NULL name. */
@@ -66,6 +69,8 @@ void option_print(const struct option_spec *spec, const void *options, struct bu
 qrt_status option_times(const double *times, size_t count, const char *unit, int64_t *ns, struct error *e);
 /* Parses one value of a type; for plan fields and the like. */
 qrt_status option_parse_duration(const char *text, int64_t *ns, struct error *e);
+/* The same of a duration or a range of them: its lower end. */
+qrt_status option_parse_least(const char *text, int64_t *ns, struct error *e);
 /* The known name nearest to `name` by edit distance (case folded), or NULL when nothing is near. */
 const char *option_nearest(const char *name, const char *const *known, size_t count);
 /* For the end of a sentence: "; did you mean 'delay'?", or `otherwise` when nothing is near. Until the thread asks again. */

@@ -71,8 +71,9 @@ static qrt_status parse_save(struct campaign *c, json_t *folder, struct error *e
 }
 
 /* Texts, or lists of them, that a run's file has room for. */
-static bool is_short(const json_t *v) {
-    return json_is_string(v) && json_string_length(v) < sizeof((struct run_spec *)0)->values[0];
+static bool has_room(const char *name, const json_t *v) {
+    return json_is_string(v) &&
+           (json_string_length(v) < sizeof((struct run_spec *)0)->values[0] || !strcmp(name, "network"));
 }
 
 static qrt_status parse_options(struct campaign *c, const struct fields *f) {
@@ -85,8 +86,8 @@ static qrt_status parse_options(struct campaign *c, const struct fields *f) {
         return error_set(f->e, QRT_ERANGE, "a campaign fixes at most %d options", RUN_OPTIONS_MAX);
     json_object_foreach(c->options, name, value) {
         bool fits =
-            strlen(name) < sizeof((struct run_spec *)0)->names[0] && (is_short(value) || json_array_size(value));
-        json_array_foreach(value, i, one) fits = fits && is_short(one);
+            strlen(name) < sizeof((struct run_spec *)0)->names[0] && (has_room(name, value) || json_array_size(value));
+        json_array_foreach(value, i, one) fits = fits && has_room(name, one);
         if (!fits)
             return error_set(f->e, QRT_ETYPE, "the option '%.60s' takes a short text, or a list of them to draw from",
                              name);
@@ -615,6 +616,7 @@ const char *campaign_report(struct campaign *c) {
                              "violations", violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9,
                              "jobs", (json_int_t)c->crew.jobs, "error", c->error, "unsaved", words_value(c->save.why));
     uint64_t events = add_counts(c, root);
+    add_build(root);
     if (c->grade)
         json_object_set_new(root, "grade",
                             grade_value(c->grade, c->crew.done, events, (double)(c->ended - c->started) / 1e9));

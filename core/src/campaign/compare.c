@@ -162,7 +162,7 @@ static json_t *seconds_of(const int64_t *times, size_t count, double share) {
 /* How operations ended, how long they took, and the longest time in which none succeeded. */
 static void add_history(json_t *root, struct cluster *c) {
     struct served s;
-    serve_measure(cluster_history(c), cluster_now(c), &s);
+    serve_measure(cluster_history(c), 0, cluster_now(c), 0, &s);
     json_object_set_new(root, "operations", json_integer((json_int_t)s.operations));
     json_object_set_new(root, "ok", json_integer((json_int_t)s.ok));
     json_object_set_new(root, "failed", json_integer((json_int_t)s.failed));

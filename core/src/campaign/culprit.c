@@ -27,8 +27,7 @@ struct culprit {
 
 struct culprit *culprit_new(const struct run_spec *spec, const char *property) {
     struct culprit *c = mem_zero(1, sizeof *c);
-    c->spec = *spec;
-    plan_clone(&c->spec.plan, &spec->plan);
+    spec_clone(&c->spec, spec);
     c->property = property;
     return c;
 }
@@ -44,9 +43,9 @@ void culprit_free(struct culprit *c) {
 }
 
 static void begin_trial(struct culprit *c, uint64_t without, uint64_t until) {
-    struct run_spec spec = c->spec;
+    struct run_spec spec;
     struct error e = {0};
-    plan_clone(&spec.plan, &c->spec.plan);
+    spec_clone(&spec, &c->spec);
     acts_free(&c->acts);
     c->acts.without = without;
     c->acts.until = until;

@@ -9,10 +9,11 @@
 #include "protocol/shared/models.h"
 
 #define MS DRAW_MS
+#define NETWORK_HEEDED_NS (10000 * MS) /* with longer delays, timeouts would leave the range of their options */
 
 /* Within the timing requirement (broadcast time well below the election timeout), or no election could be won in time.
- * bounded: delays are, for a protocol that needs that. */
-static void draw_network(struct run_spec *spec, struct random *r, enum temper temper, bool bounded) {
+ * bounded: delays are, for a protocol that needs that. ranged: the request gives a range of delays. */
+static void draw_network(struct run_spec *spec, struct random *r, enum temper temper, bool bounded, bool ranged) {
     static const char *const kinds[] = {"constant", "uniform", "exponential", "pareto", "normal"};
     int64_t slowest = spec->election_timeout / 40, longest = spec->election_timeout / 20;
     if (longest > MS) longest = MS;
@@ -28,9 +29,13 @@ static void draw_network(struct run_spec *spec, struct random *r, enum temper te
         slowest = spec->election_timeout / 200;
     }
     int64_t least = slowest < MS / 10 ? slowest / 2 : MS / 10;
-    spec_set(spec, "delay_kind", "%s", kinds[kind]);
-    spec_set(spec, "delay", "%lldns", (long long)random_between(r, least, slowest));
-    spec_set(spec, "jitter", "%lldns", (long long)random_between(r, least / 2, slowest));
+    int64_t delay = random_between(r, least, slowest);
+    int64_t jitter = random_between(r, least / 2, slowest);
+    if (!ranged) {
+        spec_set(spec, "delay_kind", "%s", kinds[kind]);
+        spec_set(spec, "delay", "%lldns", (long long)delay);
+        spec_set(spec, "jitter", "%lldns", (long long)jitter);
+    }
     spec_set(spec, "write", "%lldns", (long long)random_between(r, 5000, 100000));
     spec_set(spec, "sync", "%lldns", (long long)sync);
     spec_set(spec, "disk_jitter", "%lldns", (long long)random_between(r, 0, sync / 2));
@@ -500,11 +505,27 @@ static const char *option_wanted(const struct draw_request *request, const char 
     return json_string_value(count ? json_array_get(given, random_below(&r, count)) : given);
 }
 
-/* Times of a protocol go together: where its election timeout is given, those that were drawn beside it keep their ratios. */
-static void scale_times(struct run_spec *spec, const struct draw_request *request) {
+/* What a given network decides: the number of nodes, if it has regions, and the least unit of time that leaves room for its
+ * delays, as draw_network would. A text that is no network decides nothing: the cluster refuses it. */
+static int64_t heed_network(struct run_spec *spec, const struct draw_request *request) {
+    const char *text = option_wanted(request, "network", spec->seed);
+    const char *spares = option_wanted(request, "spares", spec->seed);
+    struct network *n = text && *text ? network_new(text, &(struct error){0}) : NULL;
+    if (!n) return 0;
+    long nodes = n->nodes - (spares ? atol(spares) : 0);
+    int64_t longest = network_longest(n) < NETWORK_HEEDED_NS ? network_longest(n) : NETWORK_HEEDED_NS;
+    if (!request->nodes && nodes > 0 && nodes <= FAULT_NODES_MAX) spec->nodes = (uint16_t)nodes;
+    network_unref(n);
+    return longest * (request->protocol->model->synchrony ? 100 : 20);
+}
+
+/* Times of a protocol go together: where its election timeout is given, or must be at least `least`, those that were drawn beside
+ * it keep their ratios. */
+static void scale_times(struct run_spec *spec, const struct draw_request *request, int64_t least) {
     const char *wanted = option_wanted(request, "election_timeout", spec->seed);
-    int64_t to, from = spec->election_timeout, ns;
-    if (!wanted || !spec_get(spec, "election_timeout") || option_parse_duration(wanted, &to, NULL) || to < 1) return;
+    int64_t to = least, from = spec->election_timeout, ns;
+    if (wanted ? !spec_get(spec, "election_timeout") || option_parse_least(wanted, &to, NULL) || to < 1 : to <= from)
+        return;
     for (size_t i = 0; i < spec->settings; i++) {
         size_t length = strlen(spec->values[i]);
         if (length < 3 || strcmp(spec->values[i] + length - 2, "ns")) continue;
@@ -528,16 +549,18 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     enum temper temper = draw_temper(&r);
     uint16_t drawn = draw_nodes(&r, temper);
     spec->nodes = request->nodes ? request->nodes : drawn;
+    int64_t least_unit = heed_network(spec, request);
     spec_set(spec, "nodes", "%u", spec->nodes);
     spec_set(spec, "seed", "%llu", (unsigned long long)seed);
     draw_protocol(spec, request->protocol, &r, temper);
     if (spec_get(spec, "election_timeout")) spec->patience = RUN_PATIENCE_ELECTING;
-    scale_times(spec, request);
+    scale_times(spec, request, least_unit);
     draw_detector(spec);
     if (protocol_votes(request->protocol) && !option_wanted(request, "spares", seed) &&
         !option_wanted(request, "shards", seed))
         draw_quorum(spec); /* which spares and shards go without */
-    draw_network(spec, &r, temper, request->protocol->model->synchrony);
+    const char *delay = option_wanted(request, "delay", seed);
+    draw_network(spec, &r, temper, request->protocol->model->synchrony, delay && strstr(delay, ".."));
     if (*request->bug) spec_set(spec, "bug", "%s", request->bug);
     json_object_foreach(request->options, name, given) spec_replace(spec, name, option_wanted(request, name, seed));
     int64_t duration = 30 * spec->election_timeout;

@@ -57,6 +57,11 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
     r->result.clients = (uint16_t)r->spec.workload.clients;
     r->result.broken = assumption_broken(&r->spec.plan, r->cluster->config.protocol->model);
+    const struct network *network = r->cluster->config.network;
+    const char *lossless =
+        directive_breaks(&(struct directive){.verb = FAULT_LOSS}, r->cluster->config.protocol->model);
+    if (network && network->burst_count && lossless)
+        r->result.broken = (struct broken_assumption){lossless, FAULT_LOSS, 0};
     return r;
 }
 

@@ -29,6 +29,7 @@ struct run_spec {
     char names[RUN_SETTINGS_MAX][32]; /* options, as text */
     char values[RUN_SETTINGS_MAX][64];
     size_t settings;
+    struct blob *network; /* the value of that option, with its end: it may be long. NULL: none */
     struct workload workload;
     struct plan plan;
     uint64_t events_min;
@@ -58,6 +59,7 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
 void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t nodes, uint64_t seed,
                     int64_t duration_ns);
 void spec_free(struct run_spec *spec);
+void spec_clone(struct run_spec *to, const struct run_spec *from);
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void spec_replace(struct run_spec *spec, const char *name, const char *value); /* or sets it, where there is none */
 const char *spec_get(const struct run_spec *spec, const char *name);           /* NULL: left at its default */

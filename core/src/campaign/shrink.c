@@ -52,11 +52,6 @@ static const char *choose(const struct runner *of, const char *wanted, struct er
 
 /* ---- the interface ---- */
 
-static void spec_copy(struct run_spec *to, const struct run_spec *from) {
-    *to = *from;
-    plan_clone(&to->plan, &from->plan);
-}
-
 struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct error *e) {
     if (of->phase != RUN_DONE) {
         error_set(e, QRT_EINVAL, "the run is not over, so it cannot be shrunk: run it to its end first");
@@ -70,7 +65,7 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
     const char *kept = choose(of, keep, e);
     if (!kept) return NULL;
     struct shrinker *s = mem_zero(1, sizeof *s);
-    spec_copy(&s->spec, &of->spec);
+    spec_clone(&s->spec, &of->spec);
     s->keep = kept;
     s->own = of->own;
     s->shortens = of->own || run_judged_late(kept);
@@ -120,7 +115,7 @@ static bool next_plan(struct shrinker *s) {
 
 static bool next_move(struct shrinker *s) {
     for (; s->move < simplify_moves(&s->spec); s->move++) {
-        spec_copy(&s->candidate, &s->spec);
+        spec_clone(&s->candidate, &s->spec);
         if (simplify(&s->candidate, s->move)) return true;
         spec_free(&s->candidate);
     }
@@ -134,7 +129,7 @@ static bool next_move(struct shrinker *s) {
 static bool next_short(struct shrinker *s) {
     if (s->spec.events_min < EVENTS_FEW) s->shortens = false;
     if (!s->shortens) return false;
-    spec_copy(&s->candidate, &s->spec);
+    spec_clone(&s->candidate, &s->spec);
     s->candidate.events_min /= 2;
     return true;
 }
@@ -182,7 +177,7 @@ static void begin_trial(struct shrinker *s) {
     struct run_spec spec;
     struct error e = {0};
     s->tries++;
-    spec_copy(&spec, &s->candidate);
+    spec_clone(&spec, &s->candidate);
     spec.hash = 0; /* is another run's */
     s->trial = runner_new_with(&spec, s->own, true, NULL, &e);
     if (!s->trial)

@@ -15,6 +15,17 @@
 
 void spec_free(struct run_spec *spec) {
     plan_free(&spec->plan);
+    blob_unref(&spec->network);
+}
+
+void spec_clone(struct run_spec *to, const struct run_spec *from) {
+    *to = *from;
+    plan_clone(&to->plan, &from->plan);
+    blob_ref(to->network);
+}
+
+static const char *value_at(const struct run_spec *spec, size_t i) {
+    return spec->network && !strcmp(spec->names[i], "network") ? (const char *)spec->network->data : spec->values[i];
 }
 
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) {
@@ -28,6 +39,10 @@ void spec_set(struct run_spec *spec, const char *name, const char *format, ...) 
 }
 
 void spec_replace(struct run_spec *spec, const char *name, const char *value) {
+    if (!strcmp(name, "network")) {
+        blob_unref(&spec->network);
+        spec->network = blob_new(bytes_of(value, strlen(value) + 1));
+    }
     for (size_t i = 0; i < spec->settings; i++)
         if (!strcmp(spec->names[i], name)) {
             snprintf(spec->values[i], sizeof spec->values[i], "%s", value);
@@ -38,12 +53,12 @@ void spec_replace(struct run_spec *spec, const char *name, const char *value) {
 
 const char *spec_get(const struct run_spec *spec, const char *name) {
     for (size_t i = 0; i < spec->settings; i++)
-        if (!strcmp(spec->names[i], name)) return spec->values[i];
+        if (!strcmp(spec->names[i], name)) return value_at(spec, i);
     return NULL;
 }
 
 size_t spec_settings(const struct run_spec *spec, qrt_option settings[RUN_SETTINGS_MAX]) {
-    for (size_t i = 0; i < spec->settings; i++) settings[i] = (qrt_option){spec->names[i], spec->values[i]};
+    for (size_t i = 0; i < spec->settings; i++) settings[i] = (qrt_option){spec->names[i], value_at(spec, i)};
     return spec->settings;
 }
 
@@ -60,7 +75,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
     char hex[20];
     json_t *options = json_object(), *names = json_array();
     for (size_t i = 0; i < spec->settings; i++)
-        json_object_set_new(options, spec->names[i], json_string(spec->values[i]));
+        json_object_set_new(options, spec->names[i], json_string(value_at(spec, i)));
     for (size_t i = 0; result && i < result->property_count; i++)
         if (result->violated >> i & 1) json_array_append_new(names, json_string(result->properties[i]));
     workload_print(&spec->workload, &part);
@@ -87,9 +102,10 @@ static qrt_status parse_options(struct run_spec *spec, json_t *options, struct e
     json_t *value;
     json_object_foreach(options, name, value) {
         if (!json_is_string(value) || strlen(name) >= sizeof spec->names[0] ||
-            strlen(json_string_value(value)) >= sizeof spec->values[0] || spec->settings >= RUN_SETTINGS_MAX)
+            (json_string_length(value) >= sizeof spec->values[0] && strcmp(name, "network")) ||
+            spec->settings >= RUN_SETTINGS_MAX)
             return error_set(e, QRT_EPARSE, "the run file's option '%.40s' is not a short text", name);
-        spec_set(spec, name, "%s", json_string_value(value));
+        spec_replace(spec, name, json_string_value(value));
     }
     const char *spares = spec_get(spec, "spares"), *nodes = spec_get(spec, "nodes"), *seed = spec_get(spec, "seed"),
                *timeout = spec_get(spec, "election_timeout");
@@ -100,7 +116,7 @@ static qrt_status parse_options(struct run_spec *spec, json_t *options, struct e
     spec->election_timeout = RUN_TIME_SCALE_NS;
     if (count < 1 || count > FAULT_NODES_MAX)
         return error_set(e, QRT_ERANGE, "the run file has %s nodes; a cluster has 1 to %d", nodes, FAULT_NODES_MAX);
-    return timeout ? option_parse_duration(timeout, &spec->election_timeout, e) : QRT_OK;
+    return timeout ? option_parse_least(timeout, &spec->election_timeout, e) : QRT_OK;
 }
 
 /* Of a protocol without an option election_timeout: the time in which its run is measured. */

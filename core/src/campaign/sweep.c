@@ -16,10 +16,10 @@
 #include "campaign/sweep_file.h"
 #include "cluster/measure.h"
 #include "cluster/values.h"
+#include "fault/time.h"
 
 #define AXES_MAX 8
 #define ROWS_MAX 100000000
-#define COLUMNS_MAX 64
 #define OPTIONS_MAX 64
 #define EXACT_MAX 1000  /* seeds for which an interval's ranks are counted out; beyond, a normal approximation */
 #define OUTSIDE 0.025   /* of each end of an interval */
@@ -28,6 +28,7 @@
 struct axis {
     const char *name;
     json_t *values; /* an array of texts */
+    json_t *labels; /* the same for people; owned */
     size_t count;
 };
 
@@ -37,14 +38,14 @@ struct sweep {
     struct axis axes[AXES_MAX];
     size_t axis_count;
     uint64_t seeds, first, points, rows, from, to;
-    int64_t length_ns;
+    int64_t length_ns, warmup_ns;
     char *plan;  /* NULL: none */
     bool drawn;  /* a plan for each seed */
     bool loaded; /* it has a workload */
-    const char *names[COLUMNS_MAX];
-    uint8_t measures[COLUMNS_MAX]; /* enum measure; MEASURES: not ours */
+    const char *names[SWEEP_COLUMNS_MAX];
+    struct column measures[SWEEP_COLUMNS_MAX];
     size_t columns;
-    bool own;                      /* some column is not ours: the caller runs the rows */
+    bool own;                      /* some column is not ours, or the protocol: the caller runs the rows */
     const struct protocol *script; /* the caller's own; NULL: the one that is named */
     const struct cluster *given;   /* whose run the caller has; only compared */
     uint64_t given_row, next;      /* which row it is; those before `next` were given, or are there */
@@ -61,9 +62,60 @@ struct sweep {
 
 /* ---- one row ---- */
 
-static const char *axis_value(const struct sweep *s, uint64_t point, size_t axis) {
+static size_t axis_place(const struct sweep *s, uint64_t point, size_t axis) {
     for (size_t i = s->axis_count - 1; i > axis; i--) point /= s->axes[i].count;
-    return json_string_value(json_array_get(s->axes[axis].values, point % s->axes[axis].count));
+    return point % s->axes[axis].count;
+}
+
+static const char *axis_value(const struct sweep *s, uint64_t point, size_t axis) {
+    return json_string_value(json_array_get(s->axes[axis].values, axis_place(s, point, axis)));
+}
+
+static const char *axis_label(const struct sweep *s, uint64_t point, size_t axis) {
+    return json_string_value(json_array_get(s->axes[axis].labels, axis_place(s, point, axis)));
+}
+
+/* axis_count: there is none. */
+static size_t axis_named(const struct sweep *s, const char *name) {
+    size_t i = 0;
+    while (i < s->axis_count && strcmp(s->axes[i].name, name)) i++;
+    return i;
+}
+
+/* An axis "protocol.fanout" is of a parameter of the caller's protocol, which the caller sets. */
+static bool is_parameter(const char *axis) {
+    return !strncmp(axis, "protocol.", 9);
+}
+
+static const char *protocol_name(const struct sweep *s, uint64_t point) {
+    size_t axis = axis_named(s, "protocol");
+    return axis < s->axis_count ? axis_value(s, point, axis) : s->protocol;
+}
+
+/* NULL: the point's protocol is not the caller's script. */
+static const struct protocol *script_of(const struct sweep *s, uint64_t point) {
+    bool varies = axis_named(s, "protocol") < s->axis_count;
+    return s->script && varies && strcmp(protocol_name(s, point), s->script->name) ? NULL : s->script;
+}
+
+/* Rows of a protocol that only the caller knows: they are put. */
+static bool is_foreign(const struct sweep *s, uint64_t point) {
+    return s->own && !script_of(s, point) && !protocol_find(protocol_name(s, point));
+}
+
+static bool has_option(const struct protocol *p, const char *name) {
+    for (const struct option_spec *o = p ? p->options.specs : NULL; o && o->name; o++)
+        if (!strcmp(o->name, name)) return true;
+    return false;
+}
+
+/* Where protocols vary, an option that some of them have is left out for the others. */
+static bool is_for_others(const struct sweep *s, uint64_t point, const char *option) {
+    size_t axis = axis_named(s, "protocol");
+    if (axis == s->axis_count || has_option(protocol_find(axis_value(s, point, axis)), option)) return false;
+    for (size_t i = 0; i < s->axes[axis].count; i++)
+        if (has_option(protocol_find(json_string_value(json_array_get(s->axes[axis].values, i))), option)) return true;
+    return false;
 }
 
 /* An axis "workload.rate" is of that field of the workload; NULL: it is an option's. */
@@ -77,16 +129,24 @@ static size_t settings_of(const struct sweep *s, uint64_t point, qrt_option *set
     json_t *value;
     if (!s->own) settings[n++] = (qrt_option){"record", "none"}; /* first, so that what is given prevails */
     if (!s->own) settings[n++] = (qrt_option){"check", "false"};
-    json_object_foreach(s->options, name, value) settings[n++] = (qrt_option){name, json_string_value(value)};
-    for (size_t i = 0; i < s->axis_count; i++)
-        if (!field_of(s->axes[i].name)) settings[n++] = (qrt_option){s->axes[i].name, axis_value(s, point, i)};
+    json_object_foreach(s->options, name, value) {
+        if (!is_for_others(s, point, name)) settings[n++] = (qrt_option){name, json_string_value(value)};
+    }
+    for (size_t i = 0; i < s->axis_count; i++) {
+        name = s->axes[i].name;
+        if (field_of(name) || is_parameter(name) || !strcmp(name, "protocol") || is_for_others(s, point, name))
+            continue;
+        settings[n++] = (qrt_option){name, axis_value(s, point, i)};
+    }
     return n;
 }
 
 /* A load that does not say how many operations lasts as long as the run. */
 static qrt_status load_of(const struct sweep *s, uint64_t point, struct workload *w, struct error *e) {
-    const struct protocol *p = s->script ? s->script : protocol_named(s->protocol, e);
-    const char *machine = json_string_value(json_object_get(s->options, "machine"));
+    const struct protocol *p = script_of(s, point) ? s->script : protocol_find(protocol_name(s, point));
+    size_t axis = axis_named(s, "machine");
+    const char *machine =
+        axis < s->axis_count ? axis_value(s, point, axis) : json_string_value(json_object_get(s->options, "machine"));
     json_t *given = json_object_get(s->root, "workload");
     json_t *load = given && !json_is_null(given) ? json_deep_copy(given) : json_object();
     if (!json_object_get(load, "operations")) json_object_set_new(load, "operations", json_integer(0));
@@ -126,8 +186,9 @@ static struct cluster *begin(const struct sweep *s, uint64_t row, struct census 
     size_t n = settings_of(s, row / s->seeds, settings);
     snprintf(seed, sizeof seed, "%" PRIu64, number);
     settings[n++] = (qrt_option){"seed", seed};
-    struct cluster_extras extras = {.wrap = census ? census_wrap : NULL, .context = census, .protocol = s->script};
-    struct cluster *c = cluster_new_with(s->protocol, settings, n, NULL, &extras, e);
+    struct cluster_extras extras = {
+        .wrap = census ? census_wrap : NULL, .context = census, .protocol = script_of(s, row / s->seeds)};
+    struct cluster *c = cluster_new_with(protocol_name(s, row / s->seeds), settings, n, NULL, &extras, e);
     if (!c) return NULL;
     qrt_status status = QRT_OK;
     if (c->config.options.runtime == RUNTIME_LIVE)
@@ -157,12 +218,11 @@ static void work(void *context, uint64_t number) {
     struct census census;
     struct error e = {0};
     uint64_t row = s->todo[number];
-    double all[MEASURES], values[COLUMNS_MAX];
+    double values[SWEEP_COLUMNS_MAX];
     struct cluster *c = begin(s, row, &census, &e);
     if (c) {
         c->class->run(c->runtime, s->length_ns, &(struct condition){0}, 0);
-        measure_all(c, &census, all);
-        for (size_t i = 0; i < s->columns; i++) values[i] = all[s->measures[i]];
+        measure_columns(c, &census, s->warmup_ns, s->measures, s->columns, values);
     }
     pthread_mutex_lock(&s->crew.lock);
     if (c) {
@@ -192,6 +252,22 @@ static qrt_status read_options(struct sweep *s, const struct fields *f) {
     return json_object_get(s->options, "seed") ? refuse_seed(f->e) : QRT_OK;
 }
 
+/* A network is too long for a table: it is shown by its name, or by its place in the list. */
+static json_t *labels_of(const char *axis, json_t *values) {
+    if (strcmp(axis, "network")) return json_incref(values);
+    json_t *labels = json_array(), *value;
+    size_t i;
+    json_array_foreach(values, i, value) {
+        json_t *network = text_to_json(json_string_value(value), json_string_length(value), 0, NULL);
+        json_t *name = json_object_get(network, "name");
+        char place[32];
+        text_format(place, sizeof place, "network %zu", i + 1);
+        json_array_append_new(labels, json_is_string(name) ? json_incref(name) : json_string(place));
+        json_decref(network);
+    }
+    return labels;
+}
+
 static qrt_status read_axis(struct sweep *s, const char *name, json_t *values, struct error *e) {
     size_t i;
     json_t *value;
@@ -201,7 +277,7 @@ static qrt_status read_axis(struct sweep *s, const char *name, json_t *values, s
         e, QRT_ETYPE, "the values of '%.60s' must be given as texts", name);
     if (!strcmp(name, "seed")) return refuse_seed(e);
     s->loaded = s->loaded || field_of(name);
-    s->axes[s->axis_count++] = (struct axis){name, values, json_array_size(values)};
+    s->axes[s->axis_count++] = (struct axis){name, values, labels_of(name, values), json_array_size(values)};
     s->points *= json_array_size(values);
     if (s->points > ROWS_MAX / s->seeds) return error_set(e, QRT_ETOOLARGE, "a sweep has at most %d runs", ROWS_MAX);
     return QRT_OK;
@@ -221,14 +297,9 @@ static qrt_status read_axes(struct sweep *s, const struct fields *f) {
 }
 
 static qrt_status read_measure(struct sweep *s, const char *name, struct error *e) {
-    uint8_t i = 0;
-    while (i < MEASURES && strcmp(name, measure_names[i])) i++;
-    if (i == MEASURES)
-        return error_set(e, QRT_ENOTFOUND, "there is no measure '%.60s'%s", name,
-                         option_hint(name, measure_names, MEASURES, ""));
-    if (i >= MEASURE_OF_CLIENTS && !s->loaded)
+    if (column_named(name, &s->measures[s->columns], e)) return e->status;
+    if (s->measures[s->columns].measure >= MEASURE_OF_CLIENTS && !s->loaded)
         return error_set(e, QRT_EINVAL, "'%s' is measured by clients: give the sweep a workload", name);
-    s->measures[s->columns] = i;
     return QRT_OK;
 }
 
@@ -247,14 +318,12 @@ static qrt_status read_columns(struct sweep *s, const struct fields *f, const ch
     size_t i;
     json_array_foreach(names, i, name) {
         if (!json_is_string(name)) return error_set(f->e, QRT_ETYPE, "a measure is given by its name");
-        if (s->columns == COLUMNS_MAX)
-            return error_set(f->e, QRT_ERANGE, "a sweep has at most %d measures", COLUMNS_MAX);
-        s->measures[s->columns] = MEASURES;
+        if (s->columns == SWEEP_COLUMNS_MAX)
+            return error_set(f->e, QRT_ERANGE, "a sweep has at most %d measures", SWEEP_COLUMNS_MAX);
+        s->measures[s->columns] = (struct column){MEASURES, 0};
         s->names[s->columns] = json_string_value(name);
-        for (uint8_t k = 0; k < MEASURES && !ours; k++)
-            if (listed(f, s->names[s->columns]) && !strcmp(s->names[s->columns], measure_names[k]))
-                s->measures[s->columns] = k;
-        qrt_status status = ours ? read_measure(s, s->names[s->columns], f->e) : QRT_OK;
+        qrt_status status =
+            ours || listed(f, s->names[s->columns]) ? read_measure(s, s->names[s->columns], f->e) : QRT_OK;
         if (status) return status;
         s->columns++;
     }
@@ -276,6 +345,16 @@ static qrt_status read_time(struct sweep *s, const struct fields *f) {
     return error_set(f->e, QRT_ERANGE, "the time of a sweep's runs lies between a nanosecond and a million seconds");
 }
 
+static qrt_status read_warmup(struct sweep *s, const struct fields *f) {
+    const json_t *given = json_object_get(f->root, "warmup");
+    if (!given) return QRT_OK;
+    if (!fault_time(given, &s->warmup_ns) || s->warmup_ns < 0 || s->warmup_ns >= s->length_ns)
+        return error_set(f->e, QRT_ERANGE, "a sweep's warmup is a time of 0 or more, and less than its time, %.6g s",
+                         (double)s->length_ns / 1e9);
+    if (s->warmup_ns && !s->loaded) warning_set("'warmup' has no effect in a sweep without a workload");
+    return QRT_OK;
+}
+
 static qrt_status read_plan(struct sweep *s, const struct fields *f) {
     json_t *plan = json_object_get(f->root, "plan");
     if (!plan || json_is_null(plan)) return QRT_OK;
@@ -284,17 +363,21 @@ static qrt_status read_plan(struct sweep *s, const struct fields *f) {
     return QRT_OK;
 }
 
-/* Rows of a protocol that only the caller knows: they are put. */
-static bool is_foreign(const struct sweep *s) {
-    return s->own && !s->script && !protocol_find(s->protocol);
+static qrt_status check_parameters(const struct sweep *s, struct error *e) {
+    for (size_t i = 0; i < s->axis_count && !s->own; i++)
+        if (is_parameter(s->axes[i].name))
+            return error_set(e, QRT_EOPTION,
+                             "'%.60s' is a parameter of a protocol of your own; for an option, write '%.60s'",
+                             s->axes[i].name, s->axes[i].name + 9);
+    return QRT_OK;
 }
 
 static qrt_status read_load(struct sweep *s, const struct fields *f) {
     json_t *given = json_object_get(f->root, "workload");
     struct workload load;
     s->loaded = s->loaded || (given && !json_is_null(given));
-    if (is_foreign(s)) return QRT_OK;
-    if (!s->script && !protocol_named(s->protocol, f->e)) return f->e->status;
+    if (is_foreign(s, 0)) return QRT_OK;
+    if (!script_of(s, 0) && !protocol_named(protocol_name(s, 0), f->e)) return f->e->status;
     qrt_status status = s->loaded ? load_of(s, 0, &load, f->e) : QRT_OK;
     if (!status && s->loaded) workload_doubt(&load);
     return status;
@@ -313,6 +396,7 @@ static qrt_status read_rows(struct sweep *s, const struct fields *f) {
 static qrt_status try_points(struct sweep *s, struct error *e) {
     struct census census;
     for (uint64_t point = s->from / s->seeds; point < s->points && point * s->seeds < s->to; point++) {
+        if (is_foreign(s, point)) continue;
         struct cluster *c = begin(s, point * s->seeds, &census, e);
         if (!c) {
             struct error why = *e;
@@ -320,8 +404,10 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
             char where[ERROR_TEXT_MAX / 2] = "";
             for (size_t i = 0; i < s->axis_count; i++)
                 at += text_format(where + at, sizeof where - at, "%s%s=%s", i ? ", " : "", s->axes[i].name,
-                                  axis_value(s, point, i));
-            return error_set(e, why.status, "%s%s%s", where, at ? ": " : "", why.text);
+                                  axis_label(s, point, i));
+            bool own = why.status == QRT_EOPTION && script_of(s, point);
+            return error_set(e, why.status, "%s%s%s%s", where, at ? ": " : "", why.text,
+                             own ? " (the axis of a parameter of your protocol is 'protocol.NAME')" : "");
         }
         cluster_free(c);
     }
@@ -332,8 +418,8 @@ static struct cluster *configure(void *context, uint64_t point) {
     const struct sweep *s = context;
     struct error e;
     qrt_option settings[OPTIONS_MAX + AXES_MAX + 2];
-    struct cluster_extras extras = {.protocol = s->script};
-    return cluster_configured(s->protocol, settings, settings_of(s, point, settings), NULL, &extras, &e);
+    struct cluster_extras extras = {.protocol = script_of(s, point)};
+    return cluster_configured(protocol_name(s, point), settings, settings_of(s, point, settings), NULL, &extras, &e);
 }
 
 /* A measure of the caller's own may use any option. */
@@ -371,18 +457,21 @@ static qrt_status read_all(struct sweep *s, const struct fields *f) {
     if (!status) status = read_axes(s, f);
     if (!status) status = read_time(s, f);
     if (!status) status = read_plan(s, f);
-    s->own = json_array_size(json_object_get(f->root, "own")) > 0;
+    bool more_columns = json_array_size(json_object_get(f->root, "own")) > 0;
+    s->own = more_columns || s->script;
+    if (!status) status = check_parameters(s, f->e);
     if (!status) status = read_load(s, f);
+    if (!status) status = read_warmup(s, f);
     if (!status) status = read_columns(s, f, "measure", true);
-    if (s->own) s->columns = 0; /* which has them all, in their order */
+    if (more_columns) s->columns = 0; /* which has them all, in their order */
     if (!status) status = read_columns(s, f, "own", false);
     if (!status && !s->columns) status = error_set(f->e, QRT_EINVAL, "a sweep needs at least one measure");
     return status ? status : read_rows(s, f);
 }
 
 struct sweep *sweep_new(struct bytes text, const struct protocol *own, struct error *e) {
-    static const char *const known[] = {"protocol", "over",    "options", "seeds", "first", "time", "plan",
-                                        "workload", "measure", "own",     "jobs",  "save",  "from", "to"};
+    static const char *const known[] = {"protocol", "over", "options", "seeds", "first", "time", "plan",  "workload",
+                                        "measure",  "own",  "jobs",    "save",  "from",  "to",   "warmup"};
     struct fields f = {.of = "sweep", .e = e};
     struct sweep *s = mem_zero(1, sizeof *s);
     s->script = own;
@@ -390,8 +479,8 @@ struct sweep *sweep_new(struct bytes text, const struct protocol *own, struct er
     qrt_status status = fields_read(&f, text, known, sizeof known / sizeof *known);
     s->root = f.root;
     if (!status) status = read_all(s, &f);
-    if (!status && !is_foreign(s)) status = try_points(s, e);
-    if (!status && !is_foreign(s)) judge_options(s);
+    if (!status) status = try_points(s, e);
+    if (!status) judge_options(s);
     if (!status) status = make_rows(s, e);
     if (!status) return s;
     sweep_free(s);
@@ -404,6 +493,7 @@ void sweep_free(struct sweep *s) {
     sweep_file_close(&s->file);
     mem_return(s->values, s->rows * s->columns * sizeof *s->values);
     mem_return(s->hashes, s->rows * sizeof *s->hashes);
+    for (size_t i = 0; i < s->axis_count; i++) json_decref(s->axes[i].labels);
     free(s->todo);
     free(s->plan);
     buffer_free(&s->text);
@@ -423,8 +513,9 @@ static void start(struct sweep *s) {
 qrt_status sweep_run(struct sweep *s, int64_t wait_ns, uint64_t *done, uint64_t *total, struct error *e) {
     uint64_t now_done;
     if (s->own)
-        return error_set(e, QRT_EINVAL,
-                         "this sweep has measures of your own: run its rows yourself, with qrt_sweep_next");
+        return error_set(
+            e, QRT_EINVAL,
+            "this sweep has a protocol or measures of your own: run its rows yourself, with qrt_sweep_next");
     if (!s->started) start(s);
     qrt_status status = crew_run(&s->crew, wait_ns, &now_done);
     if (total) *total = s->to - s->from;
@@ -456,19 +547,30 @@ qrt_status sweep_put(struct sweep *s, uint64_t row, uint64_t hash, const double 
     return QRT_OK;
 }
 
+static void skip_present(struct sweep *s) {
+    if (s->next < s->from) s->next = s->from;
+    while (s->next < s->to && s->hashes[s->next]) s->next++;
+}
+
+const char *sweep_parameter(struct sweep *s, const char *axis, struct error *e) {
+    size_t i = axis_named(s, axis);
+    if (i == s->axis_count) return error_set(e, QRT_ENOTFOUND, "the sweep has no axis '%.60s'", axis), NULL;
+    skip_present(s);
+    return s->next < s->to ? axis_value(s, s->next / s->seeds, i) : "";
+}
+
 struct cluster *sweep_next(struct sweep *s, struct sweep_run *run, struct error *e) {
     if (!s->own) {
         error_set(e, QRT_EINVAL, "this sweep runs its rows itself");
         return NULL;
     }
-    if (s->next < s->from) s->next = s->from;
-    while (s->next < s->to && s->hashes[s->next]) s->next++;
+    skip_present(s);
     if (!s->started) s->started = stopwatch_ns();
     s->ended = stopwatch_ns();
     if (s->next >= s->to) return NULL;
     s->given_row = s->next++;
-    *run = (struct sweep_run){.lasts_ns = s->length_ns};
-    for (size_t i = 0; i < s->columns; i++) run->wanted = run->wanted || s->measures[i] != MEASURES;
+    *run = (struct sweep_run){.lasts_ns = s->length_ns, .warmup_ns = s->warmup_ns, .count = s->columns};
+    memcpy(run->columns, s->measures, sizeof run->columns);
     struct cluster *c = begin(s, s->given_row, NULL, e);
     s->given = c;
     return c;
@@ -478,22 +580,25 @@ qrt_status sweep_run_row(struct sweep_run *run, struct cluster *c, int64_t slice
     if (run->measured) return QRT_OK;
     qrt_status status = cluster_run(c, run->lasts_ns, NULL, slice_ns, e);
     if (status) return status;
-    if (run->wanted && !measure_recorded(c, run->measures, e)) return e->status;
+    struct census census;
+    bool wanted = false;
+    for (size_t i = 0; i < run->count; i++) wanted = wanted || run->columns[i].measure != MEASURES;
+    if (wanted && !census_recorded(c, &census, e)) return e->status;
+    if (wanted) measure_columns(c, &census, run->warmup_ns, run->columns, run->count, run->values);
     run->measured = true;
     return QRT_OK;
 }
 
 qrt_status sweep_enter(struct sweep *s, struct cluster *c, const struct sweep_run *run, const double *values,
                        size_t count, struct error *e) {
-    double row[COLUMNS_MAX];
+    double row[SWEEP_COLUMNS_MAX];
     size_t own = 0;
-    for (size_t i = 0; i < s->columns; i++) own += s->measures[i] == MEASURES;
+    for (size_t i = 0; i < s->columns; i++) own += s->measures[i].measure == MEASURES;
     if (count != own) return error_set(e, QRT_EINVAL, "a row has %zu values of your own, not %zu", own, count);
     if (c != s->given || !run->measured)
         return error_set(e, QRT_EINVAL,
                          "only the last run that the sweep returned can be entered, and only after its end");
-    for (size_t i = 0; i < s->columns; i++)
-        row[i] = s->measures[i] == MEASURES ? *values++ : run->measures[s->measures[i]];
+    for (size_t i = 0; i < s->columns; i++) row[i] = s->measures[i].measure == MEASURES ? *values++ : run->values[i];
     s->given = NULL;
     return sweep_put(s, s->given_row, trace_hash(cluster_trace(c)), row, e);
 }
@@ -555,7 +660,7 @@ static json_t *points_value(const struct sweep *s) {
     for (uint64_t point = 0; point < s->points; point++) {
         json_t *options = json_object(), *medians = json_object();
         for (size_t i = 0; i < s->axis_count; i++)
-            json_object_set_new(options, s->axes[i].name, json_string(axis_value(s, point, i)));
+            json_object_set_new(options, s->axes[i].name, json_string(axis_label(s, point, i)));
         for (size_t i = 0; i < s->columns; i++)
             json_object_set_new(medians, s->names[i], median_value(s, point, i, room));
         json_array_append_new(list, json_pack("{s:o, s:o}", "options", options, "medians", medians));
@@ -566,6 +671,7 @@ static json_t *points_value(const struct sweep *s) {
 
 const char *sweep_report(struct sweep *s) {
     uint64_t done = 0, hash = 0;
+    bool varies = axis_named(s, "protocol") < s->axis_count;
     json_t *columns = json_array(), *over = json_array();
     for (uint64_t i = 0; i < s->rows; i++) {
         done += s->hashes[i] != 0;
@@ -573,12 +679,14 @@ const char *sweep_report(struct sweep *s) {
     }
     for (size_t i = 0; i < s->columns; i++) json_array_append_new(columns, json_string(s->names[i]));
     for (size_t i = 0; i < s->axis_count; i++)
-        json_array_append_new(over, json_pack("{s:s, s:O}", "name", s->axes[i].name, "values", s->axes[i].values));
-    json_t *root = json_pack("{s:s, s:o, s:o, s:I, s:I, s:I, s:I, s:o, s:f, s:o, s:o}", "protocol", s->protocol, "over",
-                             over, "columns", columns, "seeds", (json_int_t)s->seeds, "first", (json_int_t)s->first,
-                             "rows", (json_int_t)s->rows, "done", (json_int_t)done, "hash", hash_value(hash), "seconds",
-                             (double)(s->ended - s->started) / 1e9, "unsaved", words_value(s->file.why), "points",
-                             points_value(s));
+        json_array_append_new(over, json_pack("{s:s, s:O}", "name", s->axes[i].name, "values", s->axes[i].labels));
+    json_t *root =
+        json_pack("{s:s, s:o, s:o, s:I, s:I, s:I, s:I, s:o, s:f, s:o, s:o}", "protocol",
+                  varies ? "several protocols" : s->protocol, "over", over, "columns", columns, "seeds",
+                  (json_int_t)s->seeds, "first", (json_int_t)s->first, "rows", (json_int_t)s->rows, "done",
+                  (json_int_t)done, "hash", hash_value(hash), "seconds", (double)(s->ended - s->started) / 1e9,
+                  "unsaved", words_value(s->file.why), "points", points_value(s));
+    add_build(root);
     return dump_value(root, &s->text, 17);
 }
 
@@ -609,7 +717,7 @@ const char *sweep_csv(struct sweep *s) {
         if (!s->hashes[row]) continue;
         buffer_append(out, "\n", 1);
         for (size_t i = 0; i < s->axis_count; i++) {
-            print_cell(out, axis_value(s, row / s->seeds, i));
+            print_cell(out, axis_label(s, row / s->seeds, i));
             buffer_append(out, ",", 1);
         }
         buffer_printf(out, "%" PRIu64, s->first + row % s->seeds);

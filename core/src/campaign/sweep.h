@@ -13,12 +13,16 @@
 #include "base/status.h"
 #include "cluster/measure.h"
 
+#define SWEEP_COLUMNS_MAX 64
+
 struct sweep;
 
 struct sweep_run { /* a row that the caller runs */
-    int64_t lasts_ns;
-    bool measured, wanted; /* at its end; some column is one of these: */
-    double measures[MEASURES];
+    int64_t lasts_ns, warmup_ns;
+    bool measured; /* at its end */
+    size_t count;
+    struct column columns[SWEEP_COLUMNS_MAX];
+    double values[SWEEP_COLUMNS_MAX];
 };
 
 /* JSON as of qrt_sweep_new in quorate.h. own: a script's protocol, which outlives it; NULL: the one that the spec names. */
@@ -26,6 +30,8 @@ struct sweep *sweep_new(struct bytes spec_json, const struct protocol *own, stru
 /* Of a sweep that has columns of the caller's own, he runs the rows. The cluster of the next one that is missing, at its beginning;
  * the caller's. NULL: all are there, or, with the error, it cannot be set up. */
 struct cluster *sweep_next(struct sweep *s, struct sweep_run *run, struct error *e);
+/* The value that an axis has in the row that sweep_next gives next; "": no row is missing. NULL: there is no such axis. */
+const char *sweep_parameter(struct sweep *s, const char *axis, struct error *e);
 /* Takes it to the end of its time, and measures it there; QRT_MORE: it comes back after about slice_ns. */
 qrt_status sweep_run_row(struct sweep_run *run, struct cluster *c, int64_t slice_ns, struct error *e);
 /* That cluster, at its end. values: of the caller's own columns. */

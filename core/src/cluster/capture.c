@@ -25,6 +25,7 @@ qrt_status cluster_capture(struct cluster *c, bool own, bool shared, struct erro
     json_t *options = json_object();
     add_options(options, &cluster_option_table, o, capture_has_option);
     add_options(options, &c->config.protocol->options, c->protocol_options, capture_has_option);
+    json_object_del(options, "network");                          /* a replay has the inputs, and no links */
     if (o->disk != DISK_MEMORY) json_object_del(options, "disk"); /* whichever it is */
     json_t *root =
         json_pack("{s:s, s:i, s:s, s:s, s:b, s:o}", "quorate", version_text(), "capture", CAPTURE_FORMAT, "protocol",

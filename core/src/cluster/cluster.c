@@ -109,6 +109,17 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
     return cluster_fits(c, e);
 }
 
+static qrt_status set_network(struct cluster *c, struct error *e) {
+    struct cluster_options *o = &c->config.options;
+    if (!o->network) return QRT_OK;
+    if (o->runtime != RUNTIME_SIM)
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "network= works only in simulated clusters; in a live one, use the faults delay and loss");
+    if (!(c->config.network = network_new(o->network, e))) return e->status;
+    o->network = c->config.network->text;
+    return network_fits(c->config.network, o->nodes + o->spares, e);
+}
+
 static qrt_status set_quorum(struct cluster *c, struct error *e) {
     const struct protocol *p = c->config.protocol;
     const char *text = c->config.options.quorum;
@@ -150,7 +161,7 @@ struct cluster *cluster_configured(const char *protocol, const qrt_option *setti
     if (set_options(c, settings, count, e) || find_machine(c, machine, e) ||
         protocol_bug(c->config.protocol, c->config.options.bug, &c->config.bugs, e))
         goto fail;
-    if (cluster_caches(c, e) || cluster_spread(c, e)) goto fail;
+    if (set_network(c, e) || cluster_caches(c, e) || cluster_spread(c, e)) goto fail;
     if (watch_configure(&c->config.watch, &c->config.options, e) || set_quorum(c, e)) goto fail;
     if (c->config.options.spares) c->config.founders = (uint16_t)c->config.options.nodes;
     if (c->config.options.check) new_checkers(c);
@@ -198,6 +209,7 @@ void cluster_free(struct cluster *c) {
     bounds_free(c->bounds);
     linear_free(c->linear);
     tally_free(&c->tally);
+    network_unref(c->config.network);
     free(c->protocol_options);
     free(c->order);
     free(c->judged);
@@ -222,6 +234,7 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
     f->config.protocol_options = f->protocol_options;
     if (c->config.machine == &c->machine) f->config.machine = &f->machine;
     f->machine.name = f->machine_name;
+    network_ref(f->config.network);
     f->checkers = c->checkers ? checkers_clone(c->checkers) : NULL;
     ledger_clone(&f->proposals, &c->proposals);
     for (uint64_t i = 1; i <= f->proposals.last; i = ledger_next(&f->proposals, i)) {

@@ -1,6 +1,7 @@
 #include "cluster/measure.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/percentile.h"
 #include "cluster/values.h"
@@ -71,13 +72,15 @@ struct trace_sink census_wrap(void *context, struct trace_sink next) {
 
 /* ---- clients ---- */
 
-void serve_measure(const struct history *h, int64_t now, struct served *s) {
+void serve_measure(const struct history *h, int64_t from, int64_t now, uint8_t function, struct served *s) {
     int64_t *ends = mem_alloc((h->count + 1) * sizeof *ends), last = 0;
-    *s = (struct served){.operations = h->count, .latencies = mem_alloc((h->count + 1) * sizeof *ends)};
+    *s = (struct served){.latencies = mem_alloc((h->count + 1) * sizeof *ends)};
     for (size_t i = 0; i < h->count; i++) {
         const struct history_operation *op = &h->operations[i];
         int64_t end = op->return_ns == INT64_MAX ? now : op->return_ns;
         if (end > last) last = end;
+        if (end < from || (function && op->function != function)) continue;
+        s->operations++;
         s->failed += op->outcome == HISTORY_FAILED;
         if (op->outcome != HISTORY_OK) continue;
         s->latencies[s->ok] = history_latency(op);
@@ -85,7 +88,7 @@ void serve_measure(const struct history *h, int64_t now, struct served *s) {
     }
     times_sort(s->latencies, s->ok);
     times_sort(ends, s->ok);
-    s->time = h->count ? last - h->operations[0].invoke_ns : 0;
+    s->time = h->count ? last - (h->operations[0].invoke_ns > from ? h->operations[0].invoke_ns : from) : 0;
     ends[s->ok] = last; /* they went on asking until then */
     for (size_t i = 1; i <= s->ok; i++)
         if (ends[i] - ends[i - 1] > s->gap) s->gap = ends[i] - ends[i - 1];
@@ -94,10 +97,10 @@ void serve_measure(const struct history *h, int64_t now, struct served *s) {
 
 /* ---- all ---- */
 
-static void measure_clients(struct cluster *c, double *values) {
+static void measure_clients(struct cluster *c, int64_t from, uint8_t function, double *values) {
     static const double shares[] = {0.5, 0.99, 0.999, 1};
     struct served s;
-    serve_measure(cluster_history(c), cluster_now(c), &s);
+    serve_measure(cluster_history(c), from, cluster_now(c), function, &s);
     values[MEASURE_OPERATIONS] = (double)s.operations;
     values[MEASURE_OK] = (double)s.ok;
     values[MEASURE_FAILED] = (double)s.failed;
@@ -110,7 +113,7 @@ static void measure_clients(struct cluster *c, double *values) {
     free(s.latencies);
 }
 
-void measure_all(struct cluster *c, const struct census *t, double values[MEASURES]) {
+static void measure_nodes(struct cluster *c, const struct census *t, double values[MEASURES]) {
     int64_t without = t->without + (t->leaders ? 0 : cluster_now(c) - t->since);
     uint64_t bytes = 0, syncs = 0;
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
@@ -126,13 +129,42 @@ void measure_all(struct cluster *c, const struct census *t, double values[MEASUR
     values[MEASURE_WRITES] = (double)t->writes;
     values[MEASURE_SYNCS] = (double)syncs;
     values[MEASURE_EVENTS] = (double)cluster_trace(c)->count;
-    measure_clients(c, values);
 }
 
-bool measure_recorded(struct cluster *c, double values[MEASURES], struct error *e) {
+void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
+                     size_t count, double *values) {
+    double all[MEASURES];
+    int counted = -1; /* the function of the operations that `all` has */
+    measure_nodes(c, t, all);
+    for (size_t i = 0; i < count; i++) {
+        if (columns[i].measure == MEASURES) continue;
+        if (columns[i].measure >= MEASURE_OF_CLIENTS && columns[i].function != counted) {
+            measure_clients(c, from, columns[i].function, all);
+            counted = columns[i].function;
+        }
+        values[i] = all[columns[i].measure];
+    }
+}
+
+qrt_status column_named(const char *name, struct column *column, struct error *e) {
+    const char *dot = strchr(name, '.'), *measure = dot ? dot + 1 : name;
+    *column = (struct column){0};
+    while (column->measure < MEASURES && strcmp(measure, measure_names[column->measure])) column->measure++;
+    if (column->measure == MEASURES)
+        return error_set(e, QRT_ENOTFOUND, "there is no measure '%.60s'%s", measure,
+                         option_hint(measure, measure_names, MEASURES, ""));
+    if (!dot) return QRT_OK;
+    if (column->measure < MEASURE_OF_CLIENTS)
+        return error_set(e, QRT_EINVAL, "'%s' is not measured by kind of operation: write it alone", measure);
+    column->function = history_function_find(bytes_of(name, (size_t)(dot - name)));
+    if (column->function) return QRT_OK;
+    return error_set(e, QRT_ENOTFOUND, "'%.60s' does not begin with an operation of a workload, as 'put.%s' does", name,
+                     measure);
+}
+
+bool census_recorded(struct cluster *c, struct census *census, struct error *e) {
     const struct trace *t = cluster_trace(c);
-    struct census census;
-    census_init(&census);
+    census_init(census);
     if (trace_first(t)) {
         error_set(e, QRT_EUNSUPPORTED,
                   "measures are counted from the whole trace, of which only the events from %llu on "
@@ -140,16 +172,29 @@ bool measure_recorded(struct cluster *c, double values[MEASURES], struct error *
                   (unsigned long long)trace_first(t));
         return false;
     }
-    for (uint64_t i = 0; i < t->count; i++) on_event(&census, trace_at(t, i), i);
-    measure_all(c, &census, values);
+    for (uint64_t i = 0; i < t->count; i++) on_event(census, trace_at(t, i), i);
     return true;
 }
 
+static json_t *measure_value(double x) {
+    return x == x ? json_real(x) : json_null();
+}
+
 const char *report_measures(struct cluster *c, struct error *e) {
+    struct census census;
     double values[MEASURES];
-    if (!measure_recorded(c, values, e)) return NULL;
+    char name[64];
+    if (!census_recorded(c, &census, e)) return NULL;
+    measure_nodes(c, &census, values);
+    measure_clients(c, 0, 0, values);
     json_t *root = json_object();
-    for (size_t i = 0; i < MEASURES; i++)
-        json_object_set_new(root, measure_names[i], values[i] != values[i] ? json_null() : json_real(values[i]));
+    for (size_t i = 0; i < MEASURES; i++) json_object_set_new(root, measure_names[i], measure_value(values[i]));
+    for (uint8_t function = 1; history_function_name(function); function++) {
+        measure_clients(c, 0, function, values);
+        for (size_t i = MEASURE_P50; i <= MEASURE_MAX && values[MEASURE_OPERATIONS] > 0; i++) {
+            text_format(name, sizeof name, "%s.%s", history_function_name(function), measure_names[i]);
+            json_object_set_new(root, name, measure_value(values[i]));
+        }
+    }
     return dump_value(root, &c->text, 17);
 }

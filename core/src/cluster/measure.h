@@ -43,10 +43,18 @@ struct census { /* from the first event on */
 
 /* A cluster's struct cluster_extras.wrap, with a struct census as context. */
 struct trace_sink census_wrap(void *context, struct trace_sink next);
-/* What is not there, such as the latency where nobody was answered, is NaN. */
-void measure_all(struct cluster *c, const struct census *t, double values[MEASURES]);
-/* The same from the recorded trace. False: it was not recorded whole. */
-bool measure_recorded(struct cluster *c, double values[MEASURES], struct error *e);
+/* The same census from the recorded trace. False: it was not recorded whole. */
+bool census_recorded(struct cluster *c, struct census *t, struct error *e);
+
+struct column {
+    uint8_t measure;  /* enum measure; MEASURES: somebody else measures it */
+    uint8_t function; /* enum history_function: of these operations alone, as in "put.p99"; 0: of all */
+};
+qrt_status column_named(const char *name, struct column *column, struct error *e);
+/* A value for each column that is ours. What is not there, such as the latency where nobody was answered, is NaN. Operations that
+ * ended before `from` do not count. */
+void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
+                     size_t count, double *values);
 /* As JSON: null is what is not there. */
 const char *report_measures(struct cluster *c, struct error *e);
 
@@ -56,4 +64,5 @@ struct served { /* what clients saw */
     int64_t time;       /* from when they began to when the last operation ended */
     int64_t gap;        /* the longest time without a success after the first one */
 };
-void serve_measure(const struct history *h, int64_t now, struct served *s);
+/* Of the operations with that function (0: any) that did not end before `from`. */
+void serve_measure(const struct history *h, int64_t from, int64_t now, uint8_t function, struct served *s);

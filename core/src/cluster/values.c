@@ -63,6 +63,12 @@ void add_options(json_t *out, const struct option_table *table, const void *valu
     buffer_free(&text);
 }
 
+void add_build(json_t *report) {
+    extern const char build_commit[]; /* cmake/commit.cmake */
+    json_object_set_new(report, "version", json_string(version_text()));
+    json_object_set_new(report, "commit", json_string(build_commit));
+}
+
 void print_value(json_t *root, size_t flags, struct buffer *out) {
     char *text = text_of_json(root, flags);
     buffer_append(out, text, strlen(text));

@@ -23,3 +23,5 @@ const char *dump_value(json_t *root, struct buffer *out, int digits);
 const char *verdict_name(unsigned v); /* any qrt_verdict */
 /* One verdict after another: a violation outweighs what is unknown, and that what is in order. */
 void worsen(enum verdict *whole, enum verdict one);
+/* "version" and "commit" of this library; the commit is "" if it was not built in a Git checkout. */
+void add_build(json_t *report);

@@ -16,8 +16,9 @@
 #include "base/unicode.h"
 #include "fault/time.h"
 
-#define SHAPE_MIN 0.1 /* of Weibull and lognormal: below, and far above, means leave all bounds */
-#define SHAPE_MAX 10
+#define SHAPE_MIN 0.1 /* of Weibull: below, its mean leaves all bounds */
+#define SHAPE_MAX 1000
+#define DEVIATION_MAX 10                    /* of the logarithm of a lognormal: likewise above */
 #define DECIMAL_EXACT_NS ((int64_t)1 << 50) /* below, seconds with nine decimals in a double round back exactly */
 
 qrt_status refuse(const struct reading *r, qrt_status status, const char *format, ...) {
@@ -27,7 +28,7 @@ qrt_status refuse(const struct reading *r, qrt_status status, const char *format
     text_print(text, sizeof text, format, args);
     va_end(args);
     if (r->number) return error_set(r->e, status, "directive %zu: %s", r->number, text);
-    return error_set(r->e, status, "directive: %s", text);
+    return error_set(r->e, status, "%s: %s", r->subject ? r->subject : "directive", text);
 }
 
 /* The value as the user wrote it, for a message; cut to a readable length. */
@@ -88,7 +89,9 @@ bool fault_time(const json_t *value, int64_t *ns) {
 
 qrt_status read_time(const struct reading *r, const char *name, const json_t *value, int64_t low, int64_t high,
                      int64_t *ns) {
-    if (!fault_time(value, ns))
+    if (r->unit && json_is_number(value))
+        *ns = real_to_ns(json_number_value(value) * ((double)r->unit / 1e9));
+    else if (!fault_time(value, ns))
         return refuse_value(r, QRT_ETYPE, name, "seconds, or text with a unit (\"150ms\")", value);
     if (*ns >= low && *ns <= high) return QRT_OK;
     char wanted[96];
@@ -96,8 +99,8 @@ qrt_status read_time(const struct reading *r, const char *name, const json_t *va
     return refuse_value(r, QRT_ERANGE, name, wanted, value);
 }
 
-static qrt_status read_real(const struct reading *r, const char *name, const json_t *value, double low, double high,
-                            double *out) {
+qrt_status read_real(const struct reading *r, const char *name, const json_t *value, double low, double high,
+                     double *out) {
     char wanted[96];
     text_format(wanted, sizeof wanted, "a number between %.10g and %.10g", low, high);
     if (!json_is_number(value)) return refuse_value(r, QRT_ETYPE, name, wanted, value);
@@ -167,6 +170,7 @@ qrt_status read_distribution(const struct reading *r, const char *name, const js
     if (status) return status;
     const json_t *second = json_array_get(of, 1);
     if (d->kind == DIST_PARETO) return read_real(r, "shape of the Pareto distribution", second, 0.01, 1000, &d->shape);
+    if (d->kind == DIST_LOGNORMAL) return read_real(r, key, second, 0, DEVIATION_MAX, &d->shape);
     if (has_shape(d->kind)) return read_real(r, key, second, SHAPE_MIN, SHAPE_MAX, &d->shape);
     return read_time(r, key, second, d->kind == DIST_UNIFORM ? d->a : 0, high, &d->b);
 }

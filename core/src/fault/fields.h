@@ -13,6 +13,8 @@ struct reading {
     size_t number; /* of the directive, from 1; 0: it stands alone */
     uint16_t nodes;
     const struct plan_names *names; /* NULL: nodes are numbered from 1 on */
+    const char *subject;            /* what is read; NULL: a directive */
+    int64_t unit;                   /* ns that a time without a unit counts; 0: seconds */
 };
 
 qrt_status refuse(const struct reading *r, qrt_status status, const char *format, ...)
@@ -26,6 +28,8 @@ const char *word_text(const char *word, char out[64]); /* a user's word for a me
 
 qrt_status read_time(const struct reading *r, const char *name, const json_t *value, int64_t low, int64_t high,
                      int64_t *ns);
+qrt_status read_real(const struct reading *r, const char *name, const json_t *value, double low, double high,
+                     double *out);
 qrt_status read_integer(const struct reading *r, const char *name, const json_t *value, int64_t low, int64_t high,
                         int64_t *out);
 qrt_status read_pair(const struct reading *r, const char *name, const json_t *value, const char *wanted);

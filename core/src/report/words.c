@@ -77,6 +77,7 @@ struct words node_words(long long node) {
 struct words figure_words(const char *name, const json_t *value) {
     static const char times[] = "leaderless first_leader p50 p99 p999 max unavailable";
     struct words w = {""};
+    if (strchr(name, '.')) name = strchr(name, '.') + 1; /* "put.p99" */
     if (json_is_string(value))
         text_format(w.text, sizeof w.text, "%s", json_string_value(value));
     else if (json_is_number(value) && *name && text_lists(times, name))

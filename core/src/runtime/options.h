@@ -19,6 +19,7 @@ struct cluster_options {
     char machine[OPTION_TEXT_MAX], data[OPTION_TEXT_MAX], bug[OPTION_TEXT_MAX];
     int64_t record_last, sessions;
     int64_t message_time, processor, card;
+    const char *network; /* NULL: none; in a cluster, the text of runtime_config.network */
     int64_t delay, jitter, write, sync, disk_jitter, timeout, client_retry;
     int64_t cache_lease;
     bool curve, check;

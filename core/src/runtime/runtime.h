@@ -8,6 +8,7 @@
 #include "fault/plan.h"
 #include "node/host.h"
 #include "runtime/condition.h"
+#include "runtime/network.h"
 #include "runtime/options.h"
 
 struct complaint;
@@ -31,6 +32,7 @@ struct runtime_config {
     struct watch_config watch;
     struct quorum_rule quorum; /* of the members of one group */
     struct shards shards;
+    struct network *network; /* simulated; NULL: none. The cluster above has a reference to it */
     uint16_t founders;       /* how many it begins with, where options.spares may join them; 0: there are no spares */
     uint64_t left;           /* of these, who was replaced since, bit i - 1: node i: clients ask them no more */
     const struct plan *plan; /* may be NULL */

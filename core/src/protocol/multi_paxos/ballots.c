@@ -93,8 +93,8 @@ void multi_begin_clock(struct multi *p) {
 }
 
 static bool waited_enough(struct multi *p) {
-    int64_t t = p->options.election_timeout;
-    return silence_left(&p->silence, p->now, p->second && !p->promised ? 2 * t : t, t, &p->random) <= 0;
+    int64_t t = p->options.election_timeout, spread = p->options.election_spread ? p->options.election_spread : t;
+    return silence_left(&p->silence, p->now, p->second && !p->promised ? 2 * t : t, spread, &p->random) <= 0;
 }
 
 void multi_on_heartbeat_timer(struct multi *p) {

@@ -299,8 +299,8 @@ static qrt_status multi_fits(const void *options, uint16_t members, struct error
 #define OPTION(name, type, low, high, standard, help) \
     {#name, type, offsetof(struct multi_options, name), low, high, standard, NULL, help}
 static const struct option_spec option_specs[] = {
-    OPTION(election_timeout, OPTION_DURATION, 0.001, 3600, "150ms",
-           "a node without a leader for a random time of one to two times this starts a ballot"),
+    TIMING_OPTIONS(struct multi_options,
+           "a node without a leader for a random time of one to two times this, or of a range (150ms..155ms), starts a ballot"),
     OPTION(heartbeat_interval, OPTION_DURATION, 0.0001, 3600, "30ms",
            "time between two heartbeats, which say which nodes the sender hears; at most half the election timeout is "
            "used"),

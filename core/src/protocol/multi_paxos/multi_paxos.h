@@ -61,7 +61,7 @@ enum multi_bug {
 enum { MULTI_SERVED = 1, MULTI_LEADS = 2 };
 
 struct multi_options {
-    int64_t election_timeout, heartbeat_interval;
+    int64_t election_timeout, election_spread, heartbeat_interval;
     int64_t max_append_bytes, max_in_flight_bytes;
     int64_t max_pending, max_pending_bytes, max_reads;
     int64_t snapshot_threshold, snapshot_bytes, snapshot_interval, snapshot_keep, chunk_size;

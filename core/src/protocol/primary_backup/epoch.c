@@ -38,7 +38,8 @@ static void set_epoch(struct primary *p, uint64_t epoch, uint16_t vote) {
 
 /* Sets the timer for the rest of the election timeout; false: that is over. */
 static bool goes_on_waiting(struct primary *p) {
-    int64_t t = p->options.election_timeout, left = silence_left(&p->silence, p->now, t, t, &p->random);
+    int64_t t = p->options.election_timeout, spread = p->options.election_spread ? p->options.election_spread : t;
+    int64_t left = silence_left(&p->silence, p->now, t, spread, &p->random);
     if (left > 0) outbox_timer(p->out, PRIMARY_TIMER_ELECTION, left);
     return left > 0;
 }

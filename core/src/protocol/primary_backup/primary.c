@@ -301,8 +301,8 @@ static qrt_status primary_fits(const void *options, uint16_t members, struct err
 static const struct option_spec option_specs[] = {
     {"mode", OPTION_CHOICE, offsetof(struct primary_options, mode), 0, 0, "sync", "sync|semi-sync|async",
      "when a write is answered: all backups in sync have it, one backup has it, the primary has it"},
-    OPTION(election_timeout, OPTION_DURATION, 0.001, 3600, "150ms",
-           "a backup that hears no primary for a random time of one to two times this requests an epoch"),
+    TIMING_OPTIONS(struct primary_options,
+           "a backup that hears no primary for a random time of one to two times this, or of a range (150ms..155ms), requests an epoch"),
     OPTION(heartbeat_interval, OPTION_DURATION, 0.0001, 3600, "30ms",
            "longest time between two messages of a primary to its backups; at most half the election timeout is used"),
     OPTION(backup_timeout, OPTION_DURATION, 0.001, 3600, "100ms",

@@ -41,7 +41,7 @@ enum primary_bug {
 
 struct primary_options {
     int32_t mode;
-    int64_t election_timeout, heartbeat_interval, backup_timeout;
+    int64_t election_timeout, election_spread, heartbeat_interval, backup_timeout;
     bool check_quorum;
     int64_t max_append_bytes, max_in_flight;
     int64_t max_pending, max_pending_bytes, max_reads;

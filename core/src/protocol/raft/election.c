@@ -26,7 +26,8 @@ static void set_term(struct raft *r, uint64_t term, uint16_t vote) {
 static bool goes_on_waiting(struct raft *r) {
     int64_t t = r->options.election_timeout, least = r->full ? 3 * t : t; /* a node that has room stands first */
     if (r->second && !r->term) least = 2 * t;
-    int64_t left = silence_left(&r->silence, r->now, least, t, &r->random);
+    int64_t spread = r->options.election_spread ? r->options.election_spread : t;
+    int64_t left = silence_left(&r->silence, r->now, least, spread, &r->random);
     if (left > 0) outbox_timer(r->out, RAFT_TIMER_ELECTION, left);
     return left > 0;
 }

@@ -390,8 +390,8 @@ static int64_t raft_lease(const void *options) {
 #define OPTION(name, type, low, high, standard, help) \
     {#name, type, offsetof(struct raft_options, name), low, high, standard, NULL, help}
 static const struct option_spec option_specs[] = {
-    OPTION(election_timeout, OPTION_DURATION, 0.001, 3600, "150ms",
-           "a follower that hears no leader for a random time of one to two times this starts an election"),
+    TIMING_OPTIONS(struct raft_options,
+           "a follower that hears no leader for a random time of one to two times this, or of a range (150ms..155ms), starts an election"),
     OPTION(heartbeat_interval, OPTION_DURATION, 0.0001, 3600, "30ms",
            "longest time between two messages of a leader to its followers; at most half the election timeout is used"),
     OPTION(pre_vote, OPTION_BOOL, 0, 1, "true",

@@ -66,7 +66,7 @@ enum raft_bug {
 };
 
 struct raft_options {
-    int64_t election_timeout, heartbeat_interval;
+    int64_t election_timeout, election_spread, heartbeat_interval;
     bool pre_vote, check_quorum;
     int64_t max_append_bytes, max_in_flight, max_in_flight_bytes;
     int64_t max_pending, max_pending_bytes, max_reads;

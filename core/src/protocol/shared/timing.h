@@ -1,7 +1,16 @@
 /* Timing options that two protocols have: those of a leader who is followed as long as it is heard. */
 #pragma once
 
+#include "base/option.h"
 #include "base/status.h"
+
+/* Two rows of a protocol's options. */
+/* clang-format off */
+#define TIMING_OPTIONS(type, help) \
+    {"election_timeout", OPTION_DURATION, offsetof(type, election_timeout), 0.001, 3600, "150ms", NULL, help, NULL, "election_spread"}, \
+    {"election_spread", OPTION_DURATION, offsetof(type, election_spread), 0, 3600, "0", NULL, \
+     "the random time that is added to election_timeout is below this; 0: below election_timeout"}
+/* clang-format on */
 
 /* ns. Between half the timeout and the whole, half of it is used; from the whole on, nobody can have meant it. */
 static inline qrt_status timing_fits(int64_t heartbeat, int64_t timeout, struct error *e) {

@@ -72,15 +72,30 @@ static void send_troubled(struct sim *s, uint16_t from, uint16_t to, const uint8
         link_carry(&p, time, put, s);
 }
 
+/* Adds the network's delay to the time at which the frame leaves; false: a burst has lost it. */
+static bool cross_network(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint64_t bits,
+                          int64_t *time) {
+    if (network_loses(s->config.network, (uint64_t)s->config.options.seed, from, to, *time, bits)) {
+        sim_drop(s, from, to, QRT_DROP_LOSS, wire_id(frame));
+        return false;
+    }
+    struct distribution own = cluster_link_delay(&s->config.options);
+    *time += network_delay(s->config.network, from, to, &own, bits);
+    return true;
+}
+
 static inline __attribute__((always_inline)) void send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame,
                                                        uint32_t size, int64_t leaves) {
     struct link *l = sim_link(s, from, to);
     uint64_t bits = random_mix(l->key + l->sequence++ * 0x9e3779b97f4a7c15u);
     int64_t time = leaves;
-    if (s->delay.kind == DIST_UNIFORM)
+    if (s->delay.kind == DIST_UNIFORM) {
         time += s->delay.a + (int64_t)random_scale(bits, (uint64_t)(s->delay.b - s->delay.a) + 1);
-    else
+    } else if (!s->config.network) {
         time += distribution_draw(&s->delay, bits);
+    } else if (!cross_network(s, from, to, frame, bits, &time)) {
+        return;
+    }
     if (__builtin_expect(!faults_calm(s->faults), 0)) {
         send_troubled(s, from, to, frame, size, l, leaves, time);
         return;

@@ -98,6 +98,7 @@ struct retelling *retelling_new(const struct sim *s) {
     if (!s->calls || s->calls->lost) return NULL;
     struct retelling *r = mem_zero(1, sizeof *r);
     r->config = s->config;
+    network_ref(r->config.network);
     r->machine = *s->config.machine;
     r->config.machine = &r->machine;
     r->protocol_options = mem_copy(s->config.protocol_options, s->config.protocol->options_size);
@@ -120,6 +121,7 @@ struct retelling *retelling_new(const struct sim *s) {
 void retelling_free(struct retelling *r) {
     if (!r) return;
     calls_free(r->calls);
+    network_unref(r->config.network);
     free(r->protocol_options);
     free(r);
 }

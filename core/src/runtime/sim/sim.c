@@ -183,7 +183,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     history_init(&s->history);
     sim_capture_begin(s);
     s->calls = calls_new(config);
-    s->delay = cluster_link_delay(o);
+    if (!config->network) s->delay = cluster_link_delay(o);
     s->costly = o->message_time || o->processor || o->card;
     s->room = (uint16_t)(o->nodes + o->spares);
     s->nodes = mem_zero((size_t)s->room + 1, sizeof *s->nodes);

@@ -106,8 +106,8 @@ struct sim {
     size_t clients_busy;
     struct link *links; /* see sim_link */
     size_t link_count, link_capacity;
-    struct distribution delay;
-    struct mender *mender; /* NULL: nothing is repaired */
+    struct distribution delay; /* of every link; kind 0: the network decides */
+    struct mender *mender;     /* NULL: nothing is repaired */
     struct history history;
     struct tickets tickets;
     struct runtime_counts counts;

@@ -1,0 +1,233 @@
+/* A network from its JSON. See network.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/option.h"
+#include "base/text.h"
+#include "fault/fields.h"
+#include "runtime/network.h"
+
+#define HOUR_NS (INT64_C(3600) * 1000000000)
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+
+struct draft {
+    struct reading r;
+    struct network *n;
+    const char *names[NETWORK_REGIONS_MAX]; /* of region i + 1 */
+};
+
+static qrt_status check_fields(const struct reading *r, json_t *object, const char *const *known, size_t count) {
+    const char *name;
+    json_t *value;
+    json_object_foreach(object, name, value) {
+        size_t i = 0;
+        while (i < count && strcmp(name, known[i])) i++;
+        if (i == count) return refuse_word(r, "the field", name, known, count);
+    }
+    return QRT_OK;
+}
+
+static qrt_status read_unit(struct reading *r, const json_t *unit) {
+    if (!json_is_string(unit) || option_times(&(double){1}, 1, json_string_value(unit), &r->unit, &(struct error){0}))
+        return refuse_value(r, QRT_EINVAL, "unit", "ns, us, ms, s, min or h", unit);
+    return QRT_OK;
+}
+
+static qrt_status region_named(const struct draft *d, const char *name, uint8_t *region) {
+    if (!d->n->region_count) return refuse(&d->r, QRT_EINVAL, "there is no region '%.60s': give 'regions' too", name);
+    for (*region = 1; *region <= d->n->region_count; ++*region)
+        if (!strcmp(name, d->names[*region - 1])) return QRT_OK;
+    return refuse_word(&d->r, "the region", name, d->names, d->n->region_count);
+}
+
+/* A region may have no nodes: clients may be there. Lua writes an empty list as an empty object. */
+static qrt_status read_region(struct draft *d, const char *name, const json_t *nodes) {
+    struct network *n = d->n;
+    if (!json_is_array(nodes) && !(json_is_object(nodes) && !json_object_size(nodes)))
+        return refuse_value(&d->r, QRT_ETYPE, name, "a list of node numbers", nodes);
+    d->names[n->region_count++] = name;
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        int64_t id = 0;
+        if (read_integer(&d->r, name, json_array_get(nodes, i), 1, NETWORK_NODES_MAX, &id)) return d->r.e->status;
+        if (n->region_of[id])
+            return refuse(&d->r, QRT_EINVAL, "n%d is in '%.60s' and in '%.60s': a node has one region", (int)id,
+                          d->names[n->region_of[id] - 1], name);
+        n->region_of[id] = n->region_count;
+        if (id > n->nodes) n->nodes = (uint16_t)id;
+    }
+    return QRT_OK;
+}
+
+static qrt_status read_regions(struct draft *d, json_t *regions) {
+    const char *name;
+    json_t *nodes;
+    if (!json_object_size(regions))
+        return refuse_value(&d->r, QRT_ETYPE, "regions", "names with their nodes, such as {\"tokyo\": [1, 2]}",
+                            regions);
+    if (json_object_size(regions) > NETWORK_REGIONS_MAX)
+        return refuse(&d->r, QRT_ERANGE, "there are at most %d regions, not %zu", NETWORK_REGIONS_MAX,
+                      json_object_size(regions));
+    json_object_foreach(regions, name, nodes) if (read_region(d, name, nodes)) return d->r.e->status;
+    return QRT_OK;
+}
+
+static qrt_status read_row(struct draft *d, const char *from, json_t *row) {
+    const char *to;
+    json_t *time;
+    uint8_t a, b;
+    if (region_named(d, from, &a)) return d->r.e->status;
+    if (!json_is_object(row))
+        return refuse_value(&d->r, QRT_ETYPE, from, "regions with their round trips, such as {\"tokyo\": \"160ms\"}",
+                            row);
+    json_object_foreach(row, to, time) {
+        char what[160];
+        int64_t ns = 0;
+        text_format(what, sizeof what, "round trip from %.60s to %.60s", from, to);
+        if (region_named(d, to, &b) || read_time(&d->r, what, time, 0, HOUR_NS, &ns)) return d->r.e->status;
+        if (a != b && !ns) return refuse_value(&d->r, QRT_ERANGE, what, "above 0", time);
+        d->n->one_way[a][b] = (ns + 1) / 2;
+    }
+    return QRT_OK;
+}
+
+static qrt_status read_round_trips(struct draft *d, json_t *rows) {
+    const char *from;
+    json_t *row;
+    if (!json_is_object(rows))
+        return refuse_value(&d->r, QRT_ETYPE, "round_trips",
+                            "rows by region, such as {\"oregon\": {\"tokyo\": \"95ms\"}}", rows);
+    json_object_foreach(rows, from, row) if (read_row(d, from, row)) return d->r.e->status;
+    return QRT_OK;
+}
+
+/* A round trip that is given for one direction holds for both. */
+static qrt_status mirror_round_trips(const struct draft *d) {
+    struct network *n = d->n;
+    for (size_t a = 1; a <= n->region_count; a++)
+        for (size_t b = 1; b <= n->region_count; b++) {
+            if (a == b || n->one_way[a][b]) continue;
+            if (!n->one_way[b][a])
+                return refuse(&d->r, QRT_EINVAL,
+                              "'round_trips' lacks the pair %.60s and %.60s: give a round trip for every two regions",
+                              d->names[a - 1], d->names[b - 1]);
+            n->one_way[a][b] = n->one_way[b][a];
+        }
+    return QRT_OK;
+}
+
+static qrt_status read_clients(const struct draft *d, const json_t *given) {
+    size_t count = json_is_array(given) ? json_array_size(given) : 1;
+    if (count < 1 || count > NETWORK_REGIONS_MAX)
+        return refuse(&d->r, QRT_ERANGE, "'clients' lists 1 to %d regions, not %zu", NETWORK_REGIONS_MAX, count);
+    for (size_t i = 0; i < count; i++) {
+        const char *name = json_string_value(json_is_array(given) ? json_array_get(given, i) : given);
+        if (!name) return refuse_value(&d->r, QRT_ETYPE, "clients", "the name of a region, or a list of names", given);
+        if (region_named(d, name, &d->n->clients[d->n->client_count++])) return d->r.e->status;
+    }
+    return QRT_OK;
+}
+
+static qrt_status read_sample(const struct draft *d, const json_t *sample) {
+    size_t count = json_array_size(sample);
+    if (!json_is_array(sample) && (!json_is_object(sample) || json_object_size(sample)))
+        return refuse_value(&d->r, QRT_ETYPE, "sample", "a list of times", sample);
+    if (!count) return refuse(&d->r, QRT_EINVAL, "the sample of 'jitter' is empty: give at least one measured time");
+    if (count > NETWORK_SAMPLE_MAX)
+        return refuse(&d->r, QRT_ETOOLARGE, "the sample of 'jitter' has %zu values, and may have %d: give a part of it",
+                      count, NETWORK_SAMPLE_MAX);
+    d->n->sample = mem_alloc(count * sizeof *d->n->sample);
+    d->n->sample_count = count;
+    for (size_t i = 0; i < count; i++) {
+        char what[48];
+        text_format(what, sizeof what, "value %zu of the sample", i + 1);
+        if (read_time(&d->r, what, json_array_get(sample, i), 0, HOUR_NS, &d->n->sample[i])) return d->r.e->status;
+    }
+    return QRT_OK;
+}
+
+/* A time alone is the most of a uniform jitter, as in the option of that name. */
+static qrt_status read_jitter(const struct draft *d, const json_t *given) {
+    const json_t *sample = json_object_get(given, "sample");
+    if (json_object_get(given, "csv"))
+        return refuse(&d->r, QRT_EINVAL,
+                      "a cluster reads no CSV file: pass the network through q.Topology, q.topology or qrt_topology");
+    if (json_is_array(given)) return read_sample(d, given);
+    if (json_is_object(given) && !json_object_size(given)) return read_sample(d, given);
+    if (sample && json_object_size(given) == 1) return read_sample(d, sample);
+    if (json_is_object(given)) return read_distribution(&d->r, "jitter", given, 0, HOUR_NS, &d->n->jitter);
+    d->n->jitter.kind = DIST_UNIFORM;
+    return read_time(&d->r, "jitter", given, 0, HOUR_NS, &d->n->jitter.b);
+}
+
+static qrt_status read_end(const struct draft *d, const json_t *given, struct burst_end *end) {
+    int64_t id = 0;
+    if (json_is_string(given)) return region_named(d, json_string_value(given), &end->region);
+    qrt_status status = read_integer(&d->r, "link", given, 1, NETWORK_NODES_MAX, &id);
+    end->node = (uint16_t)id;
+    return status;
+}
+
+static qrt_status read_burst(const struct draft *d, json_t *given, struct burst *b) {
+    static const char *const known[] = {"link", "every", "lasts", "probability"};
+    const struct reading *r = &d->r;
+    const json_t *link = json_object_get(given, "link"), *probability = json_object_get(given, "probability");
+    const json_t *every = json_object_get(given, "every"), *lasts = json_object_get(given, "lasts");
+    if (check_fields(r, given, known, COUNT(known))) return r->e->status;
+    if (!every || !lasts)
+        return refuse_value(r, QRT_ETYPE, "bursts", "a list such as [{\"every\": \"10s\", \"lasts\": \"200ms\"}]",
+                            given);
+    if (read_time(r, "every", every, FAULT_PERIOD_MIN_NS, FAULT_TIME_MAX_NS, &b->every) ||
+        read_time(r, "lasts", lasts, FAULT_PERIOD_MIN_NS, HOUR_NS, &b->lasts))
+        return r->e->status;
+    b->probability = 1;
+    if (probability && read_real(r, "probability", probability, 0, 1, &b->probability)) return r->e->status;
+    if (!link) return QRT_OK;
+    if (read_pair(r, "link", link, "a list of two regions or nodes") ||
+        read_end(d, json_array_get(link, 0), &b->ends[0]))
+        return r->e->status;
+    return read_end(d, json_array_get(link, 1), &b->ends[1]);
+}
+
+static qrt_status read_bursts(const struct draft *d, json_t *given) {
+    size_t count = json_is_array(given) ? json_array_size(given) : 1;
+    if (count > NETWORK_BURSTS_MAX)
+        return refuse(&d->r, QRT_ERANGE, "'bursts' has at most %d entries, not %zu", NETWORK_BURSTS_MAX, count);
+    for (size_t i = 0; i < count; i++)
+        if (read_burst(d, json_is_array(given) ? json_array_get(given, i) : given, &d->n->bursts[d->n->burst_count++]))
+            return d->r.e->status;
+    return QRT_OK;
+}
+
+static qrt_status read_all(struct draft *d, json_t *root) {
+    static const char *const known[] = {"name", "unit", "regions", "round_trips", "clients", "jitter", "bursts"};
+    json_t *field;
+    if (!json_is_object(root)) return refuse_value(&d->r, QRT_ETYPE, "network", "an object with named fields", root);
+    qrt_status s = check_fields(&d->r, root, known, COUNT(known));
+    if (!s && (field = json_object_get(root, "name")) && !json_is_string(field))
+        s = refuse_value(&d->r, QRT_ETYPE, "name", "text", field);
+    if (!s && (field = json_object_get(root, "unit"))) s = read_unit(&d->r, field);
+    if (!s && (field = json_object_get(root, "regions"))) s = read_regions(d, field);
+    if (!s && (field = json_object_get(root, "round_trips"))) s = read_round_trips(d, field);
+    if (!s) s = mirror_round_trips(d);
+    if (!s && (field = json_object_get(root, "clients"))) s = read_clients(d, field);
+    if (!s && (field = json_object_get(root, "jitter"))) s = read_jitter(d, field);
+    if (!s && (field = json_object_get(root, "bursts"))) s = read_bursts(d, field);
+    return s;
+}
+
+struct network *network_new(const char *json, struct error *e) {
+    json_error_t why;
+    json_t *root = text_to_json(json, strlen(json), JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &why);
+    if (!root) {
+        error_set(e, QRT_EPARSE, "network: this is not JSON: %s, line %d, column %d", why.text, why.line, why.column);
+        return NULL;
+    }
+    struct draft d = {.r = {.e = e, .subject = "network"}, .n = mem_zero(1, sizeof *d.n)};
+    d.n->references = 1;
+    d.n->text = mem_copy(json, strlen(json) + 1);
+    qrt_status status = read_all(&d, root);
+    json_decref(root);
+    if (!status) return d.n;
+    network_unref(d.n);
+    return NULL;
+}

@@ -1,0 +1,101 @@
+"""A simulated network: regions and their round trips, measured jitter, and bursts of loss."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from quorate._ffi import encode, lib, library_text
+from quorate._json import read, written
+from quorate.errors import ArgumentError, NotFoundError
+
+
+class Topology:
+    """A network, for the option ``network=`` of clusters, sweeps, campaigns and comparisons.
+
+    >>> wan = q.Topology({"virginia": [1, 2], "tokyo": [3]}, {"virginia": {"tokyo": "160ms"}})
+
+    `regions` gives the nodes of each region. `round_trips` has a time for every two regions, by name as
+    above, or as a square matrix in the order of `regions`. `clients`: their region, or several to take in
+    turn; None: beside the node that they talk to. `jitter` is added to each message: a time (uniform up to
+    it), a distribution as in plans, a measured sample (a list or an array), or ``{"csv": path, "column":
+    name}``. `bursts` of loss: ``{"every": "10s", "lasts": "200ms"}``, or a list of such; see
+    docs/networks.md. `unit` is that of all times that are plain numbers. Tables show the network as `name`.
+
+    Raises ArgumentError, RangeError and the like with the reason, such as a pair without a round trip.
+    """
+
+    def __init__(
+        self,
+        regions: Mapping[str, Iterable[int]] | None = None,
+        round_trips: Any = None,
+        *,
+        clients: str | Iterable[str] | None = None,
+        jitter: Any = None,
+        bursts: Mapping[str, Any] | Iterable[Mapping[str, Any]] | None = None,
+        unit: str | None = None,
+        name: str | None = None,
+    ) -> None:
+        if hasattr(round_trips, "columns"):  # a DataFrame
+            round_trips = round_trips.to_dict("index")
+        given = {"regions": regions, "round_trips": round_trips, "clients": clients, "jitter": jitter}
+        given |= {"bursts": bursts, "unit": unit, "name": name}
+        self._text = topology_text({field: value for field, value in given.items() if value is not None})
+
+    @property
+    def regions(self) -> dict[str, list[int]]:
+        """The nodes of each region."""
+        return dict(read(self._text).get("regions", {}))
+
+    def apart(self, *names: str) -> list[list[int]]:
+        """The nodes of these regions and all others, as the groups of a partition."""
+        regions = self.regions
+        for name in names:
+            if name not in regions:
+                raise NotFoundError(f"there is no region {name!r}; there are: {', '.join(regions)}")
+        return [
+            sorted(node for name, nodes in regions.items() if (name in names) == inside for node in nodes)
+            for inside in (True, False)
+        ]
+
+    def to_json(self) -> str:
+        """As the option reads it, with the values of a CSV file."""
+        return self._text
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Topology) and self._text == other._text
+
+    def __hash__(self) -> int:
+        return hash(self._text)
+
+    def __repr__(self) -> str:
+        return f"<Topology {self._text:.200}{'...' if len(self._text) > 200 else ''}>"
+
+
+def topology_text(given: Mapping[str, Any]) -> str:
+    """The fields of a Topology as the core reads them, checked."""
+    fields = _plain(given)
+    regions, matrix = fields.get("regions"), fields.get("round_trips")
+    if isinstance(regions, dict) and isinstance(matrix, list):
+        size = len(regions)
+        if len(matrix) != size or any(not isinstance(row, list) or len(row) != size for row in matrix):
+            raise ArgumentError(f"network: 'round_trips' of {size} regions is {size} rows of {size} times")
+        fields["round_trips"] = {
+            name: {other: time for other, time in zip(regions, row, strict=True) if time is not None}
+            for name, row in zip(regions, matrix, strict=True)
+        }
+    return library_text(lib.qrt_topology(encode(written(fields))))
+
+
+def _plain(value: Any) -> Any:
+    """Arrays, ranges and tuples as lists, and paths as text."""
+    if isinstance(value, Mapping):
+        return {name: _plain(one) for name, one in value.items()}
+    if isinstance(value, os.PathLike):
+        return os.fspath(value)
+    if hasattr(value, "tolist"):
+        return value.tolist()
+    if isinstance(value, Iterable) and not isinstance(value, str | bytes):
+        return [_plain(one) for one in value]
+    return value
