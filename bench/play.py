@@ -1,16 +1,18 @@
-"""The page of `quorate play` in Chromium: size, start, touches, and memory over time.
+"""The page of `quorate play` in Chromium: size, start, touches, speed, and memory over time.
 
 ``python bench/play.py [MINUTES]``. Other programs disturb wall-clock times, so start and touches are
 reported as processor time: of the whole page until it is ready, and for a touch of the thread that draws
-it. The simulator has a thread of its own; its share of a touch is the quickest answer of 40. Then somebody
-watches a cluster for MINUTES (default: 10), and crashes and restarts a node in each. The memory is that of
-the page's objects and of the simulator.
+it. The simulator has a thread of its own; its share of a touch is the quickest answer of 40. Its speed is
+that of the quickest of 20 runs, against the same in the library. Then somebody watches a cluster for MINUTES
+(default: 10), and crashes and restarts a node in each. The memory is that of the page's objects and of the
+simulator.
 """
 
 from __future__ import annotations
 
 import sys
 import tempfile
+import time
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +37,27 @@ ANSWER = f"""(async () => {{
   }}
   return Math.min(...times);
 }})()"""
+SECONDS = 60  # of a run whose speed is measured
+SIMULATE = f"""(async () => {{
+  const began = performance.now();
+  const {{hash}} = await simulator('hash', {{run: state.run.number, t: {SECONDS}e9}});
+  return [(performance.now() - began) / 1000, hash];
+}})()"""
+
+
+def speed(browser: Browser) -> float:
+    """Of the page's simulator, as a share of the library's."""
+    options = {name: value for name, value in browser.run("state.run.setup.options").items() if value}
+    there, here = [], []
+    for _ in range(20):
+        seconds, same = browser.run(SIMULATE)
+        there.append(seconds)
+        with q.Cluster("raft", **options) as c:
+            began = time.perf_counter()
+            c.run(SECONDS)
+            here.append(time.perf_counter() - began)
+            assert c.hash == same
+    return float(min(here) / min(there))
 
 
 def spent(browser: Browser) -> Any:
@@ -66,8 +89,10 @@ def measure(browser: Browser, page: Path, minutes: int) -> None:
             continue
         browser.call("HeapProfiler.collectGarbage")
         objects = browser.call("Runtime.getHeapUsage")["usedSize"]
-        memory, events = browser.run("simulator('memory')"), browser.run("state.run.events.length")
+        memory, events = browser.run("simulator('memory')"), browser.run("state.run.count")
         print(f"minute {second // 60}: {objects / 1e6:.1f} + {memory / 1e6:.1f} MB, {events:,} events")
+    browser.run("start(state.run.setup)")
+    print(f"speed: {speed(browser):.0%} of the library's")
 
 
 def main() -> None:

@@ -25,22 +25,28 @@ def source(text: str) -> str:
     return f"'sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}'"
 
 
+def packed(data: bytes) -> str:
+    """What unpack.js turns into that data again."""
+    return base64.b64encode(gzip.compress(data, mtime=0)).decode()
+
+
 def main(wasm: str, out: str) -> None:
     """Puts it together."""
     folder = Path(__file__).with_name("page")
-    style, page = folder.joinpath("style.css").read_text(), script(PAGE)
+    style, page, unpack = folder.joinpath("style.css").read_text(), script(PAGE), script(["unpack"])
     policy = [
         "default-src 'none'",
-        f"script-src {source(page)} 'wasm-unsafe-eval'",
+        f"script-src {source(unpack)} {source(page)} 'wasm-unsafe-eval'",
         "worker-src blob:",
         f"style-src {source(style)}",
     ]
     parts = {
         "POLICY": "; ".join(policy),
         "STYLE": style,
-        "CORE": base64.b64encode(gzip.compress(Path(wasm).read_bytes(), mtime=0)).decode(),
-        "SIMULATOR": script(SIMULATOR),
-        "PAGE": page,
+        "CORE": packed(Path(wasm).read_bytes()),
+        "SIMULATOR": packed(script(SIMULATOR).encode()),
+        "PAGE": packed(page.encode()),
+        "UNPACK": unpack,
     }
     frame = folder.joinpath("page.html").read_text()
     Path(out).write_text(re.sub("@([A-Z]+)@", lambda part: parts[part[1]], frame))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import os
 import random
 import time
 from collections.abc import Iterator
@@ -16,6 +17,7 @@ from firefox import Firefox
 from quorate.cli import main
 
 PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
+RUNS = int(os.environ.get("QUORATE_PLAY_RUNS", 1))  # of each protocol
 HASH = "document.getElementById('hash').textContent"
 
 try:
@@ -79,10 +81,11 @@ def reload(browser: Browser) -> None:
     browser.wait("!window.old && document.documentElement?.dataset.ready")
 
 
+@pytest.mark.parametrize("number", range(RUNS))
 @pytest.mark.parametrize("protocol", PROTOCOLS)
-def test_one_hash_everywhere(browser: Browser, tmp_path: Path, protocol: str) -> None:
+def test_one_hash_everywhere(browser: Browser, tmp_path: Path, protocol: str, number: int) -> None:
     """Of the page, of the script that it gives, and of its address opened again."""
-    draw = random.Random(protocol)
+    draw = random.Random(f"{protocol} {number}")
     q.play(protocol, seed=draw.randrange(1000)).save(page := tmp_path / "play.html")
     browser.open(page)
     touch_at_random(browser, draw, 8)
@@ -111,11 +114,44 @@ def test_touches_of_one_instant(browser: Browser, tmp_path: Path) -> None:
     assert printed(browser.run("pythonNow()")).startswith(here)
 
 
-OVERLAPS = """[...document.querySelectorAll('.node, .client, .about > *')]
-  .map(one => one.getBoundingClientRect())
-  .filter((a, i, all) => a.width && all.some((b, k) => k < i && b.width
-    && a.left < b.right - 1 && b.left < a.right - 1
-    && a.top < b.bottom - 1 && b.top < a.bottom - 1)).length"""
+def test_long_run(browser: Browser, tmp_path: Path) -> None:
+    """The page forgets old events. If people go back to them, it shows the same as the first time."""
+    q.play().save(page := tmp_path / "play.html")
+    browser.open(page)
+    browser.run("go(20).then(() => touch({is: 'crash', node: 1})).then(() => go(25))")
+    early = settled(browser), browser.run("[$('story').innerText, $('nodes').innerText]")
+    for second in (300, 600):
+        browser.run(f"go({second}).then(() => touch({{is: 'propose', node: 2, value: 'v'}}))")
+        browser.run("go(state.s + 1)")
+        assert browser.run("state.run.events.length") < 5000
+    late, here = settled(browser), browser.run("state.s")
+    assert browser.run("state.run.count") > 10_000 and printed(browser.run("pythonNow()")).startswith(late)
+    browser.run("go(25)")
+    assert (settled(browser), browser.run("[$('story').innerText, $('nodes').innerText]")) == early
+    browser.run(f"go({here})")
+    assert settled(browser) == late and browser.errors == []
+
+
+# Words that cover other words, on the stage or in the diagram, and those beyond the window.
+OVERLAPS = """(() => {
+  const onStage = [...document.querySelectorAll('.node, .client, .about > *, .message.says text')]
+    .map(one => ({...one.getBoundingClientRect().toJSON(), text: one.textContent}));
+  const pen = $('time').getContext('2d'), corner = $('time').getBoundingClientRect(), inDiagram = [];
+  pen.strokeText = (text, x, y) => {
+    const size = pen.measureText(text), [left, top] = [corner.left + x, corner.top + y];
+    if (y < corner.height) inDiagram.push({
+      text, width: size.width, left: left - size.actualBoundingBoxLeft, top: top - 11,
+      right: left + size.actualBoundingBoxRight, bottom: top + 3});
+  };
+  drawDiagram();
+  delete pen.strokeText;
+  const all = [...onStage, ...inDiagram].filter(one => one.width);
+  const covers = (a, b) =>
+    a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1;
+  return all.flatMap((a, i) => [
+    ...all.slice(0, i).filter(b => covers(a, b)).map(b => `${a.text} | ${b.text}`),
+    ...(a.left < 0 || a.right > innerWidth || a.bottom > innerHeight ? [`${a.text} | the edge`] : [])]);
+})()"""
 
 
 @pytest.mark.parametrize("nodes", [9, 10, 17, 25])
@@ -125,11 +161,13 @@ def test_many_nodes(browser: Browser, tmp_path: Path, nodes: int) -> None:
     browser.open(page, 1280, 720)
     for at in (10, 30, 60):
         browser.run(f"go({at})")
-        assert browser.run(OVERLAPS) == 0
+        assert browser.run(OVERLAPS) == []
     for key in "07c" if nodes > 9 else "7c":
         press(browser, key)
     browser.run("turn")
     assert not browser.run("state.run.standingAt(state.s).nodes[7].up")
+    browser.run(f"touch({{is: 'cut', node: 2, to: {nodes}}})")
+    assert browser.run("document.querySelectorAll('.wire .cross').length") == 1
     assert printed(browser.run("pythonNow()")).startswith(settled(browser))
 
 
@@ -165,13 +203,14 @@ def wait(browser: Browser, condition: str, leader: int) -> None:
         if browser.run(f"{now}.some((node, i) => i && node.up && ({condition})(node, i))"):
             return
         browser.run("go(state.s + 0.2)")
+        assert browser.run(OVERLAPS) == []
     raise AssertionError(f"{condition}: {browser.run('document.body.innerText')}")
 
 
 def test_challenges(browser: Browser, tmp_path: Path) -> None:
-    """Keys alone solve each of them, and the page notices."""
+    """Keys alone solve each of them, and the page notices. On the way no words cover others."""
     q.play().save(page := tmp_path / "play.html")
-    browser.open(page)
+    browser.open(page, 1280, 720)
     assert browser.run("CHALLENGES.map(one => one.name)") == list(SOLUTIONS)
     for name, solution in SOLUTIONS.items():
         browser.run(f"chooseChallenge('{name}')")
@@ -187,6 +226,7 @@ def test_challenges(browser: Browser, tmp_path: Path) -> None:
                 press(browser, key)
                 settled(browser) if browser.run("!state.menu && !state.playing") else None
         wait(browser, "() => state.run.solved", 0)
+        assert browser.run(OVERLAPS) == []
         assert "Solved" in browser.run("document.getElementById('says').innerText"), name
     assert browser.errors == []
 

@@ -51,7 +51,7 @@ function drawBranch(pen, run, {x, y, leaves, end, above, present}) {
   pen.fillStyle = colorOf('act');
   for (const touch of run.touches) {
     const at = run.shownAt(touch.t);
-    if (at > end || at < leaves - 0.01) continue;
+    if (touch.t > run.t || at > end || at < leaves - 0.01) continue;
     pen.beginPath();
     pen.arc(x(at), y, present ? 5 : 3.5, 0, 7);
     pen.fill();

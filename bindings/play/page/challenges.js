@@ -117,7 +117,7 @@ function chooseChallenge(name) {
 }
 function judgeChallenge() {
   const {run, s, challenge} = state;
-  if (!challenge || run.solved) return;
+  if (run.solved) return;
   const standing = run.standingAt(s);
   run.solved = challenge.solved({run, standing, events: run.events.slice(0, standing.count), stopped: stopped()});
   if (run.solved) drawVerdict();

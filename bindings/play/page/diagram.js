@@ -1,9 +1,10 @@
 /* The diagram: who said what to whom, growing downwards. */
 'use strict';
 
-const SECOND = 84;
-const HEAD = 26;
-const LEFT = 88; /* pixels of a second; of the nodes' names; of the times */
+const SECOND = 84; /* pixels */
+const HEAD = 26; /* for the nodes' names */
+const LEFT = 88; /* for the times */
+const ROW = 16;
 const UNSPOKEN = ['cut', 'reconnect', 'lose', 'delay', 'promote', 'remove', 'plan']; /* touches that no node's words tell */
 
 function drawDiagram() {
@@ -18,13 +19,14 @@ function drawDiagram() {
     height,
     run,
     seen,
+    taken: [] /* where words stand */,
     from: top - 3,
     to: top + height / SECOND,
     x: node =>
       LEFT + 26 + (run.present.indexOf(node) * (width - LEFT - (crowd ? 46 : 90))) / Math.max(1, run.present.length - 1),
     y: at => HEAD + 8 + (at - top) * SECOND,
     write(text, x, y, color, bold, align = 'left') {
-      pen.font = `${bold ? '600 ' : ''}14px system-ui, sans-serif`;
+      pen.font = fontOf(bold);
       Object.assign(pen, {
         textAlign: align,
         lineJoin: 'round',
@@ -40,8 +42,8 @@ function drawDiagram() {
   pen.fillRect(0, d.y(s) + 11, width, 1.5);
   drawLives(d);
   drawArrows(d);
-  drawWords(d);
   drawTouches(d);
+  drawWords(d);
   drawMarks(d);
   if (seen > s) {
     /* what lies ahead is pale */
@@ -82,7 +84,7 @@ function drawLives({pen, run, x, y, from, to, seen, height}) {
   };
   for (let i = run.momentAt(Math.max(0, from)) + 1; i < run.moments.length && run.moments[i].s <= Math.min(seen, to); i++) {
     for (let number = run.moments[i - 1].end; number < run.moments[i].end; number++) {
-      const {node, life} = run.events[number];
+      const {node, life} = run.eventAt(number);
       if (!life || !node || life === lives[node]) continue;
       draw(node, run.moments[i].s);
       since[node] = run.moments[i].s;
@@ -136,44 +138,56 @@ function drawCross(pen, x, y, size) {
   pen.stroke();
 }
 
+/* Writes at the first of some places, [left, middle], where the words cover no others. Says whether there was one. */
+function writeAtFree(d, words, places, color, bold) {
+  const wide = widthOf(words, bold);
+  const box = places
+    .map(([left, y]) => ({left, top: y - ROW / 2, right: left + wide, bottom: y + ROW / 2}))
+    .find(one => one.left >= 0 && one.right <= d.width && one.top >= HEAD && isFree(one, d.taken));
+  if (!box) return false;
+  d.taken.push(box);
+  d.write(words, box.left, box.top + ROW / 2 + 5, color, bold);
+  return true;
+}
+
 /* What nodes do, beside their line; and the time on the left, where there is room. */
 function drawWords(d) {
   const {pen, run, x, y, from, to, seen} = d;
-  const ROW = 16;
-  const taken = run.touches.filter(touch => UNSPOKEN.includes(touch.is)).map(touch => y(run.shownAt(touch.t)));
   for (let i = run.momentAt(Math.max(0, from)); i < run.moments.length && run.moments[i].s <= Math.min(seen, to); i++) {
-    if (!run.moments[i].tells) continue;
-    const words = wordsOf(run, i);
     const at = y(run.moments[i].s);
-    if (at < HEAD + ROW / 2) continue;
-    if (words.size && !taken.some(other => Math.abs(other - at) < ROW)) {
-      d.write(inMs(run.moments[i].t).slice(0, -3), LEFT - 10, at + 5, 'dim', false, 'right');
-      taken.push(at);
-    }
-    const row = []; /* what is written in it: from where to where */
-    const free = (left, wide) => row.every(([from, to]) => left > to || left + wide < from);
-    for (const [node, {says, look}] of words) {
+    if (!run.moments[i].tells || at < HEAD + ROW / 2) continue;
+    const words = wordsOf(run, i);
+    const time = inMs(run.moments[i].t).slice(0, -3);
+    if (words.size) writeAtFree(d, time, [[Math.max(0, LEFT - 10 - widthOf(time)), at]], 'dim', false);
+    for (const node of words.keys()) {
       pen.fillStyle = colorOf('fg');
       pen.beginPath();
       pen.arc(x(node), at, 3.5, 0, 7);
       pen.fill();
-      pen.font = '600 14px system-ui, sans-serif';
-      const wide = () => pen.measureText(says.join(', ')).width;
-      const right = () => x(node) + 12 + wide() < d.width;
-      while (says.length > 1 && !right() && x(node) - 12 - wide() < LEFT) says.pop();
-      const side = right() && free(x(node) + 12, wide()) ? x(node) + 12 : x(node) - 12 - wide();
-      const left = side >= LEFT ? side : x(node) + 12;
-      const below = free(left, wide()) ? 5 : ROW + 4; /* others say something at that moment, too */
-      row.push([left, left + wide()]);
-      d.write(says.join(', '), left, at + below, look || 'fg', true);
+      d.taken.push({left: x(node) - 3, top: at - 1, right: x(node) + 3, bottom: at + 1});
+    }
+    for (const [node, {says, look}] of words) {
+      /* On its right or left, with as many phrases as have room. Lower if others say something at that moment too. */
+      const write = (text, row) => {
+        const sides = [x(node) + 12, x(node) - 12 - widthOf(text, true)].filter(left => left >= LEFT);
+        const places = sides.map(left => [left, row]);
+        return writeAtFree(d, text, places, look || 'fg', true);
+      };
+      [at, at + ROW, at + 2 * ROW].some(row => phrasesOf(says.join(', ')).some(text => write(text, row)));
     }
   }
+}
+/* The text, then with one phrase less each time, at last only its beginning. */
+function phrasesOf(text) {
+  const ends = [...text.matchAll(/, /g)].map(comma => comma.index).reverse();
+  const LONG = 24;
+  return [text, ...ends.map(end => text.slice(0, end)), ...(text.length > LONG ? [`${text.slice(0, LONG)}…`] : [])];
 }
 function wordsOf(run, i) {
   const words = new Map();
   const quiet = ['send', 'receive', 'drop', 'fault'];
-  for (let number = run.moments[i - 1]?.end ?? 0; number < run.moments[i].end; number++) {
-    const e = run.events[number];
+  for (let number = Math.max(run.first, run.moments[i - 1]?.end ?? 0); number < run.moments[i].end; number++) {
+    const e = run.eventAt(number);
     if (quiet.includes(e.kind) || !isDrawn(e.node) || e.topic === DISK || !e.says || !e.node) continue;
     if (!words.has(e.node)) words.set(e.node, {says: [], look: ''});
     const own = words.get(e.node);
@@ -200,19 +214,18 @@ function drawStory() {
 }
 
 /* What people did, where no node's words tell it. */
-function drawTouches({pen, run, y, from, to, seen, write}) {
-  let last = -99;
+function drawTouches(d) {
+  const {pen, run, y, from, to, seen} = d;
   for (const touch of run.touches) {
     const at = run.shownAt(touch.t);
-    if (at > seen || at < from || at > to) continue;
-    const row = Math.max(y(at), last + 18);
+    if (touch.t > run.t || at > seen || at < from || at > to) continue;
     pen.fillStyle = colorOf('act');
     pen.beginPath();
-    pen.arc(6, row, 5, 0, 7);
+    pen.arc(6, y(at), 5, 0, 7);
     pen.fill();
-    if (!UNSPOKEN.includes(touch.is)) continue;
-    write(saysTouch(touch), 16, row + 5, 'act', true);
-    last = row;
+    const places = [0, 1, 2, 3].map(rows => [16, y(at) + rows * ROW]);
+    if (UNSPOKEN.includes(touch.is) && y(at) > HEAD)
+      phrasesOf(saysTouch(touch)).some(text => writeAtFree(d, text, places, 'act', true));
   }
 }
 
@@ -224,7 +237,7 @@ function drawMarks({pen, run, x, y, seen, height}) {
     ['1', against],
     ['2', event],
   ]) {
-    const node = point && run.events[point.number]?.node;
+    const node = point && run.eventAt(point.number)?.node;
     const at = node && y(run.shownOf(point.number));
     if (!node || at < HEAD || at > height) continue;
     pen.fillStyle = colorOf('mark');

@@ -41,3 +41,16 @@ function canvasOf(id) {
   pen.clearRect(0, 0, width, height);
   return {canvas, pen, width, height};
 }
+
+/* How much room words take, and whether a box has it. */
+const fontOf = bold => `${bold ? '600 ' : ''}14px system-ui, sans-serif`;
+const ruler = document.createElement('canvas').getContext('2d');
+const widths = new Map();
+function widthOf(words, bold = false) {
+  const key = `${bold} ${words}`;
+  if (widths.size > 1000) widths.clear();
+  if (!widths.has(key)) widths.set(key, Object.assign(ruler, {font: fontOf(bold)}).measureText(words).width);
+  return widths.get(key);
+}
+const isFree = (box, taken) =>
+  taken.every(other => other.right <= box.left || other.left >= box.right || other.bottom <= box.top || other.top >= box.bottom);

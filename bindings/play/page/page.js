@@ -24,8 +24,8 @@ const state = {
 /* ---- the simulator's thread ---- */
 
 let simulator; /* asks it something, and promises the answer */
-function startSimulator() {
-  const address = URL.createObjectURL(new Blob([$('simulator').textContent], {type: 'text/javascript'}));
+async function startSimulator() {
+  const address = URL.createObjectURL(new Blob([await unpacked('simulator').text()], {type: 'text/javascript'}));
   const worker = new Worker(address);
   const waiting = new Map();
   let last = 0;
@@ -40,7 +40,7 @@ function startSimulator() {
       waiting.set(++last, {resolve, reject});
       worker.postMessage({id: last, ask, given});
     });
-  return simulator('load', {packed: $('core').textContent});
+  return simulator('load', {bytes: await unpacked('core').arrayBuffer()});
 }
 
 /* Simulates until so much can be shown. Two questions at a time make no sense. */
@@ -135,7 +135,7 @@ async function touchNow(x, resume) {
   const now = was.timeAt(state.s);
   const touches = [...was.touchesAt(now), {...x, t: now}];
   const news = await simulator('begin', {setup: was.setup, touches, from: was.number, now, until: now + PORTION});
-  const run = new Run(was.setup, touches);
+  const run = was.branch(touches, news.shared);
   run.number = news.run;
   const refused = news.refused.at(-1);
   if (refused) {
@@ -144,7 +144,6 @@ async function touchNow(x, resume) {
     settle();
     return play(resume);
   }
-  run.take({t: 0, bad: null, events: was.events.slice(0, news.shared)});
   run.take(news);
   if (was.seen > state.s + 0.5) state.others = [...state.others, was];
   else release(was);
@@ -155,12 +154,26 @@ async function touchNow(x, resume) {
   play(resume);
 }
 function returnTo(run, s) {
-  if (run !== state.run) {
+  inTurn(() => {
+    if (!state.others.includes(run)) return;
+    play(false);
     state.others = state.others.map(one => (one === run ? state.run : one));
-    state.run = run;
+    Object.assign(state, {run, s: Math.min(run.seen, run.end)});
     clearStage();
-  }
+  });
   return go(s);
+}
+/* Simulates the run that is shown once more, until a time that it has forgotten. */
+async function recall(s) {
+  const was = state.run;
+  const {setup, touches, seen} = was;
+  const now = was.timeAt(s);
+  const news = await simulator('begin', {setup, touches, now, until: now + PORTION});
+  const run = Object.assign(new Run(setup, touches), {number: news.run, seen});
+  run.take(news);
+  release(was);
+  Object.assign(state, {run, s: Math.min(s, run.end)});
+  clearMessages();
 }
 /* The same touches, with another option. */
 async function again(options) {
@@ -194,13 +207,21 @@ function play(on) {
   if (stops) settle();
   if (on) $('hash').textContent = '';
 }
-async function go(s) {
-  const {run} = state;
-  play(false);
-  state.goal = null;
-  await reach(run, s);
-  state.s = Math.max(0, Math.min(s, run.end));
-  settle();
+const go = s =>
+  inTurn(async () => {
+    play(false);
+    state.goal = null;
+    if (state.run.hasForgotten(s)) await recall(s);
+    await reach(state.run, s);
+    state.s = Math.max(0, Math.min(s, state.run.end));
+    settle();
+  });
+/* To an event of a report. If the run has forgotten it, the first step comes only close. */
+async function goToEvent({number, time}) {
+  const t = Math.round(time * 1e9);
+  await go(state.run.shownAt(t));
+  await reachTime(state.run, t);
+  await go(state.run.shownOf(number));
 }
 /* To where the last thing happened, or the next. */
 async function step(by) {
@@ -250,7 +271,8 @@ function draw() {
     state.shown = shown;
     drawNodes();
     drawLinks();
-    judgeChallenge();
+    if (state.challenge) judgeChallenge(); /* by all events */
+    else run.forgetBefore(s);
   }
   drawMessages();
   drawDiagram();

@@ -1,10 +1,15 @@
 /* A run as people see it: its events, and from them its messages and how its nodes stand.
  *
  * There are two clocks: `t` is the simulation's, in ns; `s` is what people see, in seconds. Where much happens a microsecond
- * has room, and a silence is short. Every event has its place in both. */
+ * has room, and a silence is short. Every event has its place in both.
+ *
+ * A run forgets events long before what is shown, so its memory does not grow. The simulator tells them again if people go back. */
 'use strict';
 
 const DISK = 'disk and timers'; /* a topic of events */
+const MARK_EVERY = 500; /* events */
+const KEPT = {events: 4000, seconds: 60}; /* at least so much stays before what is shown */
+const DRAWN = 40; /* seconds before what is shown that a picture needs */
 
 /* How many seconds a silence of so many ms takes, where a ms takes `pace` seconds; and back. A long one passes faster. */
 const LONG = 1.5;
@@ -87,6 +92,7 @@ class Standing {
 class Run {
   constructor(setup, touches) {
     Object.assign(this, {setup, touches, nodes: +setup.options.nodes, number: 0, t: 0, seen: 0, bad: null});
+    this.first = 0; /* the number of the first event that is not forgotten */
     this.events = [];
     this.moments = [{t: 0, s: 0, end: 0, tells: false, pace: 0.007}]; /* an instant: events up to number `end` */
     this.messages = [];
@@ -95,11 +101,61 @@ class Run {
     this.paused = new Set(); /* nodes */
     this.guests = new Set(); /* nodes without a vote */
     this.present = allNodes(this.nodes); /* ids of all nodes that there ever are, and of the clients that do something */
-    this.standings = [new Standing(this.nodes)];
+    this.standing = new Standing(this.nodes); /* after the last event */
+    this.marks = [this.copyState()]; /* between two instants */
     this.leaders = []; /* moments in which somebody was elected */
+  }
+  get count() {
+    return this.first + this.events.length;
+  }
+  eventAt(number) {
+    return this.events[number - this.first];
   }
   get elected() {
     return this.leaders.map(moment => moment.s);
+  }
+
+  /* ---- the past ---- */
+
+  /* What the next event builds on, as this run or one of its marks has it. */
+  copyState({standing, said, paused, guests, present} = this) {
+    return {standing: standing.clone(), said: new Map(said), paused: new Set(paused), guests: new Set(guests), present};
+  }
+  /* A run with other touches, which has the first `shared` events of this one. */
+  branch(touches, shared) {
+    const run = new Run(this.setup, touches);
+    const mark = this.marks.findLast(one => one.standing.count <= shared);
+    const {count} = mark.standing;
+    if (count) {
+      Object.assign(run, this.copyState(mark), {first: this.first, events: this.events.slice(0, count - this.first)});
+      run.marks = this.marks.filter(one => one.standing.count <= count);
+      run.moments = this.moments.filter(moment => moment.end <= count);
+      run.leaders = this.leaders.filter(moment => moment.end <= count);
+      run.messages = this.messages
+        .filter(message => message.sent < count)
+        .map(message => (message.got < count ? message : {...message, got: Infinity, arrived: null, lost: ''}));
+      for (const message of run.messages) if (!message.arrived) run.underWay.set(`#${message.name}`, message);
+    }
+    for (let number = count; number < shared; number++) run.event(this.eventAt(number));
+    return run;
+  }
+  /* Of what is long before s, only the moments of elections and touches stay: the line below the diagram shows them. */
+  forgetBefore(s) {
+    const shown = this.moments[this.momentAt(s)].end;
+    const most = Math.min(shown - KEPT.events, this.moments[this.momentAt(s - KEPT.seconds)].end);
+    const first = this.marks.findLast(one => one.standing.count <= most)?.standing.count;
+    if (!(first > this.first)) return;
+    const touched = (from, to) => this.touches.some(touch => touch.t >= from.t && touch.t < to.t);
+    this.moments = this.moments.filter(
+      (moment, i, all) => !i || moment.end >= first || this.leaders.includes(moment) || touched(all[i - 1], all[i + 1]),
+    );
+    this.messages = this.messages.filter(message => message.got >= first);
+    this.marks = this.marks.filter(one => one.standing.count >= first);
+    this.events = this.events.slice(first - this.first);
+    this.first = first;
+  }
+  hasForgotten(s) {
+    return this.first > 0 && this.moments[this.momentAt(s - DRAWN)].end < this.first;
   }
 
   /* ---- what the simulator says ---- */
@@ -111,7 +167,9 @@ class Run {
   }
   event(e) {
     const last = this.moments.at(-1);
-    const number = this.events.push(e) - 1;
+    const number = this.count;
+    if (e.t > last.t && number >= this.marks.at(-1).standing.count + MARK_EVERY) this.marks.push(this.copyState());
+    this.events.push(e);
     const news =
       e.kind === 'receive' || e.kind === 'drop'
         ? this.underWay.get(e.message)?.fresh
@@ -142,6 +200,7 @@ class Run {
     if (e.kind === 'pause') this.paused.add(e.node);
     if (['resume', 'crash', 'start'].includes(e.kind)) this.paused.delete(e.node);
     moment.pace = this.pace();
+    this.standing.take(e);
   }
   /* Time passes slowly while something new is under way, and fast while nothing is. */
   pace() {
@@ -189,7 +248,7 @@ class Run {
     return last.s + secondsOf((this.t - last.t) / 1e6, last.pace);
   }
   get full() {
-    return this.events.length >= EVENTS_MAX;
+    return this.count >= EVENTS_MAX;
   }
   /* The number of the last moment that is shown at s. */
   momentAt(s) {
@@ -221,13 +280,10 @@ class Run {
 
   standingAt(s) {
     const count = this.moments[this.momentAt(s)].end;
-    const kept = this.standings.findLast(one => one.count <= count);
+    const kept = this.marks.findLast(one => one.standing.count <= count).standing;
     let standing = this.latest;
     if (!standing || standing.count > count || standing.count < kept.count) standing = kept.clone();
-    while (standing.count < count) {
-      standing.take(this.events[standing.count]);
-      if (standing.count % 500 === 0 && standing.count > this.standings.at(-1).count) this.standings.push(standing.clone());
-    }
+    while (standing.count < count) standing.take(this.eventAt(standing.count));
     return (this.latest = standing);
   }
   get members() {
@@ -244,7 +300,7 @@ class Run {
   cutsAt(t) {
     const cuts = new Set();
     for (const x of this.touchesAt(t)) {
-      const link = x.to ? [x.node, x.to].sort().join(' ') : `${x.node} any`;
+      const link = x.to ? [x.node, x.to].sort((a, b) => a - b).join(' ') : `${x.node} any`;
       if (x.is === 'cut') cuts.add(link);
       if (x.is === 'reconnect') cuts.delete(link);
       for (const directive of x.is === 'plan' ? JSON.parse(x.value).directives : []) {
@@ -256,7 +312,7 @@ class Run {
   }
 }
 
-/* The place of the first that suits, in a list where all behind it do too. */
+/* The position of the first element that suits, in a list where all later ones do too. */
 function firstOf(list, suits) {
   let low = 0;
   let high = list.length;

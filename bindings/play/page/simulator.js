@@ -151,10 +151,8 @@ class SimulatedRun {
 
 /* What the page can ask. `run` is a number. */
 const answers = {
-  async load({packed}) {
-    const bytes = Uint8Array.from(atob(packed), c => c.charCodeAt(0));
-    const unpacked = new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip'));
-    core = await loadCore(await new Response(unpacked).arrayBuffer());
+  async load({bytes}) {
+    core = await loadCore(bytes);
     return core.protocols();
   },
   /* A run, simulated until `until`; violations from before `now` do not stop it. What it has in common with the run

@@ -369,23 +369,11 @@ function placeFor(words, x, y, taken, dot) {
     const [left, top] = sides[side];
     const box = {left, top, right: left + wide, bottom: top + HIGH};
     const inside = left >= 0 && top >= 0 && box.right <= stage.width && box.bottom <= stage.height;
-    const free = taken.every(
-      other => other.right <= left || other.left >= box.right || other.bottom <= top || other.top >= box.bottom,
-    );
-    if (!inside || !free) continue;
+    if (!inside || !isFree(box, taken)) continue;
     dot.side = side;
     return box;
   }
   return null;
-}
-const widths = new Map();
-const ruler = document.createElement('canvas').getContext('2d');
-function widthOf(words) {
-  if (!widths.has(words)) {
-    ruler.font = '14px system-ui, sans-serif';
-    widths.set(words, ruler.measureText(words).width);
-  }
-  return widths.get(words);
 }
 
 /* The message at the pointer waits for the hand that reaches for it. */

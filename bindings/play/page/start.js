@@ -8,7 +8,4 @@
   requestAnimationFrame(frame);
   if (at === null) play(true);
   document.documentElement.dataset.ready = Math.round(performance.now());
-})().catch(error => {
-  document.body.textContent = `This page cannot be shown: ${error.message}`;
-  throw error;
-});
+})().catch(giveUp);

@@ -69,7 +69,7 @@ function saysViolation(property, mistake) {
         class: 'mark',
         title: point.says,
         'aria-label': `event ${number}: ${point.says}`,
-        onclick: () => go(state.run.shownOf(point.number)),
+        onclick: () => goToEvent(point),
       },
       number,
     );

@@ -1,0 +1,17 @@
+/* The only script that is not compressed: it unpacks the page's script, which the page's policy allows by its hash. */
+'use strict';
+
+function unpacked(id) {
+  const bytes = Uint8Array.from(atob(document.getElementById(id).textContent), c => c.charCodeAt(0));
+  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream('gzip')));
+}
+function giveUp(error) {
+  document.body.textContent = `This page cannot be shown: ${error.message}`;
+  throw error;
+}
+
+(async () => {
+  const script = document.createElement('script');
+  script.textContent = await unpacked('page').text();
+  document.body.append(script);
+})().catch(giveUp);
