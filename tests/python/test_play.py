@@ -35,7 +35,8 @@ def browser() -> Iterator[Browser]:
 
 
 def settled(browser: Browser) -> str:
-    """The hash that the page shows, once it stands still."""
+    """The hash that the page shows, once it has done what it was asked and stands still."""
+    browser.run("turn.then(() => play(false))")
     while not (text := browser.run(HASH)):
         time.sleep(0.002)
     return text.split()[1].rstrip(",")
@@ -224,7 +225,8 @@ def test_challenges(browser: Browser, tmp_path: Path) -> None:
                 continue
             for key in step.replace("L", str(leader)):
                 press(browser, key)
-                settled(browser) if browser.run("!state.menu && !state.playing") else None
+                if not browser.run("Boolean(state.menu)"):
+                    settled(browser)
         wait(browser, "() => state.run.solved", 0)
         assert browser.run(OVERLAPS) == []
         assert "Solved" in browser.run("document.getElementById('says').innerText"), name

@@ -189,12 +189,14 @@ async function again(options) {
   play(true);
 }
 /* Beyond a violation, to the next. */
-async function goOn() {
-  const {run} = state;
-  run.take(await simulator('goOn', {run: run.number}));
-  settle();
-  play(true);
-}
+const goOn = () =>
+  inTurn(async () => {
+    const {run} = state;
+    if (!run.bad) return; /* it was asked twice */
+    run.take(await simulator('goOn', {run: run.number}));
+    settle();
+    play(true);
+  });
 
 /* ---- time ---- */
 
