@@ -1,107 +1,64 @@
--- The register of Attiya, Bar-Noy and Dolev: node 1 writes, all nodes read, and a majority is enough for both.
+-- The register of Attiya, Bar-Noy and Dolev (ABD): any node reads and writes, and a majority is enough.
 local q = require "quorate"
 
--- Every node stores the newest write that it has heard of, with its number. Clients of campaigns propose texts. Here
--- every second request of a client writes its text; the others read.
-local Register = { name = "Register", judged_by = "", writes_back = true } -- the property below judges it
+local NOTHING = { time = 0, tie = 0 } -- a write is a timestamp and a value
 
-function Register:on_start()
-   local stored = self.stored or { number = 0, value = "", requests = {} }
-   self.state = { number = stored.number, value = stored.value, requests = stored.requests, asked = {} }
+local function newer(a, b)
+   return a.time > b.time or a.time == b.time and a.tie > b.tie
 end
 
-function Register:on_propose(value, ticket)
-   local state, session, sequence = self.state, self:session(), self:sequence()
-   if sequence % 2 == 0 then
-      return self:ask("read", ticket, state.number, state.value)
-   elseif self.id ~= 1 then
-      return self:refuse(ticket, 1)
-   end
-   local known = state.requests[session] or { 0, 0 }
-   if sequence > known[1] then -- else the request has arrived before: it keeps its number
-      known = { sequence, state.number + 1 }
-      state.requests[session] = known
-   end
-   if sequence == known[1] then
-      self:ask("write", ticket, known[2], value)
-   end
+-- An operation has two rounds: find the newest write at a majority, then store one at a majority.
+local Register = { name = "Register", writes_back = true }
+
+function Register:on_start() self.state = { newest = self.stored or NOTHING, rounds = {} } end
+
+function Register:on_read(ticket) self:begin("read", ticket, nil, NOTHING) end
+
+function Register:on_write(value, ticket) self:begin("write", ticket, value, NOTHING) end
+
+function Register:begin(why, ticket, value, write)
+   local name = self:random(1 << 48) -- tickets repeat after a restart, and late answers may arrive
+   local newest = self:store(write)
+   self.state.rounds[name] = { why = why, ticket = ticket, value = value, newest = newest, heard = {}, n = 1 }
+   self:send_all { "ask", name, write }
 end
 
--- Sends a write to all nodes, which store it if it is newer, and answer with the newest that they know.
-function Register:ask(why, ticket, number, value)
-   self:store(number, value)
-   local question = self:random(1 << 48) -- tickets repeat after a restart, and late answers may still arrive
-   self.state.asked[question] = { why = why, ticket = ticket, number = number, value = value, heard = {} }
-   self:send_all { "ask", question, number, value }
-end
-
-function Register:store(number, value)
-   local state = self.state
-   if number > state.number then
-      state.number, state.value = number, value
-      self:persist { number = number, value = value, requests = state.requests }
+function Register:store(write)
+   if newer(write, self.state.newest) then
+      self.state.newest = write
+      self:persist(write)
    end
+   return self.state.newest
 end
 
 function Register:on_message(sender, message)
-   local kind, question, number, value = table.unpack(message)
-   local asked = self.state.asked[question]
+   local kind, name, write = table.unpack(message)
+   local round = self.state.rounds[name]
    if kind == "ask" then
-      self:store(number, value)
-      self:send(sender, { "answer", question, self.state.number, self.state.value })
-   elseif asked then
-      self:hear(sender, question, asked, number, value)
-   end
-end
-
-function Register:hear(sender, question, asked, number, value)
-   local heard = 1 -- itself
-   if asked.why == "read" and number > asked.number then
-      asked.number, asked.value = number, value
-   end
-   asked.heard["n" .. sender] = true
-   for _ in pairs(asked.heard) do
-      heard = heard + 1
-   end
-   if 2 * heard <= #self.peers + 1 then
-      return
-   end
-   self.state.asked[question] = nil
-   if asked.why == "read" and self.writes_back then -- so that no later read misses it
-      return self:ask("write back", asked.ticket, asked.number, asked.value)
-   end
-   self:decide(asked.why == "write" and 0 or asked.ticket, asked.value, { ballot = asked.number })
-   self:reply(asked.ticket, asked.value)
-end
-
--- Answers reads at once, without the second round.
-local Forgetful = { name = "Forgetful" }
-for name, field in pairs(Register) do
-   Forgetful[name] = Forgetful[name] or field
-end
-Forgetful.writes_back = false
-
--- A read returns the newest value that a client knew when it began, or a newer one.
-local function no_older_value(run)
-   local newest, begun, trace = 0, {}, run.cluster.trace
-   local nodes, kinds, names = trace.node, trace.kind, trace.kinds
-   local terms, indexes, links = trace.term, trace.index, trace.link
-   for i = 1, #trace do
-      local kind = names[kinds[i]]
-      if kind == "propose" then
-         begun[nodes[i] .. "/" .. links[i]] = newest
-      elseif kind == "decide" then
-         local least = begun[nodes[i] .. "/" .. indexes[i]] or 0 -- a write has index 0
-         assert(terms[i] >= least, ("n%d read write %d, but %d was known"):format(nodes[i], terms[i], least))
-         newest = math.max(newest, terms[i])
+      self:send(sender, { "answer", name, self:store(write) })
+   elseif round and not round.heard["n" .. sender] then
+      round.heard["n" .. sender], round.n = true, round.n + 1
+      round.newest = newer(write, round.newest) and write or round.newest
+      if 2 * round.n > #self.peers + 1 then
+         self.state.rounds[name] = nil
+         self:finish(round.why, round.ticket, round.value, round.newest)
       end
    end
 end
 
-local properties = { ["no-older-value"] = no_older_value }
-print(q.grade(Register, { seeds = 30, events = 300, properties = properties }))
-local found = q.campaign {
-   protocol = Forgetful, seeds = 30, events = 300, properties = properties,
-   workload = { clients = 8, think = "20ms", operations = 300 },
-}
-print("without the second round: " .. found.violations[1].text)
+function Register:finish(why, ticket, value, newest)
+   if why == "write" then
+      self:begin("store", ticket, nil, { time = newest.time + 1, tie = self:random(1 << 48), value = value })
+   elseif why == "read" and self.writes_back then -- so that no later read misses it
+      self:begin("store", ticket, newest.value, newest)
+   else
+      self:reply(ticket, why == "read" and newest.value or value)
+   end
+end
+
+print(q.grade(Register, { seeds = 10, events = 300 }))
+Register.writes_back = false
+local c <close> = q.cluster { protocol = Register, nodes = 5 }
+c:loss(0.3)
+c:load { operations = 1000, mix = { read = 9, write = 1 }, timeout = "5ms" }
+print("if reads do not write back: " .. c:check().properties[1].text)

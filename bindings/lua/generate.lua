@@ -244,6 +244,8 @@ local function write_pusher(name, fields)
       local code = push(f, "s->" .. f.name)
       if f.type == "char" then
          code = "lua_pushstring(L, s->$name);"
+      elseif STANDARD[name .. "." .. f.name] == "NULL" then
+         code = "s->$name ? (void)lua_pushlstring(L, (const char *)s->$name, s->$size) : lua_pushnil(L);"
       elseif f.type == "uint8_t" and f.stars == 1 then
          code = 'lua_pushlstring(L, s->$name ? (const char *)s->$name : "", s->$size);'
       elseif f.stars > 0 or header.structs[f.type] then

@@ -708,6 +708,9 @@ QRT_API void qrt_ctx_note(qrt_ctx *x, uint8_t kind, uint8_t detail, uint16_t pee
  * twice remembers them. Session 0: the caller of qrt_cluster_propose, which sends nothing again. */
 QRT_API uint64_t qrt_ctx_session(const qrt_ctx *x);
 QRT_API uint64_t qrt_ctx_sequence(const qrt_ctx *x);
+/* Within propose, if judged_by names operations ("read write cas"): a client's operation on the register; 0: a proposal. Answer
+ * QRT_OK, a read with the value; QRT_ENOTFOUND: nothing was written yet; QRT_ECAS: the register has another value. */
+QRT_API qrt_status qrt_ctx_command(const qrt_ctx *x, qrt_command *command);
 /* Within message: no correct node sends these bytes. The message counts as dropped. */
 QRT_API void qrt_ctx_reject(qrt_ctx *x);
 QRT_API uint64_t qrt_ctx_random(qrt_ctx *x);              /* 64 bits of the node's own random stream */
@@ -723,9 +726,10 @@ QRT_API uint64_t qrt_hash(const uint8_t *data,
  * This struct has no size field and never grows. New callbacks will come with a new struct and a new function. */
 typedef struct qrt_script {
     const char *name;
-    const char *judged_by;   /* names of checkers, or of protocols whose checkers to use; NULL: "consensus" */
-    const char *fault_model; /* the faults that it tolerates: JSON with the fields of qrt_protocols, or NULL */
-    void *context;           /* passed to every callback */
+    const char *judged_by; /* names of checkers, or of protocols whose checkers to use; NULL: "consensus" */
+    const char
+        *fault_model; /* the faults that it tolerates: JSON with the fields of qrt_protocols and "byzantine", or NULL */
+    void *context;    /* passed to every callback */
     /* Makes a node and returns its number, or 0 if it cannot. peers: the other members. */
     uint64_t (*create)(void *context, uint16_t id, const uint16_t *peers, size_t count);
     void (*destroy)(void *context, uint64_t node);

@@ -2,6 +2,7 @@
 --- comparisons and benchmarks.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local node = require "quorate.node"
 local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
 local plan = require "quorate.plan"
@@ -89,10 +90,12 @@ end
 function campaign.run(given, progress)
    local spec, own = spec_of(given), nil
    local class = type(spec.protocol) == "table" and spec.protocol or nil
-   if class or spec.properties then
-      own = ownruns.new(class, spec.properties, spec.grade and spec)
+   local byzantine = spec.byzantine
+   spec.byzantine = nil
+   if class or spec.properties or byzantine then
+      own = ownruns.new(node.mixed(class, byzantine), spec.properties, spec.grade and spec)
       spec.protocol, spec.properties = class and own.driver.name or spec.protocol, nil
-      spec.code = not spec.grade and owncode.code(class, own.names, own.functions) or nil
+      spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine) or nil
    end
    local made <close>, message, name = start(spec, own)
    if not made then

@@ -454,8 +454,9 @@ end
 function cluster.new(given)
    arguments.is(given, "table nil", "options are named: cluster { protocol = \"raft\", nodes = 5 }, not a")
    local options = arguments.copy(given)
-   local protocol, own, repair = options.protocol or "raft", options.machine, options.repair
-   options.protocol = nil
+   local protocol = scripts.mixed(options.protocol or "raft", options.byzantine)
+   local own, repair = options.machine, options.repair
+   options.protocol, options.byzantine = nil, nil
    options.repair = type(repair) == "function" and "ask" or repair
    local made, message, name
    if type(protocol) == "table" then

@@ -46,7 +46,7 @@ function grading.grade(class, named)
    end
    wanted.properties = ownruns.names(named.properties)
    for name in pairs(type(class) == "table" and class or {}) do
-      if type(name) == "string" and name:find "^on_" and not core.Node[name] then
+      if type(name) == "string" and name:find "^on_" and not node.HANDLERS[name] then
          table.insert(wanted.unheard, name)
       end
    end

@@ -51,8 +51,17 @@ function Base:persist(value)
    self:_persist(encode(value, "the persisted value"))
 end
 
+--- Whether clients read and write it, and propose nothing.
+local function is_register(class)
+   return (class.on_read or class.on_write or class.on_cas) and class.on_propose == Base.on_propose
+end
+
 function Base:reply(ticket, text, named)
-   answer(self, ticket, OK, nil, named and named.term or 0, named and named.index or 0, text or "")
+   local status = OK
+   if (text == nil or type(text) == "boolean") and is_register(self) then -- of an operation
+      status, text = text and OK or text == nil and core.status.enotfound or core.status.ecas, nil
+   end
+   answer(self, ticket, status, nil, named and named.term or 0, named and named.index or 0, text or "")
 end
 
 function Base:fail(ticket, text)
@@ -133,6 +142,11 @@ local STARTS = { "format", "recovered", "wiped", "damaged" }
 
 local node = {}
 
+node.HANDLERS = {
+   on_start = true, on_message = true, on_timer = true, on_propose = true, on_opinion = true,
+   on_read = true, on_write = true, on_cas = true,
+}
+
 --- Calls the user's code, and drops what it prints.
 function node.quietly(call, ...)
    local heard = print
@@ -162,7 +176,7 @@ end
 local function validate(class)
    arguments.is(class, "table", "a protocol is a name, or a table with on_message and its like, not a")
    local any = false
-   for _, name in ipairs { "on_start", "on_message", "on_timer", "on_propose", "on_opinion" } do
+   for _, name in ipairs(arguments.names(node.HANDLERS)) do
       any = any or class[name] ~= nil
       arguments.is(class[name], "function nil", "a protocol's " .. name .. " is a function, not a")
    end
@@ -172,17 +186,75 @@ local function validate(class)
    end
 end
 
+--- Its fault model with the ids of its Byzantine nodes, and whether any node wants the opinions of its detector.
+local function model_of(class)
+   local model, opinion = class.fault_model or {}, class.on_opinion ~= Base.on_opinion
+   local byzantine = class.byzantine or {}
+   for id, other in pairs(type(byzantine) == "table" and byzantine or { byzantine }) do
+      arguments.need(math.type(id) == "integer" and type(other) == "table",
+         "byzantine maps ids of nodes to protocols, such as { [4] = Liar }")
+      validate(other)
+      opinion = opinion or other.on_opinion ~= Base.on_opinion
+   end
+   if next(byzantine) then
+      model = arguments.copy(model)
+      model.byzantine = arguments.names(byzantine)
+   end
+   return model, opinion
+end
+
+--- Calls the handler of a proposal, or of a register's operation.
+local function propose(own, ticket, value)
+   local command = is_register(own) and own:_command()
+   if not command or command.operation == 0 then
+      own:on_propose(value, ticket)
+   elseif command.operation == core.operation.read then
+      own:on_read(ticket)
+   elseif command.operation == core.operation.write then
+      own:on_write(command.value, ticket)
+   else
+      own:on_cas(command.expected, command.value, ticket)
+   end
+end
+
+--- The protocol with these Byzantine nodes; without any, the protocol itself.
+function node.mixed(class, byzantine)
+   if byzantine == nil then
+      return class
+   end
+   arguments.need(type(class) == "table",
+      "byzantine needs a protocol of your own; the fault `lie` falsifies messages of a built-in protocol")
+   validate(class)
+   local mixed = setmetatable(arguments.copy(class), getmetatable(class))
+   mixed.byzantine = byzantine
+   return mixed
+end
+
+--- The history judges a register; checkers of decisions do only if its table names them.
+local function judged_by(class)
+   if not is_register(class) then
+      return class.judged_by or "consensus"
+   end
+   local words = {}
+   for _, name in ipairs { "read", "write", "cas" } do
+      words[#words + 1] = class["on_" .. name] and name
+   end
+   words[#words + 1] = class.judged_by ~= "" and class.judged_by or nil
+   return table.concat(words, " ")
+end
+
 --- What the C side calls, see callback.c; it holds the nodes by number. copied: makes a protocol of its own for each
 --- node.
 function node.driver(class, copied)
    validate(class)
    local made, instance = 0, { __index = class }
+   local model, opinion = model_of(class)
    local driver = {
       class = class,
       name = type(class.name) == "string" and class.name or "script",
-      judged_by = class.judged_by or "consensus",
-      fault_model = core.json_encode(class.fault_model or {}, true),
-      opinion = class.on_opinion ~= Base.on_opinion, -- whether it is told of these
+      judged_by = judged_by(class),
+      fault_model = core.json_encode(model, true),
+      opinion = opinion, -- whether it is told of these
       tracebacks = {},
       latest = {}, -- the number of the node made last, by id
    }
@@ -190,8 +262,9 @@ function node.driver(class, copied)
    function driver.create(id, peers)
       made = made + 1
       driver.latest[id] = made
-      driver[made] = setmetatable({ id = id, peers = peers, state = decode(encode(class.state, "state")) },
-         copied and { __index = copied(class) } or instance)
+      local liar = class.byzantine and class.byzantine[id]
+      driver[made] = setmetatable({ id = id, peers = peers, state = decode(encode((liar or class).state, "state")) },
+         liar and { __index = liar } or copied and { __index = copied(class) } or instance)
       return made
    end
 
@@ -208,7 +281,7 @@ function node.driver(class, copied)
    end
 
    function driver.on_propose(number, ticket, value)
-      driver[number]:on_propose(value, ticket)
+      propose(driver[number], ticket, value)
    end
 
    --- The state as bytes. Raises an error that names a field outside `self.state`, which would not be saved.

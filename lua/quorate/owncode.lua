@@ -1,6 +1,7 @@
 --- Finds code of your own again when a run of it is repeated: by the file that returns it.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local node = require "quorate.node"
 
 local owncode = {}
 
@@ -40,12 +41,23 @@ local function place_of(name, thing)
 end
 
 --- The entry about your own code in a run file.
-function owncode.code(class, names, functions)
-   local places = {}
+function owncode.code(class, names, functions, byzantine)
+   local places, liars, entry_of = {}, {}, {}
    for i, name in ipairs(names) do
       places[i] = place_of(name, functions[name])
    end
-   return { language = "lua", protocol = class and place_of(class.name or "script", class), properties = places }
+   for _, id in ipairs(arguments.names(byzantine or {})) do
+      local liar = byzantine[id]
+      if not entry_of[liar] then
+         entry_of[liar] = place_of(rawget(liar, "name") or "n" .. id, liar)
+         liars[#liars + 1] = entry_of[liar]
+      end
+      entry_of[liar].nodes = (entry_of[liar].nodes and entry_of[liar].nodes .. " " or "") .. id
+   end
+   return {
+      language = "lua", protocol = class and place_of(class.name or "script", class), properties = places,
+      byzantine = liars[1] and liars,
+   }
 end
 
 --- The object at a place, and whether its file is unchanged.
@@ -84,6 +96,18 @@ function owncode.recall(run, given, beside)
    local class, same, properties = given.protocol, not given.protocol, given.properties
    if not class and code.protocol then
       class, same = find(code.protocol, beside)
+   end
+   if class and code.byzantine and not class.byzantine then
+      local liars = {}
+      arguments.need(type(code.byzantine) == "table", UNSOUND)
+      for _, place in ipairs(code.byzantine) do
+         local liar, unchanged = find(place, beside)
+         same = same and unchanged
+         for id in tostring(place.nodes):gmatch "%d+" do
+            liars[tonumber(id)] = liar
+         end
+      end
+      class = node.mixed(class, liars)
    end
    if not properties and code.properties and #code.properties > 0 then
       properties = {}

@@ -18,14 +18,14 @@ local function run_of(made)
    }, Run)
 end
 
---- The state of each running node, by its id, as `cluster:state` returns it.
+--- The state of each honest node that runs, by its id, as `cluster:state` returns it.
 function Run:states()
    local states = {}
    for _, n in ipairs(self.cluster:status().nodes) do
-      if n.up and self.latest then
+      if n.up and self.latest and n.role ~= "byzantine" then
          local own = self.driver[self.latest[n.node]]
          states[n.node] = own and own.state
-      elseif n.up then
+      elseif n.up and not self.latest then
          states[n.node] = self.cluster:state(n.node)
       end
    end

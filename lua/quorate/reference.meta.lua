@@ -503,6 +503,7 @@
 ---@field name string
 ---@field judged_by string
 ---@field fault_model table
+---@field byzantine table<integer, table>?
 ---@field state any
 ---@field id integer
 ---@field peers integer[]
@@ -512,6 +513,9 @@
 ---@field on_message fun(self, sender: integer, message: any)
 ---@field on_timer fun(self, name: string)
 ---@field on_propose fun(self, value: any, ticket: integer)
+---@field on_read fun(self, ticket: integer)
+---@field on_write fun(self, value: any, ticket: integer)
+---@field on_cas fun(self, expected: string?, value: any, ticket: integer)
 ---@field on_opinion fun(self, peer: integer, suspected: boolean, suspicion: number)
 ---@field send fun(self, to: integer, message: any, named: { at_once: boolean? }?)
 ---@field send_all fun(self, message: any, named: { at_once: boolean? }?)

@@ -11,7 +11,7 @@ import weakref
 from collections.abc import Iterable, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from os import PathLike, fspath
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 from quorate._ffi import NEVER, Handle, Seconds, c_text, ffi, lib, to_ns
 from quorate.errors import NoLeaderError, RangeError, WrongTypeError
@@ -129,6 +129,15 @@ def several(what: str, given: Iterable[T]) -> list[T]:
     if isinstance(given, str | bytes):
         raise WrongTypeError(f"{what}, not one text: write [{given!r:.60}]")
     return list(given)
+
+
+def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
+    """The protocol that a call with the argument `byzantine` runs."""
+    if byzantine is None:
+        return protocol
+    from quorate.byzantine import mixed
+
+    return cast(T, mixed(protocol, byzantine))
 
 
 def option_text(name: str, value: Any) -> str:

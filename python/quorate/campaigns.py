@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate._ffi import Handle, encode, ffi, lib, library_text, view
 from quorate._json import written
-from quorate.base import option_choices
+from quorate.base import option_choices, with_byzantine
 from quorate.errors import ArgumentError, WrongTypeError
 from quorate.findings import CampaignResult, Run, Violation
 from quorate.plan import Plan
@@ -175,6 +175,7 @@ def campaign(
     workload: Workload | Mapping[str, Any] | None = None,
     properties: Iterable[PropertyFunction] = (),
     executor: Executor | None = None,
+    byzantine: Mapping[int, type[Node]] | None = None,
     **options: Any,
 ) -> CampaignResult:
     """Runs that many seeds (or a range of them) and judges every run. Each has at least `events` events, and
@@ -191,13 +192,15 @@ def campaign(
     `protocol` may be a class derived from Node. `properties` are your own functions of a
     :class:`quorate.SeedRun`, which judge each run in addition to the protocol's properties. A function
     reports a violation by an AssertionError, by False or by a text. Both run here, one seed after another, or
-    in the workers of an `executor`, which must be able to import them.
+    in the workers of an `executor`, which must be able to import them. `byzantine` gives some nodes classes
+    of their own: ``{4: Liar}``.
 
     Raises NotFoundError, ArgumentError, RangeError; StorageError if no file can be written to `save`.
     """
     fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}
     fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
     fields |= {"workload": workload, "options": options}
+    protocol = with_byzantine(protocol, byzantine)
     name = protocol if isinstance(protocol, str) else "script"
     whole = Campaign(campaign_spec(name, seeds, fields), own_runs(protocol, properties))
     try:

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 import quorate
 from quorate import _report
 from quorate._ffi import NEVER, Handle, Seconds, c_text, encode, error_of, ffi, lib, text_at, to_ns, warn
-from quorate.base import option_array, whole
+from quorate.base import option_array, whole, with_byzantine
 from quorate.checkpoints import Checkpoints
 from quorate.client import Client
 from quorate.display import report_html
@@ -71,8 +71,10 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
         runtime: str = "sim",
         machine: str | MachineFactory = "kv",
         repair: str | Repair = "none",
+        byzantine: Mapping[int, type[Node]] | None = None,
         **options: Option,
     ) -> None:
+        protocol = with_byzantine(protocol, byzantine)
         given: dict[str, Any] = {"nodes": nodes, "seed": seed, "runtime": runtime, **options}
         if callable(repair):
             self._repair, repair = repair, "ask"
@@ -83,7 +85,7 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
             from quorate.machine import Machines
 
             own = machines = Machines(machine)
-        if own is None and machine != "kv":
+        elif machine != "kv":
             given["machine"] = machine
         array = option_array(given)
         apart = runtime == "live" and options.get("transport") in ("ipc", "tcp")  # interpreters
@@ -107,15 +109,13 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
             with own.called() if own else nullcontext():
                 handle = Handle.make("cluster", lib.qrt_cluster_free, *make, keep=(own, array))
         except ScriptError as error:
-            raised = own.last_error if own else None
-            if raised is None:
+            if own is None or (raised := own.last_error) is None:
                 raise
             raise ScriptError(f"{error}: {type(raised).__name__}: {raised}") from raised
         self._adopt(handle)
 
     def _adopt(self, handle: Handle) -> None:
-        self._handle = handle
-        self._pointer = handle.pointer
+        self._handle, self._pointer = handle, handle.pointer
         self._quick = _STEPS if self._machines is None else -1
         status = handle.json(lib.qrt_cluster_status)
         self._nodes = [n["node"] for n in status["nodes"]]

@@ -34,6 +34,7 @@ stops endless loops. A node that exceeds a limit or raises an error crashes; the
 from __future__ import annotations
 
 import warnings
+from collections.abc import Mapping
 from typing import Any, ClassVar
 
 from quorate import plain
@@ -43,6 +44,8 @@ from quorate.randomness import NodeRandom
 
 _KINDS = {text_at(lib.qrt_kind_name(i)): i for i in range(1, 32)}
 _ROLES = {text_at(lib.qrt_role_name(i)): i for i in range(lib.QRT_ROLE_RECOVERING + 1)}
+OPERATIONS = ("on_read", "on_write", "on_cas")
+_OUTCOMES = {None: lib.QRT_ENOTFOUND, True: lib.QRT_OK, False: lib.QRT_ECAS}
 _START = {
     lib.QRT_START_FORMAT: "format",
     lib.QRT_START_RECOVERED: "recovered",
@@ -72,6 +75,7 @@ class Node:
     judged_by: ClassVar[str] = "consensus"  # checkers that judge its decisions, separated by spaces
     fault_model: ClassVar[dict[str, Any]] = {}  # what it does not stand: {"loss": False, "crashes": "0"}
     time_limit: ClassVar[float] = 10.0  # real seconds that a handler may take
+    byzantine: ClassVar[Mapping[int, type[Node]]] = {}  # nodes that run other classes: {4: Liar}
 
     state: Any
     id: int
@@ -101,6 +105,23 @@ class Node:
         Clients send a request again if they get no answer, and networks duplicate it. `session` and
         `sequence` are then the same.
         """
+        self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
+
+    def on_read(self, ticket: int) -> None:
+        """A client reads the register: `reply` with the value, or with None if nothing was written yet.
+
+        A class with this handler and without `on_propose` is a register: the history of its clients is
+        checked for linearizability.
+        """
+        self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
+
+    def on_write(self, value: str | bytes, ticket: int) -> None:
+        """A client writes the register: `reply` when that is done. A write arrives at most once, unless a
+        node has refused it."""
+        self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
+
+    def on_cas(self, expected: str | bytes | None, value: str | bytes, ticket: int) -> None:
+        """A client writes the value if the register has `expected`: `reply` with whether it had."""
         self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_opinion(self, peer: int, suspected: bool, suspicion: float) -> None:
@@ -141,9 +162,15 @@ class Node:
         data = plain.encode(value, "the persisted value")
         lib.qrt_ctx_persist(self._ctx("persist"), data, len(data))
 
-    def reply(self, ticket: int, answer: str | bytes = b"", *, index: int = 0, term: int = 0) -> None:
-        """Ends a proposal made at this node with success, at that index and term if it has them."""
-        self._answer(ticket, lib.QRT_OK, 0, term, index, encode(answer))
+    def reply(
+        self, ticket: int, answer: str | bytes | bool | None = b"", *, index: int = 0, term: int = 0
+    ) -> None:
+        """Ends a proposal or an operation made at this node, at that index and term if it has them. Only
+        operations are answered with None, True or False."""
+        if self._scripts.operations and (answer is None or isinstance(answer, bool)):
+            self._answer(ticket, _OUTCOMES[answer], 0, term, index, b"")
+        else:
+            self._answer(ticket, lib.QRT_OK, 0, term, index, encode(answer))  # type: ignore[arg-type]
 
     def refuse(self, ticket: int, leader: int | None = None) -> None:
         """Ends a proposal: this node does not lead. `leader`, if given, is the node to ask."""

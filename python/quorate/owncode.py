@@ -16,6 +16,7 @@ from types import ModuleType
 from typing import Any
 
 from quorate._ffi import checked_path, lib
+from quorate.byzantine import honest, mixed
 from quorate.errors import ArgumentError, NotFoundError, ParseError
 from quorate.node import Node
 
@@ -38,7 +39,13 @@ def place_of(what: Callable[..., Any]) -> dict[str, str]:
 def code_of(kind: type | None, properties: Iterable[Callable[..., Any]]) -> dict[str, Any]:
     """The entry about your own code in a run file."""
     places = [place_of(function) for function in properties]
-    return {"language": "python", "protocol": place_of(kind) if kind else None, "properties": places}
+    code = {"language": "python", "protocol": place_of(honest(kind)) if kind else None, "properties": places}
+    if kind is honest(kind):
+        return code
+    liars: dict[type, list[str]] = {}
+    for node, liar in vars(kind)["byzantine"].items():
+        liars.setdefault(liar, []).append(str(node))
+    return {**code, "byzantine": [{**place_of(liar), "nodes": " ".join(ids)} for liar, ids in liars.items()]}
 
 
 def _is_place(given: Any) -> bool:
@@ -144,6 +151,19 @@ def class_of(where: str) -> type[Node]:
     return found[name or next(iter(found))]
 
 
+def _with_liars(kind: type, places: Any, beside: Path | None) -> tuple[type, bool]:
+    """The protocol with the Byzantine nodes of a run file, and whether their files are unchanged."""
+    if not isinstance(places, list) or not all(
+        _is_place(place) and place.get("nodes", "").replace(" ", "").isdecimal() for place in places
+    ):
+        raise ParseError(
+            'the run file\'s "code" does not say which nodes are Byzantine'
+        )
+    found = [(place["nodes"].split(), *find(place, beside)) for place in places]
+    liars = {int(node): liar for nodes, liar, _ in found for node in nodes}
+    return mixed(kind, liars), all(same for *_, same in found)
+
+
 def recall(
     text: str, beside: Path | None, kind: type | None, judges: Iterable[Callable[..., Any]] | None
 ) -> tuple[str, type | None, Iterable[Callable[..., Any]]]:
@@ -169,6 +189,9 @@ def recall(
         if not same:
             told = "the protocol has changed since this run was saved: the replay may differ"
             warnings.warn(told, stacklevel=2)
+    if kind is not None and code.get("byzantine") and not getattr(kind, "byzantine", None):
+        kind, unchanged = _with_liars(kind, code["byzantine"], beside)
+        same = same and unchanged
     if judges is None:
         judges = [find(place, beside)[0] for place in places]
     if not same:

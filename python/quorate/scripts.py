@@ -11,10 +11,11 @@ from typing import Any
 
 from quorate import plain, watchdog
 from quorate._ffi import bytes_at, encode, ffi, lib, text_at
+from quorate.byzantine import classes_of
 from quorate.callbacks import Callbacks, explain
 from quorate.errors import WrongTypeError
 from quorate.livenode import Launch
-from quorate.node import Node, how_text
+from quorate.node import OPERATIONS, Node, how_text
 from quorate.randomness import NodeRandom
 
 _CALLBACKS = ("create", "destroy", "save", "load", "describe", "start", "message", "timer", "propose")
@@ -39,14 +40,22 @@ class Scripts(Callbacks):
         self.nodes: dict[int, Node] = {}  # made last, by id
         self.values: dict[int, Any] = {}  # what was decided, by its hash
         self._handle = ffi.new_handle(self)
-        texts = (kind.__name__, kind.judged_by, json.dumps(kind.fault_model))
+        self.byzantine = classes_of(kind.byzantine)
+        self.operations = [
+            name[3:] for name in OPERATIONS if _has(kind, name) and not _has(kind, "on_propose")
+        ]
+        self._ids: list[int] = []
+        model = (
+            {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
+        )
+        texts = (kind.__name__, _judged_by(kind, self.operations), json.dumps(model))
         self._texts = [ffi.new("char[]", encode(text)) for text in texts]
         self.struct = ffi.new("qrt_script *")
         self.struct.name, self.struct.judged_by, self.struct.fault_model = self._texts
         self.struct.context = self._handle
         for name in _CALLBACKS:
             setattr(self.struct, name, getattr(lib, f"script_{name}"))
-        if kind.on_opinion is not Node.on_opinion:
+        if any(_has(one, "on_opinion") for one in (kind, *self.byzantine.values())):
             self.struct.opinion = lib.script_opinion
         watchdog.watch(self)
 
@@ -66,14 +75,17 @@ class Scripts(Callbacks):
         for known in (self.nodes, self.values, self.tracebacks):
             known.clear()
 
-    def create(self, node: int, peers: list[int]) -> int:
+    def create(self, node: int, nodes: int) -> int:
         """A new node's number; 0 where its constructor raises."""
-        made = self.kind.__new__(self.kind)
+        if len(self._ids) != nodes:
+            self._ids = list(range(1, nodes + 1))  # the nodes' lists of peers share these numbers
+        kind, peers = self.byzantine.get(node, self.kind), self._ids[: node - 1] + self._ids[node:]
+        made = kind.__new__(kind)
         made._scripts, made._x, made.id, made.peers = self, None, node, peers
         made.how, made.stored = "", None
         made.random = NodeRandom()
         made.random._node = made
-        made.state = plain.decode(plain.encode(getattr(self.kind, "state", None), "state"))
+        made.state = plain.decode(plain.encode(getattr(kind, "state", None), "state"))
         try:
             made.__init__()  # type: ignore[misc]
         except BaseException as error:
@@ -95,6 +107,18 @@ class Scripts(Callbacks):
         if self.interrupted is None and _escaped:
             self.interrupted = _escaped.pop()
         super().raise_interrupt()
+
+
+def _has(kind: type[Node], handler: str) -> bool:
+    return getattr(kind, handler) is not getattr(Node, handler)
+
+
+def _judged_by(kind: type[Node], operations: list[str]) -> str:
+    """The history judges a register; checkers of decisions do only if its class names them."""
+    if not operations:
+        return kind.judged_by
+    named = any("judged_by" in vars(base) for base in kind.__mro__ if base is not Node)
+    return " ".join([*operations, *(kind.judged_by.split() if named else [])])
 
 
 def save(node: Node) -> bytes:
@@ -158,9 +182,22 @@ def _text(data: bytes) -> str | bytes:
         return data
 
 
+def _operation(x: Any) -> tuple[str, list[Any]]:
+    """The handler of the operation that has arrived, and its values; "" for a proposal."""
+    command = ffi.new("qrt_command *")
+    lib.qrt_ctx_command(x, command)
+    if command.operation not in (lib.QRT_WRITE, lib.QRT_CAS):
+        return "on_read" if command.operation else "", []
+    value = _text(bytes_at(command.value, command.value_size))
+    if command.operation == lib.QRT_WRITE:
+        return "on_write", [value]
+    absent = command.expected == ffi.NULL
+    return "on_cas", [None if absent else _text(bytes_at(command.expected, command.expected_size)), value]
+
+
 @ffi.def_extern(error=0, onerror=on_error)  # type: ignore[untyped-decorator]
 def script_create(context: Any, node: int, peers: Any, count: int) -> int:
-    return int(ffi.from_handle(context).create(node, [peers[i] for i in range(count)]))
+    return int(ffi.from_handle(context).create(node, count + 1))
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
@@ -215,7 +252,12 @@ def script_timer(context: Any, node: int, x: Any, name: Any) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_propose(context: Any, node: int, x: Any, ticket: int, value: Any, size: int) -> None:
-    _run(_nodes[node], x, "on_propose", _text(bytes_at(value, size)), ticket)
+    own = _nodes[node]
+    name, values = _operation(x) if own._scripts.operations else ("", [])
+    if name:
+        _run(own, x, name, *values, ticket)
+    else:
+        _run(own, x, "on_propose", _text(bytes_at(value, size)), ticket)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]

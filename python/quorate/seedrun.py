@@ -95,8 +95,8 @@ class SeedRun:
 
     @property
     def states(self) -> dict[int, Any]:
-        """The state of each running node, by its id, as `cluster.state` returns it."""
-        up = [n.node for n in self.cluster.status().nodes if n.up]
+        """The state of each honest node that runs, by its id, as `cluster.state` returns it."""
+        up = [n.node for n in self.cluster.status().nodes if n.up and n.role != "byzantine"]
         if self._scripts is None:
             return {node: self.cluster.state(node) for node in up}
         return {node: self._nodes[node].state for node in up if node in self._nodes}

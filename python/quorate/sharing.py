@@ -16,10 +16,10 @@ from functools import wraps
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
-from quorate.node import Node
+from quorate.node import OPERATIONS, Node
 
-HANDLERS = ("__init__", "on_start", "on_message", "on_timer", "on_propose", "on_opinion")
-SETTINGS = {"state", "judged_by", "fault_model", "time_limit"}  # of a class, which the library itself reads
+HANDLERS = ("__init__", "on_start", "on_message", "on_timer", "on_propose", "on_opinion", *OPERATIONS)
+SETTINGS = {"state", "judged_by", "fault_model", "time_limit", "byzantine"}  # which the library reads
 ABSENT = object()
 
 

@@ -7,7 +7,6 @@ import base64
 import gzip
 import json
 import re
-import runpy
 import shutil
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
@@ -259,16 +258,6 @@ def test_a_request_that_is_sent_again_can_be_recognised():
     common = {"seeds": 20, "nodes": 1, "events": 1000, "properties": [no_value_twice]}
     assert q.campaign(Ledger, **common).violations
     assert not q.campaign(Once, **common).violations
-
-
-def test_a_correct_register_is_never_accused():
-    """And one whose reads do not write back is found."""
-    example = runpy.run_path(str(Path(__file__).parents[2] / "examples/register.py"))
-    common = {"seeds": 100, "events": 300, "properties": [example["no_older_value"]]}
-    found = q.campaign(example["Register"], **common)
-    assert not found.violations and not found.stuck, found
-    wrong = q.campaign(example["Forgetful"], **common)
-    assert {p for v in wrong.violations for p in v.properties} == {"no-older-value"}, wrong
 
 
 def test_campaigns_take_a_workload():

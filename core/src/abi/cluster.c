@@ -466,7 +466,7 @@ QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *json) {
     if (!json) return missing(c, "workload_json");
     struct workload w;
     cluster_check_reset(c->cluster);
-    workload_standard(&w, c->cluster->config.machine->name);
+    workload_standard_for(&w, c->cluster->config.machine->name, protocol_operations(c->cluster->config.protocol));
     qrt_status s = workload_parse(&w, bytes_text(json), &c->handle.error);
     if (!s) s = cluster_load(c->cluster, &w, &c->handle.error);
     if (!s) workload_doubt(&w);

@@ -26,6 +26,7 @@ struct own_script {
     struct script_class class;
     struct protocol protocol;
     struct protocol_user code;
+    uint16_t byzantine[SIM_NODES_MAX];
     struct own_launch launch;
     struct error failed;                   /* the first state that could not be saved or loaded */
     int64_t time_ns, spent_ns, entered_ns; /* that it may take in a run (0: any), has taken, and when it was called */
@@ -73,12 +74,12 @@ static void own_leave(struct own_script *s) {
 
 /* ---- the class, as protocol/script/script.c calls it ---- */
 
-static uint64_t own_create(void *context, uint16_t node, const uint16_t *members, uint16_t count) {
+static uint64_t own_create(void *context, uint16_t node, uint16_t nodes) {
     struct own_script *s = context;
-    uint16_t peers[FAULT_NODES_MAX];
+    uint16_t peers[SIM_NODES_MAX];
     size_t n = 0;
-    for (uint16_t i = 0; i < count; i++)
-        if (members[i] != node) peers[n++] = members[i];
+    for (uint16_t i = 1; i <= nodes; i++)
+        if (i != node) peers[n++] = i;
     if (!own_enter(s, NULL)) return 0;
     uint64_t own = s->user.create(s->user.context, node, peers, n);
     own_leave(s);
@@ -178,13 +179,31 @@ static const struct model_field {
 enum { MODEL_FIELDS = sizeof model_fields / sizeof *model_fields };
 
 static qrt_status unknown_field(const char *name, struct error *e) {
-    const char *known[MODEL_FIELDS + 1] = {"crashes"};
-    for (size_t i = 0; i < MODEL_FIELDS; i++) known[i + 1] = model_fields[i].name;
+    const char *known[MODEL_FIELDS + 2] = {"crashes", "byzantine"};
+    for (size_t i = 0; i < MODEL_FIELDS; i++) known[i + 2] = model_fields[i].name;
     return error_set(e, QRT_EOPTION, "a fault model has no field '%.40s'%s", name,
-                     option_hint(name, known, MODEL_FIELDS + 1, ""));
+                     option_hint(name, known, MODEL_FIELDS + 2, ""));
+}
+
+static qrt_status set_byzantine(struct own_script *s, const json_t *list, struct error *e) {
+    bool named[SIM_NODES_MAX + 1] = {false};
+    uint16_t count = 0;
+    if (!json_is_array(list)) return error_set(e, QRT_ETYPE, "a fault model's byzantine is a list of nodes: [4]");
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        json_int_t node = json_integer_value(json_array_get(list, i));
+        if (node < 1 || node > SIM_NODES_MAX)
+            return error_set(e, QRT_ERANGE, "byzantine names nodes by their ids, whole numbers from 1 to %d",
+                             SIM_NODES_MAX);
+        named[node] = true;
+    }
+    for (uint16_t node = 1; node <= SIM_NODES_MAX; node++)
+        if (named[node]) s->byzantine[count++] = node;
+    s->class.byzantine = s->code.byzantine = (struct node_list){s->byzantine, count};
+    return QRT_OK;
 }
 
 static qrt_status set_field(struct own_script *s, const char *name, json_t *value, struct error *e) {
+    if (!strcmp(name, "byzantine")) return set_byzantine(s, value, e);
     if (!strcmp(name, "crashes")) {
         if (!json_is_string(value))
             return error_set(e, QRT_ETYPE, "a fault model's crashes is text: \"(n-1)/2\", \"0\"");
@@ -244,6 +263,10 @@ static qrt_status find_checkers(struct own_script *s, const char *words, struct 
         char word[64];
         length = strcspn(at, " ");
         snprintf(word, sizeof word, "%.*s", (int)(length < 60 ? length : 60), at);
+        if (text_lists("read write cas", word)) {
+            s->code.operations |= 1u << command_by_name(word);
+            continue;
+        }
         const char *found = checkers_of(word, known, &count);
         if (!found)
             return error_set(e, QRT_ENOTFOUND, "there is no checker '%s' to judge a script%s", word,
@@ -251,6 +274,11 @@ static qrt_status find_checkers(struct own_script *s, const char *words, struct 
         if (!text_lists(s->judged_by, found))
             end += text_format(s->judged_by + end, sizeof s->judged_by - end, "%s%s", end ? " " : "", found);
     }
+    if (s->code.operations && !(s->code.operations >> COMMAND_READ & 1))
+        return error_set(
+            e, QRT_EINVAL,
+            "%s has write or cas, but no read, so no client would see their effect: add the operation read (on_read)",
+            s->name);
     return QRT_OK;
 }
 
@@ -434,6 +462,19 @@ QRT_API uint64_t qrt_ctx_session(const qrt_ctx *x) {
 
 QRT_API uint64_t qrt_ctx_sequence(const qrt_ctx *x) {
     return x ? script_asker((const struct script *)x).number : 0;
+}
+
+QRT_API qrt_status qrt_ctx_command(const qrt_ctx *x, qrt_command *command) {
+    struct command c;
+    if (!x || !command) return last_error_null("x and command");
+    *command = (qrt_command){0};
+    if (!command_decode(script_command((const struct script *)x), &c)) return QRT_OK;
+    static const uint8_t empty[1];
+    const uint8_t *expected = c.expected.size ? c.expected.data : empty;
+    *command = (qrt_command){
+        c.operation,  empty,          c.value.size ? c.value.data : empty, c.has_expected ? expected : NULL, 0,
+        c.value.size, c.expected.size};
+    return QRT_OK;
 }
 
 QRT_API void qrt_ctx_reject(qrt_ctx *x) {

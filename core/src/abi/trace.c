@@ -211,10 +211,19 @@ static bool is_recorded(qrt_trace *t, uint64_t number) {
     return false;
 }
 
-/* The nodes, and those clients that take part in what was chosen. */
+static bool takes_part(const qrt_trace *t, const uint64_t *numbers, size_t count, uint16_t node) {
+    for (size_t i = 0; i < count; i++) {
+        const qrt_event *e = trace_at(&t->trace, numbers[i]);
+        if (e->node == node || e->peer == node) return true;
+    }
+    return false;
+}
+
+/* The nodes, and those clients that take part in what was chosen. Of a large cluster, also only the nodes that do. */
 static size_t columns_of(const qrt_trace *t, const uint64_t *numbers, size_t count, uint16_t *columns, size_t room) {
     size_t n = 0;
-    for (uint16_t i = 1; i <= t->run.nodes && n < room; i++) columns[n++] = i;
+    for (uint16_t i = 1; i <= t->run.nodes && n < room; i++)
+        if (t->run.nodes <= FAULT_NODES_MAX || i == 1 || takes_part(t, numbers, count, i)) columns[n++] = i;
     for (size_t i = 0; i < count; i++) {
         uint16_t node = trace_at(&t->trace, numbers[i])->node;
         bool known = node < QRT_CLIENT;
@@ -285,7 +294,7 @@ static struct tale *tell_part(const qrt_trace *t, const struct trace *events, ui
 /* Returns how many of the events have room; see diagram_svg. */
 static size_t draw_events(qrt_trace *t, const uint64_t *numbers, size_t count, uint64_t highlight, const char *note,
                           bool slide) {
-    uint16_t columns[FAULT_NODES_MAX + EXPLAIN_MAX]; /* room for every client */
+    uint16_t columns[SIM_NODES_MAX + EXPLAIN_MAX]; /* room for every client */
     size_t n = columns_of(t, numbers, count, columns, sizeof columns / sizeof *columns);
     struct view_run run = t->run;
     struct diagram_of of = {&t->trace, &run, numbers, count, columns, n, highlight, note, slide};
@@ -560,7 +569,7 @@ QRT_API const char *qrt_trace_page_play(qrt_trace *t, qrt_trace *other, uint64_t
 QRT_API const char *qrt_trace_ballots(qrt_trace *t) {
     ENTER_OR_NULL(t);
     struct ballots b;
-    ballots_init(&b, t->run.nodes, quorum_rule_writes, &t->quorum);
+    ballots_init(&b, t->run.nodes, t->judges.quorum, &t->quorum);
     for (size_t i = 0; i < t->columns.count; i++) ballots_event(&b, trace_at(&t->trace, t->columns.first + i));
     buffer_clear(&t->ballots);
     report_ballots(&b, t->proposed, &t->ballots);

@@ -4,6 +4,13 @@
 
 #include "base/memory.h"
 
+struct alarm *alarms_search(const struct alarms *t, uint16_t group, uint32_t id) {
+    size_t at = id < t->count ? id : t->count - 1;
+    for (size_t left = t->count; left > 0; left--, at = (at ? at : t->count) - 1)
+        if (t->alarms[at].id == id && t->alarms[at].group == group) return &t->alarms[at];
+    return NULL;
+}
+
 struct alarm *alarms_add(struct alarms *t, uint16_t group, uint32_t id, uint32_t slot) {
     t->alarms = mem_grow(t->alarms, &t->capacity, t->count + 1, sizeof *t->alarms);
     struct alarm *a = &t->alarms[t->count++];

@@ -20,7 +20,13 @@ struct alarms { /* of one owner */
     size_t count, capacity;
 };
 
+#define ALARMS_MANY 128
+
+/* Among many, most were added in the order of their ids: the search begins at the place `id`, and goes down. */
+struct alarm *alarms_search(const struct alarms *t, uint16_t group, uint32_t id);
+
 static inline struct alarm *alarms_find(const struct alarms *t, uint16_t group, uint32_t id) {
+    if (__builtin_expect(t->count > ALARMS_MANY, 0)) return alarms_search(t, group, id);
     for (size_t i = 0; i < t->count; i++)
         if (t->alarms[i].id == id && t->alarms[i].group == group) return &t->alarms[i];
     return NULL;

@@ -101,7 +101,7 @@ static qrt_status parse_workload(struct campaign *c, const json_t *given, struct
     struct workload w;
     if (!given || json_is_null(given)) return QRT_OK;
     c->request.workload = c->workload = text_of_json(given, JSON_ENCODE_ANY);
-    workload_standard(&w, "kv");
+    workload_standard_for(&w, "kv", c->request.protocol ? protocol_operations(c->request.protocol) : 0);
     if (workload_parse(&w, bytes_text(c->workload), e)) return e->status;
     workload_doubt(&w);
     return QRT_OK;
@@ -113,7 +113,7 @@ static qrt_status parse_fields(struct campaign *c, const struct fields *f) {
     if (!s) s = field_text(f, "bug", c->bug, sizeof c->bug);
     if (!s) s = field_number(f, "seeds", 100, 1, 100000000, &c->seeds);
     if (!s) s = field_number(f, "first", 1, 0, INT64_MAX / 2, &c->first);
-    if (!s) s = field_number(f, "nodes", 0, 0, FAULT_NODES_MAX, &nodes);
+    if (!s) s = field_number(f, "nodes", 0, 0, SIM_NODES_MAX, &nodes);
     if (!s) s = field_number(f, "jobs", 0, 0, CREW_MAX, &jobs);
     if (!s) s = field_number(f, "events", 10000, 1, 1000000000, &c->request.events_min);
     if (s) return s;
@@ -137,12 +137,10 @@ static qrt_status parse_fields(struct campaign *c, const struct fields *f) {
 /* Names are checked here, once, by setting up the first seed; so that a mistyped bug is an error and no verdict. */
 static qrt_status try_first(struct campaign *c, const struct protocol *own, struct error *e) {
     struct run_spec spec;
-    if (own) {
-        c->request.protocol = own;
-        return QRT_OK;
-    }
+    if (own) return QRT_OK;
     c->request.protocol = protocol_named(*c->protocol ? c->protocol : protocol_at(0)->name, e);
     if (!c->request.protocol) return e->status;
+    if (cluster_size_fits(c->request.protocol, c->request.nodes, false, e)) return e->status;
     if (c->request.damage && !c->request.outside && !c->request.protocol->model->crash_wipes)
         return error_set(e, QRT_ERANGE,
                          "%s does not tolerate a lost disk (%s): damage=true works only with outside=true",
@@ -196,6 +194,7 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
     struct fields f = {.of = "campaign", .e = e};
     struct campaign *c = mem_zero(1, sizeof *c);
     crew_init(&c->crew, work, c);
+    c->request.protocol = own;
     qrt_status s = fields_read(&f, text, known, sizeof known / sizeof *known);
     if (!s) s = parse_fields(c, &f);
     json_t *grade = json_object_get(f.root, "grade");

@@ -107,8 +107,9 @@ static void draw_workload(struct run_spec *spec, const struct protocol *protocol
     static const uint8_t operations[] = {COMMAND_GET, COMMAND_PUT, COMMAND_CAS, COMMAND_APPEND, COMMAND_DELETE};
     struct workload *w = &spec->workload;
     bool values = protocol->values;
-    workload_standard(w, values ? "values" : "kv");
+    workload_standard_for(w, values ? "values" : "kv", protocol_operations(protocol));
     w->clients = (uint32_t)random_between(r, 4, 16);
+    if (protocol_operations(protocol)) w->clients /= 2; /* all have one key */
     w->operations = 0;
     if (!values) w->mix_count = 0;
     for (size_t i = 0; !values && i < sizeof operations; i++) {
@@ -188,7 +189,7 @@ static uint16_t model_lanes(const struct protocol *p) {
 static void obey_crashes(struct plan *plan, const struct protocol *p, uint16_t nodes, int64_t settle_ns) {
     int most = p->user ? model_down(p->model->crashes, nodes) : -1;
     bool returns = p->model->crash_recovers;
-    int64_t back[FAULT_NODES_MAX] = {0}; /* when each of those that may be down has been up again for a while */
+    int64_t back[SIM_NODES_MAX] = {0}; /* when each of those that may be down has been up again for a while */
     size_t kept = 0;
     if (most < 0 || (returns && !strcmp(p->model->crashes, MODEL_MINORITY))) return;
     for (size_t i = 0; i < plan->count; i++) {
@@ -284,7 +285,7 @@ static void draw_plan(struct run_spec *spec, const struct draw_request *request,
 static void draw_detector(struct run_spec *spec) {
     static const char *const kinds[] = {"timeout", "polling", "phi", "phi-exponential", "nfd-e", "bertier"};
     struct random r = random_stream(spec->seed, 1, RANDOM_CONFIG);
-    if (!random_chance(&r, 0.1)) return;
+    if (!random_chance(&r, 0.1) || spec->nodes > FAULT_NODES_MAX) return; /* heartbeats would be all of such a run */
     spec_set(spec, "detector", "%s", kinds[random_below(&r, 6)]);
     int64_t interval = spec->election_timeout / random_between(&r, 4, 12);
     spec_set(spec, "detector_interval", "%lldns", (long long)interval);
@@ -548,6 +549,9 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     snprintf(spec->protocol, sizeof spec->protocol, "%s", request->protocol->name);
     enum temper temper = draw_temper(&r);
     uint16_t drawn = draw_nodes(&r, temper);
+    struct node_list byzantine = protocol_byzantine(request->protocol);
+    if (drawn < node_list_last(byzantine)) drawn = node_list_last(byzantine);
+    if (drawn == byzantine.count) drawn++;
     spec->nodes = request->nodes ? request->nodes : drawn;
     int64_t least_unit = heed_network(spec, request);
     spec_set(spec, "nodes", "%u", spec->nodes);

@@ -118,7 +118,7 @@ static void heal_core(struct runner *r) {
     if (all || r->cluster->config.founders) wanted = n; /* who votes may have changed */
     if (r->cluster->config.shards.count) wanted = n;    /* each shard needs a quorum of its own */
     struct random random = random_stream(r->spec.seed, 1, RANDOM_PLAN);
-    uint16_t order[FAULT_NODES_MAX];
+    uint16_t order[SIM_NODES_MAX];
     if (goes_on(&r->spec.plan, now_of(r))) do_now(r, FAULT_CANCEL, 0);
     do_now(r, FAULT_HEAL, 0);
     for (uint16_t i = 1; i <= n; i++) {
@@ -140,7 +140,9 @@ static void heal_core(struct runner *r) {
             if (!order[i]) continue;
             struct node_view v = cluster_view(r->cluster, order[i]);
             bool votes = v.up && v.status.role != QRT_ROLE_RECOVERING;
-            if (core < wanted && (votes || pass)) {
+            if (node_list_has(protocol_byzantine(r->cluster->config.protocol), order[i])) {
+                order[i] = 0; /* it runs on, and is no help */
+            } else if (core < wanted && (votes || pass)) {
                 core++;
                 order[i] = 0;
             }
@@ -149,13 +151,27 @@ static void heal_core(struct runner *r) {
         if (order[i]) do_now(r, stopping_verb(r), order[i]);
 }
 
-static void begin_progress(struct runner *r) {
+/* A proposal; for a protocol that executes operations, a read. */
+static void probe(struct runner *r) {
+    static const uint8_t read[] = {COMMAND_READ};
+    struct cluster *c = r->cluster;
     struct error e;
+    qrt_status s = QRT_OK;
+    if (!protocol_operations(c->config.protocol)) {
+        s = cluster_propose(c, 0, bytes_text("progress"), &r->probe, &e);
+    } else {
+        if (!r->reader) s = cluster_client(c, &r->reader, &e);
+        if (!s) s = cluster_submit(c, r->reader, CLIENT_READ, bytes_of(read, sizeof read), &r->probe, &e);
+    }
+    if (s) r->probe = 0;
+}
+
+static void begin_progress(struct runner *r) {
     heal_core(r);
     r->phase = RUN_PROGRESS;
     r->result.probed = true;
     r->probe_deadline = now_of(r) + r->spec.patience * r->spec.election_timeout;
-    if (cluster_propose(r->cluster, 0, bytes_text("progress"), &r->probe, &e)) r->probe = 0;
+    probe(r);
 }
 
 static void begin_drain(struct runner *r) {
@@ -190,6 +206,7 @@ static bool still_led(struct runner *r, const qrt_result *result) {
     qrt_result ended;
     struct error e;
     if (cluster_result(r->cluster, r->probe, &ended, &e) != QRT_MORE) return false;
+    if (r->reader) return true; /* a client asks other nodes by itself */
     if (!r->cluster->config.protocol->leaderless) return r->cluster->class->leader(r->cluster->runtime) == result->node;
     struct node_view v = cluster_view(r->cluster, result->node);
     return v.up && !v.paused;
@@ -210,7 +227,7 @@ static void in_progress(struct runner *r) {
     if (step > r->probe_deadline) step = r->probe_deadline;
     qrt_status s = sharded ? await_shards(r, step, &result) : cluster_await(r->cluster, r->probe, step, 0, &result, &e);
     if (s == QRT_OK && result.status == QRT_EUNSUPPORTED) r->passive = true;
-    if (s == QRT_OK && result.status == QRT_OK) {
+    if (s == QRT_OK && (result.status == QRT_OK || (r->reader && result.status == QRT_ENOTFOUND))) {
         r->answered = true;
         begin_drain(r);
         return;
@@ -221,7 +238,7 @@ static void in_progress(struct runner *r) {
         cluster_no_leader(r->cluster, r->result.text, sizeof r->result.text);
         begin_drain(r);
     } else if (s == QRT_OK && result.status != QRT_ENOLEADER && !still_led(r, &result)) { /* propose again */
-        if (cluster_propose(r->cluster, 0, bytes_text("progress"), &r->probe, &e)) r->probe = 0;
+        probe(r);
     }
 }
 
@@ -262,7 +279,9 @@ static void judge(struct runner *r, const char *name, enum verdict v, int64_t ti
 
 static void judge_history(struct runner *r) {
     const struct history *h = cluster_history(r->cluster);
-    struct linear_options options = {.model = LINEAR_KV, .seconds = CHECK_SECONDS, .memory = CHECK_MEMORY};
+    enum linear_model model =
+        protocol_operations(r->cluster->config.protocol) ? cluster_linear_model(r->cluster) : LINEAR_KV;
+    struct linear_options options = {.model = model, .seconds = CHECK_SECONDS, .memory = CHECK_MEMORY};
     struct linear *l = linear_new(h, &options);
     while (!linear_step(l, INT64_MAX)) continue;
     const struct linear_result *v = linear_result(l);

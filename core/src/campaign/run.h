@@ -122,6 +122,7 @@ struct runner {
     int64_t end, deadline;
     uint64_t aftermath_end, probe;
     int64_t probe_deadline;
+    uint16_t reader; /* the client of the probe, where that is a read; 0: none yet */
     struct run_result result;
     bool answered;                 /* progress was made */
     bool passive;                  /* its protocol takes no proposals */

@@ -114,8 +114,8 @@ static qrt_status parse_options(struct run_spec *spec, json_t *options, struct e
     spec->spares = (uint16_t)(spares ? atol(spares) : 0);
     spec->seed = seed ? strtoull(seed, NULL, 10) : 1;
     spec->election_timeout = RUN_TIME_SCALE_NS;
-    if (count < 1 || count > FAULT_NODES_MAX)
-        return error_set(e, QRT_ERANGE, "the run file has %s nodes; a cluster has 1 to %d", nodes, FAULT_NODES_MAX);
+    if (count < 1 || count > SIM_NODES_MAX)
+        return error_set(e, QRT_ERANGE, "the run file has %s nodes; a cluster has 1 to %d", nodes, SIM_NODES_MAX);
     return timeout ? option_parse_least(timeout, &spec->election_timeout, e) : QRT_OK;
 }
 

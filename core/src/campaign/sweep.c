@@ -157,7 +157,7 @@ static qrt_status load_of(const struct sweep *s, uint64_t point, struct workload
         if (field) json_object_set_new(load, field, value ? value : json_string(text));
     }
     char *text = text_of_json(load, JSON_ENCODE_ANY);
-    workload_standard(w, p && p->values ? "values" : machine ? machine : "kv");
+    workload_standard_for(w, p && p->values ? "values" : machine ? machine : "kv", p ? protocol_operations(p) : 0);
     qrt_status status = workload_parse(w, bytes_text(text), e);
     free(text);
     json_decref(load);

@@ -97,6 +97,7 @@ void checkers_free(struct checkers *c) {
     if (!c) return;
     for (size_t i = 0; i < CHECKERS; i++)
         if (c->states[i]) registry[i]->destroy(c->states[i]);
+    uptime_free(&c->uptime);
     free(c->properties);
     free(c->reported);
     terms_release(c->terms);
@@ -107,6 +108,7 @@ struct checkers *checkers_clone(const struct checkers *from) {
     struct checkers *c = mem_copy(from, sizeof *from);
     __atomic_add_fetch(&c->terms->references, 1, __ATOMIC_RELAXED);
     c->properties = mem_copy(from->properties, (from->property_count + 1) * sizeof *from->properties);
+    uptime_clone(&c->uptime, &from->uptime);
     c->reported = mem_zero(from->property_count + 1, sizeof *c->reported);
     for (size_t i = 0; i < CHECKERS; i++) {
         c->judges[i].properties = c->properties + (from->judges[i].properties - from->properties);

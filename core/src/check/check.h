@@ -35,7 +35,8 @@ struct check_config {
     uint16_t member_count;   /* of one group */
     uint16_t groups;         /* 0: there is one, whose number is 0 */
     uint64_t memory;         /* bytes; beyond it a property is unknown; 0: 1 GiB */
-    bool fixed_members;      /* the membership never changes */
+    uint16_t byzantine;      /* so many members are: they note nothing */
+    bool fixed_members;      /* the membership never changes, and its quorums can be counted */
     /* Whether these members (bit i % 64 of word i / 64: the i-th) hold a quorum to commit; NULL: a majority does. */
     bool (*quorum)(const void *rule, const uint64_t members[2]);
     const void *rule;

@@ -29,7 +29,7 @@ static const struct property_entry properties[PROPERTIES] = {
     {"agreement", "no two nodes decide differently in an instance, even across crashes"},
     {"validity", "a decided value was proposed"},
     {"integrity", "a node decides an instance once; after a crash it decides the same again"},
-    {"ballot-quorum", "a ballot has one value, and a decided value was accepted by a quorum in one ballot"},
+    {"ballot-quorum", "a ballot has one value, and a decided value was accepted by a quorum in one ballot", true},
 };
 
 struct decision { /* of one node */
@@ -54,15 +54,20 @@ struct group {
     bool ballots;         /* it notes them */
 };
 
+struct member {
+    uint64_t known; /* a sum of hashes of its decisions, whatever their order */
+    uint32_t incarnation;
+};
+
 struct consensus {
     struct group *groups;
     size_t group_count, group_capacity;
     struct decision *decisions;
     size_t decision_count, decision_capacity;
-    uint32_t incarnations[BALLOTS_NODES];
+    struct member *members; /* by id */
+    size_t member_count, member_capacity;
     const struct check_config *config;
     struct ballots ballots;
-    uint64_t known[BALLOTS_NODES]; /* a sum of hashes, whatever the order */
     struct agreement agreement;
     struct agreement_clock clock;
 };
@@ -98,7 +103,7 @@ static void propose(struct group *g, uint64_t value) {
 /* ---- events ---- */
 
 static void on_ballot(struct consensus *c, struct judge *j, const qrt_event *e) {
-    const struct ballot *b = ballots_event(&c->ballots, e);
+    const struct ballot *b = c->config->fixed_members ? ballots_event(&c->ballots, e) : NULL;
     if (!b) return;
     group_of(c, e->group)->ballots = true;
     if (b->split)
@@ -132,13 +137,13 @@ static struct decision *decision_of(struct consensus *c, const struct instance *
 static void note_known(struct consensus *c, const qrt_event *e) {
     uint64_t decision[3] = {e->group, e->index, e->value};
     if (e->node > c->config->member_count) return;
-    uint64_t now = c->known[e->node] + hash_bytes(decision, sizeof decision, 0);
-    agreement_change(&c->agreement, &c->clock, c->known[e->node], now, e->time);
-    c->known[e->node] = now;
+    uint64_t now = c->members[e->node].known + hash_bytes(decision, sizeof decision, 0);
+    agreement_change(&c->agreement, &c->clock, c->members[e->node].known, now, e->time);
+    c->members[e->node].known = now;
 }
 
 static void judge_integrity(struct consensus *c, struct judge *j, struct instance *i, const qrt_event *e) {
-    uint32_t incarnation = c->incarnations[e->node];
+    uint32_t incarnation = c->members[e->node].incarnation;
     struct decision *d = decision_of(c, i, e->node);
     if (!d) {
         c->decisions = mem_grow(c->decisions, &c->decision_capacity, c->decision_count + 1, sizeof *c->decisions);
@@ -177,10 +182,12 @@ static void on_decide(struct consensus *c, struct judge *j, const qrt_event *e) 
 
 static void consensus_event(void *state, struct judge *j, const qrt_event *e) {
     struct consensus *c = state;
-    if (j->spent || e->node == 0 || e->node >= BALLOTS_NODES || e->index >= BALLOTS_INSTANCE_MAX) return;
+    if (j->spent || e->node == 0 || e->node >= QRT_CLIENT || e->index >= BALLOTS_INSTANCE_MAX) return;
+    if (e->node >= c->member_count)
+        c->members = mem_reach(c->members, &c->member_count, &c->member_capacity, e->node + 1u, sizeof *c->members);
     switch (e->kind) {
     case QRT_KIND_PROPOSE: propose(group_of(c, e->group), e->value); break;
-    case QRT_KIND_START: c->incarnations[e->node]++; break;
+    case QRT_KIND_START: c->members[e->node].incarnation++; break;
     case QRT_KIND_STATE:
     case QRT_KIND_BALLOT: on_ballot(c, j, e); break;
     case QRT_KIND_DECIDE: on_decide(c, j, e); break;
@@ -191,11 +198,15 @@ static void consensus_event(void *state, struct judge *j, const qrt_event *e) {
 
 /* ---- the interface ---- */
 
+static uint16_t honest(const struct check_config *config) {
+    return (uint16_t)(config->member_count - config->byzantine);
+}
+
 static void *consensus_create(const struct check_config *config) {
     struct consensus *c = mem_zero(1, sizeof *c);
     c->config = config;
     ballots_init(&c->ballots, config->member_count, config->quorum, config->rule);
-    agreement_init(&c->agreement, config->member_count);
+    agreement_init(&c->agreement, honest(config));
     agreement_clock_init(&c->clock);
     return c;
 }
@@ -211,6 +222,7 @@ static void consensus_destroy(void *state) {
     agreement_free(&c->agreement);
     free(c->groups);
     free(c->decisions);
+    free(c->members);
     free(c);
 }
 
@@ -218,7 +230,8 @@ static void *consensus_clone(const void *state) {
     const struct consensus *from = state;
     struct consensus *c = mem_copy(from, sizeof *from);
     ballots_clone(&c->ballots, &from->ballots);
-    agreement_clone(&c->agreement, &from->agreement, c->config->member_count);
+    agreement_clone(&c->agreement, &from->agreement, honest(c->config));
+    c->members = mem_copy_array(from->members, from->member_count, &c->member_capacity, sizeof *c->members);
     c->groups = mem_copy_array(from->groups, from->group_count, &c->group_capacity, sizeof *from->groups);
     for (size_t i = 0; i < c->group_count; i++) {
         struct group *g = &c->groups[i];

@@ -1,12 +1,31 @@
 #include "check/uptime.h"
 
+#include <stdlib.h>
+
 #define SUBSETS_MOST 16 /* members whose every subset is asked whether it is a quorum */
+
+static void reach(struct uptime *u, uint16_t node) {
+    if (node <= u->nodes) return;
+    u->node = mem_resize(u->node, (node + 1u) * sizeof *u->node);
+    while (u->nodes < node) u->node[++u->nodes] = (struct uptime_node){.fell = -1};
+}
 
 void uptime_init(struct uptime *u, const struct check_config *config) {
     *u = (struct uptime){.config = config, .begin = -1};
     size_t members = (size_t)config->member_count * (config->groups ? config->groups : 1);
-    for (size_t i = 0; i <= UPTIME_NODES; i++) u->node[i].fell = -1;
-    for (size_t i = 0; i < members; i++) u->node[config->members[i]].member = true;
+    for (size_t i = members; i-- > 0;) {
+        reach(u, config->members[i]);
+        u->node[config->members[i]].member = true;
+    }
+}
+
+void uptime_free(struct uptime *u) {
+    free(u->node);
+}
+
+void uptime_clone(struct uptime *to, const struct uptime *from) {
+    *to = *from;
+    if (from->node) to->node = mem_copy(from->node, (from->nodes + 1u) * sizeof *from->node);
 }
 
 static bool is_there(const struct uptime_node *n) {
@@ -21,6 +40,7 @@ static bool holds_quorum(const struct uptime *u, const uint64_t members[2]) {
 
 static bool group_has_quorum(const struct uptime *u, const uint16_t *nodes) {
     uint64_t members[2] = {0};
+    if (u->config->member_count > 8 * sizeof members) return 2 * u->up > u->config->member_count;
     for (uint16_t i = 0; i < u->config->member_count; i++)
         if (is_there(&u->node[nodes[i]])) members[i / 64] |= UINT64_C(1) << i % 64;
     return holds_quorum(u, members);
@@ -29,15 +49,14 @@ static bool group_has_quorum(const struct uptime *u, const uint16_t *nodes) {
 static void count_up(struct uptime *u) {
     uint16_t group = u->config->groups ? 1 : 0;
     u->up = 0;
-    for (uint16_t i = 1; i <= UPTIME_NODES; i++)
-        u->up = (uint16_t)(u->up + (u->node[i].member && is_there(&u->node[i])));
+    for (uint16_t i = 1; i <= u->nodes; i++) u->up = (uint16_t)(u->up + (u->node[i].member && is_there(&u->node[i])));
     do u->quorum = group_has_quorum(u, check_members(u->config, group));
     while (u->quorum && ++group <= u->config->groups);
 }
 
 static bool all_led(const struct uptime *u) {
     uint64_t led = 0;
-    for (uint16_t i = 1; i <= UPTIME_NODES; i++) led |= is_there(&u->node[i]) ? u->node[i].leads : 0;
+    for (uint16_t i = 1; i <= u->nodes; i++) led |= is_there(&u->node[i]) ? u->node[i].leads : 0;
     return __builtin_popcountll(led) >= (u->config->groups ? u->config->groups : 1);
 }
 
@@ -61,7 +80,7 @@ static void notice(struct uptime *u, struct uptime_node *n, int64_t now) {
 
 /* Whoever stands for election has missed whoever led. */
 static void miss_leaders(struct uptime *u, uint64_t group, int64_t now) {
-    for (uint16_t i = 1; i <= UPTIME_NODES; i++)
+    for (uint16_t i = 1; i <= u->nodes; i++)
         if (u->node[i].led & group) notice(u, &u->node[i], now);
 }
 
@@ -92,10 +111,11 @@ static void change(struct uptime *u, struct uptime_node *n, uint64_t group, cons
 }
 
 void uptime_event(struct uptime *u, const qrt_event *e) {
-    if (e->node < 1 || e->node > UPTIME_NODES) return;
+    if (e->node < 1 || e->node >= QRT_CLIENT) return;
+    reach(u, e->node);
     pass(u, e->time);
     if (e->kind == QRT_KIND_OPINION) {
-        if (e->detail && e->peer <= UPTIME_NODES) notice(u, &u->node[e->peer], e->time);
+        if (e->detail && e->peer && e->peer <= u->nodes) notice(u, &u->node[e->peer], e->time);
         return;
     }
     uint64_t group = UINT64_C(1) << e->group % 64;

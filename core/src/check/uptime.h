@@ -3,7 +3,6 @@
 
 #include "check/check.h"
 
-#define UPTIME_NODES 128
 #define UPTIME_KINDS (KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) | KIND(ROLE) | KIND(OPINION))
 
 struct uptime {
@@ -13,15 +12,17 @@ struct uptime {
     int64_t up_ns;                             /* of all members together */
     int64_t down_ns, unseen_ns;                /* from failures to repairs, and until they were noticed */
     uint64_t failures, repairs, noticed;
-    uint16_t up;
-    bool quorum, led; /* in every group */
+    uint16_t up, nodes; /* nodes: the highest id so far */
+    bool quorum, led;   /* in every group */
     struct uptime_node {
         int64_t fell;        /* -1: it is there, or never was */
         uint64_t leads, led; /* bit i % 64: of group i; led: when it fell */
         bool member, started, paused, noticed;
-    } node[UPTIME_NODES + 1];
+    } * node; /* [1..nodes] */
 };
 
 void uptime_init(struct uptime *u, const struct check_config *config);
+void uptime_free(struct uptime *u);
+void uptime_clone(struct uptime *to, const struct uptime *from);
 void uptime_event(struct uptime *u, const qrt_event *e);
 void uptime_measure(const struct uptime *u, int64_t now, struct uptime_measure *m);

@@ -93,7 +93,7 @@ struct client {
     struct seat seat, *seats; /* seats: of the other groups, by number */
     bool elsewhere;           /* the group of the slot takes nothing: another one may know that the slot has moved */
     uint64_t left;            /* nodes that have left: as of client_grow */
-    bool manual, stopped, retry;
+    bool manual, stopped, retry, once;
     bool apart;    /* reads go to another node than writes */
     bool proposes; /* its workload proposes values, and needs no session */
     struct workload workload;
@@ -211,7 +211,8 @@ static void exchange_send(struct client *c, struct client_io *io) {
     c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
     io->out->group = c->group;
     outbox_send(io->out, x->target, &m, 0, 0, 0);
-    if (c->retry || x->operation == CLIENT_OPEN) outbox_timer(io->out, TIMER_RESEND, c->retry_ns);
+    bool again = c->retry && !(c->once && x->operation == CLIENT_WRITE);
+    if (again || x->operation == CLIENT_OPEN) outbox_timer(io->out, TIMER_RESEND, c->retry_ns);
 }
 
 static void exchange_begin(struct client *c, struct client_io *io, uint8_t operation) {
@@ -636,6 +637,7 @@ struct client *client_new(const struct client_config *config) {
     c->left = config->left;
     c->apart = config->apart;
     c->cache = cache_new(&config->cache);
+    c->once = config->once;
     c->routes.shards = config->shards;
     if (config->shards.count) {
         c->seats = mem_zero(config->shards.count + 1u, sizeof *c->seats);

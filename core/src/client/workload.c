@@ -64,6 +64,15 @@ void workload_standard(struct workload *w, const char *machine) {
     w->retry_ns = retry_standard(w->timeout_ns);
 }
 
+void workload_standard_for(struct workload *w, const char *machine, uint32_t operations) {
+    workload_standard(w, operations ? "register" : machine);
+    if (!operations) return;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < w->mix_count; i++)
+        if (operations >> w->mix[i].operation & 1) w->mix[kept++] = w->mix[i];
+    w->mix_count = kept;
+}
+
 /* ---- reading JSON ---- */
 
 enum field_kind { FIELD_U32 = 1, FIELD_U64, FIELD_REAL, FIELD_TIME, FIELD_MACHINE, FIELD_MIX, FIELD_RETRY, FIELD_READ };

@@ -48,6 +48,8 @@ qrt_status workload_parse(struct workload *w, struct bytes json, struct error *e
 void workload_doubt(const struct workload *w);
 void workload_print(const struct workload *w, struct buffer *out);
 void workload_standard(struct workload *w, const char *machine);
+/* The same; but for a protocol that executes operations itself (protocol_operations), those of a register that it has. */
+void workload_standard_for(struct workload *w, const char *machine, uint32_t operations);
 /* Which commands a machine has, and how often each is drawn; up to WORKLOAD_MIX_MAX, or operation 0. NULL: no such machine. */
 const struct weighted *workload_mix(const char *machine);
 

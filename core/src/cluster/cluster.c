@@ -21,6 +21,7 @@ static const char *judged_by(const struct cluster *c) {
 
 bool cluster_promises_linearizability(const struct cluster *c) {
     const struct protocol *p = c->config.protocol;
+    if (protocol_operations(p)) return true;
     return !p->values && (!p->log || !p->log->judged_as || text_lists(judged_by(c), "linearizability"));
 }
 
@@ -29,11 +30,15 @@ struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUD
     uint16_t n = (uint16_t)(c->config.options.nodes - protocol_overseers(c->config.protocol));
     for (uint16_t i = 0; i < n; i++) members[i] = (uint16_t)(i + 1);
     for (uint16_t i = 1; i <= s->count; i++) n = shards_members(s, i, members + (i - 1u) * s->replicas);
+    uint16_t byzantine = protocol_byzantine(c->config.protocol).count;
+    /* Properties that count quorums need the votes of all members, and have a bit for each of 128. */
+    bool countable = n <= QUORUM_NODES_MAX && !byzantine;
     return (struct check_config){.members = members,
                                  .member_count = n,
                                  .groups = s->count,
-                                 .fixed_members = !protocol_overseers(c->config.protocol),
-                                 .quorum = quorum_rule_writes,
+                                 .byzantine = byzantine,
+                                 .fixed_members = countable && !protocol_overseers(c->config.protocol),
+                                 .quorum = n <= QUORUM_NODES_MAX ? quorum_rule_writes : NULL,
                                  .rule = &c->config.quorum,
                                  .rule_size = sizeof c->config.quorum,
                                  .judged_by = judged_by(c)};
@@ -55,7 +60,7 @@ static qrt_status find_machine(struct cluster *c, const struct machine_class *ow
         c->config.machine = &c->machine;
         return QRT_OK;
     }
-    c->config.machine = machine_find(c->config.options.machine);
+    c->config.machine = machine_find(protocol_operations(c->config.protocol) ? "register" : c->config.options.machine);
     if (c->config.machine) return QRT_OK;
     const char *known[16];
     size_t count = 0;
@@ -126,6 +131,12 @@ static qrt_status set_quorum(struct cluster *c, struct error *e) {
     uint32_t nodes = c->config.shards.count ? c->config.shards.replicas : (uint32_t)c->config.options.nodes;
     if (!protocol_votes(p) && strcmp(text, "majority"))
         return error_set(e, QRT_EUNSUPPORTED, "%s has no choice of quorums: leave out quorum=%s", p->name, text);
+    if (nodes > QUORUM_NODES_MAX) { /* nobody votes by this rule: only its sizes are asked for */
+        uint16_t majority = (uint16_t)(nodes / 2 + 1);
+        c->config.quorum =
+            (struct quorum_rule){.kind = QUORUM_MAJORITY, .nodes = (uint16_t)nodes, .size = {majority, majority}};
+        return QRT_OK;
+    }
     if (p->members && p->members->voters) nodes = p->members->voters(c->protocol_options, (uint16_t)nodes);
     qrt_status s = quorum_rule_parse(text, nodes, &c->config.quorum, e);
     return s ? s : quorum_rule_validate(&c->config.quorum, p->members ? p->members->quorum_needs : 0, e);
@@ -211,6 +222,7 @@ void cluster_free(struct cluster *c) {
     tally_free(&c->tally);
     network_unref(c->config.network);
     free(c->protocol_options);
+    free(c->work.before);
     free(c->order);
     free(c->judged);
     for (uint64_t i = 1; i <= c->proposals.last; i = ledger_next(&c->proposals, i)) {
@@ -244,6 +256,7 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
     f->report = f->text = (struct buffer){0};
     f->linear = NULL;
     f->tally = (struct history_tally){0};
+    if (c->work.before) f->work.before = mem_copy(c->work.before, (c->work.count + 1u) * sizeof *c->work.before);
     f->order = mem_copy(c->order, c->order_count * sizeof *c->order);
     f->judged = mem_copy(c->judged, c->judged_count * sizeof *c->judged);
     f->runtime = c->class->clone(c->runtime, &f->config, cluster_sink(f, false));

@@ -17,7 +17,8 @@
 #define TOLD_KEPT 1024
 #define TOLD_BYTES (16u << 20)
 
-#define JUDGED_MAX (SHARDS_MAX * SHARD_REPLICAS_MAX) /* members of all groups */
+#define JUDGED_MAX SIM_NODES_MAX /* members of all groups */
+_Static_assert(JUDGED_MAX >= SHARDS_MAX * SHARD_REPLICAS_MAX, "the members of all shards have room");
 
 struct proposal {      /* a ticket of the cluster: a proposal on its way to a leader, or an operation of a client */
     uint64_t inner;    /* the runtime's ticket; 0: not yet at any node */
@@ -43,7 +44,8 @@ struct act_found {        /* what a mistake did, without which a property would 
 
 struct work_before { /* how long the nodes had been busy when the first load began (work.h) */
     int64_t since;
-    struct node_busy before[FAULT_NODES_MAX + 1];
+    struct node_busy *before; /* [1..count]; nodes that came later had done nothing */
+    uint16_t count;
 };
 
 struct cluster {
@@ -106,6 +108,7 @@ struct cluster *cluster_configured(const char *protocol, const qrt_option *setti
                                    const struct machine_class *machine, const struct cluster_extras *extras,
                                    struct error *e);
 qrt_status cluster_fits(const struct cluster *c, struct error *e); /* fit.c: do its options go together? */
+qrt_status cluster_size_fits(const struct protocol *p, int64_t nodes, bool live, struct error *e);
 /* Whether that option of it was changed, and has an effect; why: the reason where it has none. */
 enum option_use cluster_uses(const struct cluster *c, const char *option, struct error *why);
 void cluster_doubt(const struct cluster *c); /* leaves a warning (base/status.h) where one of them has no effect */

@@ -39,6 +39,13 @@ const char *report_diagnosis(struct cluster *c, struct error *e) {
         error_set(e, QRT_EUNSUPPORTED, "clusters whose members can change have no diagnosis yet");
         return NULL;
     }
+    if (nodes > DIAGNOSE_NODES || c->config.watch.peers) {
+        error_set(
+            e, QRT_EUNSUPPORTED,
+            "a diagnosis needs at most %d nodes, of which each monitors all others; status() has the suspects of each",
+            DIAGNOSE_NODES);
+        return NULL;
+    }
     if (!c->config.watch.on || nodes < 2) {
         error_set(e, QRT_EINVAL, "%s",
                   nodes < 2

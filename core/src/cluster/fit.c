@@ -48,10 +48,34 @@ static qrt_status repair_fits(const struct cluster *c, struct error *e) {
     return QRT_OK;
 }
 
+qrt_status cluster_size_fits(const struct protocol *p, int64_t nodes, bool live, struct error *e) {
+    if (nodes <= FAULT_NODES_MAX || (p->user && !live)) return QRT_OK;
+    return error_set(e, QRT_ERANGE,
+                     "%s has at most %d nodes, not %lld: only a protocol of your own has up to %d, in the simulator",
+                     p->user ? "a live cluster" : p->name, FAULT_NODES_MAX, (long long)nodes, SIM_NODES_MAX);
+}
+
+static qrt_status byzantine_fits(const struct protocol *p, int64_t nodes, struct error *e) {
+    struct node_list byzantine = protocol_byzantine(p);
+    if (node_list_last(byzantine) > nodes)
+        return error_set(e, QRT_ERANGE, "byzantine names node %u, but the cluster has only %lld nodes: set nodes=",
+                         node_list_last(byzantine), (long long)nodes);
+    if (byzantine.count == nodes)
+        return error_set(e, QRT_ERANGE,
+                         "byzantine names all %lld nodes, so verdicts would be about no node: leave one honest",
+                         (long long)nodes);
+    return QRT_OK;
+}
+
 qrt_status cluster_fits(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
     const struct protocol *p = c->config.protocol;
     bool live = o->runtime == RUNTIME_LIVE;
+    if (cluster_size_fits(p, o->nodes, live, e) || byzantine_fits(p, o->nodes, e)) return e->status;
+    if (o->detector_peers && !p->user)
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "%s relies on a detector that monitors all nodes: detector_peers is for protocols of your own",
+                         p->name);
     if (o->transport && !live)
         return error_set(e, QRT_EINVAL,
                          "transport=ipc and transport=tcp run nodes as processes: they need runtime=live");

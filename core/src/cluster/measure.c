@@ -45,7 +45,7 @@ static void on_change(struct census *t, const qrt_event *e) {
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
     struct census *t = context;
     if (t->next.kinds >> e->kind & 1) t->next.event(t->next.context, e, number);
-    if (e->node > FAULT_NODES_MAX) return;
+    if (e->node > SIM_NODES_MAX) return;
     switch (e->kind) {
     case QRT_KIND_SEND: t->messages += e->peer <= QRT_CLIENT; break;
     case QRT_KIND_PERSIST: t->writes++; break;

@@ -34,10 +34,10 @@ extern const char *const measure_names[MEASURES];
 
 struct census { /* from the first event on */
     struct trace_sink next;
-    uint64_t led[FAULT_NODES_MAX / 64 + 1], gone[FAULT_NODES_MAX / 64 + 1]; /* by node; gone: down, or paused */
-    uint16_t leaders;                                                       /* that are there */
-    int64_t since, without; /* when the last one went; time without any before that */
-    int64_t first;          /* when there was one; -1: never */
+    uint64_t led[SIM_NODE_WORDS], gone[SIM_NODE_WORDS]; /* by node; gone: down, or paused */
+    uint16_t leaders;                                   /* that are there */
+    int64_t since, without;                             /* when the last one went; time without any before that */
+    int64_t first;                                      /* when there was one; -1: never */
     uint64_t elections, messages, writes;
 };
 

@@ -62,7 +62,7 @@ static uint16_t proposal_target(struct cluster *c) {
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
         bool takes = v.status.role != QRT_ROLE_RECOVERING && v.status.role != QRT_ROLE_NONE;
-        if (v.up && !v.paused && takes) return i;
+        if (v.up && !v.paused && takes && !node_list_has(protocol_byzantine(c->config.protocol), i)) return i;
     }
     return 0;
 }
@@ -176,7 +176,11 @@ static void say_result(const struct ticket *t, const struct protocol *p, struct 
     bool client = t->node > QRT_CLIENT, leaderless = p->leaderless;
     const char *store = p->log ? p->log->store : NULL;
     if (t->status == QRT_OK) return;
-    if (t->status == QRT_EUNSUPPORTED && client && p->values)
+    if (t->status == QRT_EUNSUPPORTED && protocol_operations(p))
+        error_set(e, t->status,
+                  "%s is a register, which has no keys and takes no other requests: use a client's read and write",
+                  p->name);
+    else if (t->status == QRT_EUNSUPPORTED && client && p->values)
         error_set(e, t->status, "%s decides values and runs no state machine: propose instead%s%s", p->name,
                   store ? ", or use a store such as " : "", store ? store : "");
     else if (t->status == QRT_EUNKNOWN && client)
@@ -391,6 +395,12 @@ static bool runs_own_machine(struct cluster *c) {
 }
 
 qrt_status cluster_commands(struct cluster *c, uint8_t operation, struct error *e) {
+    const struct protocol *p = c->config.protocol;
+    uint32_t has = protocol_operations(p);
+    if (has && !(has >> operation & 1))
+        return error_set(e, QRT_EUNSUPPORTED, "%s has no operation %s; it has read%s%s", p->name,
+                         command_name(operation), has >> COMMAND_WRITE & 1 ? ", write" : "",
+                         has >> COMMAND_CAS & 1 ? ", cas" : "");
     if (!runs_own_machine(c)) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED,
                      "the cluster runs your own state machine %s, which has no operation %s; nothing was sent: use "
@@ -408,7 +418,13 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                          "%s elects and runs no state machine: give the workload machine=\"values\", "
                          "and each operation asks for an election",
                          c->config.protocol->name);
-    if (values != c->config.protocol->values)
+    bool typed = protocol_operations(c->config.protocol);
+    for (uint32_t i = 0; typed && i < w->mix_count; i++)
+        if (w->mix[i].weight > 0 && cluster_commands(c, w->mix[i].operation, e)) return e->status;
+    if (typed && strcmp(w->machine, "register"))
+        return error_set(e, QRT_EUNSUPPORTED, "%s is a register: leave out the workload's machine",
+                         c->config.protocol->name);
+    if (!typed && values != c->config.protocol->values)
         return error_set(e, QRT_EUNSUPPORTED,
                          values ? "%s runs a state machine: a workload of proposals is for protocols that decide values"
                                 : "%s decides values and runs no state machine: give the workload machine=\"values\"",

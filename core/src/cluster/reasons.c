@@ -14,8 +14,9 @@ const char *cluster_missing(const struct cluster *c) {
 
 /* The largest set of up, voting nodes that all reach each other through no partition, by greedy growth from each. */
 static uint16_t largest_group(struct cluster *c, const bool *usable, uint16_t n) {
-    uint16_t largest = 0;
-    for (uint16_t centre = 1; centre <= n; centre++) {
+    uint16_t largest = 0, all = 0;
+    for (uint16_t i = 1; i <= n; i++) all = (uint16_t)(all + usable[i]);
+    for (uint16_t centre = 1; centre <= n && largest < all; centre++) {
         if (!usable[centre]) continue;
         uint16_t reached = 1;
         for (uint16_t i = 1; i <= n; i++) {
@@ -29,13 +30,14 @@ static uint16_t largest_group(struct cluster *c, const bool *usable, uint16_t n)
 
 static bool holds_quorum_to_elect(const struct cluster *c, const bool *usable, uint16_t n) {
     uint64_t set[QUORUM_WORDS] = {0};
+    if (n > QUORUM_NODES_MAX) return true; /* a majority, which the caller has counted */
     for (uint16_t i = 0; i < n; i++) set[i / 64] |= (uint64_t)usable[i + 1] << i % 64;
     return quorum_rule_met(&c->config.quorum, QUORUM_READ, set);
 }
 
 struct presence { /* of the nodes, for whoever asks why nobody leads */
     uint16_t up, paused, recovering;
-    bool usable[FAULT_NODES_MAX + 1];
+    bool usable[SIM_NODES_MAX + 1];
     uint64_t term;
     uint16_t followed;            /* by hand: who leads, say those that answer; 0: nobody, or one that answers too */
     char why[ERROR_TEXT_MAX / 2]; /* "; n2: its disk failed": of the first that is not there; "": not known */
@@ -125,7 +127,7 @@ bool cluster_full(struct cluster *c, char *out, size_t size) {
 }
 
 bool cluster_has_room(struct cluster *c) {
-    uint64_t roomy[QUORUM_WORDS] = {0};
+    uint64_t roomy[SIM_NODE_WORDS] = {0};
     uint16_t needed, count = 0, leader = c->class->leader(c->runtime);
     cluster_members(c, &needed);
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
@@ -140,7 +142,7 @@ bool cluster_has_room(struct cluster *c) {
 }
 
 bool cluster_slow(struct cluster *c, char *out, size_t size) {
-    uint64_t up[QUORUM_WORDS] = {0}, quick[QUORUM_WORDS] = {0};
+    uint64_t up[SIM_NODE_WORDS] = {0}, quick[SIM_NODE_WORDS] = {0};
     size_t length = 0;
     for (uint16_t i = 1; i <= c->config.options.nodes && length < size; i++) {
         struct node_view v = cluster_view(c, i);

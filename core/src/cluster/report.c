@@ -11,6 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define BYZANTINE_NAMED 10 /* in a note; more are counted */
+
 /* ---- check ---- */
 
 static json_t *property_value(const char *name, const char *says, enum verdict v, const char *text, json_t *event,
@@ -172,6 +174,16 @@ static bool say_forgotten(const struct cluster *c, const struct trace *t, char *
     return true;
 }
 
+static bool say_byzantine(const struct cluster *c, char *text, size_t size) {
+    struct node_list byzantine = protocol_byzantine(c->config.protocol);
+    size_t at = text_format(text, size, "the verdicts are about the honest nodes; Byzantine:");
+    for (uint16_t i = 0; i < byzantine.count && i < BYZANTINE_NAMED; i++)
+        at += text_format(text + at, size - at, "%s n%u", i ? "," : "", byzantine.ids[i]);
+    if (byzantine.count > BYZANTINE_NAMED)
+        text_format(text + at, size - at, " and %u more", byzantine.count - BYZANTINE_NAMED);
+    return byzantine.count;
+}
+
 static const char NOTHING_JUDGED[] =
     "nothing was judged: no checker was on (check=false), or the protocol has none, and no client's history says more";
 
@@ -204,6 +216,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (!judged) json_array_append_new(notes, json_string(NOTHING_JUDGED));
     if (report_assumption(c, root, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (fitting_note(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (say_byzantine(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_late(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_missed(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
@@ -224,6 +237,7 @@ static bool is_ready(const struct cluster *c, const struct node_view *v) {
 /* Where every member is as good as any other, nobody follows. */
 static const char *role_word(const struct cluster *c, const struct node_view *v) {
     if (!v->up) return "down";
+    if (node_list_has(protocol_byzantine(c->config.protocol), v->node)) return "byzantine";
     if (!cluster_has_leaders(c) && v->status.role == QRT_ROLE_FOLLOWER) return "up";
     return trace_role_name(v->status.role);
 }
@@ -251,7 +265,7 @@ static json_t *node_value(struct cluster *c, uint16_t place) {
     json_object_update(o, counts);
     json_decref(counts);
     json_t *suspects = json_array();
-    for (uint16_t i = 1; i <= 128; i++)
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++)
         if (v.suspects[(i - 1) / 64] >> (i - 1) % 64 & 1)
             json_array_append_new(suspects, json_integer(cluster_number(c, i)));
     json_object_set_new(o, "suspects", suspects);
@@ -299,7 +313,7 @@ static void add_words(char *headline, size_t size, const char *words) {
 
 /* In the order of their numbers. */
 static json_t *nodes_value(struct cluster *c) {
-    uint16_t places[FAULT_NODES_MAX], numbers[FAULT_NODES_MAX], count = 0;
+    uint16_t places[SIM_NODES_MAX], numbers[SIM_NODES_MAX], count = 0;
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
         uint16_t node = cluster_number(c, i), at = count;
         if (!node) continue;

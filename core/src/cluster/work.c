@@ -15,11 +15,15 @@ static bool is_costly(const struct cluster *c) {
 void work_begin(struct cluster *c) {
     if (c->loaded || !is_costly(c)) return;
     c->work.since = cluster_now(c);
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) c->work.before[i] = cluster_view(c, i).busy;
+    c->work.count = (uint16_t)c->config.options.nodes;
+    c->work.before = mem_zero(c->work.count + 1u, sizeof *c->work.before);
+    for (uint16_t i = 1; i <= c->work.count; i++) c->work.before[i] = cluster_view(c, i).busy;
 }
 
 static void shares(struct cluster *c, uint16_t place, double of[RESOURCES]) {
-    const struct node_busy *before = &c->work.before[place], now = cluster_view(c, place).busy;
+    static const struct node_busy idle;
+    const struct node_busy *before = place <= c->work.count ? &c->work.before[place] : &idle,
+                           now = cluster_view(c, place).busy;
     double time = (double)(cluster_now(c) - c->work.since);
     const int64_t busy[RESOURCES] = {now.processor - before->processor, now.sending - before->sending,
                                      now.receiving - before->receiving};

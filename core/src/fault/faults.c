@@ -20,7 +20,6 @@
 #define NO_ITEM UINT32_MAX
 #define STEP_NS 100000                /* that a node's step takes where a hog leaves it half of the processor */
 #define SEED_SALT 0x6661756c74732121u /* no other keyed draw of the run's seed meets ours */
-#define CUT_WORDS (FAULT_NODES_MAX / 64)
 
 /* What the keyed bits of one firing or verdict are used for. */
 enum draw {
@@ -54,7 +53,7 @@ struct condition { /* one that stands */
     bool open;       /* has no end of its own */
     uint16_t leader; /* FAULT_SOLO: whom the runtime named */
     uint64_t random;
-    uint64_t freed[CUT_WORDS]; /* fills and strains: the nodes that were freed of it since */
+    uint64_t freed[SIM_NODE_WORDS]; /* fills and strains: the nodes that were freed of it since */
 };
 
 struct link {     /* a link condition as a message asks it */
@@ -71,24 +70,28 @@ struct strain {
     int64_t since, within; /* within 0: there is none */
 };
 
+struct node_faults {               /* what the standing conditions do to one node */
+    uint64_t cuts[SIM_NODE_WORDS]; /* a bit for each node (id - 1) that it cannot reach */
+    int64_t offset, slowness;
+    double drift;
+    bool full;
+    struct strain strains[3]; /* leak, hog, wear */
+};
+
 struct faults {
-    bool calm;
+    bool calm, single_requests;
     uint16_t nodes;
     uint64_t seed;
-    uint64_t cuts[FAULT_NODES_MAX + 1][CUT_WORDS]; /* cuts[from]: a bit for each node (id - 1) it cannot reach */
-    struct link *links;                            /* in id order */
+    struct node_faults *of; /* [0..nodes] */
+    struct link *links;     /* in id order */
     size_t link_count, link_capacity;
-    int64_t offsets[FAULT_NODES_MAX + 1], slowness[FAULT_NODES_MAX + 1];
-    double drifts[FAULT_NODES_MAX + 1];
-    bool full[FAULT_NODES_MAX + 1];
-    struct strain strains[3][FAULT_NODES_MAX + 1]; /* leak, hog, wear */
     struct item *items;
     size_t item_count, item_capacity;
     uint32_t free_item, applied_count;
     struct moment *moments; /* a binary heap */
     size_t moment_count, moment_capacity;
-    uint32_t held[2][FAULT_NODES_MAX + 1]; /* ends to come of crashes and pauses that hold that node */
-    struct condition *standing;            /* in the order in which they began */
+    uint32_t (*held)[2];        /* [0..nodes]: ends to come of crashes and pauses that hold that node */
+    struct condition *standing; /* in the order in which they began */
     size_t standing_count, standing_capacity;
 };
 
@@ -142,7 +145,7 @@ static uint32_t *holds(struct faults *f, const struct moment *m) {
     uint16_t node = m->node ? m->node : d->target == FAULT_NODE ? d->node : 0;
     uint8_t verb = verb_of(f, m);
     bool holding = verb == FAULT_CRASH || verb == FAULT_PAUSE;
-    return m->ends && holding && node <= f->nodes ? &f->held[verb == FAULT_PAUSE][node] : NULL;
+    return m->ends && holding && node <= f->nodes ? &f->held[node][verb == FAULT_PAUSE] : NULL;
 }
 
 static bool moment_before(const struct moment *a, const struct moment *b) {
@@ -219,7 +222,7 @@ static uint16_t target_count(uint8_t target, uint16_t nodes) {
 uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
                        uint16_t *out) {
     uint16_t candidates = 0, taken = 0;
-    CHECK(nodes >= 1 && nodes <= FAULT_NODES_MAX);
+    CHECK(nodes >= 1 && nodes <= SIM_NODES_MAX);
     if (d->target == FAULT_NODE || d->target == FAULT_LEADER) {
         out[0] = d->target == FAULT_NODE ? d->node : leader;
         return out[0] >= 1 && out[0] <= nodes;
@@ -238,7 +241,7 @@ uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t node
 }
 
 static void cut_one(struct faults *f, uint16_t from, uint16_t to) {
-    f->cuts[from][(to - 1) / 64] |= (uint64_t)1 << ((to - 1) % 64);
+    f->of[from].cuts[(to - 1) / 64] |= (uint64_t)1 << ((to - 1) % 64);
 }
 
 /* Nodes of different groups, and a node in no group from all others; the bridge (0: none) is cut from
@@ -257,7 +260,7 @@ static void cut_groups(struct faults *f, const uint8_t *group_of, bool one_way, 
  * that make a majority with itself; of three, where that would be all, one link is cut. One way, each
  * hears exactly a majority: the window of m = n/2 + 1 nodes around it (Jepsen's majorities ring). */
 static void cut_ring(struct faults *f, uint64_t random, bool one_way) {
-    uint16_t ids[FAULT_NODES_MAX], n = shuffled_nodes(ids, f->nodes, random);
+    uint16_t ids[SIM_NODES_MAX], n = shuffled_nodes(ids, f->nodes, random);
     unsigned m = n / 2u + 1, before = one_way ? (m - 1) / 2 : m / 2, after = m / 2;
     if (n == 3 && !one_way) {
         cut_one(f, ids[0], ids[1]);
@@ -280,7 +283,7 @@ static void cut_link(struct faults *f, const struct directive *d) {
             if (d->verb == FAULT_CUT)
                 cut_one(f, from, to);
             else
-                f->cuts[from][(to - 1) / 64] &= ~((uint64_t)1 << ((to - 1) % 64));
+                f->of[from].cuts[(to - 1) / 64] &= ~((uint64_t)1 << ((to - 1) % 64));
         }
 }
 
@@ -290,11 +293,11 @@ static bool names_node(const struct directive *d) {
 }
 
 static void cut_shape(struct faults *f, const struct directive *d, uint64_t random, uint16_t leader) {
-    uint16_t ids[FAULT_NODES_MAX], n = shuffled_nodes(ids, f->nodes, random);
+    uint16_t ids[SIM_NODES_MAX], n = shuffled_nodes(ids, f->nodes, random);
     uint16_t alone = names_node(d) ? leader : d->node ? d->node : ids[0];
     uint16_t bridge = d->shape == FAULT_BRIDGE ? alone : 0, rest = (uint16_t)(bridge ? n - 1 : n);
     uint16_t half = (uint16_t)((rest + (draw_bits(random, DRAW_BIT, 0) & 1)) / 2);
-    uint8_t group_of[FAULT_NODES_MAX + 1] = {0};
+    uint8_t group_of[SIM_NODES_MAX + 1] = {0};
     if (names_node(d) && !leader) return;
     for (uint16_t i = 0, placed = 0; i < n; i++) {
         if (d->shape == FAULT_HALVES || (bridge && ids[i] != bridge))
@@ -340,32 +343,28 @@ static void set_freed(struct condition *c, uint16_t node) {
 
 /* Clocks, slowness, disks, strains. */
 static void node_set(struct faults *f, const struct directive *d, const struct condition *c) {
-    uint16_t who[FAULT_NODES_MAX], count = fault_targets(d, c->random, f->nodes, 0, NULL, who);
+    uint16_t who[SIM_NODES_MAX], count = fault_targets(d, c->random, f->nodes, 0, NULL, who);
     for (uint16_t i = 0; i < count; i++) {
         if (fault_strains(d->verb)) {
-            if (!is_freed(c, who[i])) f->strains[d->verb - FAULT_LEAK][who[i]] = (struct strain){c->since, d->delay.a};
+            if (!is_freed(c, who[i]))
+                f->of[who[i]].strains[d->verb - FAULT_LEAK] = (struct strain){c->since, d->delay.a};
             continue;
         }
         if (d->verb == FAULT_SLOW) {
-            f->slowness[who[i]] = d->delay.a;
+            f->of[who[i]].slowness = d->delay.a;
             continue;
         }
         if (d->verb == FAULT_FILL) {
-            f->full[who[i]] |= !is_freed(c, who[i]);
+            f->of[who[i]].full |= !is_freed(c, who[i]);
             continue;
         }
-        f->offsets[who[i]] = d->offset_ns;
-        f->drifts[who[i]] = d->drift_ppm;
+        f->of[who[i]].offset = d->offset_ns;
+        f->of[who[i]].drift = d->drift_ppm;
     }
 }
 
 static void faults_refresh(struct faults *f) {
-    memset(f->cuts, 0, sizeof f->cuts);
-    memset(f->offsets, 0, sizeof f->offsets);
-    memset(f->slowness, 0, sizeof f->slowness);
-    memset(f->drifts, 0, sizeof f->drifts);
-    memset(f->full, 0, sizeof f->full);
-    memset(f->strains, 0, sizeof f->strains);
+    memset(f->of, 0, (f->nodes + 1u) * sizeof *f->of);
     f->link_count = 0;
     for (size_t i = 0; i < f->standing_count; i++) {
         const struct condition *c = &f->standing[i];
@@ -382,8 +381,8 @@ static void faults_refresh(struct faults *f) {
     uint64_t any_cut = 0;
     int64_t any_slow = 0;
     for (uint16_t from = 1; from <= f->nodes; from++) {
-        any_slow |= f->slowness[from] | f->strains[FAULT_HOG - FAULT_LEAK][from].within;
-        for (unsigned w = 0; w < CUT_WORDS; w++) any_cut |= f->cuts[from][w];
+        any_slow |= f->of[from].slowness | f->of[from].strains[FAULT_HOG - FAULT_LEAK].within;
+        for (unsigned w = 0; 64 * w < f->nodes; w++) any_cut |= f->of[from].cuts[w];
     }
     f->calm = !any_cut && !any_slow && f->link_count == 0;
 }
@@ -433,7 +432,7 @@ static void heal(struct faults *f) {
 static void cancel(struct faults *f) {
     size_t count = f->moment_count;
     f->moment_count = 0;
-    memset(f->held, 0, sizeof f->held);
+    memset(f->held, 0, (f->nodes + 1u) * sizeof *f->held);
     for (size_t i = 0; i < count; i++) {
         struct moment m = f->moments[i];
         if (m.ends || m.worst) moment_push(f, m);
@@ -443,7 +442,7 @@ static void cancel(struct faults *f) {
 
 /* For these nodes, whatever fill (or strain) hit them: others that it hit keep it. */
 static void free_nodes(struct faults *f, const struct directive *d, uint64_t random) {
-    uint16_t who[FAULT_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
+    uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
     for (size_t i = f->standing_count; i-- > 0;) {
         struct condition *c = &f->standing[i];
         if (fault_verb_undo(f->items[c->item].d.verb) != d->verb) continue;
@@ -461,7 +460,7 @@ static struct condition *standing_find(struct faults *f, uint32_t item, uint32_t
 
 /* Whatever kills a process gives its memory back. */
 static void end_leaks(struct faults *f, uint16_t node) {
-    if (!f->strains[0][node].within) return;
+    if (node > f->nodes || !f->of[node].strains[0].within) return;
     for (size_t i = 0; i < f->standing_count; i++)
         if (f->items[f->standing[i].item].d.verb == FAULT_LEAK) set_freed(&f->standing[i], node);
     faults_refresh(f);
@@ -491,7 +490,7 @@ static void schedule_repeat(struct faults *f, const struct moment *m, const stru
 }
 
 static void schedule_worst(struct faults *f, const struct moment *m, const struct directive *d, uint64_t random) {
-    uint16_t who[FAULT_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
+    uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
     int64_t time = time_add(m->time, d->delay.a);
     for (uint16_t i = 0; i < count && fault_strains(d->verb); i++)
         moment_push(f, (struct moment){time, m->id, m->number, m->item, who[i], false, true});
@@ -627,23 +626,34 @@ void faults_add(struct faults *f, const struct plan *plan, int64_t now) {
 }
 
 struct faults *faults_new(const struct plan *plan, uint64_t seed, uint16_t nodes) {
-    CHECK(nodes >= 1 && nodes <= FAULT_NODES_MAX);
+    CHECK(nodes >= 1 && nodes <= SIM_NODES_MAX);
     struct faults *f = mem_zero(1, sizeof *f);
     f->seed = random_mix(seed ^ SEED_SALT);
     f->nodes = nodes;
+    f->of = mem_zero(nodes + 1u, sizeof *f->of);
+    f->held = mem_zero(nodes + 1u, sizeof *f->held);
     f->free_item = NO_ITEM;
     f->calm = true;
     faults_add(f, plan, 0);
     return f;
 }
 
+void faults_single_requests(struct faults *f, bool single) {
+    f->single_requests = single;
+}
+
 void faults_grow(struct faults *f, uint16_t nodes) {
+    f->of = mem_resize(f->of, (nodes + 1u) * sizeof *f->of);
+    f->held = mem_resize(f->held, (nodes + 1u) * sizeof *f->held);
+    for (unsigned i = f->nodes + 1u; i <= nodes; i++) f->held[i][0] = f->held[i][1] = 0;
     f->nodes = nodes;
     faults_refresh(f);
 }
 
 void faults_free(struct faults *f) {
     if (!f) return;
+    free(f->of);
+    free(f->held);
     free(f->links);
     free(f->items);
     free(f->moments);
@@ -653,6 +663,8 @@ void faults_free(struct faults *f) {
 
 struct faults *faults_clone(const struct faults *f) {
     struct faults *copy = mem_copy(f, sizeof *f);
+    copy->of = mem_copy(f->of, (f->nodes + 1u) * sizeof *f->of);
+    copy->held = mem_copy(f->held, (f->nodes + 1u) * sizeof *f->held);
     copy->links = mem_copy_array(f->links, f->link_count, &copy->link_capacity, sizeof *f->links);
     copy->items = mem_copy_array(f->items, f->item_count, &copy->item_capacity, sizeof *f->items);
     copy->moments = mem_copy_array(f->moments, f->moment_count, &copy->moment_capacity, sizeof *f->moments);
@@ -668,7 +680,7 @@ bool faults_calm(const struct faults *f) {
 
 bool faults_cut(const struct faults *f, uint16_t from, uint16_t to) {
     if (from < 1 || from > f->nodes || to < 1 || to > f->nodes) return false;
-    return f->cuts[from][(to - 1) / 64] >> ((to - 1) % 64) & 1;
+    return f->of[from].cuts[(to - 1) / 64] >> ((to - 1) % 64) & 1;
 }
 
 static bool link_matches(const struct link *l, uint16_t from, uint16_t to) {
@@ -700,6 +712,7 @@ static void link_judge(const struct faults *f, const struct link *l, uint64_t wa
         fate->extra_ns = later(fate->extra_ns, l, bits);
         break;
     case FAULT_DUPLICATE:
+        if (f->single_requests && (way >> 16 > QRT_CLIENT || (way & UINT16_MAX) > QRT_CLIENT)) break;
         fate->duplicate = true;
         fate->duplicate_ns = later(fate->duplicate_ns, l, bits);
         break;
@@ -730,19 +743,19 @@ void faults_message(const struct faults *f, uint16_t from, uint16_t to, uint64_t
 }
 
 int64_t faults_offset(const struct faults *f, uint16_t node) {
-    return node <= f->nodes ? f->offsets[node] : 0;
+    return node <= f->nodes ? f->of[node].offset : 0;
 }
 
 double faults_drift(const struct faults *f, uint16_t node) {
-    return node <= f->nodes ? f->drifts[node] : 0;
+    return node <= f->nodes ? f->of[node].drift : 0;
 }
 
 bool faults_full(const struct faults *f, uint16_t node) {
-    return node <= f->nodes && f->full[node];
+    return node <= f->nodes && f->of[node].full;
 }
 
 int64_t faults_strain(const struct faults *f, uint8_t verb, uint16_t node, int64_t now) {
-    const struct strain *s = &f->strains[verb - FAULT_LEAK][node <= f->nodes ? node : 0];
+    const struct strain *s = &f->of[node <= f->nodes ? node : 0].strains[verb - FAULT_LEAK];
     if (!s->within || now <= s->since) return 0;
     if (now - s->since >= s->within) return FAULT_WHOLE;
     return (int64_t)((__int128)(now - s->since) * FAULT_WHOLE / s->within);
@@ -755,14 +768,14 @@ static int64_t hogged(const struct faults *f, uint16_t node, int64_t now) {
 }
 
 int64_t faults_slowness(const struct faults *f, uint16_t node, int64_t now) {
-    return node <= f->nodes ? f->slowness[node] + hogged(f, node, now) : 0;
+    return node <= f->nodes ? f->of[node].slowness + hogged(f, node, now) : 0;
 }
 
 /* What stands, for people. */
 
 static bool concerns(const struct faults *f, const struct condition *c, uint16_t node) {
     const struct directive *d = &f->items[c->item].d;
-    uint16_t who[FAULT_NODES_MAX], count;
+    uint16_t who[SIM_NODES_MAX], count;
     if (d->verb == FAULT_PARTITION) return true;
     if (is_link_verb(d->verb)) {
         bool harms = is_certain(d->verb) ? d->delay.kind != DIST_CONSTANT || d->delay.a || d->rate : d->probability > 0;
@@ -798,9 +811,9 @@ bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct f
 
 int64_t faults_release(struct faults *f, uint8_t verb, uint16_t node) {
     int64_t last = 0;
-    for (size_t i = 0; i < f->moment_count; i++) {
+    for (size_t i = 0; i < f->moment_count && node <= f->nodes; i++) {
         const struct moment *m = &f->moments[i];
-        if (holds(f, m) == &f->held[verb == FAULT_PAUSE][node] && m->time > last) last = m->time;
+        if (holds(f, m) == &f->held[node][verb == FAULT_PAUSE] && m->time > last) last = m->time;
     }
     return last ? last : INT64_MAX;
 }
@@ -825,7 +838,7 @@ static uint64_t hash_distribution(const struct distribution *d, uint64_t hash) {
 }
 
 /* What the directive does, without when: moments carry the times. */
-static uint64_t directive_hash(const struct directive *d) {
+static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
     const uint64_t fields[] = {d->id,
                                (uint64_t)d->verb << 32 | (uint64_t)d->timing << 24 | (uint64_t)d->target << 16 |
                                    (uint64_t)d->disk << 8 | d->shape,
@@ -843,7 +856,8 @@ static uint64_t directive_hash(const struct directive *d) {
                                bits_of(d->drift_ppm),
                                d->group_count,
                                (uint64_t)d->rate};
-    uint64_t hash = hash_bytes(d->group_of, sizeof d->group_of, hash_bytes(fields, sizeof fields, 0));
+    size_t named = (nodes > FAULT_NODES_MAX ? nodes : FAULT_NODES_MAX) + 1u;
+    uint64_t hash = hash_bytes(d->group_of, named, hash_bytes(fields, sizeof fields, 0));
     if (d->message) hash = hash_fold(hash, d->message);
     return d->gap.kind ? hash_distribution(&d->length, hash_distribution(&d->gap, hash)) : hash;
 }
@@ -855,7 +869,7 @@ uint64_t faults_fingerprint(const struct faults *f) {
     for (size_t i = 0; i < f->moment_count; i++) {
         const struct moment *m = &f->moments[i];
         const struct item *it = &f->items[m->item];
-        uint64_t h = hash_fold(directive_hash(&it->d), (uint64_t)(m->time - base));
+        uint64_t h = hash_fold(directive_hash(&it->d, f->nodes), (uint64_t)(m->time - base));
         h = hash_fold(h, (uint64_t)m->number << 32 | (uint64_t)m->node << 1 | m->ends);
         if (m->worst) h = hash_fold(h, m->worst);
         if (it->d.timing == FAULT_EVERY && it->d.until != INT64_MAX) h = hash_fold(h, (uint64_t)(it->d.until - base));
@@ -864,10 +878,10 @@ uint64_t faults_fingerprint(const struct faults *f) {
     hash = hash_fold(hash_fold(hash, sum), f->applied_count);
     for (size_t i = 0; i < f->standing_count; i++) {
         const struct condition *c = &f->standing[i];
-        hash = hash_fold(hash, directive_hash(&f->items[c->item].d));
+        hash = hash_fold(hash, directive_hash(&f->items[c->item].d, f->nodes));
         hash = hash_fold(hash, (uint64_t)c->number << 32 | (uint64_t)c->leader << 1 | c->open);
         hash = hash_fold(hash, c->random);
-        for (size_t w = 0; w < CUT_WORDS; w++)
+        for (size_t w = 0; w < SIM_NODE_WORDS; w++)
             if (c->freed[w]) hash = hash_fold(hash_fold(hash, w), c->freed[w]);
     }
     return hash;

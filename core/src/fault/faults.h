@@ -41,6 +41,8 @@ struct fault_fate { /* of one message, from (seed, link, sequence) alone and wha
 /* The engine shares nothing with the plan afterwards. plan may be NULL. */
 struct faults *faults_new(const struct plan *plan, uint64_t seed, uint16_t nodes);
 void faults_free(struct faults *f);
+/* If single, no message from or to a client is duplicated. */
+void faults_single_requests(struct faults *f, bool single);
 void faults_grow(struct faults *f, uint16_t nodes); /* there are more nodes now */
 struct faults *faults_clone(const struct faults *f);
 uint64_t faults_fingerprint(const struct faults *f);

@@ -344,7 +344,7 @@ void print_distribution(struct buffer *out, const struct distribution *d) {
 
 static void print_group(struct buffer *out, const struct directive *d, unsigned group) {
     const char *separator = "[";
-    for (unsigned id = 1; id <= FAULT_NODES_MAX; id++) {
+    for (unsigned id = 1; id <= SIM_NODES_MAX; id++) {
         if (d->group_of[id] != group) continue;
         buffer_printf(out, "%s%u", separator, id);
         separator = ", ";

@@ -23,7 +23,9 @@
 #include "base/random.h"
 #include "base/status.h"
 
-#define FAULT_NODES_MAX 128
+#define FAULT_NODES_MAX 128                     /* of a live cluster, and of a built-in protocol */
+#define SIM_NODES_MAX 1000                      /* of a user's own protocol in the simulator */
+#define SIM_NODE_WORDS (SIM_NODES_MAX / 64 + 1) /* of a set with a bit for each */
 #define FAULT_GROUPS_MAX 8
 #define FAULT_DIRECTIVES_MAX 65536
 /* Ten years: sums of two stay far from overflow. */
@@ -129,9 +131,9 @@ struct directive {
     uint16_t from, to; /* link verbs: 0 any */
     int32_t effect;    /* FAULT_CRASH: -1 at once */
     uint8_t group_count;
-    uint8_t group_of[FAULT_NODES_MAX + 1]; /* by node id: 1.. group_count, 0 in none (cut from all) */
-    int64_t at, until, period;             /* ns; until: end of EVERY (INT64_MAX: never) or of DURING */
-    int64_t hold;                          /* ns; "for": a firing of AT, AFTER or EVERY is undone after it; 0: never */
+    uint8_t group_of[SIM_NODES_MAX + 1]; /* by node id: 1.. group_count, 0 in none (cut from all) */
+    int64_t at, until, period;           /* ns; until: end of EVERY (INT64_MAX: never) or of DURING */
+    int64_t hold;                        /* ns; "for": a firing of AT, AFTER or EVERY is undone after it; 0: never */
     double probability;
     struct distribution delay;
     int64_t offset_ns;

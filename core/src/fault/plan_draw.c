@@ -541,7 +541,7 @@ static void add_endings(struct plan *p, int64_t end_ns) {
 }
 
 void plan_draw(struct plan *p, const struct plan_profile *profile, struct random *random) {
-    CHECK(profile->nodes >= 1 && profile->nodes <= FAULT_NODES_MAX);
+    CHECK(profile->nodes >= 1 && profile->nodes <= SIM_NODES_MAX);
     CHECK(profile->start_ns >= 0 && profile->start_ns < profile->end_ns && profile->scale_ns > 0);
     uint32_t most = profile->faults_max > profile->faults_min ? profile->faults_max : profile->faults_min;
     struct drawing w = {.profile = profile, .random = random, .centre = -1};

@@ -295,7 +295,7 @@ qrt_status plan_parse_named(struct plan *p, struct bytes json, uint16_t nodes, c
     *p = (struct plan){0};
     json_t *root = json_read(json, e), *list;
     if (!root) return QRT_EPARSE;
-    struct reading r = {e, 0, nodes && nodes < FAULT_NODES_MAX ? nodes : FAULT_NODES_MAX, names};
+    struct reading r = {e, 0, nodes && nodes < SIM_NODES_MAX ? nodes : SIM_NODES_MAX, names};
     qrt_status status = plan_list(root, &list, e);
     for (size_t i = 0; !status && i < json_array_size(list); i++) {
         struct directive d;
@@ -318,7 +318,7 @@ qrt_status directive_parse_named(struct directive *d, struct bytes json, uint16_
     memset(d, 0, sizeof *d);
     json_t *root = json_read(json, e);
     if (!root) return QRT_EPARSE;
-    struct reading r = {e, 0, nodes && nodes < FAULT_NODES_MAX ? nodes : FAULT_NODES_MAX, names};
+    struct reading r = {e, 0, nodes && nodes < SIM_NODES_MAX ? nodes : SIM_NODES_MAX, names};
     qrt_status status = directive_read(&r, root, true, d);
     json_decref(root);
     return status;

@@ -93,9 +93,9 @@ static qrt_status read_parts(json_t *root, size_t *parts, json_int_t *nodes, str
     *nodes = count ? json_integer_value(count) : 5;
     if (of && read_word(json_string_value(of), "'of', what fails,", parts_words, COUNT(parts_words), parts, e))
         return e->status;
-    if (*nodes < 1 || *nodes > FAULT_NODES_MAX)
+    if (*nodes < 1 || *nodes > SIM_NODES_MAX)
         return error_set(e, QRT_ERANGE, "random failures need nodes: 'nodes' is a whole number from 1 to %d",
-                         FAULT_NODES_MAX);
+                         SIM_NODES_MAX);
     if (*parts == PARTS_LINKS && *nodes < 2) return error_set(e, QRT_ERANGE, "one node has no links that could fail");
     return QRT_OK;
 }

@@ -14,6 +14,7 @@
 #include "base/hash.h"
 #include "machine/command.h"
 #include "node/lineage.h"
+#include "node/operations.h"
 #include "node/slots.h"
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
@@ -191,10 +192,32 @@ static void refuse(struct host *h, struct instance *in, const struct message *m,
     driver_carry_out(h, in, &in->service);
 }
 
+/* Of a protocol that executes operations itself. It keeps no sessions: a client's is its id. */
+static void request_operation(struct host *h, struct instance *in, const struct message *m) {
+    const struct wire_client_request *r = &m->as.client_request;
+    uint64_t session = m->from;
+    qrt_status status;
+    if (r->operation == CLIENT_OPEN) {
+        reply_to_client(in, m->from, r->number, &(struct answer){.data = bytes_of(&session, sizeof session)});
+        driver_carry_out(h, in, &in->service);
+        return;
+    }
+    uint8_t command = operations_admit(h, r, &status);
+    bool room = command == COMMAND_READ || service_has_room(h, in);
+    uint64_t token = command && room ? service_pend(in, r->operation, m->from, r->number, bytes_of(&command, 1)) : 0;
+    if (token)
+        service_propose(h, in, ENTRY_COMMAND, r->session, r->sequence, r->data, token);
+    else
+        refuse(h, in, m, command ? QRT_EFULL : status, 0);
+}
+
 void service_request(struct host *h, struct instance *in, const struct message *m) {
     const struct wire_client_request *r = &m->as.client_request;
     if (in->protocol->values && r->operation != CLIENT_RAW) {
-        refuse(h, in, m, QRT_EUNSUPPORTED, 0); /* there is no machine to execute it */
+        if (protocol_operations(in->protocol))
+            request_operation(h, in, m);
+        else
+            refuse(h, in, m, QRT_EUNSUPPORTED, 0); /* there is no machine to execute it */
         return;
     }
     if (r->operation == CLIENT_STALE) {
@@ -233,10 +256,14 @@ void service_request(struct host *h, struct instance *in, const struct message *
 }
 
 void service_reply(struct host *h, struct instance *in, const struct effect *e, struct bytes decided) {
-    (void)h;
     struct answer a = {.status = (qrt_status)(int64_t)e->b, .leader = e->peer, .term = e->term, .index = e->index};
     a.data = decided;
-    finish(in, e->a, &a);
+    const struct pending *p = protocol_operations(in->protocol) ? pending_find(in, e->a) : NULL;
+    const char *wrong = p && p->command.size ? operations_answer(p->command.data[0], &a) : NULL;
+    if (wrong)
+        driver_raise(h, wrong);
+    else
+        finish(in, e->a, &a);
 }
 
 void service_read_ready(struct host *h, struct instance *in, uint64_t token) {

@@ -1,6 +1,7 @@
 #include "node/watch.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/hash.h"
@@ -12,7 +13,14 @@
 #define COMES_NS 1000000000 /* until one who took no part is looked at again */
 #define DRIFT 10000         /* two clocks part by one in so many at most: 100 ppm */
 
+/* The node so many steps after this one in the ring of the ids. */
+static uint16_t ring_node(const struct host *h, unsigned steps) {
+    return (uint16_t)((h->config.node - 1u + steps) % h->config.member_count + 1);
+}
+
 static struct watched *peer_of(struct host *h, uint16_t node) {
+    unsigned usual = node - 1u - (node > h->config.node); /* its place where all are watched, and ids are 1 to n */
+    if (usual < h->watch.count && h->watch.peers[usual].node == node) return &h->watch.peers[usual];
     for (uint16_t i = 0; i < h->watch.count; i++)
         if (h->watch.peers[i].node == node) return &h->watch.peers[i];
     return NULL;
@@ -90,8 +98,10 @@ static void beat(struct host *h) {
     for (uint16_t i = 0; i < h->watch.count; i++) {
         if (!takes_part(h, h->watch.peers[i].node)) continue;
         if (polls(h)) detector_ping(h->watch.peers[i].detector, h->mono, &e);
-        send(h, h->watch.peers[i].node, h->watch.sent, polls(h));
-        if (h->config.watch->health.on) send_sample(h, h->watch.peers[i].node);
+        bool backwards = h->config.watch->peers && !polls(h); /* heartbeats go to those that watch this node */
+        uint16_t to = backwards ? ring_node(h, h->config.member_count - 1u - i) : h->watch.peers[i].node;
+        send(h, to, h->watch.sent, polls(h));
+        if (h->config.watch->health.on) send_sample(h, to);
         if (polls(h)) set_deadline(h, &h->watch.peers[i]);
     }
     driver_carry_out(h, &h->instances[0], &h->instances[0].service);
@@ -111,8 +121,9 @@ void watch_start(struct host *h) {
     const struct watch_config *c = h->config.watch;
     h->watch = (struct watch){.own = SAMPLE_UNKNOWN};
     if (!c || !c->on) return;
-    h->watch.peers = mem_zero(h->config.member_count, sizeof *h->watch.peers);
-    for (uint16_t i = 0; i < h->config.member_count; i++)
+    h->watch.peers = mem_zero(c->peers ? c->peers : h->config.member_count, sizeof *h->watch.peers);
+    for (unsigned i = 1; i <= c->peers; i++) meet(h, &h->watch.peers[h->watch.count++], ring_node(h, i));
+    for (uint16_t i = 0; i < h->config.member_count && !c->peers; i++)
         if (h->config.members[i] != h->config.node) meet(h, &h->watch.peers[h->watch.count++], h->config.members[i]);
     h->watch.begun = h->mono;
     h->watch.left = UINT64_MAX;
@@ -243,11 +254,11 @@ uint64_t watch_fingerprint(const struct host *h) {
     return f;
 }
 
-void watch_suspects(const struct host *h, uint64_t suspects[2]) {
-    suspects[0] = suspects[1] = 0;
+void watch_suspects(const struct host *h, uint64_t *suspects, size_t words) {
+    memset(suspects, 0, words * sizeof *suspects);
     for (uint16_t i = 0; i < h->watch.count; i++) {
         uint16_t place = node_place(h->watch.peers[i].node, h->config.member_count);
-        if (h->watch.peers[i].suspected && place <= 128 && takes_part(h, h->watch.peers[i].node))
+        if (h->watch.peers[i].suspected && place <= 64 * words && takes_part(h, h->watch.peers[i].node))
             suspects[(place - 1) / 64] |= UINT64_C(1) << (place - 1) % 64;
     }
 }

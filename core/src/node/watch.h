@@ -16,6 +16,7 @@ struct host;
 
 struct watch_config {
     bool on;
+    uint16_t peers; /* a node watches so many, the next ones in the ring of the ids; 0: all */
     enum detector_kind kind;
     struct detector_options options;
     int64_t interval_ns;
@@ -61,6 +62,6 @@ bool watch_wants_sample(const struct host *h, uint32_t id);
 void watch_clone(struct watch *to, const struct watch *from);
 uint64_t watch_fingerprint(const struct host *h);
 /* Bit i - 1 of the words: who is in place i is suspected. */
-void watch_suspects(const struct host *h, uint64_t suspects[2]);
+void watch_suspects(const struct host *h, uint64_t *suspects, size_t words);
 /* What it knows of its peers, by place; of others nothing is written. */
 void watch_heard(const struct host *h, struct hearing *of);

@@ -402,10 +402,27 @@ struct protocol_untimed {
     uint32_t timers; /* bit i: timer i may fire. One whose step draws at random stays silent */
 };
 
+struct node_list {
+    const uint16_t *ids; /* ascending */
+    uint16_t count;
+};
+
+static inline bool node_list_has(struct node_list list, uint16_t node) {
+    for (uint16_t i = 0; i < list.count; i++)
+        if (list.ids[i] == node) return true;
+    return false;
+}
+static inline uint16_t node_list_last(struct node_list list) {
+    return list.count ? list.ids[list.count - 1] : 0;
+}
+
 /* Needed when its nodes run code of a user's own, which came at run time. */
 struct protocol_user {
     const void *class;                                   /* handed to create, as protocol_config.context */
     bool (*save)(const void *state, struct buffer *out); /* the whole state as plain data, appended; false: it cannot */
+    /* Bit i: its nodes execute command i of a register (machine/command.h). Each comes as a proposal of the kind ENTRY_COMMAND. */
+    uint32_t operations;
+    struct node_list byzantine; /* nodes that no verdict is about */
 };
 
 struct protocol {
@@ -454,6 +471,12 @@ static inline uint16_t protocol_overseers(const struct protocol *p) {
 /* The code of a user's own that its nodes run; NULL: none. */
 static inline const void *protocol_class(const struct protocol *p) {
     return p->user ? p->user->class : NULL;
+}
+static inline uint32_t protocol_operations(const struct protocol *p) {
+    return p->user ? p->user->operations : 0;
+}
+static inline struct node_list protocol_byzantine(const struct protocol *p) {
+    return p->user ? p->user->byzantine : (struct node_list){0};
 }
 /* Whether people may have its leader or its members changed. */
 static inline bool protocol_changes(const struct protocol *p) {

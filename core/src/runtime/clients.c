@@ -25,6 +25,7 @@ struct client_config clients_config(const struct runtime_config *c, const uint16
         .timeout_ns = c->options.timeout,
         .retry_ns = c->options.client_retry,
         .apart = c->protocol->reads && c->protocol->reads->apart,
+        .once = protocol_operations(c->protocol),
         .shards = c->shards,
         .cache = cache_config_of(c->protocol, c->options.cache_lease, c->bugs, c->acts),
     };

@@ -53,10 +53,10 @@ struct node_seen {
     struct protocol_status status; /* applied: by its state machine */
 };
 
-struct cluster_seen {                           /* what a runtime shows of its nodes, at one instant */
-    uint16_t nodes, overseers;                  /* overseers: the last ones, see struct protocol */
-    uint16_t groups;                            /* how many there are, 0: one, whose number is 0 */
-    struct node_seen node[FAULT_NODES_MAX + 1]; /* [1..nodes] */
+struct cluster_seen {                         /* what a runtime shows of its nodes, at one instant */
+    uint16_t nodes, overseers;                /* overseers: the last ones, see struct protocol */
+    uint16_t groups;                          /* how many there are, 0: one, whose number is 0 */
+    struct node_seen node[SIM_NODES_MAX + 1]; /* [1..nodes] */
 };
 
 /* Of those that are up and not paused, the one of the highest term that leads, or stands for election; 0: none does. */

@@ -8,7 +8,7 @@ static bool suits(const struct node_seen *n, uint8_t verb) {
 }
 
 uint16_t director_targets(const struct directive *d, uint64_t random, const struct cluster_seen *seen, uint16_t *who) {
-    bool suited[FAULT_NODES_MAX + 1];
+    bool suited[SIM_NODES_MAX + 1];
     bool harms = d->verb == FAULT_CRASH || d->verb == FAULT_PAUSE;
     for (uint16_t i = 1; i <= seen->nodes; i++)
         suited[i] = suits(&seen->node[i], d->verb) && !(harms && i > seen->nodes - seen->overseers);
@@ -18,7 +18,7 @@ uint16_t director_targets(const struct directive *d, uint64_t random, const stru
 static struct wish wanted_by(const struct directive *d) {
     struct wish w = {.what = (uint8_t)(d->verb - FAULT_TRANSFER + CHANGE_LEADER)};
     if (d->node) w.nodes[w.count++] = d->node;
-    for (uint16_t i = 1; i <= FAULT_NODES_MAX && w.count < WISH_MAX; i++)
+    for (uint16_t i = 1; i <= SIM_NODES_MAX && w.count < WISH_MAX; i++)
         if (d->group_of[i]) w.nodes[w.count++] = i;
     return w;
 }
@@ -52,7 +52,7 @@ qrt_event director_event(const struct fault_action *a, int64_t time) {
 void director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
                   void *context) {
     const struct directive *d = &a->directive;
-    uint16_t who[FAULT_NODES_MAX];
+    uint16_t who[SIM_NODES_MAX];
     if (d->verb == FAULT_PARTITION) {
         means->partition(context, a, d->shape == FAULT_RUNNER ? seen_candidate(seen) : seen_leader(seen));
         return;

@@ -8,10 +8,11 @@
 #define LIMITS "processor=0.9 memory=0.9 disk=100ms"
 #define AT(field) offsetof(struct cluster_options, field)
 #define HOUR 3600.0
+#define WINDOWS_MAX 100000 /* of all detectors of a cluster: 8 KB each */
 
 /* clang-format off */
 static const struct option_spec specs[] = {
-    {"nodes",   OPTION_INTEGER, AT(nodes),   1, FAULT_NODES_MAX, "3", NULL, "number of nodes"},
+    {"nodes",   OPTION_INTEGER, AT(nodes),   1, SIM_NODES_MAX, "3", NULL, "number of nodes; more than 128 only for a protocol of your own, in the simulator"},
     {"spares",  OPTION_INTEGER, AT(spares),  0, 63, "0", NULL, "number of nodes that can be added while the cluster runs"},
     {"shards",  OPTION_INTEGER, AT(shards),  0, SHARDS_MAX, "0", NULL, "spreads the keys over so many groups of nodes, each with a log and a leader of its own; 0: every node has all data"},
     {"replicas", OPTION_INTEGER, AT(replicas), 1, SHARD_REPLICAS_MAX, "3", NULL, "nodes of each shard", "shards"},
@@ -43,6 +44,7 @@ static const struct option_spec specs[] = {
     {"detector", OPTION_TEXT, AT(detector), 0, HEALTH_MIXTURE_MAX, "none", "none|timeout|polling|phi|phi-exponential|nfd-e|bertier|threshold|mixture", "failure detector: every node monitors every other by heartbeats, and the protocol learns of each suspicion"},
     {"detector_interval", OPTION_DURATION, AT(detector_interval), 1e-6, HOUR, "20ms", NULL, "time between two heartbeats (or polls)", "detector"},
     {"detector_timeout", OPTION_DURATION, AT(detector_timeout), 0, HOUR, "0", NULL, "timeout, polling: silence after which a node is suspected (0: interval x nodes); nfd-e: margin (0: 2 intervals); phi: acceptable pause", "detector=timeout|polling|nfd-e|phi|threshold|mixture"},
+    {"detector_peers", OPTION_INTEGER, AT(detector_peers), 0, SIM_NODES_MAX - 1, "0", NULL, "protocols of your own: each node monitors only so many nodes, the next ones in a ring of the ids; 0: all", "detector"},
     {"detector_threshold", OPTION_REAL, AT(detector_threshold), 1e-3, 1000, "8", NULL, "phi, phi-exponential: threshold of the suspicion; mixture: of the probability (0.5 if this is above 1)", "detector=phi|phi-exponential|mixture"},
     {"detector_limits", OPTION_TEXT, AT(detector_limits), 0, 0, LIMITS, NULL, "threshold: limits for the metrics of a node's machine: processor, memory (shares), queue (requests), disk (a sync); a limit may depend on the load, in proposals a second: queue=100+0.5*load"},
     {"detector_hysteresis", OPTION_REAL, AT(detector_hysteresis), 0, 1, "0.1", NULL, "threshold: a node is trusted again when it is this share below the limit", "detector=threshold"},
@@ -133,6 +135,13 @@ qrt_status watch_configure(struct watch_config *config, const struct cluster_opt
     if (config->options.interval_max_ns < o->detector_interval)
         config->options.interval_max_ns = 2 * o->detector_interval;
     config->options.deviation_min_ns = o->detector_interval / 4;
+    config->peers = (uint16_t)(o->detector_peers && o->detector_peers < o->nodes - 1 ? o->detector_peers : 0);
+    if (config->options.window && o->nodes * (config->peers ? config->peers : o->nodes - 1) > WINDOWS_MAX)
+        return error_set(e, QRT_ERANGE,
+                         "detector=%.20s keeps %lld heartbeats for each monitored peer, which is too much memory for "
+                         "%lld nodes: set detector_peers to %lld or less, or use detector=timeout",
+                         o->detector, (long long)config->options.window, (long long)o->nodes,
+                         (long long)(WINDOWS_MAX / o->nodes));
     qrt_status s = detector_new(config->kind, &config->options, NULL, &trial, e);
     detector_free(&trial);
     return s;

@@ -25,7 +25,7 @@ struct cluster_options {
     bool curve, check;
     char quorum[OPTION_TEXT_MAX];
     char detector[HEALTH_MIXTURE_MAX]; /* its name, or a mixture as JSON */
-    int64_t detector_interval, detector_timeout;
+    int64_t detector_interval, detector_timeout, detector_peers;
     double detector_threshold, detector_hysteresis;
     char detector_limits[OPTION_TEXT_MAX];
     int32_t repair; /* qrt_repair; 0: none */

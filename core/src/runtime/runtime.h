@@ -108,7 +108,7 @@ struct node_view { /* one node, as people see it */
      * that it left out for want of room. */
     bool full, filled;
     uint64_t reserve, skipped;
-    uint64_t suspects[2];                      /* bit i - 1: its failure detector suspects node i */
+    uint64_t suspects[SIM_NODE_WORDS];         /* bit i - 1: its failure detector suspects node i */
     struct node_busy busy;                     /* zeros where messages cost nothing */
     struct vitals sample;                      /* what its last heartbeat said of its machine */
     int64_t clock;                             /* its wall clock, ns before the time of the run */

@@ -39,8 +39,8 @@ struct tale {
     struct lookup places; /* of messages, by id */
     struct tale_change *changes;
     size_t change_count, change_capacity;
-    struct tale_node nodes[FAULT_NODES_MAX + 1]; /* by id */
-    uint64_t event;                              /* of the look under way */
+    struct tale_node nodes[SIM_NODES_MAX + 1]; /* by id */
+    uint64_t event;                            /* of the look under way */
     uint16_t node;
 };
 

@@ -8,13 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "base/hash.h"
 
 struct script {
     const struct script_class *class;
-    uint64_t own; /* the user's node; 0: its constructor failed */
-    uint16_t node, member_count;
-    uint16_t *members;
+    uint64_t own;                /* the user's node; 0: its constructor failed */
+    uint16_t node, member_count; /* the members are 1 to member_count */
+    bool byzantine;
     struct random random;
     char (*timers)[SCRIPT_TIMER_NAME_MAX]; /* id is the place */
     uint32_t timer_count;
@@ -29,6 +30,7 @@ struct script {
     int64_t rang;                /* by mono, when a timer rang last, */
     uint32_t rings;              /* and how many have since then */
     struct asker asker;          /* of the proposal under way */
+    struct bytes command;        /* of the same, if it is an operation */
     const struct message *heard; /* the message under way, or NULL */
     bool starting, raised;
     size_t start_note; /* while starting: which effect is the automatic START */
@@ -40,11 +42,12 @@ static void *script_create(const struct protocol_config *c) {
     struct script *s = mem_zero(1, sizeof *s);
     s->class = c->context;
     s->node = c->node;
-    s->members = mem_copy(c->members, c->member_count * sizeof *c->members);
+    CHECK(c->members[c->member_count - 1] == c->member_count);
+    s->byzantine = node_list_has(s->class->byzantine, c->node);
     s->member_count = c->member_count;
     s->random = random_stream(c->seed, c->node, RANDOM_SCRIPT);
     s->role = QRT_ROLE_FOLLOWER;
-    s->own = s->class->create(s->class->context, s->node, s->members, s->member_count);
+    s->own = s->class->create(s->class->context, s->node, s->member_count);
     return s;
 }
 
@@ -52,7 +55,6 @@ static void script_destroy(void *state) {
     struct script *s = state;
     if (s->own) s->class->destroy(s->class->context, s->own);
     buffer_free(&s->stored);
-    free(s->members);
     free(s->timers);
     free(s);
 }
@@ -60,7 +62,7 @@ static void script_destroy(void *state) {
 /* Where it fails, the class has noted why, and whoever asked for the clone throws it away. */
 static uint64_t clone_own(const struct script *s) {
     struct buffer saved = {0};
-    uint64_t own = s->own ? s->class->create(s->class->context, s->node, s->members, s->member_count) : 0;
+    uint64_t own = s->own ? s->class->create(s->class->context, s->node, s->member_count) : 0;
     if (own && s->class->save(s->class->context, s->own, &saved))
         s->class->load(s->class->context, own, bytes_of(saved.data, saved.size));
     buffer_free(&saved);
@@ -70,7 +72,6 @@ static uint64_t clone_own(const struct script *s) {
 static void *script_clone(const void *state) {
     const struct script *from = state;
     struct script *s = mem_copy(from, sizeof *from);
-    s->members = mem_copy(from->members, from->member_count * sizeof *from->members);
     s->timers = mem_copy(from->timers, from->timer_count * sizeof *from->timers);
     s->stored = buffer_copy(&from->stored);
     s->own = clone_own(from);
@@ -122,9 +123,7 @@ static bool admit(struct script *x, struct bytes data) {
 }
 
 static bool is_member(const struct script *x, uint16_t node) {
-    for (uint16_t i = 0; i < x->member_count; i++)
-        if (x->members[i] == node) return true;
-    return false;
+    return node >= 1 && node <= x->member_count;
 }
 
 static void send_one(struct script *x, uint16_t to, struct bytes data, uint8_t flags) {
@@ -145,8 +144,8 @@ void script_send(struct script *x, uint16_t to, struct bytes data, bool before_d
     if (to)
         raise_made(x, mem_format("n%u cannot send to n%u: it is %s", x->node, to,
                                  to == x->node ? "itself" : "not a member of the cluster"));
-    for (uint16_t i = 0; !to && i < x->member_count; i++)
-        if (x->members[i] != x->node) send_one(x, x->members[i], data, flags);
+    for (uint16_t i = 1; !to && i <= x->member_count; i++)
+        if (i != x->node) send_one(x, i, data, flags);
 }
 
 static uint32_t timer_id(struct script *x, const char *name) {
@@ -208,6 +207,7 @@ void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, 
     static const uint32_t placed = KINDS(QRT_KIND_APPEND, QRT_KIND_TRUNCATE) | 1u << QRT_KIND_APPLY;
     if (!admit(x, (struct bytes){0})) return;
     if (kind == QRT_KIND_START && x->starting) {
+        if (x->byzantine) return;
         struct effect *e = &x->out->effects[x->start_note];
         e->peer = peer, e->term = term, e->index = index, e->c = link, e->d = value;
         return;
@@ -220,12 +220,16 @@ void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, 
         raise_made(x, mem_format("events of kind %u are not a protocol's to emit", kind));
     else if (placed >> kind & 1 && index == 0)
         raise_made(x, mem_format("an event about a log entry needs its index, which counts from 1"));
-    else
+    else if (!x->byzantine || kind == QRT_KIND_NOTE)
         outbox_note(x->out, kind, detail, kind == QRT_KIND_ROLE ? 0 : peer, term, index, link, value);
 }
 
 struct asker script_asker(const struct script *x) {
     return x->asker;
+}
+
+struct bytes script_command(const struct script *x) {
+    return x->command;
 }
 
 void script_reject(struct script *x) {
@@ -265,6 +269,13 @@ static void on_message(struct script *s, const struct message *m, struct outbox 
         s->class->message(s->class->context, s->own, s, m->from, m->as.script.data);
 }
 
+static void on_propose(struct script *s, const struct event *e) {
+    if (e->as.propose.kind == ENTRY_COMMAND) s->command = e->as.propose.data;
+    s->class->propose(s->class->context, s->own, s, e->as.propose.token,
+                      s->command.size ? (struct bytes){0} : e->as.propose.data);
+    s->command = (struct bytes){0};
+}
+
 static void on_opinion(struct script *s, const struct event *e) {
     if (!s->class->opinion) return;
     s->class->opinion(s->class->context, s->own, s, e->as.opinion.peer, e->as.opinion.suspected,
@@ -294,7 +305,7 @@ static void script_step(void *state, const struct event *e, struct outbox *out) 
     switch ((enum event_kind)e->kind) {
     case EVENT_MESSAGE: on_message(s, e->as.message, out); break;
     case EVENT_TIMER: on_timer(s, e->as.timer.id); break;
-    case EVENT_PROPOSE: s->class->propose(s->class->context, s->own, s, e->as.propose.token, e->as.propose.data); break;
+    case EVENT_PROPOSE: on_propose(s, e); break;
     case EVENT_START: on_start(s, e, out); break;
     case EVENT_RECORD: store(s, e->as.record.data); break;
     case EVENT_READ: outbox_reply(out, e->as.read.token, QRT_EUNSUPPORTED, 0); break;

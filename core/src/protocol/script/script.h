@@ -27,7 +27,7 @@ struct script;
 struct script_class {
     const char *name, *summary;
     void *context;
-    uint64_t (*create)(void *context, uint16_t node, const uint16_t *members, uint16_t count); /* 0: it failed */
+    uint64_t (*create)(void *context, uint16_t node, uint16_t nodes); /* the members are 1 to nodes; 0: it failed */
     void (*destroy)(void *context, uint64_t own);
     /* The state as deterministic bytes, appended, and back. False: it cannot, and the class has noted why. */
     bool (*save)(void *context, uint64_t own, struct buffer *out);
@@ -39,6 +39,7 @@ struct script_class {
     void (*propose)(void *context, uint64_t own, struct script *x, uint64_t ticket, struct bytes value);
     /* NULL: it does not want to know. */
     void (*opinion)(void *context, uint64_t own, struct script *x, uint16_t peer, bool suspected, double suspicion);
+    struct node_list byzantine; /* their notes do not reach the trace, so that checkers see honest nodes only */
 };
 
 /* The protocol that runs a class: copy it, set name, summary, judged_by, and user with a struct script_class. */
@@ -61,6 +62,8 @@ void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, 
                  uint64_t link, uint64_t value);
 /* Who made the proposal under way; client 0: the API. */
 struct asker script_asker(const struct script *x);
+/* The encoded command, if the proposal under way is an operation of a client (protocol_user.operations); else no bytes. */
+struct bytes script_command(const struct script *x);
 void script_reject(struct script *x); /* the message under way is none */
 uint64_t script_random(struct script *x);
 int64_t script_mono(const struct script *x);

@@ -14,7 +14,7 @@ static struct live *live_at(void *occasion) {
 static void suspects(void *occasion, uint16_t node, uint64_t who[2]) {
     struct shown *shown = live_at(occasion)->nodes[node].shown;
     robust_lock(&shown->mutex);
-    memcpy(who, shown->view.suspects, sizeof shown->view.suspects);
+    memcpy(who, shown->view.suspects, 2 * sizeof *who);
     pthread_mutex_unlock(&shown->mutex);
 }
 

@@ -10,15 +10,42 @@
 
 #include "base/check.h"
 
+static uint64_t link_key(const struct sim *s, uint16_t from, uint16_t to) {
+    return random_keyed((uint64_t)s->config.options.seed, RANDOM_LINK, (uint64_t)from << 16 | to);
+}
+
+/* In a large cluster a link is made for its first message. Its key stands for its ends. */
+static __attribute__((noinline)) struct link *link_in_use(struct sim *s, uint16_t from, uint16_t to) {
+    uint64_t key = link_key(s, from, to);
+    for (struct probe p = lookup_probe(&s->link_places, key); lookup_next(&p);)
+        if (s->links[p.place].key == key) return &s->links[p.place];
+    s->links = mem_grow(s->links, &s->link_capacity, s->link_count + 1, sizeof *s->links);
+    lookup_add(&s->link_places, key, s->link_count);
+    s->links[s->link_count] = (struct link){.key = key};
+    return &s->links[s->link_count++];
+}
+
 /* Between nodes: row from, column to. Behind those, for each client: n links from it, n links to it. */
 struct link *sim_link(struct sim *s, uint16_t from, uint16_t to) {
     size_t n = s->room;
-    if (__builtin_expect((from | to) < QRT_CLIENT, 1)) return &s->links[(size_t)(from - 1) * n + (size_t)(to - 1)];
+    if (__builtin_expect((from | to) < s->dense, 1)) return &s->links[(size_t)(from - 1) * n + (size_t)(to - 1)];
+    if (__builtin_expect(!s->dense, 0)) return link_in_use(s, from, to);
     if (from > QRT_CLIENT) return &s->links[n * n + (size_t)(from - QRT_CLIENT - 1) * 2 * n + (size_t)(to - 1)];
     return &s->links[n * n + (size_t)(to - QRT_CLIENT - 1) * 2 * n + n + (size_t)(from - 1)];
 }
 
+void sim_links_begin(struct sim *s) {
+    size_t n = s->room;
+    if (n > FAULT_NODES_MAX) return;
+    s->dense = QRT_CLIENT;
+    s->link_count = s->link_capacity = n * n;
+    s->links = mem_zero(n * n, sizeof *s->links);
+    for (uint16_t from = 1; from <= n; from++)
+        for (uint16_t to = 1; to <= n; to++) sim_link(s, from, to)->key = link_key(s, from, to);
+}
+
 void sim_links_grow(struct sim *s) {
+    if (!s->dense) return;
     size_t n = s->room, first = s->link_count;
     s->link_count += 2 * n;
     s->links = mem_grow(s->links, &s->link_capacity, s->link_count, sizeof *s->links);

@@ -2,7 +2,7 @@
 #include "runtime/sim/client.h"
 
 static void suspects(void *sim, uint16_t node, uint64_t who[2]) {
-    watch_suspects(&((struct sim *)sim)->nodes[node].host, who);
+    watch_suspects(&((struct sim *)sim)->nodes[node].host, who, 2);
 }
 
 static bool propose(void *sim, uint16_t leader, struct bytes why, uint64_t *ticket) {

@@ -161,16 +161,6 @@ qrt_status sim_run(struct sim *s, int64_t until, const struct condition *conditi
     return conditional ? QRT_ETIMEOUT : QRT_OK;
 }
 
-static void init_links(struct sim *s) {
-    size_t n = s->room;
-    s->link_count = s->link_capacity = n * n;
-    s->links = mem_zero(n * n, sizeof *s->links);
-    for (uint16_t from = 1; from <= n; from++)
-        for (uint16_t to = 1; to <= n; to++)
-            sim_link(s, from, to)->key =
-                random_keyed((uint64_t)s->config.options.seed, RANDOM_LINK, (uint64_t)from << 16 | to);
-}
-
 struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink, struct error *e) {
     struct sim *s = mem_zero(1, sizeof *s);
     const struct cluster_options *o = &config->options;
@@ -187,9 +177,11 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     s->costly = o->message_time || o->processor || o->card;
     s->room = (uint16_t)(o->nodes + o->spares);
     s->nodes = mem_zero((size_t)s->room + 1, sizeof *s->nodes);
+    s->members = mem_alloc(s->room * sizeof *s->members);
     for (uint16_t i = 0; i < s->room; i++) s->members[i] = (uint16_t)(i + 1);
-    init_links(s);
+    sim_links_begin(s);
     s->faults = faults_new(config->plan, (uint64_t)o->seed, (uint16_t)o->nodes);
+    faults_single_requests(s->faults, protocol_operations(config->protocol));
     for (uint16_t i = 1; i <= o->nodes; i++)
         if (sim_node_boot(s, i, e)) {
             sim_free(s);
@@ -244,6 +236,8 @@ void sim_free(struct sim *s) {
     free(s->nodes);
     free(s->clients);
     free(s->links);
+    lookup_free(&s->link_places);
+    free(s->members);
     heap_free(&s->heap);
     trace_free(&s->trace);
     faults_free(s->faults);
@@ -269,6 +263,7 @@ struct sim *sim_clone(const struct sim *from, const struct runtime_config *confi
     s->config.options.nodes = from->config.options.nodes;
     s->config.options.spares = from->config.options.spares;
     s->config.left = from->config.left;
+    s->members = mem_copy(from->members, from->room * sizeof *from->members);
     s->capture = NULL;
     s->calls = calls_clone(from->calls);
     if (from->heard) {
@@ -298,6 +293,7 @@ struct sim *sim_clone(const struct sim *from, const struct runtime_config *confi
         alarms_clone(&s->clients[i].alarms, &from->clients[i].alarms);
     }
     s->links = mem_copy_array(from->links, from->link_count, &s->link_capacity, sizeof *from->links);
+    if (!from->dense) lookup_clone(&s->link_places, &from->link_places);
     history_clone(&s->history, &from->history);
     tickets_clone(&s->tickets, &from->tickets);
     return s;

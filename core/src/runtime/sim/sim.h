@@ -16,6 +16,7 @@
 
 #include "base/alarms.h"
 #include "base/hot.h"
+#include "base/lookup.h"
 #include "fault/faults.h"
 #include "node/clock.h"
 #include "runtime/condition.h"
@@ -88,7 +89,7 @@ struct heard { /* what nodes and clients have said since event `from`: see messa
 
 struct sim {
     struct runtime_config config;
-    uint16_t members[FAULT_NODES_MAX], room; /* room: how many there may ever be */
+    uint16_t *members, room; /* room: how many there may ever be */
     int64_t now;
     bool costly;   /* messages cost the nodes time (work.c) */
     int64_t until; /* of the run under way: a message that is served later comes again */
@@ -106,6 +107,8 @@ struct sim {
     size_t clients_busy;
     struct link *links; /* see sim_link */
     size_t link_count, link_capacity;
+    uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
+    struct lookup link_places; /* of these */
     struct distribution delay; /* of every link; kind 0: the network decides */
     struct mender *mender;     /* NULL: nothing is repaired */
     struct history history;
@@ -213,4 +216,5 @@ static inline uint64_t sim_cluster_id(const struct sim *s) {
     return cluster_options_id(&s->config.options);
 }
 struct link *sim_link(struct sim *s, uint16_t from, uint16_t to);
+void sim_links_begin(struct sim *s);
 void sim_links_grow(struct sim *s); /* room for one more client's links */

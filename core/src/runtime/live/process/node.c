@@ -253,6 +253,7 @@ static struct live *take_config(struct owner *owner, const struct protocol *prot
     pthread_mutex_init(&l->fault_mutex, NULL);
     pthread_mutex_init(&l->notice_mutex, NULL);
     l->faults = faults_new(NULL, (uint64_t)s->options.seed, (uint16_t)s->options.nodes);
+    faults_single_requests(l->faults, protocol_operations(l->config.protocol));
     atomic_store(&l->calm, true);
     bool sound =
         l->config.protocol && l->config.machine && l->config.protocol->options_size == s->protocol_options_size;

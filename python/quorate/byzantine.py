@@ -1,0 +1,57 @@
+"""Byzantine nodes: some nodes of a protocol of your own run other classes."""
+
+from __future__ import annotations
+
+import copyreg
+from abc import ABCMeta
+from collections.abc import Mapping
+from typing import Any
+
+from quorate.errors import ArgumentError, WrongTypeError
+from quorate.node import Node
+
+
+class Mixed(ABCMeta):
+    """The type of a class that ``byzantine=`` has derived from yours. Such a class is in no module, so it is
+    pickled and saved as its parts."""
+
+
+def classes_of(given: Any) -> dict[int, type[Node]]:
+    """The class of each Byzantine node. Raises WrongTypeError for anything else."""
+    if not isinstance(given, Mapping) or not all(
+        hasattr(node, "__index__") and type(node) is not bool and _is_node(kind)
+        for node, kind in given.items()
+    ):
+        raise WrongTypeError(
+            f"byzantine maps ids of nodes to classes derived from quorate.Node, such as {{4: Liar}}, "
+            f"not {given!r:.80}"
+        )
+    return {int(node): kind for node, kind in given.items()}
+
+
+def mixed(kind: Any, byzantine: Mapping[int, type[Node]]) -> Any:
+    """The protocol `kind` with these Byzantine nodes."""
+    if not _is_node(kind):
+        raise ArgumentError(
+            f"byzantine needs a protocol of your own, not {kind!r:.60}; "
+            "the fault `lie` falsifies messages of a built-in protocol"
+        )
+    kind = honest(kind)
+    fields = {"byzantine": classes_of(byzantine), "__module__": kind.__module__}
+    return Mixed(kind.__name__, (kind,), fields)
+
+
+def honest(kind: Any) -> Any:
+    """The class that was given to `mixed`; any other class as it is."""
+    return kind.__base__ if isinstance(kind, Mixed) else kind
+
+
+def _is_node(kind: Any) -> bool:
+    return isinstance(kind, type) and issubclass(kind, Node)
+
+
+def _parts(kind: Any) -> tuple[Any, ...]:
+    return mixed, (honest(kind), kind.byzantine)
+
+
+copyreg.pickle(Mixed, _parts)
