@@ -3,6 +3,7 @@ local q = require "quorate"
 
 -- Node 1 broadcasts one value. No two honest nodes deliver different values, even if node 1 lies.
 local Bracha = { name = "Bracha", state = { echo = {}, ready = {} } } -- the first value of each node
+Bracha.fault_model = { crashes = "0" } -- for campaigns: honest nodes persist nothing, and do not crash
 
 function Bracha:on_propose(value, ticket)
    if self.id ~= 1 then

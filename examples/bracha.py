@@ -1,10 +1,14 @@
 """Bracha's reliable broadcast: of 3f + 1 nodes, f Byzantine ones cannot split the others, and f + 1 can."""
 
+from typing import ClassVar
+
 import quorate as q
 
 
 class Bracha(q.Node):
     """Node 1 broadcasts one value. No two honest nodes deliver different values, even if node 1 lies."""
+
+    fault_model: ClassVar = {"crashes": "0"}  # for campaigns: honest nodes persist nothing, and do not crash
 
     def on_start(self):
         self.state = {"echo": {}, "ready": {}, "delivered": None}  # echo, ready: the first value of each node

@@ -18,9 +18,9 @@ function Register:on_write(value, ticket) self:begin("write", ticket, value, NOT
 
 function Register:begin(why, ticket, value, write)
    local name = self:random(1 << 48) -- tickets repeat after a restart, and late answers may arrive
-   local newest = self:store(write)
-   self.state.rounds[name] = { why = why, ticket = ticket, value = value, newest = newest, heard = {}, n = 1 }
+   self.state.rounds[name] = { why = why, ticket = ticket, value = value, newest = write, heard = {}, n = 0 }
    self:send_all { "ask", name, write }
+   self:on_message(self.id, { "answer", name, self:store(write) })
 end
 
 function Register:store(write)

@@ -6,8 +6,6 @@ NOTHING = [[0, 0], None]  # a write is a timestamp and a value
 
 
 class Register(q.Node):
-    """An operation has two rounds: find the newest write at a majority, then store one at a majority."""
-
     writes_back = True
 
     def on_start(self):
@@ -20,9 +18,11 @@ class Register(q.Node):
         self.begin("write", ticket, value, NOTHING)
 
     def begin(self, why, ticket, value, write):
+        """An operation has two rounds: find the newest write at a majority, then store one at a majority."""
         name = self.random.getrandbits(48)  # tickets repeat after a restart, and late answers may arrive
-        self.state["rounds"][name] = [why, ticket, value, {self.id: self.store(write)}]
+        self.state["rounds"][name] = [why, ticket, value, {}]
         self.send_all(["ask", name, write])
+        self.on_message(self.id, ["answer", name, self.store(write)])
 
     def store(self, write):
         if write[0] > self.state["newest"][0]:

@@ -54,7 +54,8 @@ static void test_abi_refuses_bad_options(void **unused) {
     } bad[] = {
         {"node", "3", QRT_EOPTION, "did you mean 'nodes'"},
         {"nodes", "0", QRT_ERANGE, "between 1 and"},
-        {"nodes", "1000", QRT_ERANGE, "between 1 and"},
+        {"nodes", "1001", QRT_ERANGE, "between 1 and"},
+        {"nodes", "1000", QRT_ERANGE, "at most 128 nodes"},
         {"nodes", "three", QRT_ETYPE, "integer"},
         {"nodes", "-1", QRT_ERANGE, "nodes"},
         {"nodes", "2.5", QRT_ETYPE, "nodes"},

@@ -167,6 +167,11 @@ class Eager(bracha.Liar):
         self.on_propose("", 0)
 
 
+def test_bracha_tolerates_a_byzantine_node_under_drawn_faults():
+    found = q.campaign(bracha.Bracha, 10, nodes=4, byzantine={4: bracha.Liar}, events=300)
+    assert found.ok, found
+
+
 def test_campaigns_save_and_shrink_runs_with_byzantine_nodes():
     liars = {1: Eager, 2: Eager}
     found = q.campaign(
@@ -215,7 +220,7 @@ def test_faults_and_pictures_reach_the_last_of_a_thousand_nodes():
         c.run(1.5)
         assert [n for n in c.nodes if n != 999 and c.state(n)["rumour"]] == [*range(901, 999), 1000]
         picture = c.trace.svg()  # of how it begins, with the nodes that take part
-        assert ">n1000<" in picture and ">n500<" not in picture
+        assert ">n1000<" in picture and ">n2<" not in picture
 
 
 @pytest.mark.parametrize("detector", ["phi", "polling"])
@@ -247,6 +252,7 @@ def test_all_of_many_nodes_suspect_a_crashed_one():
 @pytest.mark.parametrize(
     "make, says",
     [
+        (lambda: q.Plan.random(nodes=1000, mttf=1, mttr=1, of="links"), "more links than"),
         (lambda: q.Cluster(Listener, nodes=1001), "between 1 and 1000"),
         (lambda: q.Cluster("raft", nodes=129), "raft has at most 128 nodes"),
         (lambda: q.campaign("raft", nodes=129), "raft has at most 128 nodes"),

@@ -233,11 +233,14 @@ static size_t columns_of(const qrt_trace *t, const uint64_t *numbers, size_t cou
     return n;
 }
 
-/* The first events that a picture draws; how many there are, up to one more than has room. */
+/* The first events that a picture draws; how many there are, up to one more than has room. The first starts of a large cluster
+ * would take all of it. */
 static size_t first_events(const qrt_trace *t, uint64_t *numbers) {
     size_t count = 0;
     for (uint64_t i = t->columns.first; i < t->trace.count && count <= EXPLAIN_MAX; i++) {
-        if (!diagram_draws(trace_at(&t->trace, i))) continue;
+        const qrt_event *e = trace_at(&t->trace, i);
+        bool crowds = t->run.nodes > FAULT_NODES_MAX && e->kind == QRT_KIND_START && e->detail == QRT_START_FORMAT;
+        if (crowds || !diagram_draws(e)) continue;
         if (count < EXPLAIN_MAX) numbers[count] = i;
         count++;
     }

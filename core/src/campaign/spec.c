@@ -97,7 +97,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
     buffer_free(&part);
 }
 
-static qrt_status parse_options(struct run_spec *spec, json_t *options, struct error *e) {
+static qrt_status parse_options(struct run_spec *spec, const char *protocol, json_t *options, struct error *e) {
     const char *name;
     json_t *value;
     json_object_foreach(options, name, value) {
@@ -114,8 +114,9 @@ static qrt_status parse_options(struct run_spec *spec, json_t *options, struct e
     spec->spares = (uint16_t)(spares ? atol(spares) : 0);
     spec->seed = seed ? strtoull(seed, NULL, 10) : 1;
     spec->election_timeout = RUN_TIME_SCALE_NS;
-    if (count < 1 || count > SIM_NODES_MAX)
-        return error_set(e, QRT_ERANGE, "the run file has %s nodes; a cluster has 1 to %d", nodes, SIM_NODES_MAX);
+    int most = protocol_find(protocol) ? FAULT_NODES_MAX : SIM_NODES_MAX;
+    if (count < 1 || count > most)
+        return error_set(e, QRT_ERANGE, "the run file has %s nodes; a cluster has 1 to %d", nodes, most);
     return timeout ? option_parse_least(timeout, &spec->election_timeout, e) : QRT_OK;
 }
 
@@ -182,7 +183,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
                       (int)json_integer_value(format));
     else if (!json_is_integer(events) || json_integer_value(events) < 0 || json_integer_value(events) > EVENTS_MAX)
         s = error_set(e, QRT_ERANGE, "the run file's events_min is a whole number from 0 to %d", EVENTS_MAX);
-    if (!s) s = parse_options(spec, json_object_get(root, "options"), e);
+    if (!s) s = parse_options(spec, protocol, json_object_get(root, "options"), e);
     if (!s) s = parse_scale(spec, json_object_get(root, "time_scale"), e);
     if (!s) s = parse_patience(spec, json_object_get(root, "patience"), e);
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);

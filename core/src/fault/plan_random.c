@@ -97,6 +97,9 @@ static qrt_status read_parts(json_t *root, size_t *parts, json_int_t *nodes, str
         return error_set(e, QRT_ERANGE, "random failures need nodes: 'nodes' is a whole number from 1 to %d",
                          SIM_NODES_MAX);
     if (*parts == PARTS_LINKS && *nodes < 2) return error_set(e, QRT_ERANGE, "one node has no links that could fail");
+    if (*parts == PARTS_LINKS && *nodes * (*nodes - 1) / 2 > FAULT_DIRECTIVES_MAX)
+        return error_set(e, QRT_ERANGE, "%d nodes have more links than the %d directives of a plan: use the fault loss",
+                         (int)*nodes, FAULT_DIRECTIVES_MAX);
     return QRT_OK;
 }
 
