@@ -457,8 +457,11 @@ static bool draw_cache_load(struct run_spec *spec, bool needed, int64_t duration
     w->clients = (uint32_t)random_between(&r, 3, 6);
     w->keys = (uint32_t)random_between(&r, 2, 4);
     w->think_ns = duration * (int64_t)w->clients / 2000;
-    for (uint32_t i = 0; i < w->mix_count; i++)
+    for (uint32_t i = 0; i < w->mix_count; i++) {
         if (w->mix[i].operation == COMMAND_GET) w->mix[i].weight *= 12;
+        /* On so few keys, appends with unknown outcomes have too many orders to be judged. */
+        if (w->mix[i].operation == COMMAND_APPEND) w->mix[i].weight = 0;
+    }
     return true;
 }
 
