@@ -194,7 +194,7 @@ def _nodes_of(kind):
     from quorate.scripts import Scripts
 
     scripts = Scripts(kind)
-    scripts.create(1, [2, 3])
+    scripts.create(1, 3)
     return scripts.nodes.values()
 
 
