@@ -342,6 +342,30 @@ static void draw_moves(struct run_spec *spec, int64_t duration) {
     }
 }
 
+static int64_t number_of(const struct run_spec *spec, const char *name, int64_t standard) {
+    return spec_get(spec, name) ? strtoll(spec_get(spec, name), NULL, 10) : standard;
+}
+
+/* In half of the seeds that allow it, shards replace nodes, so soon that most faults set it off. Some get new nodes too. */
+static void draw_takeovers(struct run_spec *spec, const struct protocol *p, int64_t duration) {
+    struct random r = random_stream(spec->seed, 25, RANDOM_CONFIG);
+    const char *detector = spec_get(spec, "detector");
+    int64_t replicas = number_of(spec, "replicas", 3), t = spec->election_timeout;
+    bool allowed = protocol_changes(p) && replicas >= 3 && replicas < spec->nodes &&
+                   spec->nodes < SHARD_NODES_MAX - 2 && !spec_get(spec, "quorum") &&
+                   !(detector && !strcmp(detector, "none"));
+    if (!allowed || spec_get(spec, "replace_after") || !random_chance(&r, 0.5)) return;
+    spec_set(spec, "replace_after", "%lldns", (long long)random_between(&r, t / 8, 3 * t));
+    if (!spec_get(spec, "detector_interval")) spec_set(spec, "detector_interval", "%lldns", (long long)(t / 4));
+    if (spec_get(spec, "spares") || !random_chance(&r, 0.3)) return;
+    spec->spares = (uint16_t)random_between(&r, 1, 2);
+    spec_set(spec, "spares", "%u", spec->spares);
+    for (uint16_t i = 0; i < spec->spares; i++) {
+        struct directive d = directive_at(FAULT_ADD, random_between(&r, 0, duration), 0);
+        plan_add(&spec->plan, &d);
+    }
+}
+
 /* Somebody looks at how the machines do: a detector that hears it, or repair. */
 static bool heeds_machines(const struct run_spec *spec) {
     const char *detector = spec_get(spec, "detector");
@@ -588,8 +612,10 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     finish_protocol(spec, request->protocol, &r, temper, duration, !request->plan);
     if (!request->plan && heeds_machines(spec)) draw_decline(spec, duration);
     if (!request->plan && spec_get(spec, "shards")) draw_moves(spec, duration);
+    if (!request->plan && number_of(spec, "shards", 0)) draw_takeovers(spec, request->protocol, duration);
     bool changes = request->changes || bug_wanted(request).changes;
-    if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum"))
+    if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum") &&
+        !number_of(spec, "shards", 0))
         draw_changes(spec, duration);
     if (changes && !request->protocol->values) draw_ways_to_read(spec, request->protocol, duration);
     if (caches && !reads_given) draw_cache_reads(&spec->workload);

@@ -214,7 +214,7 @@ static bool still_led(struct runner *r, const qrt_result *result) {
 
 /* A proposal goes to one log, so of several each must have a leader that has committed something of its own. */
 static qrt_status await_shards(struct runner *r, int64_t until, qrt_result *result) {
-    struct condition settled = {CONDITION_SETTLED, 0, 0};
+    struct condition settled = {r->cluster->config.shards.change ? CONDITION_REPLICATED : CONDITION_SETTLED, 0, 0};
     *result = (qrt_result){.status = QRT_OK};
     return r->cluster->class->run(r->cluster->runtime, until, &settled, 0);
 }
@@ -310,7 +310,8 @@ static void look_at_work(struct runner *r) {
     }
     for (uint64_t i = trace_first(t); r->passive && !sent && i < t->count; i++) {
         const qrt_event *e = trace_at(t, i);
-        bool detector = e->detail == WIRE_HEARTBEAT || e->detail == WIRE_SAMPLE; /* which always talks */
+        bool detector = e->detail == WIRE_HEARTBEAT || e->detail == WIRE_SAMPLE ||
+                        e->detail == WIRE_SHARD_MEMBERS; /* which always talks */
         sent = e->kind == QRT_KIND_SEND && e->node < QRT_CLIENT && e->peer < QRT_CLIENT && !detector;
     }
     r->result.worked = answered || (r->passive && sent);

@@ -126,7 +126,7 @@ struct client {
 /* ---- exchanges ---- */
 
 static bool node_is_known(const struct client *c, uint16_t node) {
-    if (c->routes.shards.count) return node && node <= c->routes.shards.nodes;
+    if (c->routes.shards.count) return node && node <= c->routes.there;
     for (uint16_t i = 0; i < c->node_count; i++)
         if (c->nodes[i] == node) return true;
     return false;
@@ -157,6 +157,8 @@ static bool has_left(const struct client *c, uint16_t at) {
 
 static uint16_t node_next(struct client *c) {
     uint16_t tries = c->asked;
+    bool lost = c->routes.shards.change && c->seat.unheard > c->asked; /* any node knows who has taken over */
+    if (lost && random_chance(&c->timing, 0.5)) return (uint16_t)random_between(&c->timing, 1, c->routes.there);
     do {
         c->cursor = (uint16_t)((c->cursor + 1) % c->asked);
     } while (--tries && has_left(c, c->cursor));
@@ -180,13 +182,18 @@ static uint16_t group_wanted(struct client *c) {
     return other == group ? (uint16_t)(other % count + 1) : other;
 }
 
+static void group_meet(struct client *c) {
+    c->asked = routes_members(&c->routes, c->group, c->nodes);
+    c->cursor %= c->asked;
+}
+
 /* Turns to the group that the operation is for. */
 static void group_enter(struct client *c) {
     c->seats[c->group] = c->seat;
     uint16_t group = group_wanted(c);
     c->seat = c->seats[group];
     c->group = group;
-    shards_members(&c->routes.shards, group, c->nodes);
+    group_meet(c);
 }
 
 static void exchange_send(struct client *c, struct client_io *io) {
@@ -258,6 +265,7 @@ static void exchange_refused(struct client *c, struct client_io *io, const struc
     struct exchange *x = &c->exchange;
     if (m->from != x->target || x->pausing) return; /* a late answer to an earlier copy */
     qrt_status status = (qrt_status)(int32_t)r->status;
+    if (routes_meet(&c->routes, c->group, r->data)) group_meet(c);
     bool hint = node_is_known(c, r->leader) && r->leader != m->from;
     c->result.last_leader = hint ? r->leader : 0;
     if (!anybody_answers(x->operation)) *taker_of(c, x->operation) = c->result.last_leader;
@@ -642,7 +650,8 @@ struct client *client_new(const struct client_config *config) {
     if (config->shards.count) {
         c->seats = mem_zero(config->shards.count + 1u, sizeof *c->seats);
         c->group = shards_first(&config->shards);
-        c->asked = shards_members(&config->shards, c->group, c->nodes);
+        c->routes.there = c->asked;
+        group_meet(c);
     }
     client_employ(c, config);
     c->draws = random_stream(config->seed, config->id, RANDOM_WORKLOAD);
@@ -654,7 +663,7 @@ struct client *client_new(const struct client_config *config) {
 }
 
 void client_grow(struct client *c, uint16_t asked, uint64_t left) {
-    c->asked = asked;
+    *(c->routes.shards.count ? &c->routes.there : &c->asked) = asked;
     c->left = left;
 }
 
@@ -668,7 +677,7 @@ void client_free(struct client *c) {
     cache_free(c->cache);
     free(c->nodes);
     free(c->seats);
-    free(c->routes.moved);
+    routes_free(&c->routes);
     mover_free(c->mover);
     errand_free(c->errand);
     tree_free(&c->seen);
@@ -759,7 +768,7 @@ uint64_t client_fingerprint(const struct client *c) {
     uint64_t hash = c->retired ? c->seen_hash : tree_fingerprint(&c->seen);
     if (c->apart) hash = hash_fold(hash, c->seat.reader);
     if (c->left) hash = hash_fold(hash, c->left);
-    if (c->routes.moved) hash = hash_fold(hash, routes_fingerprint(&c->routes));
+    if (c->routes.moved || c->routes.members) hash = hash_fold(hash, routes_fingerprint(&c->routes));
     if (c->mover)
         hash = hash_fold(hash, (uint64_t)c->mover->step << 32 | (uint64_t)c->mover->slot << 16 | c->mover->to);
     if (c->errand) hash = hash_fold(hash, errand_fingerprint(c->errand));
@@ -802,7 +811,7 @@ void client_message(struct client *c, struct client_io *io, const struct message
         outbox_note(io->out, QRT_KIND_REJECT, QRT_DROP_CORRUPT, m->from, 0, 0, 0, 0);
         return;
     }
-    if (c->exchange.operation != CLIENT_STALE && reply_refuses(r)) {
+    if ((c->exchange.operation != CLIENT_STALE || r->data.size == sizeof(struct shard_nodes)) && reply_refuses(r)) {
         exchange_refused(c, io, m);
         return;
     }

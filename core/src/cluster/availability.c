@@ -32,7 +32,7 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
     const struct protocol *p = c->config.protocol;
     struct uptime_measure m;
     *text = 0;
-    if (!c->checkers || c->config.founders || c->remote) return json_null();
+    if (!c->checkers || c->config.founders || c->config.shards.change || c->remote) return json_null();
     checkers_uptime(c->checkers, cluster_now(c), &m);
     double operations = operations_share(c);
     /* Where no rule of quorums applies, leading is all that there is to go by. */

@@ -109,7 +109,8 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
     }
     keep_last(&c->config.options, settings, count);
     c->retries = is_set(settings, count, "client_retry");
-    if (c->config.options.repair && !is_set(settings, count, "detector"))
+    if ((c->config.options.repair || (c->config.options.shards && c->config.options.replace_after)) &&
+        !is_set(settings, count, "detector"))
         strcpy(c->config.options.detector, DETECTOR_DEFAULT);
     return cluster_fits(c, e);
 }

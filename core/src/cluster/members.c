@@ -47,7 +47,7 @@ const char *cluster_part(struct cluster *c, uint16_t node) {
         struct node_view v = cluster_view(c, node);
         return v.node ? parts[v.part & 3] : "";
     }
-    if (!c->config.founders) return "voter";
+    if (!c->config.founders || c->config.shards.count) return "voter";
     for (uint16_t i = 1; !leader && i <= c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
         if (v.up) leader = i;
@@ -88,6 +88,8 @@ static qrt_status check_move(const struct cluster *c, const struct directive *d,
     return error_set(e, QRT_ERANGE, "there is no shard %lld; shards are 1 to %u", (long long)d->shard, s->count);
 }
 
+#define BY_HAND "promotion or removal on request: with replace_after=, shards replace a node that you stop"
+
 static qrt_status refuse(struct error *e) {
     return error_set(e, QRT_EUNSUPPORTED, "this cluster cannot change its members: make it with spares=4, for example");
 }
@@ -102,10 +104,11 @@ qrt_status cluster_takes(const struct cluster *c, const struct plan *plan, struc
                 "'%s' needs a simulated cluster: a live message has arrived before anybody can name it; use "
                 "'loss' or 'delay'",
                 fault_verb_name(plan->directives[i].verb));
-    for (size_t i = 0; i < plan->count && !c->remote && !c->config.founders; i++) {
+    for (size_t i = 0; i < plan->count && !c->remote; i++) {
         uint8_t verb = plan->directives[i].verb;
         if (verb == FAULT_TRANSFER && cluster_unsharded(c, TRANSFER, e)) return e->status;
-        if (verb >= FAULT_ADD && verb <= FAULT_REMOVE) return refuse(e);
+        if ((verb == FAULT_PROMOTE || verb == FAULT_REMOVE) && cluster_unsharded(c, BY_HAND, e)) return e->status;
+        if (verb >= FAULT_ADD && verb <= FAULT_REMOVE && !c->config.founders) return refuse(e);
     }
     return QRT_OK;
 }
@@ -143,9 +146,27 @@ static qrt_status judge(struct cluster *c, const struct wish *w, uint16_t node, 
     return QRT_OK;
 }
 
+/* The shards find the new node by themselves. */
+static qrt_status add_to_shards(struct cluster *c, int64_t until, int64_t slice_ns, uint16_t *node, struct error *e) {
+    char share[32];
+    if (!c->config.founders) return refuse(e);
+    if (!*node && cluster_direct(c, &(struct directive){.verb = FAULT_ADD, .timing = FAULT_AT}, e)) return e->status;
+    cluster_look(c);
+    if (!*node) *node = (uint16_t)c->config.options.nodes;
+    text_format(share, sizeof share, "replicated on %u", *node);
+    qrt_status status = cluster_run(c, until, share, slice_ns, e);
+    if (status != QRT_ETIMEOUT) return status;
+    return error_set(
+        e, status,
+        "n%u was added, and does not have its share of replicas yet: the shards continue while the cluster runs",
+        *node);
+}
+
 /* A leader that is lost takes the wish with it, so the next one is asked again. Only additions are not repeated: each adds a node. */
 qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until, int64_t slice_ns, uint16_t *node,
                           struct error *e) {
+    if (w->what != CHANGE_ADD && cluster_unsharded(c, BY_HAND, e)) return e->status;
+    if (c->config.shards.count) return add_to_shards(c, until, slice_ns, node, e);
     for (;;) {
         qrt_status status = *node ? QRT_OK : begin(c, w, node, e);
         if (status == QRT_ENOLEADER || status == QRT_EBUSY) { /* an election or another change is under way */

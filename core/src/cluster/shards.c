@@ -10,9 +10,13 @@ static bool suits(const struct protocol *p) {
 
 static qrt_status check_options(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
-    const char *other = o->spares ? "spares" : o->repair ? "repair" : *o->capture ? "capture" : NULL;
     if (!suits(c->config.protocol)) return cluster_lacks(c, suits, "%s cannot be sharded; %s can", e);
-    if (other) return error_set(e, QRT_EUNSUPPORTED, "shards= does not work with %s: leave out one of them", other);
+    if (*o->capture) return error_set(e, QRT_EUNSUPPORTED, "shards= does not work with capture: leave out one of them");
+    if (o->repair)
+        return error_set(e, QRT_EUNSUPPORTED, "shards= does not work with repair: use replace_after=10s, for example");
+    if (o->spares && !o->replace_after)
+        return error_set(e, QRT_EINVAL,
+                         "spares= needs shards that change their members: set replace_after=10s, for example");
     if (c->config.machine == &c->machine || !c->config.machine->pairs)
         return error_set(e, QRT_EUNSUPPORTED,
                          "shards= spreads the keys of a state machine, and machine=%s has none: use kv or lock",
@@ -29,11 +33,40 @@ static qrt_status check_options(const struct cluster *c, struct error *e) {
     return QRT_OK;
 }
 
+static bool replaces(const struct protocol *p) {
+    return suits(p) && protocol_changes(p);
+}
+
+static qrt_status check_replacing(const struct cluster *c, struct error *e) {
+    const struct cluster_options *o = &c->config.options;
+    if (!replaces(c->config.protocol))
+        return cluster_lacks(c, replaces, "%s cannot change its members: replace_after= works with %s", e);
+    if (!cluster_options_watch(o))
+        return error_set(e, QRT_EINVAL, "replace_after= needs a failure detector: leave out detector=none");
+    if (strcmp(o->quorum, "majority"))
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "replace_after= needs quorum=majority: other rules are for fixed members");
+    if (o->replicas < 3)
+        return error_set(
+            e, QRT_EINVAL,
+            "replace_after= needs at least 3 replicas: a shard with %lld has no majority while one is away",
+            (long long)o->replicas);
+    if (o->nodes + o->spares == o->replicas)
+        return error_set(e, QRT_EINVAL,
+                         "no node could take over, since every shard is on all %lld nodes: use more nodes, or spares=",
+                         (long long)o->nodes);
+    if (o->nodes > SHARD_NODES_MAX)
+        return error_set(e, QRT_ERANGE, "with replace_after= there are at most %d nodes, not %lld", SHARD_NODES_MAX,
+                         (long long)o->nodes);
+    return QRT_OK;
+}
+
 qrt_status cluster_spread(struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
     if (!o->shards) return QRT_OK;
-    if (check_options(c, e)) return e->status;
-    c->config.shards = (struct shards){(uint16_t)o->shards, (uint16_t)o->replicas, (uint16_t)o->nodes};
+    if (check_options(c, e) || (o->replace_after && check_replacing(c, e))) return e->status;
+    c->config.shards =
+        (struct shards){(uint16_t)o->shards, (uint16_t)o->replicas, (uint16_t)o->nodes, o->replace_after != 0};
     return QRT_OK;
 }
 
@@ -50,22 +83,36 @@ qrt_status cluster_transacts(const struct cluster *c, struct error *e) {
                                  : QRT_OK;
 }
 
-/* Of one shard: those that are up, and how many of them it takes. */
-static uint16_t count_up(struct cluster *c, const struct cluster_seen *seen, uint16_t *needed) {
-    uint16_t up = 0;
-    for (uint16_t i = 1; i <= seen->nodes; i++)
-        up = (uint16_t)(up + (!seen->node[i].elsewhere && seen->node[i].up && !seen->node[i].paused));
-    *needed = quorum_rule_report(&c->config.quorum).read;
-    return up;
+/* What the leader says of a shard's members; without a leader, the node that has come furthest. NULL: they have not changed, or no node
+ * says so. */
+static const struct protocol_status *changed_members(const struct cluster_seen *seen) {
+    uint16_t leader = seen_leader(seen), best = leader;
+    for (uint16_t i = 1; i <= seen->nodes && !leader; i++)
+        if (seen->node[i].status.voters && (!best || seen->node[i].status.last > seen->node[best].status.last))
+            best = i;
+    return best && seen->node[best].status.voters ? &seen->node[best].status : NULL;
+}
+
+static uint16_t voters_of(const struct cluster *c, uint16_t group, const struct cluster_seen *seen, uint16_t *nodes) {
+    const struct protocol_status *s = changed_members(seen);
+    return s ? shards_list(s->voting, nodes) : shards_members(&c->config.shards, group, nodes);
+}
+
+static json_t *nodes_value(const uint16_t *nodes, uint16_t count) {
+    json_t *list = json_array();
+    for (uint16_t i = 0; i < count; i++) json_array_append_new(list, json_integer(nodes[i]));
+    return list;
 }
 
 bool cluster_shards_led(struct cluster *c, char *out, size_t size) {
     struct cluster_seen seen;
     for (uint16_t g = 1; g <= c->config.shards.count; g++) {
-        uint16_t needed, nodes[SHARD_REPLICAS_MAX], count = shards_members(&c->config.shards, g, nodes);
         c->class->look(c->runtime, g, &seen);
         if (seen_leader(&seen)) continue;
-        uint16_t up = count_up(c, &seen, &needed);
+        uint16_t nodes[SHARD_NODES_MAX], count = voters_of(c, g, &seen, nodes), up = 0;
+        unsigned needed = c->config.shards.change ? count / 2u + 1 : quorum_rule_report(&c->config.quorum).read;
+        for (uint16_t i = 0; i < count; i++)
+            if (nodes[i] <= seen.nodes && seen.node[nodes[i]].up && !seen.node[nodes[i]].paused) up++;
         size_t at = text_format(out, size, "shard %u, on ", g);
         for (uint16_t i = 0; i < count; i++)
             at += text_format(out + at, size - at, "%sn%u", !i ? "" : i + 1 < count ? ", " : " and ", nodes[i]);
@@ -83,13 +130,14 @@ json_t *cluster_shards(struct cluster *c) {
     json_t *list = json_array();
     struct cluster_seen seen;
     for (uint16_t g = 1; g <= c->config.shards.count; g++) {
-        uint16_t nodes[SHARD_REPLICAS_MAX], count = shards_members(&c->config.shards, g, nodes);
-        json_t *on = json_array();
-        for (uint16_t i = 0; i < count; i++) json_array_append_new(on, json_integer(nodes[i]));
+        uint16_t nodes[SHARD_NODES_MAX];
         c->class->look(c->runtime, g, &seen);
+        const struct protocol_status *changed = changed_members(&seen);
+        json_t *on = nodes_value(nodes, voters_of(c, g, &seen, nodes));
         uint16_t leader = seen_leader(&seen);
         const struct protocol_status *s = &seen.node[leader].status;
         json_t *one = json_pack("{s:i, s:o, s:i}", "shard", g, "nodes", on, "leader", leader);
+        json_object_set_new(one, "learners", nodes_value(nodes, shards_list(changed ? changed->learning : 0, nodes)));
         json_object_set_new(one, "term", leader ? json_integer((json_int_t)s->term) : json_null());
         json_object_set_new(one, "commit", leader ? json_integer((json_int_t)s->commit) : json_null());
         json_object_set_new(one, "slots", leader ? json_integer(seen.node[leader].slots) : json_null());

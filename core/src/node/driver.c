@@ -228,7 +228,7 @@ void driver_step(struct host *h, struct instance *in, const struct event *event)
 
 void driver_init(struct host *h, struct instance *in) {
     const struct shards *shards = &h->config.shards;
-    uint16_t members[SHARD_REPLICAS_MAX];
+    uint16_t members[SHARD_NODES_MAX];
     struct protocol_config config = {
         .node = h->config.node,
         .group = in->group,
@@ -244,10 +244,14 @@ void driver_init(struct host *h, struct instance *in) {
         .quorum = h->config.quorum,
         .context = protocol_class(h->config.protocol),
     };
-    if (shards->count) {
+    if (in->group && shards->count) {
         config.members = members;
         config.member_count = shards_members(shards, in->group, members);
         config.second = shards_leader(shards, in->group) != h->config.node;
+        config.returns = shards->change;
+        for (uint16_t node = 1; shards->change && node <= h->config.member_count; node++) /* every other is a spare */
+            if (!shards_has(shards, in->group, node)) members[config.member_count++] = node;
+        config.spares = (uint16_t)(config.member_count - shards->replicas);
     }
     in->protocol = h->config.protocol;
     in->state = in->protocol->create(&config);

@@ -9,8 +9,18 @@
 #include "capture/write.h"
 #include "machine/command.h"
 #include "node/lineage.h"
+#include "node/replicas.h"
 #include "node/skip.h"
 #include "protocol/codec.h"
+
+/* Where groups come and go, there is room for all. */
+static struct instance *instances_new(const struct host *h) {
+    return mem_zero(h->config.shards.change ? h->config.shards.count : h->instance_count, sizeof *h->instances);
+}
+
+static uint16_t instances_held(const struct host *h) { /* with the idle one */
+    return h->instance_count ? h->instance_count : 1;
+}
 
 void host_init(struct host *h, const struct host_config *config, struct store *store, const struct host_port *port,
                void *runtime, struct trace *trace) {
@@ -18,8 +28,13 @@ void host_init(struct host *h, const struct host_config *config, struct store *s
     h->crash_after = HOST_NO_CRASH;
     uint16_t groups[SHARDS_MAX] = {0};
     h->instance_count = config->shards.count ? shards_of_node(&config->shards, config->node, groups) : 1;
-    h->instances = mem_zero(h->instance_count, sizeof *h->instances);
-    for (uint16_t i = 0; i < h->instance_count; i++) {
+    if (config->shards.change) {
+        h->instance_count = 0; /* each start finds out */
+        groups[0] = 0;
+        h->news = mem_zero(config->shards.count + 1u, sizeof *h->news);
+    }
+    h->instances = instances_new(h);
+    for (uint16_t i = 0; i < instances_held(h); i++) {
         h->instances[i].group = groups[i];
         h->instances[i].pending_free = UINT32_MAX;
     }
@@ -40,8 +55,28 @@ static void instance_free(struct instance *in) {
     skipping_free(&in->skipping);
 }
 
+static void instance_begin(struct host *h, struct instance *in, uint16_t group) {
+    *in = (struct instance){.group = group, .pending_free = UINT32_MAX};
+    driver_init(h, in);
+    service_begin(h, in);
+}
+
+struct instance *host_add(struct host *h, uint16_t group) {
+    struct instance *in = &h->instances[h->instance_count];
+    if (!h->instance_count++) instance_free(in);
+    instance_begin(h, in, group);
+    return in;
+}
+
+void host_drop(struct host *h, struct instance *in) {
+    instance_free(in);
+    if (h->instance_count) *in = h->instances[--h->instance_count];
+    if (!h->instance_count) instance_begin(h, in, 0);
+}
+
 void host_free(struct host *h) {
-    for (uint16_t i = 0; i < h->instance_count; i++) instance_free(&h->instances[i]);
+    for (uint16_t i = 0; i < instances_held(h); i++) instance_free(&h->instances[i]);
+    free(h->news);
     free(h->instances);
     watch_stop(h);
     store_free(&h->store);
@@ -49,7 +84,7 @@ void host_free(struct host *h) {
 }
 
 bool host_caught_up(const struct host *h) {
-    if (!h->up || h->dying) return false;
+    if (!h->up || h->dying || (h->news && !replicas_complete(h))) return false;
     for (uint16_t i = 0; i < h->instance_count; i++) {
         const struct instance *in = &h->instances[i];
         struct protocol_status st;
@@ -95,8 +130,9 @@ void host_clone(struct host *to, const struct host *from, void *runtime, struct 
     to->capture = NULL; /* there is one run to capture */
     to->digests = NULL;
     to->lineage = NULL;
-    to->instances = mem_zero(from->instance_count, sizeof *to->instances);
-    for (uint16_t i = 0; i < from->instance_count; i++) instance_clone(&to->instances[i], &from->instances[i]);
+    if (from->news) to->news = mem_copy(from->news, (from->config.shards.count + 1u) * sizeof *from->news);
+    to->instances = instances_new(from);
+    for (uint16_t i = 0; i < instances_held(from); i++) instance_clone(&to->instances[i], &from->instances[i]);
     watch_clone(&to->watch, &from->watch);
 }
 
@@ -119,6 +155,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
             if (e->size) f = hash_bytes(effect_bytes(e, in->held_bytes.data), e->size, f);
         }
     }
+    if (h->news && h->up) f = hash_bytes(h->news, (h->config.shards.count + 1u) * sizeof *h->news, f);
     return h->watch.count ? hash_fold(f, watch_fingerprint(h)) : f;
 }
 
@@ -130,12 +167,21 @@ uint64_t host_fingerprint(const struct host *h) {
 struct recovery {
     struct host *host;
     struct error *error;
-    bool failed;
+    bool failed, found; /* found: the store is not empty */
 };
+
+/* Where members change, the store says which groups the node has. */
+static struct instance *recovered(struct recovery *r, uint16_t group, bool deleted) {
+    struct host *h = r->host;
+    struct instance *in = host_instance(h, group);
+    r->found = true;
+    if (deleted) return NULL;
+    return !in && h->news && group && group <= h->config.shards.count ? host_add(h, group) : in;
+}
 
 static void recover_checkpoint(void *context, const struct store_checkpoint *c) {
     struct recovery *r = context;
-    struct instance *in = host_instance(r->host, c->group);
+    struct instance *in = recovered(r, c->group, c->group && !c->index);
     if (r->host->capture) capture_checkpoint(r->host->capture, c);
     if (!in || r->failed) return;
     if (!service_load(in, blob_bytes(c->blob), r->error)) {
@@ -156,7 +202,7 @@ static void recover_checkpoint(void *context, const struct store_checkpoint *c) 
 
 static void recover_record(void *context, const struct store_record *record) {
     struct recovery *r = context;
-    struct instance *in = host_instance(r->host, record->group);
+    struct instance *in = recovered(r, record->group, false);
     if (r->host->capture) capture_record(r->host->capture, record);
     if (!in || r->failed) return;
     struct event event = {.kind = EVENT_RECORD, .mono = r->host->mono, .wall = r->host->wall};
@@ -216,15 +262,17 @@ qrt_status host_start(struct host *h, uint8_t how, struct error *e) {
     h->dying = false;
     input_begin(h);
     digests_forget(h);
+    if (h->news) replicas_reset(h);
     for (uint16_t i = 0; i < h->instance_count; i++) {
         struct instance *in = &h->instances[i];
         driver_init(h, in);
         service_begin(h, in);
     }
-    struct recovery r = {h, e, false};
+    struct recovery r = {h, e, false, false};
     struct store_visitor visitor = {recover_checkpoint, recover_record, &r};
     if (h->store && store_recover(h->store, &visitor, e)) return e ? e->status : QRT_ECORRUPT;
     if (r.failed) return e ? e->status : QRT_ECORRUPT;
+    if (h->news) replicas_begin(h, how, r.found);
     if (h->lineage && !h->instances->applied) lineage_begin(h->lineage, 0, 0);
     if (h->capture) capture_recovered(h->capture);
     bool writes = false;
@@ -292,6 +340,18 @@ static bool grows(const struct protocol *p, const struct message *m) {
     return p->deployment && p->deployment->grows && p->deployment->grows(m);
 }
 
+/* A sharded cluster has messages for the node itself, and for groups that it does not have. */
+static void receive_for_node(struct host *h, const struct message *m, struct bytes frame) {
+    input_begin(h);
+    h->counts.received++;
+    host_emit(h, m->group, QRT_KIND_RECEIVE, m->kind, m->from, 0, 0, m->id, wire_checksum(frame.data));
+    if (m->kind == WIRE_HEARTBEAT || m->kind == WIRE_SAMPLE)
+        watch_receive(h, m);
+    else
+        replicas_receive(h, m);
+    input_end(h);
+}
+
 static inline __attribute__((always_inline)) void receive(struct host *h, struct bytes frame) {
     struct message m;
     if (!codec_decode(frame, &m)) {
@@ -301,8 +361,12 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
     struct instance *in = host_instance(h, m.group);
     bool request = m.kind == WIRE_CLIENT_REQUEST, from_client = m.from > QRT_CLIENT;
     bool for_clients = request || m.kind == WIRE_LEASE_RELEASE; /* only they may send it */
-    if (m.to != h->config.node || !in || m.from == h->config.node || m.from == 0 || for_clients != from_client) {
-        reject(h, m.from, QRT_DROP_FOREIGN, m.id);
+    bool sound = m.to == h->config.node && m.from != h->config.node && m.from != 0 && for_clients == from_client;
+    if (__builtin_expect(!sound || !in || m.kind == WIRE_SHARD_MEMBERS, 0)) {
+        if (sound && replicas_takes(h, &m))
+            receive_for_node(h, &m, frame);
+        else
+            reject(h, m.from, QRT_DROP_FOREIGN, m.id);
         return;
     }
     if (__builtin_expect(h->full, 0) && grows(in->protocol, &m)) {
@@ -352,7 +416,10 @@ void host_sample(struct host *h, const struct vitals *s) {
 
 void host_timer(struct host *h, uint16_t group, uint32_t id) {
     struct instance *in = host_instance(h, group);
-    CHECK(in || group == WATCH_GROUP);
+    if (!in && group != WATCH_GROUP) { /* the node has left the group */
+        CHECK(h->news);
+        return;
+    }
     if (!in && h->port->sample && watch_wants_sample(h, id)) {
         struct vitals s = SAMPLE_UNKNOWN;
         h->port->sample(h->runtime, h, &s);
@@ -463,6 +530,17 @@ qrt_status host_change(struct host *h, const struct wish *w, struct error *e) {
     input_begin(h);
     event.as.change = w;
     for (uint16_t i = 0; i < h->instance_count && !h->dying; i++) driver_step(h, &h->instances[i], &event);
+    input_end(h);
+    return QRT_OK;
+}
+
+qrt_status host_change_shard(struct host *h, uint16_t group, const struct wish *w, struct error *e) {
+    struct instance *in = host_instance(h, group);
+    struct event event = {.kind = EVENT_CHANGE, .mono = h->mono, .wall = h->wall, .as.change = w};
+    if (!h->up || !in) return error_set(e, QRT_EDOWN, "shard %u does not run on n%u", group, h->config.node);
+    if (in->protocol->deployment->refuses(in->state, w, e)) return e->status;
+    input_begin(h);
+    driver_step(h, in, &event);
     input_end(h);
     return QRT_OK;
 }

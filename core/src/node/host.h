@@ -31,6 +31,7 @@
 
 struct host;
 struct capture;
+struct shard_news;
 struct skipping;
 
 /* How a proposal or read that came from the API ends. */
@@ -168,8 +169,10 @@ struct host {
     uint64_t effects_done; /* in the current input */
     uint64_t crash_after;  /* HOST_NO_CRASH: not armed; else the next input with more effects dies behind that many */
     bool dying;
-    struct instance *instances; /* one for each group that it is a member of; at least one */
+    /* One for each group that it is a member of. Without any, instances[0] is an idle one of group 0, which is not counted. */
+    struct instance *instances;
     uint16_t instance_count;
+    struct shard_news *news; /* by group: replicas.h; NULL: members never change */
     struct watch watch;
     struct host_counts counts;
 };
@@ -211,6 +214,8 @@ void host_sample(struct host *h, const struct vitals *s);
 /* People want the cluster itself changed (enum change), and this node leads, or a checkpoint. The protocol may refuse, which is no
  * input. */
 qrt_status host_change(struct host *h, const struct wish *w, struct error *e);
+/* The same for the members of one shard. */
+qrt_status host_change_shard(struct host *h, uint16_t group, const struct wish *w, struct error *e);
 /* Says so where the store has changed its mind. Cheap; to be called between inputs, after each flush at least. */
 static inline void host_look(struct host *h) {
     if (h->store && h->up && !h->dying && __builtin_expect(store_full(h->store) != h->full, 0)) host_room(h, !h->full);
@@ -242,6 +247,9 @@ qrt_status host_saved(struct host *h, struct error *e);
 void host_opinion(struct host *h, uint16_t peer, bool suspected, double suspicion);
 
 /* driver.c and service.c, among themselves */
+/* A new instance, which has had no event yet. It, and host_drop, may move the others. */
+struct instance *host_add(struct host *h, uint16_t group);
+void host_drop(struct host *h, struct instance *in);
 /* A flush has to say that something is durable. */
 static inline bool host_wants_flush(const struct host *h, const struct instance *in) {
     return in->issued > in->flushing || (in->checkpoint_pending && h->saving != in->group + 1u);

@@ -15,6 +15,7 @@
 #include "machine/command.h"
 #include "node/lineage.h"
 #include "node/operations.h"
+#include "node/replicas.h"
 #include "node/slots.h"
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
@@ -258,6 +259,7 @@ void service_request(struct host *h, struct instance *in, const struct message *
 void service_reply(struct host *h, struct instance *in, const struct effect *e, struct bytes decided) {
     struct answer a = {.status = (qrt_status)(int64_t)e->b, .leader = e->peer, .term = e->term, .index = e->index};
     a.data = decided;
+    if (h->news && a.status == QRT_ENOTLEADER) a.data = replicas_told(h, in->group);
     const struct pending *p = protocol_operations(in->protocol) ? pending_find(in, e->a) : NULL;
     const char *wrong = p && p->command.size ? operations_answer(p->command.data[0], &a) : NULL;
     if (wrong)

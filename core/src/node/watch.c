@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "node/host.h"
+#include "node/replicas.h"
 
 #define TIMER_BEAT 1  /* the next heartbeat is due */
 #define TIMER_PEER 16 /* + place of the peer: its detector's deadline */
@@ -105,6 +105,7 @@ static void beat(struct host *h) {
         if (polls(h)) set_deadline(h, &h->watch.peers[i]);
     }
     driver_carry_out(h, &h->instances[0], &h->instances[0].service);
+    if (h->news && number / REPLICAS_BEATS != (number - step) / REPLICAS_BEATS) replicas_announce(h);
     set_timer(h, TIMER_BEAT, h->config.watch->interval_ns);
 }
 

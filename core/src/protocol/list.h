@@ -53,6 +53,8 @@
      * bits set: not known (detect/health.h). */ \
     M(5, sample, SAMPLE, "sample", \
       F(uint64_t, number) F(uint64_t, processor) F(uint64_t, memory) F(uint64_t, queue) F(uint64_t, disk)) \
+    /* The leader of a shard to every node: the shard's members as of that commit index; bit i - 1 is node i. */ \
+    M(83, shard_members, SHARD_MEMBERS, "members", F(uint64_t, term) F(uint64_t, commit) F(uint64_t, nodes)) \
     /* A leader wants the lease back that a client got by its request `number`, and the client's answer (node/leases.c). */ \
     M(120, lease_call_back, LEASE_CALL_BACK, "call back", F(uint64_t, number) B(key)) \
     M(121, lease_release, LEASE_RELEASE, "release", F(uint64_t, number) B(key))

@@ -249,6 +249,8 @@ struct protocol_config {
     uint16_t spares; /* the last so many of them take part only once they are added */
     /* The members are those places (protocol/places.h), and whoever is removed may have a successor in his. */
     bool succession;
+    /* The members are nodes 1 to 64 in any order. One that was removed may be added again, and starts without its data then. */
+    bool returns;
     bool second;         /* another member should be the first leader: it stands for the first election later */
     uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
     const void *options; /* the protocol's own options struct, validated */

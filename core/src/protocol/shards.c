@@ -9,8 +9,14 @@ uint16_t shards_leader(const struct shards *s, uint16_t group) {
     return (uint16_t)(begin_of(s, group) + 1);
 }
 
+uint16_t shards_list(uint64_t set, uint16_t nodes[SHARD_NODES_MAX]) {
+    uint16_t count = 0;
+    for (; set; set &= set - 1) nodes[count++] = (uint16_t)(__builtin_ctzll(set) + 1);
+    return count;
+}
+
 bool shards_has(const struct shards *s, uint16_t group, uint16_t node) {
-    return (node - 1u + s->nodes - begin_of(s, group)) % s->nodes < s->replicas;
+    return node <= s->nodes && (node - 1u + s->nodes - begin_of(s, group)) % s->nodes < s->replicas;
 }
 
 uint16_t shards_members(const struct shards *s, uint16_t group, uint16_t members[SHARD_REPLICAS_MAX]) {

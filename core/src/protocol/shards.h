@@ -9,11 +9,25 @@
 
 #define SHARDS_MAX 64
 #define SHARD_REPLICAS_MAX 9
+#define SHARD_NODES_MAX 64 /* of a cluster whose groups change their members */
 
 struct shards {
-    uint16_t count; /* 0: the cluster has one group, of all its members */
-    uint16_t replicas, nodes;
+    uint16_t count;           /* 0: the cluster has one group, of all its members */
+    uint16_t replicas, nodes; /* nodes: that the cluster began with */
+    bool change;              /* groups replace their members: node/replicas.h */
 };
+
+/* The nodes of a group, as a node or client knows them. What has the higher version is newer. */
+struct shard_nodes {
+    uint64_t version; /* a commit index of the group at which they were its members; 0: it began with them */
+    uint64_t nodes;   /* bit i - 1: node i */
+};
+
+static inline uint64_t shards_bit(uint16_t node) {
+    return UINT64_C(1) << (node - 1);
+}
+/* Those of such a set, ascending; returns how many. */
+uint16_t shards_list(uint64_t set, uint16_t nodes[SHARD_NODES_MAX]);
 
 /* The group that is meant where none is named. */
 static inline uint16_t shards_first(const struct shards *s) {
@@ -37,7 +51,7 @@ enum slot_state {
 static inline uint16_t shards_of_slot(const struct shards *s, uint16_t slot) { /* its group, before it ever moves */
     return (uint16_t)(1 + slot % s->count);
 }
-bool shards_has(const struct shards *s, uint16_t group, uint16_t node); /* is it one of the group's? */
+bool shards_has(const struct shards *s, uint16_t group, uint16_t node); /* did the group begin with it? */
 uint16_t shards_leader(const struct shards *s, uint16_t group); /* who should be its first one: so leaders are spread */
 /* The nodes of a group, ascending; returns how many they are. Groups begin at even distances, so that nodes have equally many. */
 uint16_t shards_members(const struct shards *s, uint16_t group, uint16_t members[SHARD_REPLICAS_MAX]);

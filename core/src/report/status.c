@@ -144,6 +144,8 @@ static void write_shards(struct sheet *s, const json_t *shards) {
         struct buffer on = {0};
         json_array_foreach(json_object_get(one, "nodes"), k, node)
             buffer_printf(&on, "%sn%lld", k ? ", " : "", json_integer_value(node));
+        json_array_foreach(json_object_get(one, "learners"), k, node)
+            buffer_printf(&on, ", n%lld (learner)", json_integer_value(node));
         sheet_cell(s, "%lld", whole_at(one, "shard"));
         sheet_cell(s, "%s", buffer_text(&on));
         sheet_cell(s, "%s", node_words(whole_at(one, "leader")).text);

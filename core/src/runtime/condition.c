@@ -36,6 +36,10 @@ qrt_status condition_parse(struct condition *c, const char *text, struct error *
         *c = (struct condition){CONDITION_TICKET, 0, value};
         return QRT_OK;
     }
+    if (refers(text, " replicated on %18[0-9] %n", &value) && value && value <= FAULT_NODES_MAX) {
+        *c = (struct condition){CONDITION_REPLICATED, 0, value};
+        return QRT_OK;
+    }
     if (sscanf(text, " %31[a-z] >= %18[0-9] %n", word, digits, &end) == 2 && end && !text[end])
         for (size_t i = 0; i < sizeof words / sizeof *words; i++)
             if (!strcmp(word, words[i].name)) {
@@ -46,12 +50,13 @@ qrt_status condition_parse(struct condition *c, const char *text, struct error *
         if (!strcmp(word, "leader")) return c->kind = CONDITION_LEADER, QRT_OK;
         if (!strcmp(word, "idle")) return c->kind = CONDITION_IDLE, QRT_OK;
         if (!strcmp(word, "settled")) return c->kind = CONDITION_SETTLED, QRT_OK;
+        if (!strcmp(word, "replicated")) return c->kind = CONDITION_REPLICATED, QRT_OK;
         if (!strcmp(word, "saved")) return c->kind = CONDITION_SAVED, QRT_OK;
         if (!strcmp(word, "violated")) return c->kind = CONDITION_VIOLATED, c->value = 1, QRT_OK;
     }
     return error_set(e, QRT_EPARSE,
                      "'%s' is not a condition; there are: leader, leader != N, commit >= N, applied >= N, term >= N, "
-                     "events >= N, violated, violated >= N, idle, settled, saved, ticket N",
+                     "events >= N, violated, violated >= N, idle, settled, replicated, saved, ticket N",
                      text);
 }
 
@@ -75,6 +80,11 @@ uint16_t seen_leader(const struct cluster_seen *s) {
 /* Of rivals in one term, the last by its number. */
 uint16_t seen_candidate(const struct cluster_seen *s) {
     return seen_role(s, QRT_ROLE_CANDIDATE, true);
+}
+
+uint16_t seen_settled(const struct cluster_seen *s) {
+    uint16_t leader = seen_leader(s);
+    return leader && !s->node[leader].status.changing ? leader : 0;
 }
 
 unsigned seen_voters(const struct cluster_seen *s, uint16_t founders) {
@@ -123,6 +133,35 @@ static bool groups_hold(const struct condition *c, const struct witness *w, void
     return holds;
 }
 
+/* Counts the group's voters into `held`, by node. */
+static bool is_replicated(const struct cluster_seen *s, uint8_t *held) {
+    uint16_t leader = seen_settled(s), voters = 0;
+    const struct protocol_status *led = &s->node[leader].status;
+    if (!leader || (s->replicas && led->learning)) return false;
+    for (uint16_t i = 1; i <= s->nodes; i++) {
+        const struct node_seen *n = &s->node[i];
+        if (s->replicas || led->voters ? !(led->voting >> (i - 1) & 1) : n->elsewhere) continue;
+        if (!n->up || n->paused || n->elsewhere || n->status.role == QRT_ROLE_RECOVERING) return false;
+        held[i]++;
+        voters++;
+    }
+    return !s->replicas || voters == s->replicas;
+}
+
+static bool all_replicated(const struct condition *c, const struct witness *w, void *runtime) {
+    uint8_t held[FAULT_NODES_MAX + 1] = {0};
+    struct cluster_seen s;
+    w->look(runtime, 0, &s);
+    if (!s.groups) return is_replicated(&s, held);
+    for (uint16_t group = 1; group <= s.groups; group++) {
+        w->look(runtime, group, &s);
+        if (!is_replicated(&s, held)) return false;
+    }
+    for (uint16_t i = 1; c->value && i <= s.nodes; i++)
+        if (held[i] > held[c->value] + 1) return false;
+    return true;
+}
+
 bool condition_holds(const struct condition *c, const struct witness *w, void *runtime) {
     switch ((enum condition_kind)c->kind) {
     case CONDITION_NONE: return false;
@@ -130,6 +169,7 @@ bool condition_holds(const struct condition *c, const struct witness *w, void *r
     case CONDITION_IDLE: return w->idle(runtime);
     case CONDITION_TICKET: return w->ended(runtime, c->value);
     case CONDITION_VIOLATED: return c->violations(c->judges) >= c->value;
+    case CONDITION_REPLICATED: return all_replicated(c, w, runtime);
     case CONDITION_LEADER:
     case CONDITION_SETTLED:
     case CONDITION_SAVED:

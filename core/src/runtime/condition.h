@@ -11,6 +11,8 @@
  *   idle                  every client of the workload is done
  *   ticket 7              the proposal or operation with that ticket has ended
  *   settled               someone leads, has committed something, and changes nothing of the cluster itself
+ *   replicated            settled, and all voters are up; where shards replace nodes, each has `replicas` voters and no learner
+ *   replicated on 4       and node 4 has its share: no node has two replicas more
  *   saved                 no checkpoint that people asked for is under way
  *   violated              a property that is checked at every event is violated
  *   violated >= 2         so many are
@@ -32,6 +34,7 @@ enum condition_kind {
     CONDITION_SETTLED = 8,
     CONDITION_SAVED = 9,
     CONDITION_VIOLATED = 10,
+    CONDITION_REPLICATED = 11,
 };
 
 struct condition {
@@ -56,12 +59,15 @@ struct node_seen {
 struct cluster_seen {                         /* what a runtime shows of its nodes, at one instant */
     uint16_t nodes, overseers;                /* overseers: the last ones, see struct protocol */
     uint16_t groups;                          /* how many there are, 0: one, whose number is 0 */
+    uint16_t replicas;                        /* of each group, where groups replace their members; else 0 */
     struct node_seen node[SIM_NODES_MAX + 1]; /* [1..nodes] */
 };
 
 /* Of those that are up and not paused, the one of the highest term that leads, or stands for election; 0: none does. */
 uint16_t seen_leader(const struct cluster_seen *s);
 uint16_t seen_candidate(const struct cluster_seen *s);
+/* A leader that has committed something and changes nothing; 0: there is none. */
+uint16_t seen_settled(const struct cluster_seen *s);
 /* How many vote at least, by what any of them knows; of a cluster that began with so many `founders` and may change (0: it may not),
  * also when the change under way has taken some away. */
 unsigned seen_voters(const struct cluster_seen *s, uint16_t founders);

@@ -29,7 +29,8 @@ uint16_t director_add(const struct places *p, qrt_status (*ask)(void *context, c
     uint16_t next = (uint16_t)(p->there + (p->there < p->all));
     struct error why;
     qrt_status status = QRT_EINVAL;
-    while (status == QRT_EINVAL && w.nodes[0] < next) {
+    if (p->sharded && next > p->there) return next;
+    while (!p->sharded && status == QRT_EINVAL && w.nodes[0] < next) {
         w.nodes[0]++;
         status = ask(context, &w, &why);
     }
@@ -59,7 +60,7 @@ void director_act(const struct fault_action *a, const struct cluster_seen *seen,
     }
     if (d->verb >= FAULT_TRANSFER && d->verb <= FAULT_REMOVE) {
         struct wish w = wanted_by(d);
-        if (seen_leader(seen)) means->change(context, seen_leader(seen), &w);
+        if (seen_leader(seen) || seen->groups) means->change(context, seen_leader(seen), &w);
         return;
     }
     if (d->verb == FAULT_MOVE) { /* it takes a while, and goes on by itself */

@@ -19,6 +19,7 @@ struct director_means {
 
 struct places { /* for nodes: those that it began with, those that there are by now, and the spares behind them */
     uint16_t founders, there, all;
+    bool sharded; /* no leader is asked: the shards find the new node by themselves */
 };
 
 /* Asks the leader to add the first that it takes, of those that were started for nothing and the next spare. Who is to be started now;

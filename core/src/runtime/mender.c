@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "runtime/takeover.h"
 
 #define INTERVAL_NS INT64_C(20000000) /* between two looks */
 #define DECIDING_NS INT64_C(2000000)  /* the same while an entry is under way */
@@ -47,12 +48,14 @@ struct mender {
     uint16_t old, fresh;
     uint64_t others;
     struct patient patients[FAULT_NODES_MAX + 1];
+    struct takeover shards;
 };
 
 struct mender *mender_new(const struct runtime_config *c) {
     const struct cluster_options *o = &c->options;
-    if (!o->repair) return NULL;
+    if (!o->repair && !c->shards.change) return NULL;
     struct mender *m = mem_zero(1, sizeof *m);
+    if (c->shards.change) takeover_init(&m->shards, c);
     m->policy = (uint8_t)o->repair;
     m->relieves = o->repair >= QRT_REPAIR_HAND_OVER && protocol_changes(c->protocol);
     m->places = (uint16_t)(o->nodes + o->spares);
@@ -77,6 +80,7 @@ static int64_t penalty_now(const struct mender *m, const struct patient *p, int6
 }
 
 uint64_t mender_fingerprint(const struct mender *m, int64_t now) {
+    if (m->shards.groups) return takeover_fingerprint(&m->shards, now);
     uint64_t f = hash_fold((uint64_t)m->node << 16 | m->leader, m->ticket ? (uint64_t)(now - m->proposed) : 0);
     f = hash_fold(hash_fold(f, m->voters), (uint64_t)m->old << 16 | m->fresh);
     f = hash_fold(hash_fold(f, m->question.node), m->relieved);
@@ -362,6 +366,10 @@ static void replace(struct mender *m, int64_t now, const struct cluster_seen *se
 
 int64_t mender_look(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
                     void *context) {
+    if (m->shards.groups) {
+        takeover_look(&m->shards, now, seen, means, context);
+        return now + INTERVAL_NS;
+    }
     uint64_t suspects[FAULT_NODES_MAX + 1][2] = {{0}};
     struct opinions of[FAULT_NODES_MAX + 1];
     uint16_t leader = seen_leader(seen);

@@ -10,7 +10,9 @@
  * the old member removed. Each is a change like one that people ask for, so the protocol keeps it safe. A leader that is slow or
  * loses messages is no reason for an election; where that is wanted it hands on.
  *
- * With the policy `ask` its user is asked first, about one node at a time; the mender goes on whether he answers or not. */
+ * With the policy `ask` its user is asked first, about one node at a time; the mender goes on whether he answers or not.
+ *
+ * The mender of a sharded cluster follows the rules of runtime/takeover.h instead. */
 #pragma once
 
 #include "detect/diagnose.h"
@@ -27,6 +29,9 @@ struct mender_means {
     void (*act)(void *context, const struct directive *d);
     void (*report)(void *context, uint16_t node, struct node_report *out); /* of one that is up */
     void (*leave)(void *context, uint16_t node); /* it was replaced, and clients need not ask it */
+    /* Of a sharded cluster: what its nodes show of one group, and a change of its members, which the leader may refuse. */
+    void (*look)(void *context, uint16_t group, struct cluster_seen *out);
+    void (*change)(void *context, uint16_t leader, uint16_t group, const struct wish *w);
 };
 
 struct complaint { /* about a node */

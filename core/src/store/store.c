@@ -13,7 +13,9 @@
  *  2. Before a log file goes, two checkpoints of each group in it supersede its records (or one that stands
  *     alone), so that one damaged checkpoint costs nothing.
  *  3. After a failed write or sync nothing more is written. That a checkpoint finds no room is no failure: its room is taken
- *     before anything of it is written. */
+ *     before anything of it is written.
+ *  4. A group is deleted by a tombstone: a checkpoint of index 0. The group's records and checkpoints up to its commit do not count,
+ *     whether or not they are removed yet. The tombstone stays. */
 #include "store/store.h"
 
 #include <stdio.h>
@@ -134,6 +136,35 @@ static struct checkpoint_loaded *loaded_add(struct store *s) {
     return &s->loaded[s->loaded_count++];
 }
 
+static bool is_tombstone(const struct checkpoint_file *f) {
+    return f->group && !f->index;
+}
+
+static qrt_status checkpoint_remove(struct store *s, size_t i, struct error *e) {
+    char name[CHECKPOINT_NAME_SIZE];
+    checkpoint_name(name, &s->checkpoints[i]);
+    memmove(s->checkpoints + i, s->checkpoints + i + 1, (--s->checkpoint_count - i) * sizeof *s->checkpoints);
+    return s->disk->class->remove(s->disk, name, e);
+}
+
+/* Reads the tombstones, and removes the checkpoints that a crash has left beside them (invariant 4). */
+static qrt_status tombstones_load(struct store *s, struct error *e) {
+    qrt_status status = QRT_OK;
+    struct checkpoint_file tombstone = {0};
+    for (size_t i = 0; i < s->checkpoint_count && !status; i++) {
+        struct checkpoint_file *f = &s->checkpoints[i];
+        uint64_t commit = UINT64_MAX;
+        if (is_tombstone(f)) {
+            status = checkpoint_check(s->disk, s->id, f, &f->commit, e);
+            tombstone = *f;
+        } else if (tombstone.group && f->group == tombstone.group) {
+            (void)!checkpoint_check(s->disk, s->id, f, &commit, NULL); /* damage is for group_load to judge */
+            if (commit <= tombstone.commit) status = checkpoint_remove(s, i--, e);
+        }
+    }
+    return status;
+}
+
 /* Loads the newest sound checkpoint of the group whose files are [first, end). A damaged one is passed over
  * only if an older one and the log, or the log alone, say the same. */
 static qrt_status group_load(struct store *s, size_t first, size_t end, struct error *e) {
@@ -176,7 +207,7 @@ static qrt_status log_reaches_back(const struct store *s, struct error *e) {
 }
 
 static qrt_status checkpoints_load(struct store *s, struct error *e) {
-    qrt_status status = QRT_OK;
+    qrt_status status = tombstones_load(s, e);
     for (size_t first = 0, end; first < s->checkpoint_count && !status; first = end) {
         for (end = first + 1; end < s->checkpoint_count; end++)
             if (s->checkpoints[end].group != s->checkpoints[first].group) break;
@@ -355,9 +386,12 @@ const char *store_damage(const struct store *s) {
 
 static void records_visit(const struct store *s, uint16_t group, const struct store_visitor *visitor) {
     const struct wal *w = &s->wal;
+    uint64_t deleted = 0;
+    for (size_t i = 0; i < s->checkpoint_count; i++)
+        if (s->checkpoints[i].group == group && is_tombstone(&s->checkpoints[i])) deleted = s->checkpoints[i].commit;
     for (size_t i = 0; i < w->found_count; i++) {
         const struct wal_record *f = &w->found[i];
-        if (f->group != group) continue;
+        if (f->group != group || f->commit <= deleted) continue;
         struct store_record r = {group, f->index, f->term, bytes_of(w->found_bytes.data + f->offset, f->size)};
         visitor->record(visitor->context, &r);
     }
@@ -457,13 +491,6 @@ qrt_status store_flush(struct store *s, struct error *e) {
 
 /* ---- checkpoints ------------------------------------------------------------------------- */
 
-static qrt_status checkpoint_remove(struct store *s, size_t i, struct error *e) {
-    char name[CHECKPOINT_NAME_SIZE];
-    checkpoint_name(name, &s->checkpoints[i]);
-    memmove(s->checkpoints + i, s->checkpoints + i + 1, (--s->checkpoint_count - i) * sizeof *s->checkpoints);
-    return s->disk->class->remove(s->disk, name, e);
-}
-
 /* Where a checkpoint belongs in the list; *present: one of that group and index is there. */
 static size_t checkpoint_place(const struct store *s, uint16_t group, uint64_t index, bool *present) {
     size_t i = 0;
@@ -512,7 +539,7 @@ static qrt_status log_trim(struct store *s, struct error *e) {
             f--;
         }
         if (f->damaged) continue;
-        floors[count++] = (struct wal_floor){f->index, f->commit, f->group};
+        floors[count++] = (struct wal_floor){is_tombstone(f) ? UINT64_MAX : f->index, f->commit, f->group};
     }
     qrt_status status = count ? wal_trim(&s->wal, floors, count, e) : QRT_OK;
     free(floors);
@@ -523,7 +550,7 @@ static qrt_status checkpoints_trim(struct store *s, uint16_t group, struct error
     qrt_status status = QRT_OK;
     for (size_t i = s->checkpoint_count, kept = 0; i-- > 0 && !status;) {
         const struct checkpoint_file *f = &s->checkpoints[i];
-        if (f->group == group && (f->damaged || ++kept > 2)) status = checkpoint_remove(s, i, e);
+        if (f->group == group && !is_tombstone(f) && (f->damaged || ++kept > 2)) status = checkpoint_remove(s, i, e);
     }
     return status;
 }
@@ -565,6 +592,16 @@ qrt_status store_save(struct store *s, const struct store_checkpoint *c, struct 
     return status ? store_fail(s, status, e) : QRT_OK;
 }
 
+qrt_status store_delete(struct store *s, uint16_t group, struct error *e) {
+    CHECK(group);
+    qrt_status status = store_save(s, &(struct store_checkpoint){.group = group}, e);
+    if (status || !s->disk) return status;
+    for (size_t i = s->checkpoint_count; i-- > 0 && !status;)
+        if (s->checkpoints[i].group == group && s->checkpoints[i].index) status = checkpoint_remove(s, i, e);
+    if (!status) status = log_trim(s, e);
+    return status ? store_fail(s, status, e) : QRT_OK;
+}
+
 /* ---- checkpoints, on a thread ------------------------------------------------------------ */
 
 static void saving_clear(struct saving *w) {
@@ -599,7 +636,7 @@ static void saving_supersede(struct saving *w, const struct store *s, const stru
     size_t kept = 1;
     for (size_t i = s->checkpoint_count; i-- > 0 && !w->goes;) {
         const struct checkpoint_file *f = &s->checkpoints[i];
-        if (f->group != c->group) continue;
+        if (f->group != c->group || is_tombstone(f)) continue;
         if (f->index >= c->index) return;
         w->gone = *f;
         w->goes = f->damaged || ++kept > 2;

@@ -79,6 +79,9 @@ qrt_status store_flush(struct store *s, struct error *e);
  * every group are superseded, and older checkpoints but one. Flushes first. A checkpoint of the node's own log
  * (from_log) that finds no room on the disk is left out and counted: the log, which then stays, says the same. */
 qrt_status store_save(struct store *s, const struct store_checkpoint *c, struct error *e);
+/* Deletes the records and checkpoints of a group other than 0, durably and all at once. Recovery shows a checkpoint of index 0
+ * without a blob in their place. The group may be written to again. */
+qrt_status store_delete(struct store *s, uint16_t group, struct error *e);
 /* The disk has no room for the log's next file: what need not be written should not be appended, so that votes and the like
  * find room in the reserve (wal.h). Where the reserve is used up too, the next write fails. */
 bool store_full(const struct store *s);

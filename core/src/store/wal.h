@@ -52,7 +52,7 @@ struct wal_file {
 };
 
 struct wal_record { /* found at opening, until it was handed out */
-    uint64_t index, term;
+    uint64_t index, term, commit;
     size_t offset;
     uint32_t size;
     uint16_t group;

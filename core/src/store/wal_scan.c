@@ -78,7 +78,8 @@ static uint32_t commit_whole(const struct scan *s) {
 
 static void found_add(struct wal *w, const struct record_header *h, struct bytes payload) {
     w->found = mem_grow(w->found, &w->found_capacity, w->found_count + 1, sizeof *w->found);
-    w->found[w->found_count++] = (struct wal_record){h->index, h->term, w->found_bytes.size, payload.size, h->group};
+    w->found[w->found_count++] =
+        (struct wal_record){h->index, h->term, w->commit, w->found_bytes.size, payload.size, h->group};
     buffer_append(&w->found_bytes, payload.data, payload.size);
 }
 

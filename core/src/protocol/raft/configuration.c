@@ -22,7 +22,10 @@
  *  - a leader adds a successor only once the removal is committed, so whoever holds the entry knows that the one before is gone. What
  *    was known of him is forgotten with that entry (seat), and again if it is truncated;
  *  - votes are written down by number;
- *  - who is behind may not know the number of a leader or candidate yet, and follows and votes all the same: neither needs a slot. */
+ *  - who is behind may not know the number of a leader or candidate yet, and follows and votes all the same: neither needs a slot.
+ *
+ * Return. In a shard, a node that was removed may be added again under its old number. It has deleted its data meanwhile, and is a
+ * member with a wiped disk (recover.c). A voter that has not heard of the return yet still votes for it, if its log is the newer one. */
 #include "protocol/raft/raft.h"
 
 #include <stdlib.h>
@@ -138,9 +141,17 @@ static void choose_heard(struct raft *r) {
     r->heard = set_union(&r->heard, &old);
 }
 
+uint64_t raft_nodes_of(const struct raft *r, const struct member_set *slots) {
+    uint64_t nodes = 0;
+    for (uint64_t left = slots->words[0]; left; left &= left - 1)
+        nodes |= UINT64_C(1) << (r->members.ids[__builtin_ctzll(left)] - 1);
+    return nodes;
+}
+
 void raft_config_show(struct raft *r) {
     const struct raft_config *c = &r->config;
-    outbox_note(r->out, QRT_KIND_MEMBERS, 0, 0, r->term, c->index, c->voters.words[0], c->before.words[0]);
+    outbox_note(r->out, QRT_KIND_MEMBERS, 0, 0, r->term, c->index, raft_shown(r, &c->voters),
+                raft_shown(r, &c->before));
 }
 
 /* Nothing that was known of who had the slot before speaks for who has it now. */
@@ -240,10 +251,14 @@ bool raft_may_stand(const struct raft *r) {
     return we_vote_in(r, &r->config) || (before && r->config.index > r->commit && we_vote_in(r, before));
 }
 
+static bool has_newer_log(const struct raft *r, const struct wire_vote_request *q) {
+    return q->last_term != r->log.last_term ? q->last_term > r->log.last_term : q->last_index > r->log.last;
+}
+
 bool raft_ignores(const struct raft *r, const struct message *m, int slot) {
     if (!set_has(&r->config.gone, slot) || votes_in(&r->config, slot) || r->config.index > r->commit) return false;
     switch (m->kind) {
-    case WIRE_VOTE_REQUEST: return true;
+    case WIRE_VOTE_REQUEST: return !r->returns || !has_newer_log(r, &m->as.vote_request);
     case WIRE_VOTE_REPLY: return m->as.vote_reply.term > r->term;
     case WIRE_APPEND_REPLY: return m->as.append_reply.term > r->term;
     case WIRE_SNAPSHOT_REPLY: return m->as.snapshot_reply.term > r->term;
@@ -398,7 +413,7 @@ static qrt_status refuse_one(const struct raft *r, uint8_t what, uint16_t node, 
         return error_set(e, QRT_ENOTFOUND, "there is no n%u, and no place for it: the option spares sets their number",
                          node);
     if (r->members.ids[slot] != node) return refuse_other(r, what, node, r->members.ids[slot], e);
-    if (set_has(&r->config.gone, slot))
+    if (set_has(&r->config.gone, slot) && !r->returns)
         return error_set(e, QRT_EINVAL, "n%u was removed, and ids are not reused", node);
     bool votes = votes_in(&r->config, slot), learns = set_has(&r->config.learners, slot);
     if (what == CHANGE_ADD && (votes || learns)) return error_set(e, QRT_EINVAL, "n%u is already a member", node);

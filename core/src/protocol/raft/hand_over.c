@@ -49,7 +49,8 @@ static void hand_over(struct raft *r, uint16_t to) {
     m.as.hand_over.to = to;
     become_follower(r, r->term, 0);
     for (uint16_t i = 0; i < r->members.count; i++) /* all that it says was durable when it was elected */
-        if (i != r->slot) outbox_send(r->out, r->members.ids[i], &m, FX_BEFORE_DURABLE, r->term, r->log.last);
+        if (i != r->slot && (!r->returns || set_has(&r->heard, i)))
+            outbox_send(r->out, r->members.ids[i], &m, FX_BEFORE_DURABLE, r->term, r->log.last);
 }
 
 void raft_maybe_hand_over(struct raft *r, uint16_t slot) {

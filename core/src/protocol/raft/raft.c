@@ -173,6 +173,7 @@ static void on_start(struct raft *r, uint8_t how) {
     /* The record that ended a recovery survived, but the crash may have come before the note of it left. */
     if (r->recall_ends && !r->recovering) outbox_note(r->out, QRT_KIND_CAUGHT_UP, 0, 0, r->term, r->log.last, 0, 0);
     r->role = QRT_ROLE_FOLLOWER;
+    if (r->returns && !r->recalled) r->unsaved = true; /* the record tells its node that it is a member */
     if (r->recovering)
         raft_recover_begin(r);
     else {
@@ -329,6 +330,7 @@ static void *raft_create(const struct protocol_config *c) {
     if (r->options.heartbeat_interval > r->options.election_timeout / 2)
         r->options.heartbeat_interval = r->options.election_timeout / 2;
     r->succession = c->succession;
+    r->returns = c->returns;
     r->second = c->second;
     r->slot = members_init(&r->members, c);
     raft_config_begin(r);

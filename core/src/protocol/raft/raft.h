@@ -165,6 +165,7 @@ struct raft_muster {        /* of a recovering member: muster.c */
 struct raft {
     uint16_t node, slot;
     bool succession; /* see protocol_config: members.ids are those of the configuration in force */
+    bool returns;    /* the same */
     uint64_t bugs;
     struct acts *acts;
     struct raft_options options;
@@ -369,9 +370,14 @@ void raft_on_hand_over(struct raft *r, const struct message *m);
 /* configuration.c */
 enum quorum_result raft_vote(const struct raft *r, const struct member_set *yes, const struct member_set *no);
 bool raft_met(const struct raft *r, enum quorum_phase phase, const struct member_set *who);
-uint64_t raft_reached(const struct raft *r, const uint64_t *values); /* by a quorum that writes */
-int raft_slot(const struct raft *r, uint16_t node);                  /* whoever has it; -1: it can have none */
-struct raft_config raft_config_first(const struct raft *r);          /* that the cluster began with */
+uint64_t raft_reached(const struct raft *r, const uint64_t *values);          /* by a quorum that writes */
+int raft_slot(const struct raft *r, uint16_t node);                           /* whoever has it; -1: it can have none */
+struct raft_config raft_config_first(const struct raft *r);                   /* that the cluster began with */
+uint64_t raft_nodes_of(const struct raft *r, const struct member_set *slots); /* bit i - 1: node i */
+/* The same for statuses and events, which name places where slots are places. */
+static inline uint64_t raft_shown(const struct raft *r, const struct member_set *slots) {
+    return __builtin_expect(r->returns, 0) ? raft_nodes_of(r, slots) : slots->words[0];
+}
 void raft_config_begin(struct raft *r);
 void raft_config_anew(struct raft *r); /* an entry that says the same, whoever was a member before it */
 void raft_config_put(struct raft_config *c, int slot, uint8_t what); /* what enum change makes of a node */

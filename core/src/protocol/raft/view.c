@@ -10,8 +10,8 @@ void raft_status(const void *state, struct protocol_status *s) {
     s->role = r->role;
     s->changing = raft_leads(r) && (r->commit < r->term_start || raft_is_changing(r));
     s->voters = r->config.index ? (uint16_t)set_count(&r->config.voters) : 0;
-    s->voting = r->config.voters.words[0];
-    s->learning = r->config.learners.words[0];
+    s->voting = raft_shown(r, &r->config.voters);
+    s->learning = raft_shown(r, &r->config.learners);
     s->leader = r->leader;
     s->term = r->term;
     s->first = log_first(&r->log);

@@ -30,7 +30,10 @@ static void hit(void *moment, const struct fault_action *a, uint16_t node) {
                       .effect = a->directive.effect,
                       .time = m->time};
     live_fault_hit(m->live, a, node); /* so that the end of this crash or pause finds it again */
-    if (o.kind == ORDER_CHANGE) buffer_append(&o.data, &(struct wish){.what = CHANGE_CHECKPOINT}, sizeof(struct wish));
+    if (o.kind == ORDER_CHANGE) {
+        o.detail = 0;
+        buffer_append(&o.data, &(struct wish){.what = CHANGE_CHECKPOINT}, sizeof(struct wish));
+    }
     m->live->site->order(m->live, node, &o);
     buffer_free(&o.data);
 }
@@ -66,7 +69,7 @@ static void say_unstarted(struct live *l, uint16_t node, struct error *e) {
 
 static void add(struct asked *a, struct error *e) {
     struct live *l = a->moment->live;
-    struct places places = {l->config.founders, live_there(l), live_node_count(l)};
+    struct places places = {l->config.founders, live_there(l), live_node_count(l), l->config.shards.count != 0};
     uint16_t node = director_add(&places, ask, a, e);
     if (!node) return;
     live_fault_grow(l, node);

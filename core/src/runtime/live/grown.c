@@ -41,6 +41,7 @@ qrt_status live_find_added(struct live *l, struct error *e) {
     snprintf(path, sizeof path, "%s/" FILE_NAME, folder);
     unsigned founders = l->config.founders, began = read_founders(path), there = live_there(l);
     if (!founders && !began) return live_made_nodes(l, e);
+    if (!began && l->config.shards.count && live_made_nodes(l, e)) return e->status;
     while (holds(folder, there + 1)) there++;
     if (!began && there > founders)
         return error_set(e, QRT_EINVAL,

@@ -281,12 +281,14 @@ static bool show(const struct live_node *n, struct node_view *v) {
 /* The same for the shards that it has. */
 static bool show_shards(const struct live_node *n, struct shown *shown) {
     bool news = false;
+    if (n->host.up) shown->groups = 0;
     for (uint16_t i = 0; i < n->host.instance_count && n->host.up; i++) {
         const struct instance *in = &n->host.instances[i];
         struct protocol_status *now = &shown->shards[in->group], before = *now;
         in->protocol->status(in->state, now);
         now->applied = in->applied;
         shown->slots[in->group] = in->served;
+        shown->groups |= shards_bit(in->group);
         news = news || now->role != before.role || now->term != before.term || now->changing != before.changing;
     }
     return news;

@@ -15,6 +15,7 @@ struct made {
     char protocol[OPTION_TEXT_MAX], machine[OPTION_TEXT_MAX]; /* "": it does not say */
     unsigned nodes;
     char shards[16], replicas[16]; /* "0": every node has all data */
+    bool replaces;                 /* its shards may have other members than they began with */
 };
 
 static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
@@ -25,6 +26,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     if (!strcmp(item->key, "nodes")) m->nodes = (unsigned)strtoul(item->text, NULL, 10);
     if (!strcmp(item->key, "shards")) text_format(m->shards, sizeof m->shards, "%s", item->text);
     if (!strcmp(item->key, "replicas")) text_format(m->replicas, sizeof m->replicas, "%s", item->text);
+    if (!strcmp(item->key, "replaces")) m->replaces = true;
     return QRT_OK;
 }
 
@@ -49,7 +51,7 @@ static void read_made(const char *folder, struct made *m) {
 static struct made made_by(const struct live *l) {
     const char *machine = l->config.machine ? l->config.machine->name : "";
     const struct shards *s = &l->config.shards;
-    struct made m = {.nodes = live_there(l)};
+    struct made m = {.nodes = live_there(l), .replaces = s->change};
     text_format(m.shards, sizeof m.shards, "%u", s->count);
     text_format(m.replicas, sizeof m.replicas, "%u", s->replicas);
     text_format(m.protocol, sizeof m.protocol, "%s", l->config.protocol->name);
@@ -71,6 +73,10 @@ qrt_status live_made_check(const struct live *l, struct error *e) {
     qrt_status status = check(l, "protocol", was.protocol, is.protocol, e);
     if (!status) status = check(l, "machine", was.machine, is.machine, e);
     if (!status && was.nodes) status = check(l, "shards", was.shards, is.shards, e);
+    if (!status && was.nodes && was.replaces != is.replaces)
+        return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
+                         l->config.options.data, was.replaces ? "with" : "without",
+                         was.replaces ? "set it" : "leave it out");
     return status || !was.nodes ? status : check(l, "replicas", was.replicas, is.replicas, e);
 }
 
@@ -94,6 +100,7 @@ void live_made_note(const struct live *l) {
     snprintf(path, sizeof path, "%s/" FILE_NAME, l->config.options.data);
     buffer_printf(&text, "protocol = \"%s\"\nmachine = \"%s\"\nnodes = %u\n", is.protocol, is.machine, is.nodes);
     if (l->config.shards.count) buffer_printf(&text, "shards = %s\nreplicas = %s\n", is.shards, is.replicas);
+    if (is.replaces) buffer_printf(&text, "replaces = true\n");
     (void)!file_save(path, text.data, text.size);
     buffer_free(&text);
 }

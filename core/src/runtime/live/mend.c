@@ -42,8 +42,11 @@ static void forget(void *occasion, uint64_t number) {
 static void tell(void *occasion, const qrt_event *e) {
     struct occasion *o = occasion;
     o->time = director_tell(o->live, e);
-    log_line(o->live->log, LOG_WARN, e->node, "is repaired (%s), as index %llu of the log decided",
-             trace_repair_name(e->detail), (unsigned long long)e->index);
+    if (e->group)
+        log_line(o->live->log, LOG_WARN, e->node, "is away, and was replaced in shard %u", e->group);
+    else
+        log_line(o->live->log, LOG_WARN, e->node, "is repaired (%s), as index %llu of the log decided",
+                 trace_repair_name(e->detail), (unsigned long long)e->index);
 }
 
 static void act(void *occasion, const struct directive *d) {
@@ -64,7 +67,19 @@ static void leave(void *occasion, uint16_t node) {
     order_wait(&l->clients.actor, &o);
 }
 
-static const struct mender_means means = {suspects, propose, ticket, forget, tell, act, report, leave};
+static void look(void *occasion, uint16_t group, struct cluster_seen *out) {
+    live_look(live_at(occasion), group, out);
+}
+
+static void change(void *occasion, uint16_t leader, uint16_t group, const struct wish *w) {
+    struct live *l = live_at(occasion);
+    struct order o = {.kind = ORDER_CHANGE, .detail = (uint8_t)group};
+    buffer_append(&o.data, w, sizeof *w);
+    l->site->order(l, leader, &o);
+    buffer_free(&o.data);
+}
+
+static const struct mender_means means = {suspects, propose, ticket, forget, tell, act, report, leave, look, change};
 
 void director_mend(struct live *l) {
     struct occasion o = {l, 0};

@@ -253,6 +253,8 @@ static void change(struct live_node *n, struct order *o) {
     buffer_clear(&o->data);
     if (n->life.paused)
         error_set(&e, QRT_EDOWN, "n%u is paused", n->actor.id);
+    else if (o->detail)
+        host_change_shard(&n->host, o->detail, &w, &e);
     else if (w.what != CHANGE_LEADER && w.what != CHANGE_CHECKPOINT && !n->actor.live->config.founders)
         error_set(&e, QRT_EUNSUPPORTED, "the members of this cluster stay as they are");
     else if (!leads_already(n, &w))

@@ -22,7 +22,7 @@ enum order_kind {
     ORDER_START = 12,  /* a spare begins its first life, a process its only one; of a process, data: why it could not */
     ORDER_WITHDRAW = 13, /* client, ticket: ends the operation if nothing of it was sent */
     ORDER_CALL = 14,     /* calls `call` on the actor's thread */
-    ORDER_CHANGE = 15,   /* data: struct wish; a refusal comes back as status and data */
+    ORDER_CHANGE = 15,   /* data: struct wish; detail: for which shard, or 0; a refusal comes back as status and data */
     ORDER_HOLDS = 41,    /* data: a question of node/holdings.h, then its answer */
     ORDER_LOAD = 40,     /* ticket, data: struct load_spec (load.h) */
 };

@@ -16,13 +16,14 @@ void live_look(void *runtime, uint16_t group, struct cluster_seen *out) {
     struct live *l = runtime;
     const struct shards *shards = &l->config.shards;
     out->groups = shards->count;
+    out->replicas = shards->change ? shards->replicas : 0;
     out->nodes = live_there(l);
     out->overseers = protocol_overseers(l->config.protocol);
     for (uint16_t i = 1; i <= out->nodes; i++) {
         struct shown *shown = l->nodes[i].shown;
         robust_lock(&shown->mutex);
         const struct node_view *v = &shown->view;
-        bool elsewhere = group && !shards_has(shards, group, i);
+        bool elsewhere = group && !(shards->change ? shown->groups >> (group - 1) & 1 : shards_has(shards, group, i));
         out->node[i] = (struct node_seen){v->up, v->paused, elsewhere, shown->armed, shown->slots[group], v->status};
         if (group) out->node[i].status = v->up && !elsewhere ? shown->shards[group] : (struct protocol_status){0};
         pthread_mutex_unlock(&shown->mutex);

@@ -80,7 +80,7 @@ static qrt_status ask(void *asked, const struct wish *w, struct error *e) {
 static void add(struct asked *a, struct error *e) {
     struct sim *s = a->sim;
     struct cluster_options *o = &s->config.options;
-    struct places places = {s->config.founders, (uint16_t)o->nodes, s->room};
+    struct places places = {s->config.founders, (uint16_t)o->nodes, s->room, s->config.shards.count != 0};
     uint16_t node = director_add(&places, ask, a, e);
     if (!node) return;
     o->nodes++;

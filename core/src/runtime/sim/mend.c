@@ -48,7 +48,17 @@ static void leave(void *sim, uint16_t node) {
     sim_clients_grow(s);
 }
 
-static const struct mender_means means = {suspects, propose, ticket, forget, tell, act, report, leave};
+static void change(void *sim, uint16_t leader, uint16_t group, const struct wish *w) {
+    struct sim *s = sim;
+    struct sim_node *n = &s->nodes[leader];
+    struct error refused;
+    sim_clock(s, n);
+    host_change_shard(&n->host, group, w, &refused);
+    sim_node_after(n);
+}
+
+static const struct mender_means means = {suspects, propose, ticket, forget,   tell,
+                                          act,      report,  leave,  sim_look, change};
 
 void sim_mend(struct sim *s) {
     struct cluster_seen seen;

@@ -94,6 +94,7 @@ bool sim_step(struct sim *s) {
 void sim_look(void *runtime, uint16_t group, struct cluster_seen *out) {
     const struct sim *s = runtime;
     out->groups = s->config.shards.count;
+    out->replicas = s->config.shards.change ? s->config.shards.replicas : 0;
     out->nodes = (uint16_t)s->config.options.nodes;
     out->overseers = protocol_overseers(s->config.protocol);
     for (uint16_t i = 1; i <= out->nodes; i++) {
@@ -284,7 +285,7 @@ struct sim *sim_clone(const struct sim *from, const struct runtime_config *confi
         h->config.protocol_options = config->protocol_options;
         h->config.watch = &s->config.watch;
         h->config.quorum = &s->config.quorum;
-        for (uint16_t k = 0; k < h->instance_count; k++) h->instances[k].machine = config->machine;
+        for (uint16_t k = 0; !k || k < h->instance_count; k++) h->instances[k].machine = config->machine;
     }
     s->clients = mem_copy_array(from->clients, from->client_count, &s->client_capacity, sizeof *from->clients);
     for (size_t i = 0; i < s->client_count; i++) {
