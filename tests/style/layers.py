@@ -34,7 +34,7 @@ TABLE: dict[str, str] = {
     "view": "base protocol trace history fault check check/linear check/transactions explain",
     "capture": "base trace history store",
     "node": "base protocol trace machine store detect capture",
-    "runtime": "and node: history fault client",
+    "runtime": "and node: history fault client placement",
     "runtime/sim": "and runtime:",
     "runtime/live/net": "base protocol runtime",
     "runtime/live": "and runtime: runtime/live/net",

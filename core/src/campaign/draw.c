@@ -413,7 +413,7 @@ static void add_cuts(struct run_spec *spec, struct random *r, double joining, in
         cut.one_way = deaf && !joined;
         for (uint16_t i = 1; i <= spec->nodes + spec->spares; i++)
             cut.group_of[i] = i == transfer.node || (joined && i > spec->nodes) ? 1 : 2;
-        plan_add(&spec->plan, &transfer);
+        if (!number_of(spec, "shards", 0)) plan_add(&spec->plan, &transfer);
         plan_add(&spec->plan, &cut);
         if (cut.one_way) add_late_answers(spec, transfer.node, at - t / 4, cut.hold + t / 4, late);
     }

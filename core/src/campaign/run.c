@@ -214,7 +214,7 @@ static bool still_led(struct runner *r, const qrt_result *result) {
 
 /* A proposal goes to one log, so of several each must have a leader that has committed something of its own. */
 static qrt_status await_shards(struct runner *r, int64_t until, qrt_result *result) {
-    struct condition settled = {r->cluster->config.shards.change ? CONDITION_REPLICATED : CONDITION_SETTLED, 0, 0};
+    struct condition settled = {CONDITION_SETTLED, 0, 0};
     *result = (qrt_result){.status = QRT_OK};
     return r->cluster->class->run(r->cluster->runtime, until, &settled, 0);
 }
@@ -242,11 +242,21 @@ static void in_progress(struct runner *r) {
     }
 }
 
+/* Without faults and load, every shard gets all its replicas. Snapshots in the smallest chunks take long. */
+static void await_replicas(struct runner *r) {
+    struct condition replicated = {CONDITION_REPLICATED, 0, 0};
+    int64_t until = now_of(r) + 10 * r->spec.patience * r->spec.election_timeout;
+    if (r->result.verdict == RUN_STUCK || !r->cluster->class->run(r->cluster->runtime, until, &replicated, 0)) return;
+    r->result.verdict = RUN_STUCK;
+    snprintf(r->result.text, sizeof r->result.text, "a shard lacks a replica, long after all failures were healed");
+}
+
 static void in_drain(struct runner *r) {
     struct condition idle = {CONDITION_IDLE, 0, 0};
     struct atomic_counts n;
     r->cluster->class->run(r->cluster->runtime, r->deadline, &idle, 0);
     r->phase = RUN_CHECK;
+    if (r->cluster->config.shards.change) await_replicas(r);
     if (!atomic_counts_of(r->cluster->checkers, &n) || !n.undecided || r->result.verdict == RUN_STUCK) return;
     int64_t now = now_of(r), next = now + r->spec.election_timeout / 4;
     if (now < r->deadline) { /* nothing fails any more: everybody must come to know every decision */

@@ -3,6 +3,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/values.h"
+#include "runtime/owners.h"
 
 static bool suits(const struct protocol *p) {
     return protocol_votes(p) && p->log && p->log->saves && !p->log->judged_as;
@@ -65,8 +66,8 @@ qrt_status cluster_spread(struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
     if (!o->shards) return QRT_OK;
     if (check_options(c, e) || (o->replace_after && check_replacing(c, e))) return e->status;
-    c->config.shards =
-        (struct shards){(uint16_t)o->shards, (uint16_t)o->replicas, (uint16_t)o->nodes, o->replace_after != 0};
+    c->config.shards = (struct shards){(uint16_t)o->shards, (uint16_t)o->replicas, (uint16_t)o->nodes,
+                                       o->replace_after != 0, owners_of((uint8_t)o->placement, (uint16_t)o->shards)};
     return QRT_OK;
 }
 

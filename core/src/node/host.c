@@ -416,10 +416,7 @@ void host_sample(struct host *h, const struct vitals *s) {
 
 void host_timer(struct host *h, uint16_t group, uint32_t id) {
     struct instance *in = host_instance(h, group);
-    if (!in && group != WATCH_GROUP) { /* the node has left the group */
-        CHECK(h->news);
-        return;
-    }
+    CHECK(in || group == WATCH_GROUP);
     if (!in && h->port->sample && watch_wants_sample(h, id)) {
         struct vitals s = SAMPLE_UNKNOWN;
         h->port->sample(h->runtime, h, &s);

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define TIMER_LAST 15 /* a protocol whose members change has no timer with a higher id */
+
 void replicas_reset(struct host *h) {
     do host_drop(h, h->instances);
     while (h->instance_count);
@@ -57,6 +59,7 @@ static void leave(struct host *h, struct instance *in, const struct wire_shard_m
         return;
     }
     host_emit(h, in->group, QRT_KIND_ROLE, QRT_ROLE_NONE, 0, st.term, st.last, 0, 0);
+    for (uint32_t id = 1; id <= TIMER_LAST; id++) h->port->timer(h->runtime, h, in->group, id, INT64_MAX);
     host_drop(h, in);
 }
 

@@ -249,7 +249,8 @@ struct protocol_config {
     uint16_t spares; /* the last so many of them take part only once they are added */
     /* The members are those places (protocol/places.h), and whoever is removed may have a successor in his. */
     bool succession;
-    /* The members are nodes 1 to 64 in any order. One that was removed may be added again, and starts without its data then. */
+    /* The members are nodes 1 to 64 in any order. One that was removed may be added again, and starts without its data then.
+     * The ids of the protocol's timers are 1 to 15. */
     bool returns;
     bool second;         /* another member should be the first leader: it stands for the first election later */
     uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */

@@ -15,6 +15,7 @@ struct shards {
     uint16_t count;           /* 0: the cluster has one group, of all its members */
     uint16_t replicas, nodes; /* nodes: that the cluster began with */
     bool change;              /* groups replace their members: node/replicas.h */
+    const uint8_t *owners;    /* by slot, its first group: runtime/owners.h; NULL: slots go to the groups in turn */
 };
 
 /* The nodes of a group, as a node or client knows them. What has the higher version is newer. */
@@ -49,7 +50,7 @@ enum slot_state {
 };
 
 static inline uint16_t shards_of_slot(const struct shards *s, uint16_t slot) { /* its group, before it ever moves */
-    return (uint16_t)(1 + slot % s->count);
+    return s->owners ? s->owners[slot] : (uint16_t)(1 + slot % s->count);
 }
 bool shards_has(const struct shards *s, uint16_t group, uint16_t node); /* did the group begin with it? */
 uint16_t shards_leader(const struct shards *s, uint16_t group); /* who should be its first one: so leaders are spread */

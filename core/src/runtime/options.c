@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "runtime/owners.h"
+
 #define LIMITS "processor=0.9 memory=0.9 disk=100ms"
 #define AT(field) offsetof(struct cluster_options, field)
 #define HOUR 3600.0
@@ -16,6 +18,7 @@ static const struct option_spec specs[] = {
     {"spares",  OPTION_INTEGER, AT(spares),  0, 63, "0", NULL, "number of nodes that can be added while the cluster runs"},
     {"shards",  OPTION_INTEGER, AT(shards),  0, SHARDS_MAX, "0", NULL, "spreads the keys over so many groups of nodes, each with a log and a leader of its own; 0: every node has all data"},
     {"replicas", OPTION_INTEGER, AT(replicas), 1, SHARD_REPLICAS_MAX, "3", NULL, "nodes of each shard", "shards"},
+    {"placement", OPTION_CHOICE, AT(placement), 0, 0, "modulo", OWNERS_PLACEMENTS, "how the slots are spread over the shards at first", "shards"},
     {"replace_after", OPTION_DURATION, AT(replace_after), 0, 24 * HOUR, "0", NULL, "other nodes take over the replicas of a node that is away for so long; 0: never; needs a detector (default: timeout)", "shards"},
     {"seed",    OPTION_INTEGER, AT(seed),    0, 18446744073709551615.0, "1", NULL, "determines everything random in a run"},
     {"runtime", OPTION_CHOICE,  AT(runtime), 0, 0, "sim", "sim|live", "simulated in virtual time, or live in real time"},

@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/toml.h"
 #include "runtime/live/live.h"
+#include "runtime/owners.h"
 
 #define FILE_NAME "made-with"
 
@@ -15,7 +16,8 @@ struct made {
     char protocol[OPTION_TEXT_MAX], machine[OPTION_TEXT_MAX]; /* "": it does not say */
     unsigned nodes;
     char shards[16], replicas[16]; /* "0": every node has all data */
-    bool replaces;                 /* its shards may have other members than they began with */
+    char placement[16];
+    bool replaces; /* its shards may have other members than they began with */
 };
 
 static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
@@ -26,6 +28,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     if (!strcmp(item->key, "nodes")) m->nodes = (unsigned)strtoul(item->text, NULL, 10);
     if (!strcmp(item->key, "shards")) text_format(m->shards, sizeof m->shards, "%s", item->text);
     if (!strcmp(item->key, "replicas")) text_format(m->replicas, sizeof m->replicas, "%s", item->text);
+    if (!strcmp(item->key, "placement")) text_format(m->placement, sizeof m->placement, "%s", item->text);
     if (!strcmp(item->key, "replaces")) m->replaces = true;
     return QRT_OK;
 }
@@ -36,7 +39,7 @@ static void read_made(const char *folder, struct made *m) {
     struct error ignored;
     char path[OPTION_TEXT_MAX + 32];
     unsigned had = 0;
-    *m = (struct made){.shards = "0", .replicas = "0"};
+    *m = (struct made){.shards = "0", .replicas = "0", .placement = "modulo"};
     for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) { /* the disk of any may be lost */
         snprintf(path, sizeof path, "%s/n%u/root", folder, i);
         if (!access(path, F_OK)) had = i;
@@ -54,6 +57,8 @@ static struct made made_by(const struct live *l) {
     struct made m = {.nodes = live_there(l), .replaces = s->change};
     text_format(m.shards, sizeof m.shards, "%u", s->count);
     text_format(m.replicas, sizeof m.replicas, "%u", s->replicas);
+    text_format(m.placement, sizeof m.placement, "%s",
+                owners_name(s->count ? (uint8_t)l->config.options.placement : 0));
     text_format(m.protocol, sizeof m.protocol, "%s", l->config.protocol->name);
     if (machine_find(machine)) text_format(m.machine, sizeof m.machine, "%s", machine); /* else it is the user's own */
     return m;
@@ -73,6 +78,7 @@ qrt_status live_made_check(const struct live *l, struct error *e) {
     qrt_status status = check(l, "protocol", was.protocol, is.protocol, e);
     if (!status) status = check(l, "machine", was.machine, is.machine, e);
     if (!status && was.nodes) status = check(l, "shards", was.shards, is.shards, e);
+    if (!status && was.nodes) status = check(l, "placement", was.placement, is.placement, e);
     if (!status && was.nodes && was.replaces != is.replaces)
         return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
                          l->config.options.data, was.replaces ? "with" : "without",
@@ -99,7 +105,8 @@ void live_made_note(const struct live *l) {
     if (!strcmp(was.protocol, is.protocol) && was.nodes == is.nodes) return;
     snprintf(path, sizeof path, "%s/" FILE_NAME, l->config.options.data);
     buffer_printf(&text, "protocol = \"%s\"\nmachine = \"%s\"\nnodes = %u\n", is.protocol, is.machine, is.nodes);
-    if (l->config.shards.count) buffer_printf(&text, "shards = %s\nreplicas = %s\n", is.shards, is.replicas);
+    if (l->config.shards.count)
+        buffer_printf(&text, "shards = %s\nreplicas = %s\nplacement = \"%s\"\n", is.shards, is.replicas, is.placement);
     if (is.replaces) buffer_printf(&text, "replaces = true\n");
     (void)!file_save(path, text.data, text.size);
     buffer_free(&text);

@@ -22,6 +22,7 @@
 #include "runtime/live/log.h"
 #include "runtime/live/process/share.h"
 #include "runtime/live/site.h"
+#include "runtime/owners.h"
 
 enum { LETTERS = 3, MEMORY = 4, LISTENER = 5, PIPE = 6, CARGO = 7 };
 enum { OUT_MAX = 65536 }; /* bytes of letters that wait for the end of a burst */
@@ -244,6 +245,7 @@ static struct live *take_config(struct owner *owner, const struct protocol *prot
     l->config.watch = s->watch;
     l->config.quorum = s->quorum;
     l->config.shards = s->shards;
+    l->config.shards.owners = owners_of((uint8_t)s->options.placement, s->shards.count); /* in this process */
     l->config.founders = s->founders;
     net_init(&l->net, &s->options, s->epoch);
     l->store_id = l->net.cluster_id;
