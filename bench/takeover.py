@@ -61,7 +61,14 @@ def measure(keys: int, **options: Any) -> dict[str, Any]:
         for at, shard, latency in latencies(c, begun):
             times[shard, at + latency >= crashed].append(latency)
         built = [(shard, node) for _, kind, node, shard in events(c, crashed) if kind == "start"]
-        return {"before": before, "after": after, "built": built, "took": took, "times": times, "ok": c.check().ok}
+        return {
+            "before": before,
+            "after": after,
+            "built": built,
+            "took": took,
+            "times": times,
+            "ok": c.check().ok,
+        }
 
 
 def summary(times: list[float]) -> str:
@@ -71,7 +78,9 @@ def summary(times: list[float]) -> str:
 
 def main() -> int:
     keys = int(next((a for a in sys.argv[1:] if a != "live"), 20_000))
-    m = measure(keys, **({"runtime": "live", "log": "error"} if "live" in sys.argv else {"card": 125_000_000}))
+    m = measure(
+        keys, **({"runtime": "live", "log": "error"} if "live" in sys.argv else {"card": 125_000_000})
+    )
     print(f"every shard had three replicas again {m['took']:.2f} s after the crash")
     print("built:", ", ".join(f"shard {shard} on n{node}" for shard, node in m["built"]))
     print("shard  nodes                   ms before: p50, p99, max    after: p50, p99, max")

@@ -126,7 +126,7 @@ def test_a_mistake_is_found_and_names_its_shard():
     [
         ({"nodes": 3, "replicas": 5}, "replicas=5 needs as many nodes, and nodes= is 3"),
         ({"nodes": 9, "shards": 2}, "some of 9 would hold no data"),
-        ({"spares": 1}, "does not work with spares"),
+        ({"spares": 1}, "set replace_after="),
         ({"machine": "counter"}, "machine=counter has none: use kv or lock"),
         ({"protocol": "chain-replication"}, "chain-replication cannot be sharded; raft and multi-paxos can"),
     ],

@@ -72,19 +72,6 @@ struct operation {
     struct buffer request;
 };
 
-/* What it knows of one group, where a session is known to that group alone. */
-struct seat {
-    uint16_t leader;            /* where the last answer came from, or the last hint; 0 unknown */
-    uint16_t reader;            /* the same for reads, where they go elsewhere */
-    uint64_t session, sequence; /* session 0: none */
-    uint16_t unheard;           /* requests since the last that it took */
-};
-
-struct answered { /* the last answer that was counted: to which request, at which index, by whom */
-    uint64_t number, index;
-    uint16_t from;
-};
-
 struct client {
     uint16_t id, node_count, asked;
     uint16_t *nodes; /* in a sharded cluster those of the group that it works with */
@@ -155,14 +142,18 @@ static bool has_left(const struct client *c, uint16_t at) {
     return c->left && at < 64 && c->left >> at & 1;
 }
 
+/* If all members of a group are silent, others may have taken over, and any node knows which. */
+static uint16_t node_now(struct client *c) {
+    bool lost = c->routes.shards.change && c->seat.silent >= c->asked && random_chance(&c->timing, 0.75);
+    return lost ? (uint16_t)random_between(&c->timing, 1, c->routes.there) : c->nodes[c->cursor];
+}
+
 static uint16_t node_next(struct client *c) {
     uint16_t tries = c->asked;
-    bool lost = c->routes.shards.change && c->seat.unheard > c->asked; /* any node knows who has taken over */
-    if (lost && random_chance(&c->timing, 0.5)) return (uint16_t)random_between(&c->timing, 1, c->routes.there);
     do {
         c->cursor = (uint16_t)((c->cursor + 1) % c->asked);
     } while (--tries && has_left(c, c->cursor));
-    return c->nodes[c->cursor];
+    return node_now(c);
 }
 
 /* The slot of the operation under way. */
@@ -224,7 +215,7 @@ static void exchange_send(struct client *c, struct client_io *io) {
 
 static void exchange_begin(struct client *c, struct client_io *io, uint8_t operation) {
     uint16_t taker = anybody_answers(operation) ? 0 : *taker_of(c, operation);
-    uint16_t target = taker ? taker : c->nodes[c->cursor];
+    uint16_t target = taker ? taker : node_now(c);
     c->exchange = (struct exchange){.number = c->exchange.number + 1, .target = target, .operation = operation};
     exchange_send(c, io);
 }
@@ -250,13 +241,12 @@ static bool may_ask_elsewhere(const struct client *c) {
            c->seat.unheard >= c->asked;
 }
 
-static void exchange_resend(struct client *c, struct client_io *io) {
-    if (!c->exchange.pausing) { /* silence: whoever that was leads no more, or cannot be heard */
-        if (!anybody_answers(c->exchange.operation)) *taker_of(c, c->exchange.operation) = 0;
-        c->exchange.target = node_next(c);
-        if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->resent++;
-    }
-    exchange_send(c, io);
+/* Whoever was asked leads no more, or cannot be heard. */
+static void exchange_silent(struct client *c, struct client_io *io) {
+    if (!anybody_answers(c->exchange.operation)) *taker_of(c, c->exchange.operation) = 0;
+    c->seat.silent++;
+    c->exchange.target = node_next(c);
+    if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->resent++;
 }
 
 /* The asked node did not execute it. */
@@ -785,16 +775,6 @@ void client_start(struct client *c, struct client_io *io) {
     if (c->phase == PHASE_REST && !c->operation.busy) work_next(c, io);
 }
 
-/* Some protocols answer a write from every node: that is one answer. */
-static void count_answer(struct client *c, struct history *h, const struct message *m) {
-    const struct wire_client_reply *r = &m->as.client_reply;
-    struct answered *last = &c->answered, this = {r->number, r->index, m->from};
-    bool again = this.number == last->number && this.index == last->index && this.from != last->from;
-    if (again || c->exchange.operation == CLIENT_OPEN || reply_refuses(r)) return;
-    h->answers++;
-    *last = this;
-}
-
 void client_message(struct client *c, struct client_io *io, const struct message *m) {
     const struct wire_client_reply *r = &m->as.client_reply;
     if (m->kind == WIRE_LEASE_CALL_BACK) {
@@ -805,12 +785,13 @@ void client_message(struct client *c, struct client_io *io, const struct message
         outbox_note(io->out, QRT_KIND_REJECT, QRT_DROP_FOREIGN, m->from, 0, 0, 0, 0);
         return;
     }
-    if (io->history) count_answer(c, io->history, m);
+    if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->answers += reply_is_new(&c->answered, m);
     if (!c->exchange.operation || r->number != c->exchange.number) return; /* late */
     if (!reply_is_sound(c, r)) {
         outbox_note(io->out, QRT_KIND_REJECT, QRT_DROP_CORRUPT, m->from, 0, 0, 0, 0);
         return;
     }
+    c->seat.silent = 0;
     if ((c->exchange.operation != CLIENT_STALE || r->data.size == sizeof(struct shard_nodes)) && reply_refuses(r)) {
         exchange_refused(c, io, m);
         return;
@@ -829,12 +810,15 @@ void client_message(struct client *c, struct client_io *io, const struct message
 void client_timer(struct client *c, struct client_io *io, uint32_t id) {
     switch ((enum client_timer)id) {
     case TIMER_RESEND:
-        if (work_waits_too_long(c, io))
+        if (work_waits_too_long(c, io)) {
             work_expire(c, io);
-        else if (c->exchange.anew || may_ask_elsewhere(c))
+            break;
+        }
+        if (c->exchange.operation && !c->exchange.pausing && !c->exchange.anew) exchange_silent(c, io);
+        if (c->exchange.anew || may_ask_elsewhere(c))
             operation_send(c, io);
         else if (c->exchange.operation)
-            exchange_resend(c, io);
+            exchange_send(c, io);
         break;
     case TIMER_DEADLINE:
         if (c->operation.busy) operation_expire(c, io);

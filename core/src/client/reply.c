@@ -50,3 +50,11 @@ struct bytes reply_told(uint8_t function, qrt_status status, struct bytes data) 
     if (!value || silent) return (struct bytes){0};
     return data.size ? data : (struct bytes){EMPTY, 0};
 }
+
+bool reply_is_new(struct answered *last, const struct message *m) {
+    const struct wire_client_reply *r = &m->as.client_reply;
+    bool again = r->number == last->number && r->index == last->index && m->from != last->from;
+    if (again || reply_refuses(r)) return false;
+    *last = (struct answered){r->number, r->index, m->from};
+    return true;
+}

@@ -10,3 +10,11 @@ bool reply_refuses(const struct wire_client_reply *r);
 bool reply_fits(uint8_t function, qrt_status status, struct bytes data);
 /* An answer as histories have it: nil, as opposed to "", where it tells no value. function: enum command_operation. */
 struct bytes reply_told(uint8_t function, qrt_status status, struct bytes data);
+
+struct answered { /* the last answer that was counted: to which request, at which index, by whom */
+    uint64_t number, index;
+    uint16_t from;
+};
+
+/* Whether it counts as one more answer, which becomes the last. Some protocols answer a write from every node: that is one. */
+bool reply_is_new(struct answered *last, const struct message *m);

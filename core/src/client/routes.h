@@ -4,6 +4,14 @@
 
 #include "protocol/shards.h"
 
+/* What a client knows of one group, where a session is known to that group alone. */
+struct seat {
+    uint16_t leader;            /* where the last answer came from, or the last hint; 0 unknown */
+    uint16_t reader;            /* the same for reads, where they go elsewhere */
+    uint64_t session, sequence; /* session 0: none */
+    uint16_t unheard, silent;   /* requests since the last that it took; timeouts since its last answer */
+};
+
 struct routes {
     struct shards shards;        /* count 0: there is one group */
     struct shard_slot *moved;    /* by slot; NULL: none is known to have moved */

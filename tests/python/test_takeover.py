@@ -1,0 +1,226 @@
+"""Shards replace nodes that stay away, and give new nodes their share."""
+
+import runpy
+from collections import Counter
+from pathlib import Path
+
+import pytest
+import quorate as q
+
+BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/takeover.py"))
+KEYS = {f"mine{i}": str(i) for i in range(24)}
+
+
+def cluster(**options):
+    c = q.Cluster("raft", **{"nodes": 6, "shards": 2, "seed": 3, "replace_after": "500ms", **options})
+    c.wait_leader()
+    return c
+
+
+def members(c):
+    return [shard["nodes"] for shard in c.status().shards]
+
+
+def held(c):
+    return Counter(node for nodes in members(c) for node in nodes)
+
+
+def write(client):
+    for key, value in KEYS.items():
+        client.put(key, value)
+
+
+def read(client, **how):
+    return {key: client.get(key, **how) for key in KEYS}
+
+
+def test_one_of_nine_nodes_dies_under_load():
+    m = BENCH["measure"](200)
+    assert m["ok"] and 1 < m["took"] < 2
+    assert sorted(shard for shard, _ in m["built"]) == [1, 2]
+    assert all(len(nodes) == 3 and 3 not in nodes for nodes in m["after"].values())
+    for shard in (3, 4):
+        assert m["after"][shard] == m["before"][shard]
+        assert max(m["times"][shard, True]) < 1.5 * max(m["times"][shard, False])
+
+
+def test_the_new_member_learns_and_votes_before_the_old_one_goes():
+    with cluster() as c:
+        c.crash(2)
+        steps = []
+        for _ in range(1500):
+            c.run("1ms")
+            first = c.status().shards[0]
+            if (step := (first["nodes"], first["learners"])) not in steps:
+                steps.append(step)
+        assert steps == [([1, 2, 3], []), ([1, 2, 3], [4]), ([1, 2, 3, 4], []), ([1, 3, 4], [])]
+        assert [e.node for e in c.trace if e.kind == "repair"] == [2]
+
+
+def test_a_node_that_is_back_in_time_stays():
+    with cluster(replace_after="1s") as c:
+        for _ in range(3):
+            c.crash(2)
+            c.run("900ms")
+            c.restart(2)
+            c.run("200ms")
+        assert not any(e.kind == "members" for e in c.trace)
+
+
+def test_a_shard_without_its_majority_is_not_rebuilt():
+    with cluster() as c:
+        write(c.client())
+        c.crash(1)
+        c.crash(2)
+        c.run("5s")
+        assert not any(e.kind == "members" for e in c.trace)
+        assert "shard 1, on n1, n2 and n3: 1 of 3 nodes are up, 2 are needed" in str(c.status())
+        c.restart(2)
+        c.run_until("replicated")
+        assert members(c)[0] == [2, 3, 4] and read(c.client()) == KEYS
+
+
+def test_a_learner_that_dies_is_replaced_too():
+    with cluster() as c:
+        c.crash(2)
+        while not c.status().shards[0]["learners"]:
+            c.run("1ms")
+        c.crash(4)
+        c.run_until("replicated")
+        assert set(held(c)) == {1, 3, 5, 6} and c.check().ok
+
+
+@pytest.mark.parametrize("how", [{}, {"read": "stale"}])
+def test_clients_find_a_shard_whose_first_nodes_are_all_gone(how):
+    with cluster(nodes=9, shards=3) as c:
+        old = c.client()
+        write(old)
+        for node in (1, 2, 3):
+            c.crash(node, disk="gone")
+            c.run_until("replicated")
+        assert read(old, **how) == read(c.client(), **how) == KEYS
+        before = c.now
+        read(old, **how)
+        assert c.now - before < 0.1, "it has kept the new members"
+
+
+def test_a_new_node_takes_its_share():
+    with cluster(nodes=4, shards=8, spares=2) as c:
+        write(c.client())
+        c.load(clients=4, operations=400, rate=200, wait=False)
+        assert c.add() == 5 and held(c)[5] == 4
+        assert c.add() == 6 and set(held(c).values()) == {4}
+        with pytest.raises(q.QuorateError, match="no spare is left"):
+            c.add()
+        c.run_until("idle")
+        assert read(c.client()) == KEYS and c.check().ok and c.load_report().ok == c.load_report().operations
+
+
+@pytest.mark.parametrize("disk", ["kept", "wiped"])
+def test_a_replaced_node_returns_and_takes_a_share_again(disk):
+    with cluster(nodes=4, shards=4, snapshot_threshold=5, snapshot_keep=0) as c:
+        write(c.client())
+        c.crash(1, disk=disk)
+        c.run_until("replicated")
+        fork = c.fork()
+        for one in (c, fork):
+            one.restart(1)
+            one.run_until("replicated on 1")
+            one.crash("all")
+            one.restart("all")
+            one.run_until("replicated on 1")
+        assert (c.hash, c.fingerprint) == (fork.hash, fork.fingerprint)
+        assert set(held(c).values()) == {3} and read(c.client()) == KEYS and c.check().ok
+
+
+def test_a_replacement_continues_after_a_restart_of_all_nodes():
+    with cluster() as c:
+        c.crash(2, disk="gone")
+        while len(members(c)[0]) < 4:
+            c.run("1ms")
+        c.crash("all")
+        c.restart("all")
+        c.run_until("replicated")
+        assert members(c)[0] == [1, 3, 4] and c.check().ok
+
+
+def test_random_faults():
+    result = q.campaign("raft", seeds=30, nodes=5, shards=3, replace_after="100ms", save=None)
+    assert result.ok, str(result)
+
+
+@pytest.mark.parametrize("transport", ["inproc", "ipc"])
+def test_live(transport, tmp_path):
+    options = {"nodes": 4, "spares": 1, "placement": "ring", "runtime": "live", "transport": transport}
+    options |= {"disk": "folder", "data": tmp_path, "timeout": 60, "log": "error"}
+    with cluster(**options) as c:
+        write(c.client())
+        c.crash(3)
+        c.run_until("replicated")
+        assert 3 not in held(c) and c.add() == 5
+        assert c.check().ok
+    with cluster(**options) as c:
+        assert read(c.client()) == KEYS
+        c.run_until("replicated on 3")
+    for other, says in [
+        ({"replace_after": 0, "spares": 0}, "created with replace_after="),
+        ({"placement": "jump"}, "created with placement=ring, and this cluster has jump"),
+    ]:
+        with pytest.raises(q.QuorateError, match=says):
+            cluster(**options | other)
+
+
+def test_placements():
+    spreads = {}
+    for placement in ("modulo", "ring", "jump", "maglev", "rendezvous"):
+        with cluster(shards=4, placement=placement) as c:
+            spreads[placement] = slots = tuple(shard["slots"] for shard in c.status().shards)
+            assert sum(slots) == 1024 and 190 < min(slots) <= max(slots) < 330
+            write(c.client())
+            c.move("mine0", to=1)
+            c.move("mine1", to=2)
+            c.run_until("idle")
+            assert read(c.client()) == KEYS
+    assert spreads["modulo"] == (256,) * 4 and len(set(spreads.values())) >= 4
+
+
+def test_a_detector_sees_the_nodes_of_other_shards():
+    with cluster(replace_after=0, detector="timeout") as c:
+        c.run("1s")
+        assert not any(e.kind in ("opinion", "reject") for e in c.trace)
+
+
+@pytest.mark.parametrize(
+    ("options", "says"),
+    [
+        (
+            {"protocol": "multi-paxos"},
+            "multi-paxos cannot change its members: replace_after= works with raft",
+        ),
+        ({"replicas": 2}, "needs at least 3 replicas"),
+        ({"nodes": 3}, "no node could take over"),
+        ({"nodes": 65, "shards": 30}, "at most 64 nodes"),
+        ({"detector": "none"}, "needs a failure detector"),
+        ({"quorum": "all"}, "needs quorum=majority"),
+        ({"repair": "restart"}, "use replace_after="),
+        ({"placement": "rign"}, "ring"),
+    ],
+)
+def test_what_does_not_go_together(options, says):
+    with pytest.raises(q.QuorateError, match=says):
+        q.Cluster(**{"protocol": "raft", "nodes": 6, "shards": 3, "replace_after": "1s", **options})
+
+
+def test_members_are_not_changed_by_hand():
+    with cluster(spares=1) as c:
+        for call in (
+            lambda: c.remove(1),
+            lambda: c.promote(1),
+            lambda: c.apply(q.Plan().at(1, "remove", node=1)),
+        ):
+            with pytest.raises(q.UnsupportedError, match="no promotion or removal on request"):
+                call()
+        c.crash(1)
+        c.crash(2)
+        with pytest.raises(q.QuorateError, match="n7 was added, and does not have its share"):
+            c.add(timeout=1)
