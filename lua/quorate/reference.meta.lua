@@ -77,7 +77,7 @@
 ---@field tracebacks string[]
 ---@field apply fun(self, plan: quorate.Plan|string|table): true?, string?, string? starts a plan; its times count from now
 ---@field run fun(self, time: quorate.Seconds): true?, string?, string?
----@field run_until fun(self, condition: any, timeout: quorate.Seconds?, named: { every: quorate.Seconds? }?): true?, string?, string? text: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the load is done), "violated" (a property is; "violated >= 2": two are). A function is called with the cluster every 0.01 s, or `every`
+---@field run_until fun(self, condition: any, timeout: quorate.Seconds?, named: { every: quorate.Seconds? }?): true?, string?, string? text: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the load is done), "replicated" (all replicas are up), "violated" (a property is; "violated >= 2": two are). A function is called with the cluster every 0.01 s, or `every`
 ---@field step fun(self, count: integer?): integer runs so many events of a simulation (1); how many there were
 ---@field between fun(self, each: function?, slice: number?) calls `each` while calls wait, after at most `slice` seconds (0.004; 0: only look for results)
 ---@field wait_leader fun(self, named: { timeout: quorate.Seconds?, other_than: integer? }?): integer?, string?, string? the leader's id

@@ -206,9 +206,9 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
         """Runs until the condition holds.
 
         Text is checked after every event: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >=
-        4", "events >= 1000", "idle" (the load is done), "violated" (a property is), "violated >= 2" (two).
-        A function is called with the cluster every `every` seconds. Raises WaitTimeout, with a likely reason,
-        after `timeout` (default: the option `timeout`; without a limit, an hour of virtual time).
+        4", "events >= 1000", "idle" (the load is done), "replicated", "violated" (a property is), "violated
+        >= 2" (two). A function is called with the cluster every `every` seconds. Raises WaitTimeout, with a
+        likely reason, after `timeout` (default: the option's; without a limit, an hour of virtual time).
         """
         deadline = self._deadline(timeout)
         if isinstance(condition, str):

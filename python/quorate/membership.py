@@ -28,7 +28,7 @@ class Membership(ClusterBase):
 
     def add(self, timeout: Seconds | None = None) -> int:
         """Starts the next node and adds it as a learner, which gets all data and has no vote. Returns its
-        id."""
+        id. With shards, returns when the node has its share of their replicas."""
         node = self._change(lib.QRT_CHANGE_ADD, (), timeout)
         self._nodes = list(range(1, max(node, len(self._nodes)) + 1))
         return node

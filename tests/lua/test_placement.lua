@@ -187,4 +187,16 @@ function TestDetect:test_bad_input_is_refused_in_words()
    lu.assertEquals(name, "corrupt")
 end
 
+function TestPlacement:test_shards_replace_a_node_and_take_a_new_one()
+   local c <close> = q.cluster { nodes = 4, shards = 4, placement = "jump", replace_after = 0.5, spares = 1, seed = 3 }
+   c:wait_leader()
+   local client = c:client()
+   assert(client:put("x", "1"))
+   c:crash(1)
+   assert(c:run_until "replicated")
+   for _, shard in ipairs(c:status().shards) do lu.assertEquals(shard.nodes, { 2, 3, 4 }) end
+   lu.assertEquals({ c:add(), (client:get "x") }, { 5, "1" })
+   lu.assertTrue(c:check().ok)
+end
+
 os.exit(lu.LuaUnit.run())

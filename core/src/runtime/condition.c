@@ -149,7 +149,7 @@ static bool is_replicated(const struct cluster_seen *s, uint8_t *held) {
 }
 
 static bool all_replicated(const struct condition *c, const struct witness *w, void *runtime) {
-    uint8_t held[FAULT_NODES_MAX + 1] = {0};
+    uint8_t held[SIM_NODES_MAX + 1] = {0};
     struct cluster_seen s;
     w->look(runtime, 0, &s);
     if (!s.groups) return is_replicated(&s, held);
