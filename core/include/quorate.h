@@ -426,6 +426,7 @@ typedef enum qrt_kind {
      * index: the entry that decided it; link: the nodes that did not hear this node, bit i - 1: node i; value: the
      * same from node 65 on. */
     QRT_KIND_REPAIR = 36,
+    QRT_KIND_VERSION = 37, /* of a versioned store; index: hash of the key; detail: see docs/versions.md */
 } qrt_kind;
 
 typedef enum qrt_repair {

@@ -8,6 +8,7 @@ local pending = require "quorate.pending"
 local plan = require "quorate.plan"
 local results = require "quorate.results"
 local scripts = require "quorate.node"
+local versioned = require "quorate.versioned"
 local workload = require "quorate.workload"
 require "quorate.history"
 require "quorate.trace"
@@ -23,7 +24,6 @@ local Cluster = {
    rollback = primitives._rollback, history = primitives._history, measures = primitives._measures,
    inspect = primitives._inspect, under_way = primitives._under_way,
    apply = function(self, given) return self:_plan(plan.text(given)) end,
-   client = function(self) return client(self, self:_client_new()) end,
    elect_later = function(self, at) return pending.new(self, results.elected, self:_elect(at)) end,
    load_report = function(self) return results.as("load", self:_load_report()) end,
    tell = function(self, first) return self:_tell(first or 0) end,
@@ -69,6 +69,7 @@ local function adopt(cluster)
          status.runtime),
       timeout = core.to_ns(status.options.timeout),
       live = status.runtime ~= "sim",
+      versioned = status.versioned,
    }
    return cluster
 end
@@ -102,6 +103,7 @@ end
 
 function Cluster:fork()
    local fork = adopt(self:_fork())
+   facts[fork].merge = facts[self].merge
    watch(fork, nil, facts[self].repair)
    return fork
 end
@@ -233,6 +235,11 @@ for _, verb in ipairs(core.verbs()) do
 end
 
 -- Proposals and clients.
+
+function Cluster:client()
+   local made = client(self, self:_client_new())
+   return facts[self].versioned and versioned(made, facts[self].merge) or made
+end
 
 function Cluster:propose(value, named)
    named = arguments.named(named, "propose", "node", "timeout")
@@ -458,6 +465,8 @@ function cluster.new(given)
    local own, repair = options.machine, options.repair
    options.protocol, options.byzantine = nil, nil
    options.repair = type(repair) == "function" and "ask" or repair
+   local merge = type(options.merge) == "function" and options.merge
+   options.merge = merge and "siblings" or options.merge
    local made, message, name
    if type(protocol) == "table" then
       arguments.need(own == nil, "a protocol of your own has no state machine: leave out machine")
@@ -467,6 +476,10 @@ function cluster.new(given)
       made, message, name = core.cluster_new_machine(protocol, options, driver_of(machine, given, own, "machine"))
    else
       made, message, name = core.cluster(protocol, options)
+   end
+   if made and merge then
+      facts[adopt(made)].merge = merge
+      return made
    end
    if made and type(repair) == "function" then
       watch(adopt(made), nil, repair)

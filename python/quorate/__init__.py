@@ -71,6 +71,7 @@ _OFFERED = {
     "topology": "Topology",
     "trace": "Trace",
     "twice": "Twice twice",
+    "versioned": "Merge Siblings VersionedClient",
     "workload": "Workload",
 }
 _HOME = {name: module for module, names in _OFFERED.items() for name in names.split()}
@@ -209,6 +210,7 @@ if TYPE_CHECKING:
     from quorate.topology import Topology as Topology
     from quorate.trace import Trace as Trace
     from quorate.twice import Twice as Twice, twice as twice
+    from quorate.versioned import Merge as Merge, Siblings as Siblings, VersionedClient as VersionedClient
     from quorate.workload import Workload as Workload
 
     __version__: str

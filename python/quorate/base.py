@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from quorate.machine import Machines
     from quorate.repairs import Repair
     from quorate.scripts import Scripts
+    from quorate.versioned import Merge
 
 T = TypeVar("T")
 
@@ -35,6 +36,15 @@ class ClusterBase:
     _timeout_ns: int
     _live: bool
     _repair: Repair | None = None  # asked what to repair
+    _merge: Merge | None = None  # makes one value of siblings
+
+    def _keep_merge(self, options: dict[str, Any]) -> dict[str, Any]:
+        """The options for the core, which returns siblings where a function merges them."""
+        if not callable(options.get("merge")):
+            return options
+        self._merge = options["merge"]
+        return {**options, "merge": "siblings"}
+
     _judged: bool = False  # a check is under way that an event loop takes turns with
     _closing: asyncio.Future[None] | None = None  # it is being closed, on another thread
 

@@ -7,6 +7,7 @@ import struct
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
+import quorate
 from quorate._ffi import Seconds, bytes_at, c_text, encode, ffi, lib
 from quorate.errors import NotFoundError, QuorateError
 from quorate.keytransactions import KeyTransaction, transact
@@ -216,6 +217,11 @@ class Client(KeyValue):
         return Pending(self.cluster, int(ticket[0]), _answer)
 
 
+def client_class(status: dict[str, Any]) -> type[Client]:
+    """That of a cluster with this status."""
+    return quorate.VersionedClient if status.get("versioned") else Client
+
+
 def _named(read: str | None) -> Any:
     return ffi.NULL if read is None else c_text(read)
 
@@ -261,12 +267,17 @@ def _token(result: Any, error: QuorateError | None) -> int | None:
     return None if result.status == lib.QRT_ECAS else _integer(result, error)
 
 
-def _pairs(result: Any, error: QuorateError | None) -> list[tuple[str, str]]:
+def _strings(result: Any, error: QuorateError | None) -> list[str]:
     data, at, texts = _answer(result, error), 0, []
     while at < len(data):
         (size,) = struct.unpack_from("<I", data, at)
         texts.append(data[at + 4 : at + 4 + size].decode("utf-8", "surrogateescape"))
         at += 4 + size
+    return texts
+
+
+def _pairs(result: Any, error: QuorateError | None) -> list[tuple[str, str]]:
+    texts = _strings(result, error)
     return list(zip(texts[::2], texts[1::2], strict=True))
 
 

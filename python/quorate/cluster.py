@@ -11,7 +11,7 @@ from quorate import _report
 from quorate._ffi import NEVER, Handle, Seconds, c_text, encode, error_of, ffi, lib, text_at, to_ns, warn
 from quorate.base import option_array, whole, with_byzantine
 from quorate.checkpoints import Checkpoints
-from quorate.client import Client
+from quorate.client import Client, client_class
 from quorate.display import report_html
 from quorate.errors import ArgumentError, ScriptError, WaitTimeout
 from quorate.faults import Faults
@@ -72,7 +72,7 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
         machine: str | MachineFactory = "kv",
         repair: str | Repair = "none",
         byzantine: Mapping[int, type[Node]] | None = None,
-        **options: Option,
+        **options: Option | quorate.Merge,
     ) -> None:
         protocol = with_byzantine(protocol, byzantine)
         given: dict[str, Any] = {"nodes": nodes, "seed": seed, "runtime": runtime, **options}
@@ -87,7 +87,7 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
             own = machines = Machines(machine)
         elif machine != "kv":
             given["machine"] = machine
-        array = option_array(given)
+        array = option_array(self._keep_merge(given))
         apart = runtime == "live" and options.get("transport") in ("ipc", "tcp")  # interpreters
         if isinstance(protocol, str):
             make: tuple[Any, ...] = (lib.qrt_cluster_new, c_text(protocol), array, len(array), ffi.NULL)
@@ -121,7 +121,7 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
         self._nodes = [n["node"] for n in status["nodes"]]
         options, runtime = status["options"], status["runtime"]
         self._title = f"{status['protocol']}, {len(self._nodes)} nodes, seed {options.get('seed')}, {runtime}"
-        self._live = runtime != "sim"
+        self._live, self._client = runtime != "sim", client_class(status)
         self._timeout_ns = int(options.get("timeout", "5000000000ns").removesuffix("ns"))
 
     @classmethod
@@ -173,7 +173,7 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
         place = ffi.new("qrt_cluster **")
         self._call(lib.qrt_cluster_fork, place)
         fork = self._from_handle(Handle(place, lib.qrt_cluster_free, self._machines), self._machines)
-        fork._repair = self._repair
+        fork._repair, fork._merge = self._repair, self._merge
         return fork
 
     def rollback(self, to: Cluster) -> None:
@@ -264,7 +264,7 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
 
     def client(self) -> Client:
         """A client with its own id, links and session; see :class:`quorate.Client`."""
-        return Client(self, self._number(lib.qrt_client_new, "uint16_t"))
+        return self._client(self, self._number(lib.qrt_client_new, "uint16_t"))
 
     def load(self, workload: Workload | None = None, *, wait: bool = True, **fields: Any) -> LoadReport:
         """Starts a workload's clients and, with `wait`, runs until they are done.

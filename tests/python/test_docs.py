@@ -176,6 +176,7 @@ PAGES = {
     "paxos": ["paxos"],
     "floodset": ["floodset"],
     "benor": ["benor"],
+    "versions": ["versions"],
     "elections": ["timestamp", "bully", "ring"],
     "primary-backup": ["primary-backup"],
     "two-phase-commit": ["2pc"],

@@ -19,7 +19,14 @@ import quorate as q
 from test_readme import ROOT, lua_environment
 
 PROTOCOLS = [protocol["name"] for protocol in q.protocols()]
-STORES = {"raft", "multi-paxos", "primary-backup", "chain-replication", "null"}  # the others take values
+STORES = {
+    "raft",
+    "multi-paxos",
+    "primary-backup",
+    "chain-replication",
+    "versions",
+    "null",
+}  # others take values
 
 TROUBLE = [
     q.Plan()

@@ -25,6 +25,7 @@ TABLE: dict[str, str] = {
     "fault": "base",
     "detect": "base",
     "placement": "base",
+    "protocol/versions": "base protocol protocol/shared machine placement",
     "report": "base trace",
     "client": "base protocol history machine",
     "check": "base trace",

@@ -17,7 +17,7 @@ CHECKERS = "core/src/check/"
 MEASURES = "core/src/bench/"
 FRONT_ENDS = ("python/quorate/", "lua/quorate/")
 
-EVERYDAY = frozenset({"null", "ring", "timestamp"})  # words that mean other things as well
+EVERYDAY = frozenset({"null", "ring", "timestamp", "versions"})  # words that mean other things as well
 RELATED = re.compile(r"(?<=^    \.store = )\"[^\"]+\"", re.MULTILINE)  # the row of a table that says who else
 LUA_TEXT = re.compile(r"--[^\n]*|\"((?:[^\"\\\n]|\\.)*)\"|'((?:[^'\\\n]|\\.)*)'")
 

@@ -6,6 +6,7 @@
 #include "client/client.h"
 #include "cluster/measure.h"
 #include "cluster/transaction.h"
+#include "cluster/versioned.h"
 #include "node/holdings.h"
 #include "protocol/transaction_order.h"
 
@@ -376,10 +377,13 @@ static qrt_status submit(qrt_cluster *c, uint16_t client, const char *read, cons
     if (read && !command_is_read(m->operation))
         return error_set(&c->handle.error, QRT_EINVAL, "%s is not a read, so it cannot have read=\"%.32s\"",
                          command_name(m->operation), read);
-    if (command_is_read(m->operation)) s = cluster_reading(c->cluster, read, &kind, &c->handle.error);
+    bool versioned = c->cluster->config.protocol->versioned;
+    if (command_is_read(m->operation) && (read || !versioned))
+        s = cluster_reading(c->cluster, read, &kind, &c->handle.error);
     if (s) return s;
     struct command command = {m->operation, m->expected != NULL, bytes_of(m->key, m->key_size),
                               bytes_of(m->value, m->value_size), bytes_of(m->expected, m->expected_size)};
+    if (versioned) return versioned_submit(c->cluster, client, &command, ticket, &c->handle.error);
     struct buffer encoded = {0};
     command_encode(&command, &encoded);
     s = cluster_submit(c->cluster, client, kind, bytes_of(encoded.data, encoded.size), ticket, &c->handle.error);

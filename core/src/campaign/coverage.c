@@ -1,5 +1,7 @@
 #include "campaign/coverage.h"
 
+#include "base/version_events.h"
+
 void coverage_see(struct coverage *c, enum coverage_condition condition) {
     c->seen |= 1ull << condition;
 }
@@ -74,6 +76,13 @@ static void on_ballot(struct coverage *c, const qrt_event *e) {
     if (e->detail == QRT_BALLOT_ACCEPT && e->link) coverage_see(c, COVERAGE_VALUE_ADOPTED);
 }
 
+static void on_version(struct coverage *c, const qrt_event *e) {
+    if (e->detail == VERSION_COPY && e->term > 1) coverage_see(c, COVERAGE_SIBLINGS_STORED);
+    if (e->detail == VERSION_HANDED_OFF) coverage_see(c, COVERAGE_HINT_HANDED_OFF);
+    if (e->detail == VERSION_COLLECTED) coverage_see(c, COVERAGE_TOMBSTONE_COLLECTED);
+    if (e->detail == VERSION_REPAIRED) coverage_see(c, COVERAGE_READ_REPAIRED);
+}
+
 static void coverage_event(void *context, const qrt_event *e, uint64_t number) {
     struct coverage *c = context;
     c->kinds |= 1ull << e->kind;
@@ -103,6 +112,7 @@ static void coverage_event(void *context, const qrt_event *e, uint64_t number) {
         break;
     case QRT_KIND_DECIDE: on_decide(c, e); break;
     case QRT_KIND_STATE: on_state(c, e); break;
+    case QRT_KIND_VERSION: on_version(c, e); break;
     default: break;
     }
 }
@@ -111,7 +121,7 @@ struct trace_sink coverage_wrap(void *context, struct trace_sink next) {
     struct coverage *c = context;
     uint64_t own = KIND(ROLE) | KIND(CRASH) | KIND(DROP) | KIND(REJECT) | KIND(TRUNCATE) | KIND(CHECKPOINT) |
                    KIND(RESTORE) | KIND(CAUGHT_UP) | KIND(PAUSE) | KIND(RETURN) | KIND(VOTE) | KIND(DECIDE) |
-                   KIND(STATE) | KIND(BALLOT) | KIND(START);
+                   KIND(STATE) | KIND(BALLOT) | KIND(START) | KIND(VERSION);
     *c = (struct coverage){.next = next};
     return (struct trace_sink){own | next.kinds, coverage_event, c};
 }

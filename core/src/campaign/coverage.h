@@ -39,7 +39,11 @@
     X(TERMINATION_BEGUN, "termination-begun", "a participant took the place of a silent coordinator") \
     X(ELECTION_CONCURRENT, "election-concurrent", "a node stood for election while another one did") \
     X(NODE_RETURNED, "node-returned", "a crashed node came back") \
-    X(ROUND_REPEATED, "round-repeated", "a decision took more than one round")
+    X(ROUND_REPEATED, "round-repeated", "a decision took more than one round") \
+    X(SIBLINGS_STORED, "siblings-stored", "a replica kept concurrent writes of a key") \
+    X(HINT_HANDED_OFF, "hint-handed-off", "a node handed a write off to its replicas") \
+    X(TOMBSTONE_COLLECTED, "tombstone-collected", "a replica removed a tombstone") \
+    X(READ_REPAIRED, "read-repaired", "a read found a stale replica, and had it updated")
 /* clang-format on */
 
 enum coverage_condition {

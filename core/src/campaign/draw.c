@@ -115,6 +115,7 @@ static void draw_workload(struct run_spec *spec, const struct protocol *protocol
     for (size_t i = 0; !values && i < sizeof operations; i++) {
         double weight = random_chance(r, 0.6) || operations[i] <= COMMAND_PUT ? 0.1 + random_unit(r) : 0;
         if (operations[i] == COMMAND_DELETE) weight *= 0.2;
+        if (protocol->versioned && operations[i] > COMMAND_PUT) weight = operations[i] == COMMAND_DELETE ? 0.3 : 0;
         if (weight > 0) w->mix[w->mix_count++] = (struct weighted){operations[i], weight};
     }
     /* Fewer keys than half the clients make histories that take seconds to judge. */
@@ -617,6 +618,7 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum") &&
         !number_of(spec, "shards", 0))
         draw_changes(spec, duration);
-    if (changes && !request->protocol->values) draw_ways_to_read(spec, request->protocol, duration);
+    if (changes && !request->protocol->values && !request->protocol->versioned)
+        draw_ways_to_read(spec, request->protocol, duration);
     if (caches && !reads_given) draw_cache_reads(&spec->workload);
 }

@@ -4,6 +4,8 @@
 #include "campaign/culprit.h"
 #include "check/atomic.h"
 #include "check/linear/committed.h"
+#include "check/versioned.h"
+#include "cluster/versioned.h"
 #include "protocol/shared/models.h"
 
 #include <pthread.h>
@@ -115,8 +117,9 @@ static void heal_core(struct runner *r) {
     struct quorum_report quorum = quorum_rule_report(&r->cluster->config.quorum);
     uint16_t n = r->result.nodes, core = 0, wanted = quorum.read > quorum.write ? quorum.read : quorum.write;
     if (r->cluster->config.protocol->user) wanted = (uint16_t)(n - model_down(model->crashes, n));
-    if (all || r->cluster->config.founders) wanted = n; /* who votes may have changed */
-    if (r->cluster->config.shards.count) wanted = n;    /* each shard needs a quorum of its own */
+    if (all || r->cluster->config.founders) wanted = n;     /* who votes may have changed */
+    if (r->cluster->config.shards.count) wanted = n;        /* each shard needs a quorum of its own */
+    if (r->cluster->config.protocol->versioned) wanted = n; /* and so does each key */
     struct random random = random_stream(r->spec.seed, 1, RANDOM_PLAN);
     uint16_t order[SIM_NODES_MAX];
     if (goes_on(&r->spec.plan, now_of(r))) do_now(r, FAULT_CANCEL, 0);
@@ -257,6 +260,10 @@ static void in_drain(struct runner *r) {
     r->cluster->class->run(r->cluster->runtime, r->deadline, &idle, 0);
     r->phase = RUN_CHECK;
     if (r->cluster->config.shards.change) await_replicas(r);
+    if (now_of(r) < r->deadline && versioned_unsettled(r->cluster, r->waits, sizeof r->waits)) {
+        advance(r, r->deadline);
+        r->phase = RUN_DRAIN;
+    }
     if (!atomic_counts_of(r->cluster->checkers, &n) || !n.undecided || r->result.verdict == RUN_STUCK) return;
     int64_t now = now_of(r), next = now + r->spec.election_timeout / 4;
     if (now < r->deadline) { /* nothing fails any more: everybody must come to know every decision */
@@ -309,6 +316,12 @@ static void judge_history(struct runner *r) {
     linear_free(l);
 }
 
+static void judge_convergence(struct runner *r) {
+    char text[PROPERTY_TEXT_MAX] = "";
+    bool differ = versioned_unsettled(r->cluster, text, sizeof text);
+    judge(r, CONVERGENCE, differ ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text);
+}
+
 /* Of a protocol of the caller's own. */
 static void look_at_work(struct runner *r) {
     const struct history *h = cluster_history(r->cluster);
@@ -345,6 +358,7 @@ static void in_check(struct runner *r) {
     struct runtime_counts counts;
     for (size_t i = 0; i < count; i++) judge(r, p[i].name, p[i].verdict, p[i].time, p[i].text);
     if (cluster_promises_linearizability(r->cluster)) judge_history(r);
+    if (r->cluster->config.protocol->versioned && r->result.probed) judge_convergence(r);
     judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits);
     if (stuck && !(r->result.violated & (r->result.violated - 1))) r->result.verdict = RUN_STUCK;
     r->cluster->class->counts(r->cluster->runtime, &counts);
@@ -448,7 +462,7 @@ const char *runner_text(const struct runner *r, size_t i) {
 
 bool run_judged_late(const char *property) {
     return !strcmp(property, "linearizability") || !strcmp(property, READ_COMMITTED) || !strcmp(property, "progress") ||
-           kept_name(property, false);
+           !strcmp(property, CONVERGENCE) || kept_name(property, false);
 }
 
 const char *run_harm(const struct runner *r) {

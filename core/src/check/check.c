@@ -13,7 +13,8 @@
 #include "check/uptime.h"
 
 static const struct checker *const registry[] = {&replicated_log_checker, &atomic_checker,   &consensus_checker,
-                                                 &primary_checker,        &election_checker, &leaders_checker};
+                                                 &primary_checker,        &election_checker, &leaders_checker,
+                                                 &versioned_checker};
 enum { CHECKERS = sizeof registry / sizeof *registry };
 #define MEMORY_DEFAULT ((uint64_t)1 << 30)
 

@@ -53,6 +53,9 @@ extern const struct checker replicated_log_checker;
 /* Agreement, validity, integrity of decisions, and the quorums behind them. */
 extern const struct checker consensus_checker;
 
+/* Of a store that keeps concurrent writes as siblings; what else it has seen: versioned.h. */
+extern const struct checker versioned_checker;
+
 /* Of every protocol in which a primary acknowledges a log. */
 extern const struct checker primary_checker;
 /* What every election promises; and what only those do that may rely on a bound of delays. */

@@ -37,6 +37,7 @@
 #include "base/hash.h"
 #include "base/real.h"
 #include "client/cache.h"
+#include "client/contexts.h"
 #include "client/errand.h"
 #include "client/mover.h"
 #include "client/reading.h"
@@ -80,7 +81,7 @@ struct client {
     struct seat seat, *seats; /* seats: of the other groups, by number */
     bool elsewhere;           /* the group of the slot takes nothing: another one may know that the slot has moved */
     uint64_t left;            /* nodes that have left: as of client_grow */
-    bool manual, stopped, retry, once;
+    bool manual, stopped, retry, once, versioned;
     bool apart;    /* reads go to another node than writes */
     bool proposes; /* its workload proposes values, and needs no session */
     struct workload workload;
@@ -90,7 +91,7 @@ struct client {
 
     struct random draws, timing;
     uint64_t written; /* values drawn */
-    struct tree seen; /* what it last saw or wrote, for cas */
+    struct tree seen; /* what it last saw or wrote, for cas; versioned: its contexts */
 
     uint8_t phase;       /* enum client_phase */
     uint16_t cursor;     /* round robin: position in nodes */
@@ -205,6 +206,7 @@ static void exchange_send(struct client *c, struct client_io *io) {
         r->operation = CLIENT_READ;
         r->sequence = reading_how(x->operation);
     }
+    if (c->versioned) r->operation = CLIENT_RAW;
     x->pausing = false;
     c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
     io->out->group = c->group;
@@ -278,7 +280,7 @@ static void history_begin(struct client *c, struct client_io *io, const struct c
     struct operation *op = &c->operation;
     op->function = command->operation;
     op->recorded = io->history && command->operation && command->operation != COMMAND_SCAN &&
-                   (op->kind == CLIENT_WRITE || client_reads(op->kind) || op->function == COMMAND_PROPOSE);
+                   (op->kind != CLIENT_RAW || op->function == COMMAND_PROPOSE || c->versioned);
     if (!op->recorded) return;
     uint8_t forms = command->operation == HISTORY_TRANSACTION ? HISTORY_VALUE | HISTORY_RESULT : 0;
     struct history_operation h = {
@@ -303,6 +305,7 @@ static void history_end(struct client *c, struct client_io *io, enum history_out
     if (!op->recorded) return;
     struct bytes result = outcome == HISTORY_OK ? reply_told(op->function, status, data) : (struct bytes){0};
     if (op->function == HISTORY_TRANSACTION) result = io->history->operations[op->number].value;
+    if (c->versioned && result.data) result = contexts_latest(data, &status);
     history_return(io->history, op->number, outcome, status, result, io->now);
     uint8_t detail = outcome == HISTORY_OK ? 0 : outcome == HISTORY_FAILED ? 1 : 2;
     outbox_note(io->out, QRT_KIND_RETURN, detail, 0, 0, 0, op->number, 0);
@@ -342,6 +345,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     if (!c->manual && outcome == HISTORY_OK &&
         command_decode(bytes_of(c->operation.request.data, c->operation.request.size), &command))
         workload_see(&c->seen, &command, status, data);
+    if (!c->manual && c->versioned) contexts_see(&c->seen, &c->operation.request, status, data);
     answer_keep(c, data);
     c->result.done = true;
     c->result.outcome = outcome;
@@ -356,7 +360,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     errand_free(c->errand);
     c->errand = NULL;
     c->phase = PHASE_REST;
-    if (outcome == HISTORY_UNKNOWN && c->operation.kind == CLIENT_WRITE) { /* invariant 3 */
+    if (outcome == HISTORY_UNKNOWN && (c->operation.kind == CLIENT_WRITE || c->versioned)) { /* invariant 3 */
         c->seat.session = 0;
         c->generation++;
     }
@@ -428,6 +432,7 @@ static bool work_is_left(const struct client *c) {
 static uint8_t work_draw(struct client *c, struct workload_draw *draw) {
     const struct command *command = &draw->command;
     workload_draw(&c->workload, &c->draws, (uint16_t)(c->id - QRT_CLIENT), &c->written, &c->seen, draw);
+    if (c->versioned) return contexts_request(&c->seen, &c->draws, draw, &c->operation.request);
     buffer_clear(&c->operation.request);
     if (command->operation == COMMAND_PROPOSE) { /* the value as it is: no machine will look at it */
         buffer_append(&c->operation.request, command->value.data, command->value.size);
@@ -515,7 +520,7 @@ static bool reply_is_sound(const struct client *c, const struct wire_client_repl
     if (transaction_holds(status, r->data, &holder)) return holder.group <= c->routes.shards.count;
     if (status == QRT_EUNSUPPORTED) return r->data.size == 0;
     if (status == QRT_EDENIED) return true;
-    return c->manual || c->mover || runs_errand(c) || status == QRT_ESESSION ||
+    return c->manual || c->versioned || c->mover || runs_errand(c) || status == QRT_ESESSION ||
            reply_fits(c->operation.function, (qrt_status)status, r->data);
 }
 
@@ -611,7 +616,8 @@ static void client_employ(struct client *c, const struct client_config *config) 
     const struct workload *w = config->workload;
     c->manual = !w;
     if (w) c->workload = *w;
-    c->proposes = w && !strcmp(w->machine, "values");
+    c->versioned = config->versioned;
+    c->proposes = c->versioned || (w && !strcmp(w->machine, "values"));
     c->retry = w ? w->retry : true;
     c->operations = config->operations;
     c->timeout_ns = w ? w->timeout_ns : config->timeout_ns;
@@ -844,6 +850,7 @@ qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operati
     struct transaction_order order;
     struct buffer told = {0}; /* a transaction, for the history */
     if (!command_decode(bytes_of(c->operation.request.data, command.size), &decoded)) decoded = (struct command){0};
+    if (c->versioned) decoded = contexts_command(command);
     if (c->routes.shards.count && transaction_order_read(command, &order)) {
         if (!errand_tell(command, &told)) {
             buffer_free(&told);

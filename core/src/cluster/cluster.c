@@ -22,7 +22,8 @@ static const char *judged_by(const struct cluster *c) {
 bool cluster_promises_linearizability(const struct cluster *c) {
     const struct protocol *p = c->config.protocol;
     if (protocol_operations(p)) return true;
-    return !p->values && (!p->log || !p->log->judged_as || text_lists(judged_by(c), "linearizability"));
+    return !p->values && !p->versioned &&
+           (!p->log || !p->log->judged_as || text_lists(judged_by(c), "linearizability"));
 }
 
 struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUDGED_MAX]) {

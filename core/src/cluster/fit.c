@@ -104,9 +104,11 @@ enum option_use cluster_uses(const struct cluster *c, const char *option, struct
     void *places[] = {(void *)&c->config.options, c->protocol_options};
     enum option_use use = option_used(tables, places, p->options.specs ? 2 : 1, option, why);
     if (use != OPTION_USED) return use;
-    if (p->values && (!strcmp(option, "machine") || !strcmp(option, "sessions"))) {
+    if ((p->values || p->versioned) && (!strcmp(option, "machine") || !strcmp(option, "sessions"))) {
         error_set(why, QRT_EOPTION, "option '%s' has no effect here: %s %s and runs no state machine", option, p->name,
-                  p->elects ? "elects" : "decides values");
+                  p->elects   ? "elects"
+                  : p->values ? "decides values"
+                              : "keeps versions");
         return OPTION_IDLE;
     }
     if (strcmp(option, "profile") || !sets_links(&c->config.options)) return OPTION_USED;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/stopwatch.h"
+#include "cluster/versioned.h"
 #include "cluster/work.h"
 #include "protocol/transaction_order.h"
 
@@ -429,6 +430,9 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                          values ? "%s runs a state machine: a workload of proposals is for protocols that decide values"
                                 : "%s decides values and runs no state machine: give the workload machine=\"values\"",
                          c->config.protocol->name);
+    struct workload fitted = *w;
+    if (c->config.protocol->versioned && versioned_load(c, &fitted, e)) return e->status;
+    w = &fitted;
     if (cluster_reads_of(c, w, e)) return e->status;
     for (uint32_t i = 0; i < w->mix_count; i++)
         if (w->mix[i].operation == COMMAND_SCAN && w->mix[i].weight > 0 && cluster_unsharded(c, SCANS, e))

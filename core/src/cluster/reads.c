@@ -1,6 +1,7 @@
 /* Reads by name, and the clocks that leased and cached ones rest on. */
 #include "client/reading.h"
 #include "cluster/cluster.h"
+#include "cluster/versioned.h"
 
 #define NO_CACHES "%s has no caches; %s have them"
 
@@ -44,6 +45,7 @@ qrt_status cluster_caches(const struct cluster *c, struct error *e) {
 qrt_status cluster_reading(const struct cluster *c, const char *read, uint8_t *operation, struct error *e) {
     char why[ERROR_TEXT_MAX / 2];
     *operation = reading_find(read);
+    if (*operation && c->config.protocol->versioned) return versioned_refuse_read(c, e);
     if (*operation) return cluster_reads(c, *operation, e);
     reading_refuse(read, why, sizeof why);
     return error_set(e, QRT_ENOTFOUND, "%s", why);

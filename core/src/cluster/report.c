@@ -4,6 +4,7 @@
 #include "cluster/fitting.h"
 #include "cluster/transaction.h"
 #include "cluster/values.h"
+#include "cluster/versioned.h"
 #include "cluster/work.h"
 
 #include <jansson.h>
@@ -211,6 +212,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
                   hash_value(trace_hash(t)), "events", (json_int_t)t->count, "time", seconds_value(cluster_now(c)),
                   "properties", list, "history", history_value(h, linear), "counts", counts_value(&counts));
     add_measures(c, root);
+    versioned_report(c, root);
     json_t *notes = json_array();
     json_object_set_new(root, "availability", availability_value(c, note, sizeof note));
     if (!judged) json_array_append_new(notes, json_string(NOTHING_JUDGED));
@@ -353,6 +355,7 @@ const char *report_status(struct cluster *c) {
         c->class->name, "machine", words_value(c->config.machine->name), "now", seconds_value(cluster_now(c)), "leader",
         leader, "ready", ready, "writable", ready && (!full || cluster_has_room(c)), "reason", words_value(why),
         "headline", words_value(headline), "nodes", nodes, "counts", counts_value(&counts), "options", options);
+    if (c->config.protocol->versioned) json_object_set_new(root, "versioned", json_true());
     if (sharded) json_object_set_new(root, "shards", cluster_shards(c));
     add_busiest(c, root);
     return dump_value(root, &c->text, 15);

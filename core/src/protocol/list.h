@@ -21,6 +21,7 @@
 #include "protocol/three_phase/messages.h"
 #include "protocol/timestamp/messages.h"
 #include "protocol/two_phase/messages.h"
+#include "protocol/versions/messages.h"
 
 /* clang-format off */
 #define PROTOCOLS(P, X) \
@@ -31,6 +32,7 @@
     P(X, benor, BENOR) \
     P(X, primary_backup, PRIMARY_BACKUP) \
     P(X, chain_replication, CHAIN_REPLICATION) \
+    P(X, versions, VERSIONS) \
     P(X, two_phase, TWO_PHASE) \
     P(X, three_phase, THREE_PHASE) \
     P(X, timestamp, TIMESTAMP) \

@@ -435,6 +435,7 @@ struct protocol {
     bool leaderless; /* every member takes proposals, and there may be no leader at all */
     bool values;     /* it decides values and runs no machine: clients propose, and are told what was decided */
     bool elects;     /* a proposal asks for an election, and is told the leader (text) and its epoch (term) */
+    bool versioned;  /* it keeps versions of keys and runs no machine: clients send protocol/version_request.h */
     struct option_table options;
     size_t options_size;
     const struct fault_model *model;

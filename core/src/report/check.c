@@ -44,6 +44,13 @@ static void write_figures(struct sheet *s, const json_t *r) {
                    "times that a participant was blocked: %lld",
                    whole_at(t, "begun"), whole_at(t, "committed"), whole_at(t, "aborted"), whole_at(t, "undecided"),
                    whole_at(t, "times_blocked"));
+    const json_t *w = json_object_get(r, "writes");
+    if (json_object_size(w))
+        sheet_line(s, "%lld acknowledged writes: %lld discarded by merge=last, %lld lost with all their disks",
+                   whole_at(w, "acknowledged"), whole_at(w, "discarded"), whole_at(w, "lost"));
+    if (whole_at(w, "differing"))
+        sheet_line(s, "not converged yet; keys whose replicas differ: %lld; hints: %lld", whole_at(w, "differing"),
+                   whole_at(w, "hints"));
     if (has(h, "operations"))
         sheet_line(s, "%lld client operations: %lld ok, %lld failed, %lld unknown", whole_at(h, "operations"),
                    whole_at(h, "ok"), whole_at(h, "failed"), whole_at(h, "unknown"));

@@ -13,7 +13,7 @@ static const char *const kind_names[] = {
     "", "send", "receive", "drop", "timer", "propose", "persist", "stored", "start", "crash", "pause", "resume",
     "fault", "term", "role", "vote", "append", "truncate", "ack", "commit", "apply", "checkpoint", "restore",
     "caught-up", "invoke", "return", "reject", "note", "raise",
-    "ballot",    "decide", "state", "opinion", "lie", "room", "members", "repair",
+    "ballot",    "decide", "state", "opinion", "lie", "room", "members", "repair", "version",
 };
 static const char *const role_names[] = {"none", "follower", "pre-candidate", "candidate", "leader", "recovering"};
 /* clang-format on */
@@ -69,6 +69,9 @@ static const char *detail_name(const qrt_event *e) {
     static const char *const outcomes[] = {"ok", "failed", "unknown"};
     static const char *const fates[] = {"disk kept", "unsynced lost", "wiped",
                                         "damaged",   "host gone",     "all unsynced lost"};
+    static const char *const versions[] = {"",          "written", "deleted",    "knew",    "acknowledged", "discarded",
+                                           "held",      "dropped", "handed-off", "copy",    "hint",         "collected",
+                                           "recovered", "read",    "shown",      "carried", "repaired"};
     uint8_t d = e->detail;
     switch (e->kind) {
     case QRT_KIND_SEND:
@@ -81,6 +84,7 @@ static const char *detail_name(const qrt_event *e) {
     case QRT_KIND_RETURN: return d < 3 ? outcomes[d] : "";
     case QRT_KIND_CRASH: return d < 6 ? fates[d] : "";
     case QRT_KIND_REPAIR: return trace_repair_name(d);
+    case QRT_KIND_VERSION: return d < sizeof versions / sizeof *versions ? versions[d] : "";
     case QRT_KIND_VOTE: return d < 4 ? votes[d] : "";
     case QRT_KIND_BALLOT: return d < 6 ? ballots[d] : "";
     case QRT_KIND_DECIDE: return d < 3 ? decisions[d] : "";

@@ -368,7 +368,7 @@ static void write_verdict(struct model *m) {
 
 static void write_names(struct model *m) {
     buffer_printf(m->out, "\"nodes\":%u,\"kinds\":[", m->run->nodes);
-    for (uint8_t i = 0; i <= QRT_KIND_REPAIR; i++)
+    for (uint8_t i = 0; i <= QRT_KIND_VERSION; i++)
         buffer_printf(m->out, "%s\"%s\"", i ? "," : "", i ? trace_kind_name(i) : "");
     buffer_printf(m->out, "],\"topics\":[");
     for (size_t i = 0; i < VIEW_TOPICS; i++) buffer_printf(m->out, "%s\"%s\"", i ? "," : "", view_topics[i]);

@@ -1,0 +1,18 @@
+/* What the checker of a versioned store has counted, beside its verdicts. All is as of now. */
+#pragma once
+
+#include "check/check.h"
+
+#define CONVERGENCE "convergence"
+#define CONVERGENCE_SAYS "all replicas of a key have the same versions, and no hint is left"
+
+struct versioned_counts {
+    uint64_t acknowledged;
+    uint64_t discarded;         /* of these: merge=last preferred a concurrent write */
+    uint64_t lost;              /* of these: with all disks that held them */
+    uint64_t differing;         /* keys whose replicas differ, or that have hints */
+    uint64_t hints, tombstones; /* copies, over all nodes */
+};
+
+/* False when no versioned store is judged here. */
+bool versioned_counts_of(const struct checkers *c, struct versioned_counts *counts);

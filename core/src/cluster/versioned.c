@@ -1,0 +1,88 @@
+#include "cluster/versioned.h"
+
+#include "check/versioned.h"
+#include "cluster/values.h"
+#include "protocol/version_request.h"
+#include "protocol/version_set.h"
+
+static bool has_operation(uint8_t operation) {
+    return operation == COMMAND_GET || operation == COMMAND_PUT || operation == COMMAND_DELETE;
+}
+
+static qrt_status refuse_operation(const struct cluster *c, uint8_t operation, struct error *e) {
+    return error_set(e, QRT_EUNSUPPORTED,
+                     "%s has no %s, because its replicas agree on no order of writes: use get, put and delete",
+                     c->config.protocol->name, command_name(operation));
+}
+
+qrt_status versioned_refuse_read(const struct cluster *c, struct error *e) {
+    return error_set(e, QRT_EUNSUPPORTED,
+                     "%s is not linearizable, whatever its quorums are: a write that has reached one replica may be "
+                     "seen by one read and missed by the next; leave out read=, and pass a context for monotonic reads",
+                     c->config.protocol->name);
+}
+
+qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct command *command, uint64_t *ticket,
+                            struct error *e) {
+    struct version_request r = {command->operation, command->key, command->value, command->expected};
+    struct buffer bytes = {0};
+    if (!has_operation(r.operation)) return refuse_operation(c, r.operation, e);
+    if (r.operation == VERSION_DELETE && !command->has_expected)
+        return error_set(
+            e, QRT_EINVAL,
+            "a deletion removes the values that its context has seen, and this one has no context: read the key first");
+    if (r.value.size > VERSION_VALUE_MAX)
+        return error_set(e, QRT_ETOOLARGE, "a value of %s holds at most %u bytes, not %u", c->config.protocol->name,
+                         VERSION_VALUE_MAX, r.value.size);
+    qrt_status s = QRT_OK;
+    if (r.context.size > VERSION_CONTEXT_MAX || !version_context_parse(r.context, &bytes))
+        s = error_set(e, QRT_EINVAL, "this is not a context; nothing was sent: pass the context of an earlier answer");
+    buffer_clear(&bytes);
+    version_request_write(&r, &bytes);
+    uint8_t kind = r.operation == VERSION_GET ? CLIENT_READ : CLIENT_RAW;
+    if (!s) s = cluster_submit(c, client, kind, bytes_of(bytes.data, bytes.size), ticket, e);
+    buffer_free(&bytes);
+    return s;
+}
+
+qrt_status versioned_load(const struct cluster *c, struct workload *w, struct error *e) {
+    struct workload standard;
+    uint32_t kept = 0;
+    workload_standard(&standard, "kv");
+    bool chosen = w->mix_count != standard.mix_count;
+    for (uint32_t i = 0; i < w->mix_count && !chosen; i++)
+        chosen = w->mix[i].operation != standard.mix[i].operation || w->mix[i].weight != standard.mix[i].weight;
+    if (w->read_count) return versioned_refuse_read(c, e);
+    for (uint32_t i = 0; i < w->mix_count; i++) {
+        if (has_operation(w->mix[i].operation))
+            w->mix[kept++] = w->mix[i];
+        else if (chosen && w->mix[i].weight > 0)
+            return refuse_operation(c, w->mix[i].operation, e);
+    }
+    w->mix_count = kept;
+    return QRT_OK;
+}
+
+bool versioned_unsettled(const struct cluster *c, char *text, size_t size) {
+    struct versioned_counts n;
+    if (!versioned_counts_of(c->checkers, &n) || !n.differing) return false;
+    text_format(text, size, "keys whose replicas differ: %llu; hints: %llu", (unsigned long long)n.differing,
+                (unsigned long long)n.hints);
+    return true;
+}
+
+/* Replicas that differ now may agree later, which is no verdict. */
+void versioned_report(const struct cluster *c, json_t *report) {
+    struct versioned_counts n;
+    if (!versioned_counts_of(c->checkers, &n)) return;
+    json_object_set_new(report, "writes",
+                        json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "acknowledged", (json_int_t)n.acknowledged,
+                                  "discarded", (json_int_t)n.discarded, "lost", (json_int_t)n.lost, "differing",
+                                  (json_int_t)n.differing, "hints", (json_int_t)n.hints, "tombstones",
+                                  (json_int_t)n.tombstones));
+    if (n.differing) return;
+    json_array_append_new(json_object_get(report, "properties"),
+                          json_pack("{s:s, s:s, s:s, s:s, s:n, s:n, s:i}", "name", CONVERGENCE, "says",
+                                    CONVERGENCE_SAYS, "verdict", verdict_name(VERDICT_OK), "text", "", "event", "time",
+                                    "node", 0));
+}

@@ -1,0 +1,82 @@
+/* What a client is told of a key: its context, and its values under the rule of the option `merge`. */
+#include <stdlib.h>
+
+#include "machine/command.h"
+#include "protocol/versions/versions.h"
+
+struct texts {
+    struct bytes *of;
+    size_t count, capacity;
+};
+
+static void texts_add(struct texts *t, struct bytes text) {
+    t->of = mem_grow(t->of, &t->capacity, t->count + 1, sizeof *t->of);
+    t->of[t->count++] = text;
+}
+
+static int by_bytes(const void *a, const void *b) {
+    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+/* The latest first. */
+static int by_time(const void *a, const void *b) {
+    const struct sibling *x = a, *y = b;
+    if (x->time != y->time) return x->time > y->time ? -1 : 1;
+    if (x->dot.actor != y->dot.actor) return x->dot.actor > y->dot.actor ? -1 : 1;
+    return (x->dot.counter < y->dot.counter) - (x->dot.counter > y->dot.counter);
+}
+
+/* A write that was sent to two coordinators is two siblings, and one value. */
+static void tell_siblings(const struct sibling *s, size_t count, struct buffer *out) {
+    for (size_t i = 0; i < count; i++) {
+        size_t first = 0;
+        while (!bytes_equal(s[first].value, s[i].value)) first++;
+        if (first == i) append_string(out, s[i].value);
+    }
+}
+
+static void tell_last(struct versions *v, const struct place *p, const struct sibling *s, size_t count) {
+    append_string(&v->text, s[0].value);
+    for (size_t i = 1; i < count; i++)
+        if (s[i].origin != s[0].origin) note_key(v, VERSION_DISCARDED, p, 0, 0, write_id(&s[i]));
+}
+
+/* Values are items with commas between them. */
+static void tell_union(const struct sibling *s, size_t count, struct buffer *out) {
+    struct texts items = {0};
+    struct buffer all = {0};
+    for (size_t i = 0; i < count; i++)
+        for (uint32_t begin = 0, end = 0; begin < s[i].value.size; begin = ++end) {
+            while (end < s[i].value.size && s[i].value.data[end] != ',') end++;
+            if (end > begin) texts_add(&items, bytes_of(s[i].value.data + begin, end - begin));
+        }
+    if (items.count) qsort(items.of, items.count, sizeof *items.of, by_bytes);
+    for (size_t i = 0; i < items.count; i++) {
+        if (i && bytes_equal(items.of[i], items.of[i - 1])) continue;
+        if (i) buffer_append(&all, ",", 1);
+        buffer_append(&all, items.of[i].data, items.of[i].size);
+    }
+    append_string(out, bytes_in(&all));
+    buffer_free(&all);
+    free(items.of);
+}
+
+struct bytes answer_of(struct versions *v, const struct place *p, struct bytes set) {
+    size_t count = version_count(set);
+    struct reader r = version_siblings(set);
+    buffer_clear(&v->value);
+    version_context_print(set, &v->value);
+    buffer_clear(&v->text);
+    append_string(&v->text, bytes_in(&v->value));
+    if (!count) return bytes_in(&v->text);
+    buffer_clear(&v->value);
+    struct sibling *s = (void *)buffer_extend(&v->value, count * sizeof *s);
+    for (size_t i = 0; i < count; i++) version_next_sibling(&r, &s[i]);
+    qsort(s, count, sizeof *s, by_time);
+    switch ((enum merge_rule)v->options.merge) {
+    case MERGE_SIBLINGS: tell_siblings(s, count, &v->text); break;
+    case MERGE_LAST: tell_last(v, p, s, count); break;
+    case MERGE_UNION: tell_union(s, count, &v->text); break;
+    }
+    return bytes_in(&v->text);
+}

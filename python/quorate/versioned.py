@@ -1,0 +1,87 @@
+"""The client of a versioned store, whose keys may have several values at once (docs/versions.md)."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, TypeAlias
+
+from quorate._ffi import Seconds, encode
+from quorate.client import Client, Value, _strings
+from quorate.errors import Conflict, QuorateError
+from quorate.pending import Pending
+
+Merge: TypeAlias = Callable[[Sequence[str]], str]
+
+
+@dataclass(frozen=True)
+class Siblings:
+    """What a key holds. `values` were written concurrently, the latest first; a key that is absent has none.
+    A write with this `context` replaces them all."""
+
+    values: tuple[str, ...]
+    context: str
+
+    @property
+    def value(self) -> str | None:
+        """The only value; None if the key is absent. Raises Conflict if there are several."""
+        if len(self.values) > 1:
+            raise Conflict(
+                f"the key has {len(self.values)} concurrent values: use `values`, or set the option `merge`"
+            )
+        return self.values[0] if self.values else None
+
+
+class VersionedClient(Client):
+    """What ``client()`` of a versioned store returns. Its operations take the `context` of an earlier answer
+    for the same key, and return :class:`Siblings`. A write that is resent may be stored twice."""
+
+    def get(  # type: ignore[override]
+        self, key: Value, timeout: Seconds | None = None, *, context: str = "", read: str | None = None
+    ) -> Siblings:
+        """Reads a key; with `context`, nothing older than that. The cluster's `merge` function makes one
+        value of several. If it raises, the error is yours, and the siblings stay."""
+        found: Siblings = self.start("get", key, context=context, read=read).result(timeout)
+        merge = self.cluster._merge
+        return replace(found, values=(merge(found.values),)) if merge and len(found.values) > 1 else found
+
+    def put(  # type: ignore[override]
+        self, key: Value, value: Value, timeout: Seconds | None = None, *, context: str = ""
+    ) -> Siblings:
+        """Replaces the values that `context` has seen; all others become siblings of this one."""
+        return self._submit("put", _siblings, key, value, context).result(timeout)
+
+    def delete(  # type: ignore[override]
+        self, key: Value, timeout: Seconds | None = None, *, context: str | None = None
+    ) -> Siblings:
+        """Removes the values that `context` has seen. Without a context, it reads the key first."""
+        if context is None:
+            context = self.start("get", key).result(timeout).context
+        return self._submit("delete", _siblings, key, b"", context).result(timeout)
+
+    def start(
+        self,
+        operation: str,
+        key: Value = b"",
+        value: Value = b"",
+        expected: Value | None = None,
+        *,
+        read: str | None = None,
+        context: str | None = None,
+    ) -> Pending[Any]:
+        """Sends "get", "put" or "delete" without waiting. It neither merges nor reads first."""
+        if operation in ("get", "put", "delete"):
+            return self._submit(operation, _siblings, key, value, context, read)
+        return super().start(operation, key, value, expected, read=read)  # which the cluster refuses
+
+    def _start_get_bytes(self, key: Value, read: str | None) -> Pending[bytes | None]:
+        def only(result: Any, error: QuorateError | None) -> bytes | None:
+            value = _siblings(result, error).value
+            return None if value is None else encode(value)
+
+        return self._submit("get", only, key, read=read)
+
+
+def _siblings(result: Any, error: QuorateError | None) -> Siblings:
+    context, *values = _strings(result, error)
+    return Siblings(tuple(values), context)

@@ -1,0 +1,262 @@
+"""The versioned store as its users see it."""
+
+from __future__ import annotations
+
+import runpy
+from pathlib import Path
+
+import pytest
+import quorate as q
+
+STALENESS = runpy.run_path(str(Path(__file__).resolve().parents[2] / "bench/staleness.py"))
+KEY = "k"
+FIRST, SECOND, THIRD, FALLBACK, LAST = (
+    int(name[1:]) for name in q.Ring([f"n{n}" for n in range(1, 6)]).replicas(KEY, 5)
+)
+
+
+def store(**options):
+    return q.Cluster("versions", **{"nodes": 5, **options})
+
+
+def client_at(c, node):
+    """A client that reaches one node, until the cluster is healed."""
+    client = c.client()
+    for other in set(c.nodes) - {node}:
+        c.loss(1, link=[client, other])
+    return client
+
+
+def holders(c, what="keys"):
+    return {n.node for n in c.status().nodes if n.up and c.inspect(n.node)[what] != "0"}
+
+
+def conflict(c):
+    """Both sides of a partition write; a client after the healing."""
+    one, other = client_at(c, FIRST), client_at(c, SECOND)
+    c.partition([[FIRST, FALLBACK], [SECOND, THIRD, LAST]])
+    one.put(KEY, "a,c")
+    other.put(KEY, "b,c")
+    c.heal()
+    c.run(1)
+    return one
+
+
+def test_the_published_example():
+    """v1 and v2 blind at a, then v3 with the context {a: 1}: a = 3, and the siblings v3 and v2."""
+    with store() as c:
+        client = client_at(c, FIRST)
+        actor, counter = client.put(KEY, "v1").context.split(":")
+        client.put(KEY, "v2")
+        client.put(KEY, "v3", context=f"{actor}:1")
+        assert (actor.split(".")[0], counter) == (f"n{FIRST}", "1")
+        assert client.get(KEY) == q.Siblings(("v3", "v2"), f"{actor}:3")
+        assert holders(c) == {FIRST, SECOND, THIRD}
+        with pytest.raises(q.Conflict, match="2 concurrent values"):
+            _ = client.get(KEY).value
+
+
+@pytest.mark.parametrize(
+    ("merge", "values", "discarded"),
+    [("siblings", ("b,c", "a,c"), 0), ("last", ("b,c",), 1), ("union", ("a,b,c",), 0), (min, ("a,c",), 0)],
+)
+def test_rules(merge, values, discarded):
+    with store(sloppy=True, merge=merge) as c:
+        assert conflict(c).get(KEY).values == values
+        verdict = c.check()
+        assert verdict.ok and verdict["convergence"].verdict == "ok"
+        assert f"2 acknowledged writes: {discarded} discarded" in str(verdict)
+        with c.fork() as fork:
+            assert fork.client().get(KEY).values == values
+
+
+def test_a_merge_function_that_raises_loses_nothing():
+    with store(sloppy=True, merge=lambda values: 1 / 0) as c:
+        client = conflict(c)
+        with pytest.raises(ZeroDivisionError):
+            client.get(KEY)
+        assert client.start("get", KEY).result().values == ("b,c", "a,c")
+        assert c.check().ok
+
+
+def test_a_strict_quorum_waits_and_a_sloppy_one_hands_off():
+    with store(timeout=1) as c, pytest.raises(q.UnknownOutcome):
+        c.crash(SECOND)
+        c.crash(THIRD)
+        c.client().put(KEY, "v")
+    with store(sloppy=True, anti_entropy=0) as c:
+        c.crash(SECOND)
+        c.crash(THIRD)
+        c.client().put(KEY, "v")
+        c.run(1)
+        assert holders(c, "hints") == {FALLBACK, LAST}
+        assert "not converged yet" in str(c.check()) and "convergence" not in c.check().verdicts
+        c.restart("all")
+        c.run(1)
+        assert holders(c) == {FIRST, SECOND, THIRD} and not holders(c, "hints")
+
+
+@pytest.mark.parametrize(("repair", "entropy"), [(False, 0), (True, 0), (False, "100ms")])
+def test_a_lost_disk_is_filled_by_reads_or_by_anti_entropy(repair, entropy):
+    with store(read_repair=repair, anti_entropy=entropy) as c:
+        client = c.client()
+        client.put(KEY, "v")
+        c.run(0.1)
+        c.crash(THIRD, disk="wiped")
+        c.restart(THIRD)
+        assert client.get(KEY).value == "v"
+        c.run(1)
+        assert (THIRD in holders(c)) == bool(repair or entropy)
+
+
+@pytest.mark.parametrize("bug", ["", "collect-despite-hints"])
+def test_a_tombstone_waits_for_a_hint(bug):
+    """The hint has the value, and reaches no replica before the tombstone could go."""
+    with store(sloppy=True, write_quorum=3, bug=bug) as c:
+        client = client_at(c, FIRST)
+        c.isolate(THIRD)
+        written = client.put(KEY, "v")
+        c.crash(FALLBACK)
+        c.heal()
+        client.delete(KEY, context=written.context)
+        c.run(1)
+        assert c.check().writes["tombstones"] == 3
+        c.restart(FALLBACK)
+        c.cut([FALLBACK, THIRD])
+        c.run(1)
+        assert c.check().writes["tombstones"] == (0 if bug else 3)
+        c.heal()
+        c.run(2)
+        assert client.get(KEY).values == (("v",) if bug else ())
+        assert c.check().verdicts["no-resurrection"] == ("violated" if bug else "ok")
+        assert bug or not holders(c)
+
+
+def test_actors_end_with_their_copy_and_not_with_a_restart():
+    with store() as c:
+        client = client_at(c, FIRST)
+        first = client.put(KEY, "a").context
+        c.crash(FIRST)
+        c.restart(FIRST)
+        assert client.put(KEY, "b", context=first).context == first.replace(":1", ":2")
+        c.crash(FIRST, disk="wiped")
+        c.restart(FIRST)
+        client.put(KEY, "c")
+        found = client.get(KEY)
+        assert found.values == ("c", "b") and found.context.count(f"n{FIRST}.") == 2
+        client.delete(KEY)
+        c.run(1)
+        assert not holders(c) and client.get(KEY, context=found.context) == q.Siblings((), "")
+        assert client.put(KEY, "d").context.split(":")[0] not in found.context
+        assert c.check().ok
+
+
+def test_writes_that_are_lost_with_all_disks_are_counted():
+    with store() as c:
+        c.client().put(KEY, "v")
+        c.crash("all", disk="wiped")
+        c.restart("all")
+        assert c.check().ok and c.check().writes["lost"] == 1
+
+
+def test_a_read_with_a_context_does_not_go_back():
+    with store(read_quorum=1, write_quorum=1, anti_entropy=0, timeout=2) as c:
+        writer, reader = client_at(c, FIRST), client_at(c, SECOND)
+        c.isolate(SECOND)
+        written = writer.put(KEY, "v")
+        assert reader.get(KEY).value is None
+        waiting = reader.start("get", KEY, context=written.context)
+        c.run(0.3)
+        assert not waiting.done
+        c.reconnect([SECOND, "any"])
+        assert waiting.result().value == "v"
+
+
+def test_the_log_is_shortened_and_everything_comes_back():
+    with store(nodes=3, anti_entropy=0) as c:
+        client = c.client()
+        for number in range(600):
+            client.put(f"cold {number}", "v")
+        c.load(clients=4, operations=5000, mix={"put": 1}, value_size=300, keys=50)
+        c.run(1)
+        assert all(node.first > 2000 for node in c.status().nodes)
+        c.crash("all")
+        c.restart("all")
+        c.run(0.1)
+        assert [c.inspect(n)["keys"] for n in c.nodes] == ["650"] * 3
+        assert c.check().ok and c.check()["convergence"]
+
+
+@pytest.mark.parametrize(
+    ("options", "said"),
+    [
+        ({"copies": 6}, "copies=6 needs 6 nodes, and there are 5"),
+        ({"read_quorum": 4}, "read_quorum=4 is more than copies=3"),
+        ({"write_quorum": 4}, "write_quorum=4 is more than copies=3"),
+        ({"merge": "first"}, "siblings"),
+        ({"shards": 2}, "cannot be sharded"),
+    ],
+)
+def test_bad_options(options, said):
+    with pytest.raises(q.QuorateError, match=said):
+        store(**options)
+
+
+def test_what_it_cannot_do_is_refused():
+    with store(read_quorum=3, write_quorum=3) as c:
+        client = c.client()
+        for ask in (lambda: client.get(KEY, read="linearizable"), lambda: c.load(read="linearizable")):
+            with pytest.raises(q.UnsupportedError, match="not linearizable, whatever its quorums are"):
+                ask()
+        for ask in (lambda: client.cas(KEY, None, "v"), lambda: c.load(mix={"cas": 1})):
+            with pytest.raises(q.UnsupportedError, match="has no cas"):
+                ask()
+        with pytest.raises(q.ArgumentError, match="not a context"):
+            client.put(KEY, "v", context="a: 1")
+        with pytest.raises(q.ArgumentError, match="has no context"):
+            client.start("delete", KEY)
+        with pytest.raises(q.TooLargeError, match="32768 bytes"):
+            client.put(KEY, "v" * 32769)
+        assert not holders(c) and "linearizability" not in c.check().verdicts
+
+
+def test_too_many_siblings_are_refused_and_can_be_replaced():
+    with store() as c:
+        client = c.client()
+        for number in range(256):
+            client.put(KEY, str(number))
+        with pytest.raises(q.TooLargeError, match="256 siblings"):
+            client.put(KEY, "one more")
+        found = client.get(KEY)
+        assert len(found.values) == 256 and client.put(KEY, "all", context=found.context).value == "all"
+
+
+@pytest.mark.parametrize("case", [(3, 1, 1, 1), (3, 1, 1, 2), (3, 1, 2, 1), (3, 2, 2, 1)])
+def test_staleness_follows_the_formula(case):
+    """Within three standard deviations."""
+    p, trials = STALENESS["predicted"](*case), 1000
+    assert abs(STALENESS["stale"](*case, trials) - p) <= 3 * (p * (1 - p) / trials) ** 0.5
+
+
+@pytest.mark.parametrize(("write", "p"), [("SSD", 0.974), ("DISK", 0.439)])
+def test_fresh_reads_as_published(write, p):
+    trials = 300
+    measured = STALENESS["fresh"](STALENESS[write], STALENESS["SSD"], trials)
+    assert abs(measured - p) <= 3 * (p * (1 - p) / trials) ** 0.5
+
+
+def test_live():
+    try:
+        c = store(runtime="live", transport="ipc", timeout=60, peer_timeout=5, client_retry=1)
+    except q.UnsupportedError as error:
+        pytest.skip(str(error))
+    with c:
+        client = c.client()
+        client.put(KEY, "v1")
+        client.put(KEY, "v2")
+        c.crash(FIRST)
+        assert sorted(client.get(KEY).values) == ["v1", "v2"]
+        c.restart(FIRST)
+        client.delete(KEY)
+        c.run_until(lambda c: not holders(c), timeout=60, every=0.05)
+        assert c.check().ok
