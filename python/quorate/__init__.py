@@ -47,6 +47,7 @@ _OFFERED = {
     ),
     "explained": "Explanation Moment Property",
     "exploration": "Exploration explore",
+    "fitting": "Fit Work fit",
     "grading": "Grade Points grade",
     "heartbeats": "Heartbeats Network measure_network nfd_configure",
     "history": "AwaitableHistory History HistoryVerdict",
@@ -157,6 +158,7 @@ if TYPE_CHECKING:
     )
     from quorate.explained import Explanation as Explanation, Moment as Moment, Property as Property
     from quorate.exploration import Exploration as Exploration, explore as explore
+    from quorate.fitting import Fit as Fit, Work as Work, fit as fit
     from quorate.grading import Grade as Grade, Points as Points, grade as grade
     from quorate.heartbeats import (
         Heartbeats as Heartbeats,

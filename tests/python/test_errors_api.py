@@ -82,6 +82,7 @@ SOUND: dict[str, Any] = {
 }
 # Long by request, or about something else; each is tested by itself elsewhere.
 LEFT = {"bench", "soak", "compare", "grade", "campaign", "twice", "close", "from_report", "aio", "load"}
+LEFT |= {"curve", "fit"}
 
 
 def cluster(protocol: str = "raft") -> q.Cluster:

@@ -1,0 +1,165 @@
+"""Takes the costs of a simulated cluster from a live one on this machine."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass
+from math import inf
+from typing import Any
+
+from quorate._ffi import Seconds, to_ns
+from quorate.catalogue import options as options_of
+from quorate.cluster import Cluster
+from quorate.errors import ArgumentError, FailedError, NoLeaderError, RangeError, UnsupportedError
+
+_QUIET = {"disk": "memory", "record": "none", "check": False}
+_PATIENT = {"timeout": "20s", "retry": False}  # a resent request would count as work
+_SLOW = {"election_timeout": "2s", "failure_timeout": "2s"}  # a busy machine must not look like a failure
+# Live nodes need fewer messages than these simulated ones, but theirs cost more: a follower's share is alike.
+_UNBATCHED = {"max_in_flight": 4096}
+
+
+@dataclass(frozen=True)
+class Work:
+    """What the busiest node does for one operation under load, and what clients get."""
+
+    seconds: float  # of its processor
+    messages: float  # sent and received
+    goodput: float  # operations a second
+
+    @property
+    def capacity(self) -> float:
+        """Operations a second, if that node has a processor of its own."""
+        return 1 / self.seconds
+
+
+@dataclass(frozen=True)
+class Fit:
+    """`options` make a simulated cluster work as the live one did: ``q.Cluster("raft", **fit.options)``.
+    `live` and `simulated` are the two under the `workload`. `latency` is that of a single live client."""
+
+    protocol: str
+    options: dict[str, Any]
+    workload: dict[str, Any]
+    live: Work
+    simulated: Work
+    latency: float
+
+    def predict(self, nodes: int) -> Work:
+        """The same load on a simulated cluster of that size."""
+        return _simulate(self.protocol, nodes, self.workload, self.options)
+
+    def __str__(self) -> str:
+        lines = [", ".join(f"{name}={value!r}" for name, value in self.options.items())]
+        for name, w in (("live", self.live), ("simulated", self.simulated)):
+            lines.append(
+                f"{name}: an operation costs the busiest node {w.seconds * 1e6:.3g} us and {w.messages:.3g} "
+                f"messages; capacity {w.capacity:.0f} operations a second, goodput {w.goodput:.0f}"
+            )
+        return "\n".join(lines)
+
+
+def fit(
+    protocol: str = "raft",
+    *,
+    nodes: int = 3,
+    workload: Mapping[str, Any] | None = None,
+    seconds: Seconds = 3,
+    transport: str = "tcp",
+) -> Fit:
+    """Loads a live cluster of processes on this machine for that many `seconds`, and finds the options of a
+    simulated one that works alike.
+
+    `message_time` is the busiest node's processor time for an operation, divided by the messages that it
+    takes in the simulator. `delay` comes from the latency of a single client. `workload` has fields of a
+    Workload; the default is 64 clients that write. Disks are in memory.
+
+    Raises ArgumentError for a transport without processes, UnsupportedError for a protocol without a leader,
+    FailedError if no operation succeeds.
+    """
+    if transport not in ("tcp", "ipc"):
+        raise ArgumentError(f"fit measures processes: transport is 'tcp' or 'ipc', not {transport!r}")
+    if not 0 < to_ns(seconds) <= 3600 * 10**9:
+        raise RangeError(f"fit measures for more than 0 seconds and at most an hour, not {seconds}")
+    load = {"clients": 64, "mix": {"put": 1}, **_PATIENT, **(workload or {})}
+    known = {option["name"] for option in options_of(protocol)}
+    slow = {name: value for name, value in _SLOW.items() if name in known}
+    try:  # a simulated cluster refuses what is wrong before any process starts
+        _alone(protocol, nodes, load, {})
+    except NoLeaderError:
+        raise UnsupportedError(f"fit needs a protocol with a leader, and {protocol} has no leader") from None
+    given: dict[str, Any] = {"runtime": "live", "transport": transport, **_QUIET, **slow}
+    with Cluster(protocol, nodes=nodes, **given) as c:
+        latency = _latency(c, load)
+        live = _work(c, load, to_ns(seconds) / 1e9)
+
+    found: dict[str, Any] = {
+        "message_time": "20us",
+        "delay": "1us",
+        "delay_kind": "constant",
+        "disk": "memory",
+    }
+    found |= {name: value for name, value in _UNBATCHED.items() if name in known}
+    messages = _simulate(protocol, nodes, load, found).messages
+    found["message_time"] = f"{live.seconds / messages * 1e6:.3g}us"
+    found["delay"] = _delay(protocol, nodes, load, found, latency)
+    return Fit(protocol, found, load, live, _simulate(protocol, nodes, load, found), latency)
+
+
+def _latency(c: Cluster, load: Mapping[str, Any]) -> float:
+    """The median of a single client."""
+    c.wait_leader(20)
+    report = c.load(**{**load, "clients": 1, "operations": 100, "rate": None})
+    if not report.ok:
+        raise FailedError(f"fit has nothing to measure, as no operation succeeded: {report}")
+    return float(report.latency["p50"] or 0)
+
+
+def _delay(
+    protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any], latency: float
+) -> str:
+    """The latency grows in proportion to the delay, so two simulated runs tell the delay that gives it."""
+    near, far = (_alone(protocol, nodes, load, {**found, "delay": delay}) for delay in ("1us", "1000us"))
+    return f"{max(1, round(1 + 999 * (latency - near) / (far - near)))}us"
+
+
+def _alone(protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]) -> float:
+    with Cluster(protocol, nodes=nodes, **{**found, **_QUIET}) as c:
+        return _latency(c, load)
+
+
+def _simulate(protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]) -> Work:
+    """Answers come in waves, so it runs until each client has some fifty."""
+    each = to_ns(found["message_time"]) / 1e9
+    wave = max(4 * to_ns(found["delay"]) / 1e9, 2 * nodes * each * load["clients"])
+    seconds = 50 * max(wave, 1 / (load.get("rate") or inf), 0.002)
+    with Cluster(protocol, nodes=nodes, **{**found, **_QUIET}) as c:
+        return _work(c, load, seconds, each)
+
+
+def _work(c: Cluster, load: Mapping[str, Any], seconds: float, message_time: float | None = None) -> Work:
+    """The difference between two looks at a cluster under load. `message_time`: of a simulated one."""
+
+    def look() -> tuple[float, int, list[tuple[float, int]]]:
+        nodes = [(n.pid, n.sent + n.received) for n in c.status().nodes]
+        used = [
+            (count * message_time if message_time else _processor_time(pid), count) for pid, count in nodes
+        ]
+        return c.now, c.load_report().ok, used
+
+    c.wait_leader(20)
+    c.load(**{**load, "operations": 0}, wait=False)
+    c.run(seconds / 4)  # sessions open
+    begun, before, earlier = look()
+    c.run(seconds)
+    ended, after, later = look()
+    if after == before:
+        raise FailedError(f"no operation succeeded within {seconds} s: give more seconds, or a higher rate")
+    used, messages = max((b[0] - a[0], b[1] - a[1]) for a, b in zip(earlier, later, strict=True))
+    return Work(used / (after - before), messages / (after - before), (after - before) / (ended - begun))
+
+
+def _processor_time(pid: int) -> float:
+    """Of all threads of a process, by the clock that clock_getcpuclockid(3) names on Linux."""
+    return time.clock_gettime(~pid << 3 | 2)
