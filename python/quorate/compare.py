@@ -8,7 +8,7 @@ from typing import Any
 
 from quorate._ffi import encode, lib, library_text, warn
 from quorate._json import written
-from quorate.base import several
+from quorate.base import option_text, several
 from quorate.campaigns import list_plan
 from quorate.display import report_html, report_text
 from quorate.errors import ArgumentError
@@ -86,7 +86,7 @@ def compare(
     spec: dict[str, Any] = {"nodes": nodes, "seed": seed, "clients": clients, "operations": operations}
     if plan is not None:
         spec["plan"] = list_plan(plan)
-    spec["options"] = {name: str(value) for name, value in options.items()}
+    spec["options"] = {name: option_text(name, value) for name, value in options.items()}
     names = several("compare takes a list of protocols", protocols)
     if not names:
         raise ArgumentError("a comparison needs at least one protocol")

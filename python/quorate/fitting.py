@@ -110,7 +110,8 @@ def fit(
 def _latency(c: Cluster, load: Mapping[str, Any]) -> float:
     """The median of a single client."""
     c.wait_leader(20)
-    report = c.load(**{**load, "clients": 1, "operations": 100, "rate": None})
+    alone: dict[str, Any] = {**load, "clients": 1, "operations": 100, "rate": None}
+    report = c.load(**alone)
     if not report.ok:
         raise FailedError(f"fit has nothing to measure, as no operation succeeded: {report}")
     return float(report.latency["p50"] or 0)

@@ -68,7 +68,8 @@ class Protocols:
 
     def at(self, row: int) -> type[Node] | None:
         """None: the row's protocol is a built-in one."""
-        point, chosen = row // self.seeds, {}
+        point = row // self.seeds
+        chosen: dict[str, Any] = {}
         for name, values in reversed(self._axes.items()):
             if values:  # the core refuses an empty axis
                 point, place = divmod(point, len(values))

@@ -199,7 +199,9 @@ def sweep(
         if not isinstance(one, str) and not callable(one):
             raise WrongTypeError(f"a measure is a name or a function of the cluster, not {one!r:.60}")
     axes = {name: several(f"over takes a list for {name!r}", values) for name, values in (over or {}).items()}
-    spec = _spec(protocol, axes, seeds, time, options) | ({"warmup": warmup} if warmup else {})
+    spec = _spec(protocol, axes, seeds, time, options)
+    if warmup:
+        spec["warmup"] = warmup
     if plan is not None:
         spec["plan"] = plan if plan == "drawn" else list_plan(plan)
     if isinstance(workload, Workload):

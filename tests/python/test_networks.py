@@ -142,6 +142,18 @@ def test_campaigns_take_nodes_and_timeouts_from_the_network(protocol):
     assert result.ok and set(result.rows["nodes"]) == {5}
 
 
+def test_spares_need_no_region():
+    assert q.campaign("raft", 5, network=WORLD, changes=True, events=1000).ok
+
+
+def test_a_comparison_has_the_network_for_its_load_alone():
+    far, near = (
+        q.compare(["raft"], operations=20, election_timeout="1s", **o)["raft"]
+        for o in ({"network": WORLD}, {})
+    )
+    assert far["p50"] > 0.07 > near["p50"] and far["proposal"] == near["proposal"]
+
+
 def test_a_failing_run_carries_its_network():
     network = q.Topology(REGIONS, MATRIX, jitter=range(50), unit="ms")
     found = q.campaign("raft", 30, bug="vote-before-sync", network=network, events=1000).violations[0]

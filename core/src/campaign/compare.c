@@ -280,6 +280,8 @@ static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e)
     struct tally tally;
     struct wanted plain = *w;
     plain.plan = (struct plan){0};
+    for (size_t i = 0; i < plain.setting_count; i++)
+        if (!strcmp(plain.settings[i].name, "network")) plain.settings[i].value = "";
     for (size_t i = 0; i < sizeof calm / sizeof *calm; i++) {
         if (plain.setting_count == OPTIONS_MAX) return error_set(e, QRT_ERANGE, "there are too many options");
         plain.settings[plain.setting_count++] = calm[i];

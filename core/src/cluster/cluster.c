@@ -124,7 +124,7 @@ static qrt_status set_network(struct cluster *c, struct error *e) {
                          "network= works only in simulated clusters; in a live one, use the faults delay and loss");
     if (!(c->config.network = network_new(o->network, e))) return e->status;
     o->network = c->config.network->text;
-    return network_fits(c->config.network, o->nodes + o->spares, e);
+    return network_fits(c->config.network, o->nodes, o->spares, e);
 }
 
 static qrt_status set_quorum(struct cluster *c, struct error *e) {

@@ -18,12 +18,11 @@ void network_unref(struct network *n) {
     free(n);
 }
 
-qrt_status network_fits(const struct network *n, int64_t nodes, struct error *e) {
-    for (int64_t i = 1; n->region_count && i <= nodes; i++)
-        if (i > n->nodes || !n->region_of[i])
-            return error_set(e, QRT_EINVAL,
-                             "network: n%d is in no region: 'regions' must place all %d nodes, including spares",
-                             (int)i, (int)nodes);
+qrt_status network_fits(const struct network *n, int64_t nodes, int64_t spares, struct error *e) {
+    for (int64_t i = 1; n->region_count && i <= nodes + spares; i++)
+        if (i > n->nodes ? i <= nodes : !n->region_of[i])
+            return error_set(e, QRT_EINVAL, "network: n%d is in no region: 'regions' must place all %d nodes", (int)i,
+                             (int)nodes);
     return QRT_OK;
 }
 
@@ -47,7 +46,7 @@ int64_t network_longest(const struct network *n) {
 static uint8_t region_of(const struct network *n, uint16_t id, uint16_t peer) {
     if (id > QRT_CLIENT && n->client_count) return n->clients[(id - QRT_CLIENT - 1) % n->client_count];
     uint16_t node = id > QRT_CLIENT ? peer : id;
-    return node <= n->nodes ? n->region_of[node] : 0;
+    return n->nodes ? n->region_of[(node - 1) % n->nodes + 1] : 0;
 }
 
 int64_t network_delay(const struct network *n, uint16_t from, uint16_t to, const struct distribution *own,

@@ -48,8 +48,8 @@ qrt_status network_complete(const char *json, struct buffer *out, struct error *
 
 struct network *network_ref(struct network *n); /* NULL is allowed in both */
 void network_unref(struct network *n);
-/* Refuses a cluster of so many nodes if one of them is in no region. */
-qrt_status network_fits(const struct network *n, int64_t nodes, struct error *e);
+/* Refuses a cluster of so many nodes if one of them is in no region. Spares above n->nodes begin again at node 1's region. */
+qrt_status network_fits(const struct network *n, int64_t nodes, int64_t spares, struct error *e);
 /* The one-way delay that nearly all messages stay below, without the cluster's own. */
 int64_t network_longest(const struct network *n);
 /* own: the cluster's delay. bits: the message's own random bits. */
