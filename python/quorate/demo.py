@@ -14,6 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from importlib import metadata
 from pathlib import Path
+from typing import Any
 
 from quorate._ffi import checked_path
 from quorate.client import Client
@@ -134,7 +135,7 @@ def play(
     words = re.findall(r"\s*\S+|\s+$", text)
     chunks = [words[i : i + CHUNK] for i in range(0, len(words), CHUNK)]
     expected = hashlib.sha256(text.encode()).hexdigest()
-    live = {"runtime": "live", "transport": transport} if transport else {}
+    live: dict[str, Any] = {"runtime": "live", "transport": transport} if transport else {}
     with Cluster("raft", nodes=nodes, seed=seed, timeout=PATIENCE, **live) as cluster:
         say(f"{len(words)} words, {clients} clients, {nodes} nodes; sha256 {expected[:16]}...")
         work = Work(cluster, chunks, say)
