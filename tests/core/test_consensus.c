@@ -21,7 +21,8 @@ struct run {
 static const uint16_t members[] = {1, 2, 3};
 
 static struct run run_new(void) {
-    struct check_config config = {.members = members, .member_count = 3, .judged_by = "consensus"};
+    struct check_config config = {
+        .members = members, .member_count = 3, .judged_by = "consensus", .fixed_members = true};
     struct run r = {.checkers = checkers_new(&config)};
     r.sink = checkers_sink(r.checkers);
     return r;

@@ -171,7 +171,7 @@ static uint16_t group_wanted(struct client *c) {
     uint16_t other = (uint16_t)(c->group % count + 1);
     c->elsewhere = !c->elsewhere && count > 1 && c->seats[group].unheard >= c->asked;
     if (!c->elsewhere) return group;
-    return other == group ? (uint16_t)(other % count + 1) : other;
+    return (uint16_t)(other == group ? other % count + 1 : other);
 }
 
 static void group_meet(struct client *c) {

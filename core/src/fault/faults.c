@@ -216,7 +216,7 @@ static uint16_t shuffled_nodes(uint16_t *ids, uint16_t nodes, uint64_t random) {
 /* How many of those that suit it a target takes, at most. */
 static uint16_t target_count(uint8_t target, uint16_t nodes) {
     if (target == FAULT_MAJORITY) return (uint16_t)(nodes / 2 + 1);
-    return target == FAULT_MINORITY ? (uint16_t)((nodes - 1) / 2) : 1;
+    return (uint16_t)(target == FAULT_MINORITY ? (nodes - 1) / 2 : 1);
 }
 
 uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
