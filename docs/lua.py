@@ -40,7 +40,7 @@ KINDS = {
         suspicion time tolerance weight Detector.stop q.stop
     """,
     "string": """
-        answer backup bug command covariance expected explanation file finish hash headline how initial
+        answer backup bug by command covariance expected explanation file finish hash headline how initial
         isolation judged_by keep key kind lock machine members model name operation owner path property
         protocol quorums read reason role rule runtime save saved says secret start status text unit unread
         value verb verdict violates warning what why why_down zone Transaction.outcome

@@ -39,7 +39,7 @@ local LEFT_OUT = set [[
 local JSON = set [[
    qrt_protocols qrt_options qrt_machines qrt_verbs qrt_compare qrt_explore qrt_keygen qrt_backup_read qrt_restore
    qrt_node_ask qrt_cluster_status qrt_cluster_inspect qrt_cluster_log qrt_cluster_tracebacks qrt_cluster_transaction
-   qrt_cluster_tell qrt_cluster_under_way qrt_topology
+   qrt_cluster_tell qrt_cluster_under_way qrt_topology qrt_cluster_balance
    qrt_cluster_load_report qrt_cluster_draw qrt_cluster_measures qrt_cluster_diagnose qrt_cluster_ill qrt_cluster_report
    qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_campaign_report qrt_sweep_report
    qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their text is given as a value

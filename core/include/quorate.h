@@ -267,7 +267,7 @@ QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const ch
                                        size_t size, uint64_t *ticket);
 /* A transaction: it compares, and then it writes, all at one moment or not at all (docs/shards.md). Steps are QRT_GET (the
  * key must have the value `expected`; NULL: it must be absent), QRT_PUT and QRT_DELETE. QRT_ECONFLICT: a key has another
- * value, and nothing was written. */
+ * value, and nothing was written. The answer has, for each step QRT_READ: u8 1 (0: absent), u32 size, the value. */
 QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
                                        uint64_t *ticket);
 
@@ -604,6 +604,9 @@ QRT_API qrt_status qrt_cluster_fingerprint(qrt_cluster *c, uint64_t *fingerprint
  * "text": one line for each finding, "findings": [{"what": "dead" | "cut" | "slow" | "losing" | "failing" | "full" |
  * "skewed", "node": the node at fault, or null, "from": [..], "to": [..], "both": bool, "text"}]}. */
 QRT_API const char *qrt_cluster_diagnose(qrt_cluster *c);
+/* Load, keys and bytes of each shard and node, and the moves that would even out `by`: "load" (or NULL), "keys" or "bytes".
+ * {"by", "shards": [..], "nodes": [..], "moves": [{"slot", "from", "to", ..}], ..}: see docs/shards.md. */
+QRT_API const char *qrt_cluster_balance(qrt_cluster *c, const char *by);
 /* With repair=ask: the question that the cluster has for you: {"node": 0 for no question, "what": as in
  * qrt_cluster_diagnose, "runs", "tried", "text"}. Calls that run the cluster in slices return QRT_MORE at a new
  * question. It stands until you answer it or the trouble is over. */

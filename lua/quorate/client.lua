@@ -106,35 +106,76 @@ function Client:add(delta, named)
    return perform(self, named, "add", "", string.format("%d", delta or 1))
 end
 
---- Runs `work(t)`, where `t.a` reads and `t.a = "1"` writes a key, all at one moment; again after each conflict.
-function Client:transact(work)
-   arguments.is(work, "function", "transact takes a function of keys, not a")
-   local steps, known, value, sent, message, name
-   local function step(operation, key, to, expected)
-      steps[#steps + 1] = { operation = core.operation[operation], key = key, value = to or "", expected = expected }
+local values_of = converted(function(given)
+   local list, at = {}, 1
+   while at <= #given do
+      local there, value
+      there, value, at = string.unpack("<Bs4", given, at)
+      list[#list + 1] = there == 1 and value
    end
+   return list
+end)
+
+local function step(operation, key, value, expected)
+   return { operation = core.operation[operation], key = key, value = value or "", expected = expected }
+end
+
+local function commit(client, steps, timeout)
+   local cluster = client.cluster
+   return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(client.id, steps)))
+end
+
+function Client:get_many(keys, named)
+   arguments.is(keys, "table", "get_many takes a list of keys, not a")
+   local steps = {}
+   for i, key in ipairs(keys) do
+      steps[i] = step("read", key)
+   end
+   return commit(self, steps, arguments.named(named, "get_many", "timeout").timeout)
+end
+
+--- One try of a transaction: what `work` returns; or nil, message, name.
+local function attempt(client, work)
+   local steps, writes, known, failed = {}, {}, {}, nil
    local keys = setmetatable({}, {
       __index = function(_, key)
          if known[key] == nil then
-            local seen, why, status = self:get(key)
-            arguments.need(seen or status == "not-found", "%s", why)
-            known[key] = seen or false
-            step("get", key, nil, seen)
+            local seen, why, name = client:get(key)
+            failed = not seen and name ~= "not-found" and { nil, why, name } or failed
+            assert(not failed, why)
+            known[key], steps[#steps + 1] = seen or false, step("get", key, nil, seen)
          end
          return known[key] or nil
       end,
       __newindex = function(_, key, to)
-         known[key] = to or false
-         step(to and "put" or "delete", key, to)
+         known[key], writes[#writes + 1] = to or false, step(to and "put" or "delete", key, to)
       end,
    })
+   local worked, value = pcall(work, keys)
+   if failed then
+      return table.unpack(failed, 1, 3)
+   end
+   table.move(writes, 1, worked and #writes or 0, #steps + 1, steps)
+   local sent, message, name = true, nil, nil
+   if #steps > (worked and 0 or 1) then -- reads of different moments may have caused an error: then it is a conflict
+      sent, message, name = commit(client, steps)
+   end
+   if not sent then
+      return nil, message, name
+   elseif not worked then
+      error(value, 0)
+   end
+   return value == nil or value
+end
+
+--- Runs `work(t)`, where `t.a` reads and `t.a = "1"` writes a key, all at one moment; again after each conflict.
+function Client:transact(work)
+   arguments.is(work, "function", "transact takes a function of keys, not a")
+   local value, message, name
    repeat
-      steps, known = {}, {}
-      value = work(keys)
-      sent, message, name = pending.wait(nil,
-         pending.new(self.cluster, done, self.cluster:_client_transact(self.id, steps)))
+      value, message, name = attempt(self, work)
    until name ~= "conflict"
-   return sent and (value == nil or value), message, name
+   return value, message, name
 end
 
 function Client:call(command, named)

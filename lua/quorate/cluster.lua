@@ -368,6 +368,10 @@ function Cluster:diagnose()
    end, self:_diagnose())
 end
 
+function Cluster:balance(by)
+   return results.through(results.balance, self:_balance(by or "load"))
+end
+
 function Cluster:log(node, first, last)
    return results.through(function(log)
       return log.entries

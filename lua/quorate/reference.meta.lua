@@ -102,6 +102,7 @@
 ---@field history fun(self): quorate.History of all clients
 ---@field status fun(self): quorate.Status
 ---@field measures fun(self): table<string, number> the measurements of sweeps
+---@field balance fun(self, by: string?): quorate.ShardBalance?, string?, string? load, keys and bytes of shards and nodes, and the moves that would even out `by`
 ---@field diagnose fun(self): quorate.Diagnosis?, string?, string? faults that the nodes observe
 ---@field inspect fun(self, node: integer): table?, string?, string? the protocol's own fields
 ---@field tell fun(self, first: integer?): table[] the events from number `first` on in words, to follow a run: `number`, `time`, `node`, `kind`, `says`, `all` (every field of a message), `message` ("#10000000005"), and others that `quorate.h` lists
@@ -128,6 +129,7 @@
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value
 ---@field acquire fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; false: the owner follows
 ---@field release fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it is free or has another owner
+---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of keys of any shards at one moment; false for an absent key
 ---@field transact fun(self, work: function): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again
 ---@field call fun(self, command: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? the answer of your own state machine
 ---@field start fun(self, operation: string, key: string?, value: string?, expected: string?, named: { read: any? }?): quorate.Pending?, string?, string? any of these operations by name, without waiting
@@ -283,6 +285,17 @@
 ---@field latency table
 ---@field by_operation table
 ---@field availability table
+
+---@class quorate.ShardBalance
+---@field by string
+---@field operations integer
+---@field shards table[]
+---@field nodes table[]
+---@field moves table[]
+---@field before number
+---@field after number
+---@field unserved integer
+---@field svg string
 
 ---@class quorate.CheckResult
 ---@field verdict string

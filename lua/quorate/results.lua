@@ -84,6 +84,11 @@ function results.explanation(name, explained)
    return results.as("text", copy)
 end
 
+function results.balance(report)
+   report.svg = core.report_text("balance-picture", report)
+   return results.as("balance", report)
+end
+
 local fields <const> = { votes = "vote", states = "state", blocked = "blocked" }
 
 --- What the participants say, by their nodes.

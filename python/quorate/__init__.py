@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Any
 _OFFERED = {
     "awaits": "AwaitableCampaign AwaitableClient AwaitableCluster",
     "backups": "Backup read_backup restore",
+    "balances": "ShardBalance",
     "ballots": "Ballot",
     "benchmarks": "bench",
     "campaigns": "Campaign CampaignResult Run Violation campaign",
@@ -80,6 +81,7 @@ _HOME = {name: module for module, names in _OFFERED.items() for name in names.sp
 if TYPE_CHECKING:
     from quorate import aio as aio
     from quorate.backups import Backup as Backup, read_backup as read_backup, restore as restore
+    from quorate.balances import ShardBalance as ShardBalance
     from quorate.ballots import Ballot as Ballot
     from quorate.benchmarks import bench as bench
     from quorate.campaigns import (

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from quorate._ffi import NEVER, Seconds, c_text, ffi, lib, to_ns, to_seconds
 from quorate.base import node_id, whole
 from quorate.errors import QuorateError, WaitTimeout
-from quorate.keytransactions import AwaitableKeyTransaction, transact_later
+from quorate.keytransactions import AwaitableKeyTransaction, start_reads, transact_later
 from quorate.proposals import all_committed
 from quorate.turns import Turns, close, until_done
 from quorate.workload import Workload
@@ -261,6 +261,10 @@ class AwaitableClient:
     async def release(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> bool:
         """Releases a lock. Returns False if it is free or has another owner."""
         return bool(await self._client.start("release", lock, owner).aio.result(timeout))
+
+    async def get_many(self, keys: Iterable[Value], timeout: Seconds | None = None) -> list[str | None]:
+        """The values of keys of any shards, all at one moment."""
+        return await start_reads(self._client, keys).aio.result(timeout)
 
     async def transact(
         self, work: Callable[[AwaitableKeyTransaction], Awaitable[T]], timeout: Seconds | None = None

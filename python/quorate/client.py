@@ -4,13 +4,13 @@ resent."""
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import quorate
 from quorate._ffi import Seconds, bytes_at, c_text, encode, ffi, lib
 from quorate.errors import NotFoundError, QuorateError
-from quorate.keytransactions import KeyTransaction, transact
+from quorate.keytransactions import KeyTransaction, start_reads, transact
 from quorate.pending import Pending
 
 if TYPE_CHECKING:
@@ -185,6 +185,10 @@ class Client(KeyValue):
         return self._submit("release", _swapped, lock, owner or self.name).result(timeout)
 
     # --- several keys at one moment ---
+
+    def get_many(self, keys: Iterable[Value], timeout: Seconds | None = None) -> list[str | None]:
+        """The values of keys of any shards, all at one moment; None for a key that is absent."""
+        return start_reads(self, keys).result(timeout)
 
     def transaction(self, timeout: Seconds | None = None) -> KeyTransaction:
         """Reads and writes keys of any shards at one moment (docs/shards.md)::

@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from quorate import plain
-from quorate._ffi import bytes_at, encode, ffi, lib
+from quorate._ffi import bytes_at, c_text, encode, ffi, lib
+from quorate.balances import ShardBalance
 from quorate.base import ClusterBase, node_id
 from quorate.catalogue import Table
 from quorate.errors import NotFoundError
@@ -39,6 +40,11 @@ class Holdings(ClusterBase):
         term, committed, kind, `says` ("put x = 1"), operation, key and value."""
         report = self._handle.json(lib.qrt_cluster_log, node_id(node), first, last)
         return Table(report["entries"], _LOG)
+
+    def balance(self, by: str = "load") -> ShardBalance:
+        """Load, keys and bytes of each shard and node, and the moves that would even out `by`: "load", "keys"
+        or "bytes". Raises UnsupportedError in a cluster without shards."""
+        return ShardBalance.from_report(self._handle.json(lib.qrt_cluster_balance, c_text(by)))
 
     def state(self, node: int) -> Any:
         """A copy of a node's `self.state` in a protocol of your own. For built-in protocols, the fields of

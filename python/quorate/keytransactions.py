@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from quorate._ffi import Seconds, encode, ffi, lib
-from quorate.errors import Conflict, QuorateError
+from quorate._ffi import Seconds, bytes_at, encode, ffi, lib
+from quorate.errors import Conflict, QuorateError, WrongTypeError
 from quorate.pending import Pending
 
 if TYPE_CHECKING:
     from quorate.client import Client, Value
 
 T = TypeVar("T")
+_Step = tuple[int, bytes, bytes | None, bytes | None]  # operation, key, value, expected
 
 
 class _Keys:
@@ -34,26 +35,23 @@ class _Keys:
         return name not in self._written and name not in self._seen
 
     def _value(self, name: bytes) -> str | None:
-        value = self._written[name] if name in self._written else self._seen[name]
-        return None if value is None else value.decode("utf-8", "surrogateescape")
+        return _text(self._written[name] if name in self._written else self._seen[name])
 
-    def _commit(self) -> Pending[None]:
-        steps: list[tuple[Any, bytes, bytes | None, bytes | None]]
-        steps = [(lib.QRT_GET, key, None, value) for key, value in self._seen.items()]
+    def _commit(self) -> Pending[Any]:
+        steps: list[_Step] = [(lib.QRT_GET, key, None, value) for key, value in self._seen.items()]
         steps += [
             (lib.QRT_DELETE if value is None else lib.QRT_PUT, key, value, None)
             for key, value in self._written.items()
         ]
-        array, held = ffi.new("qrt_command[]", len(steps)), []
-        for command, (operation, *parts) in zip(array, steps, strict=True):
-            held += [ffi.NULL if part is None else ffi.from_buffer("uint8_t[]", part) for part in parts]
-            command.operation = operation
-            command.key, command.value, command.expected = held[-3:]
-            command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
-        ticket = ffi.new("uint64_t *")
-        cluster = self._client.cluster
-        cluster._call(lib.qrt_client_transact, self._client.id, array, len(steps), ticket)
-        return Pending(cluster, int(ticket[0]), _done)
+        return _start(self._client, steps)
+
+    def _ends_with_commit(self, error: BaseException | None) -> bool:
+        """Reads are compared only at the end, so values of different moments may have caused an exception.
+        Then they are compared without the writes, and Conflict takes the exception's place."""
+        if error is None:
+            return bool(self._seen or self._written)
+        self._written.clear()
+        return len(self._seen) > 1 and isinstance(error, Exception) and not isinstance(error, QuorateError)
 
 
 class KeyTransaction(_Keys):
@@ -79,8 +77,8 @@ class KeyTransaction(_Keys):
     def __enter__(self) -> KeyTransaction:
         return self
 
-    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        if kind is None:
+    def __exit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        if self._ends_with_commit(error):
             self._commit().result(self._timeout)
 
 
@@ -93,6 +91,20 @@ class AwaitableKeyTransaction(_Keys):
         if self._is_unread(name):
             self._seen[name] = await self._client.aio.get_bytes(name, self._timeout)
         return self._value(name)
+
+    async def __aenter__(self) -> AwaitableKeyTransaction:
+        return self
+
+    async def __aexit__(self, _kind: object, error: BaseException | None, _traceback: object) -> None:
+        if self._ends_with_commit(error):
+            await self._commit().aio.result(self._timeout)
+
+
+def start_reads(client: Client, keys: Iterable[Value]) -> Pending[list[str | None]]:
+    """As `Client.get_many`, without waiting."""
+    if isinstance(keys, str | bytes):
+        raise WrongTypeError(f"get_many takes a list of keys: write [{keys!r}]")
+    return _start(client, [(lib.QRT_READ, encode(key), None, None) for key in keys])
 
 
 def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Seconds | None) -> T:
@@ -114,16 +126,38 @@ async def transact_later(
     """As `AwaitableClient.transact`."""
     deadline = client.cluster._deadline(timeout)
     while True:
-        t = AwaitableKeyTransaction(client, timeout)
-        result = await work(t)
         try:
-            await t._commit().aio.result(timeout)
+            async with AwaitableKeyTransaction(client, timeout) as t:
+                result = await work(t)
             return result
         except Conflict:
             if client.cluster._now_ns() >= deadline:
                 raise
 
 
-def _done(_: Any, error: QuorateError | None) -> None:
+def _start(client: Client, steps: list[_Step]) -> Pending[list[str | None]]:
+    array, held = ffi.new("qrt_command[]", len(steps)), []
+    for command, (operation, *parts) in zip(array, steps, strict=True):
+        held += [ffi.NULL if part is None else ffi.from_buffer("uint8_t[]", part) for part in parts]
+        command.operation = operation
+        command.key, command.value, command.expected = held[-3:]
+        command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
+    ticket = ffi.new("uint64_t *")
+    client.cluster._call(lib.qrt_client_transact, client.id, array, len(steps), ticket)
+    return Pending(client.cluster, int(ticket[0]), _found)
+
+
+def _text(value: bytes | None) -> str | None:
+    return None if value is None else value.decode("utf-8", "surrogateescape")
+
+
+def _found(result: Any, error: QuorateError | None) -> list[str | None]:
+    """What the reads of a transaction have found."""
     if error is not None:
         raise error
+    data, at, values = bytes_at(result.data, result.size), 0, []
+    while at < len(data):
+        end = at + 5 + int.from_bytes(data[at + 1 : at + 5], "little")
+        values.append(_text(data[at + 5 : end] if data[at] else None))
+        at = end
+    return values

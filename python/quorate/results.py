@@ -140,6 +140,7 @@ class LoadReport(Report, kind="load"):
     throughput: float | None = None
     resent: int = 0
     busiest: Mapping[str, Any] | None = None
+    transactions: Mapping[str, int] | None = None  # begun, committed, first_try, conflicts
 
 
 @dataclass(frozen=True)

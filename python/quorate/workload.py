@@ -28,6 +28,9 @@ class Workload:
 
     `read`: "linearizable", "leased", "follower", "stale", "cached", or weights of these.
 
+    `transactions`, in a cluster with shards, instead of the mix: "bank" (transfers between `keys` accounts,
+    and reads of all) or "list-append" (reads of and appends to `keys` lists).
+
     `rate` is the number of operations that all clients together start in a second. If a client is still busy,
     its operation starts late, but its latency counts from the planned start, so that an outage shows in full.
     None: the core's default.
@@ -46,6 +49,7 @@ class Workload:
     rate: float | None = None
     read: str | Mapping[str, float] | None = None
     retry_after: Seconds | None = None
+    transactions: str | None = None
 
     def to_json(self) -> str:
         """As the core reads it."""

@@ -95,6 +95,29 @@ static qrt_status settle(qrt_cluster *c, uint64_t ticket) {
     return result.status;
 }
 
+/* Transfers and lists, also in a fork, which has copies of the transactions under way. */
+static void test_abi_transaction_workloads_and_balance(void **unused) {
+    (void)unused;
+    qrt_option options[] = {{"nodes", "6"}, {"shards", "3"}, {"seed", "5"}};
+    qrt_cluster *both[2] = {NULL, NULL};
+    assert_int_equal(qrt_cluster_new(&both[0], "raft", options, 3, NULL), QRT_OK);
+    qrt_cluster *c = both[0];
+    expect(c, qrt_cluster_load(c, "{\"transactions\": \"bank\", \"operations\": 200}"), QRT_OK, "");
+    expect(c, qrt_cluster_load(c, "{\"transactions\": \"list-append\", \"operations\": 200}"), QRT_OK, "");
+    while (qrt_cluster_run(c, 400000000, NULL) == QRT_MORE) continue;
+    expect(c, qrt_cluster_fork(c, &both[1]), QRT_OK, "");
+    for (int i = 0; i < 2; i++) {
+        c = both[i];
+        while (qrt_cluster_run(c, 60 * SECOND, "idle") == QRT_MORE) continue;
+        while (qrt_cluster_check(c, 60, 0) == QRT_MORE) continue;
+        assert_non_null(strstr(qrt_cluster_report(c), "bank-total"));
+        assert_null(strstr(qrt_cluster_report(c), "violated"));
+        assert_non_null(strstr(qrt_report_html("balance", qrt_cluster_balance(c, NULL)), "<svg"));
+        assert_null(qrt_cluster_balance(c, "weight"));
+        qrt_cluster_free(&c);
+    }
+}
+
 /* A client's, over keys of several shards: what it compares decides whether it writes. */
 static void test_abi_transaction_of_keys(void **unused) {
     (void)unused;
@@ -121,7 +144,7 @@ static void test_abi_transaction_of_keys(void **unused) {
     expect(c, qrt_client_submit(c, client, &read, &ticket), QRT_OK, "");
     assert_int_equal(settle(c, ticket), QRT_ENOTFOUND);
     expect(c, qrt_client_transact(c, client, NULL, 0, &ticket), QRT_EINVAL, "needs a key");
-    expect(c, qrt_client_transact(c, client, &add, 1, &ticket), QRT_EINVAL, "is get, put or delete, not add");
+    expect(c, qrt_client_transact(c, client, &add, 1, &ticket), QRT_EINVAL, "is get, read, put or delete, not add");
     expect(c, qrt_client_transact(c, client, steps, 3, NULL), QRT_EINVAL, "ticket");
     qrt_cluster_free(&c);
 }
@@ -131,6 +154,7 @@ int main(void) {
         cmocka_unit_test(test_abi_transaction_commits_and_is_reported),
         cmocka_unit_test(test_abi_transaction_refuses_misuse),
         cmocka_unit_test(test_abi_transaction_of_keys),
+        cmocka_unit_test(test_abi_transaction_workloads_and_balance),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

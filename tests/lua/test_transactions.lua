@@ -98,6 +98,11 @@ function TestTransactions:test_of_a_client()
    lu.assertEquals({ moved, tries }, { "6", 2 })
    lu.assertEquals({ other:get "a", other:get "b" or "gone", (other:get "c") }, { "6", "gone", "new" })
    lu.assertTrue(client:transact(function(t) t.a = t.none or "0" end))
+   lu.assertEquals(client:get_many { "c", "b", "a" }, { "new", false, "0" })
+   lu.assertErrorMsgContains("its own", client.transact, client, function(t) t.a = t.c .. t.a error "its own" end)
+   lu.assertEquals(client:get "a", "0")
+   lu.assertTrue(c:check().ok)
+   lu.assertStrContains(c:balance("keys").svg, "shard 3")
 end
 
 os.exit(lu.LuaUnit.run())

@@ -37,6 +37,7 @@ SHOWN = {
     "14-raft": ["agreement is violated: n2 and n3", "nothing is violated", "leaderless"],
     "15-thresholds": ["alarms: 8", "alarms: 1"],
     "16-mixtures": ["about to fail", "failed", "probability that it fails: 1e-"],
+    "17-shards-and-transactions": ["together 150", "shard 1: 1", "stays locked", "coordinator: .* 200"],
     "18-versions": ["has: eggs,tea\n", "1 discarded by merge=last", "siblings: 2", "eggs,milk,tea"],
     "19-caches": ["for 10\nlinearizability: violated", "sells for 12\nlinearizability: ok", "lease +4s"],
 }  # fmt: skip

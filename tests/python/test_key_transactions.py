@@ -161,12 +161,14 @@ def test_a_client_that_gives_up_leaves_no_lock(locked):
 def test_locks_survive_forks_snapshots_and_crashes(locked):
     fork = locked.fork()
     assert fork.fingerprint == locked.fingerprint
-    locked.load(clients=4, operations=600, keys=100, timeout="100ms")
+    client = locked.client()
+    for number in range(120):
+        client.put("anna", str(number))  # in shard 1
     for node in (1, 2, 3):
         locked.crash(node)
     for node in (1, 2, 3):
         locked.restart(node)
-    locked.run(1)
+    locked.run(0.4)  # not so long that the sweeper ends the transaction
     assert locked.status().nodes[0].first > 1
     for c in (fork, locked):
         begun = c.now

@@ -131,7 +131,8 @@ def test_the_page_of_raft_lists_every_mistake_and_property():
     page = (ROOT / "docs/raft.md").read_text(encoding="utf-8")
     for bug in q.bugs("raft"):
         name, broken = bug["name"], bug["property"]
-        assert re.search(rf"^\| `{name}` \|.*\| `{broken}` \|$", page, re.M), name
+        listed = (ROOT / "docs/shards.md").read_text(encoding="utf-8") if bug["shards"] else page
+        assert re.search(rf"^\| `{name}` \|.*\| `{broken}` \|$", listed, re.M), name
     with q.Cluster("raft", seed=1) as c:
         for p in c.check():
             assert f"| `{p.name}` |" in page, p.name

@@ -11,7 +11,7 @@ const TAKES = {
 const LABELS = {transact: 'begin a transaction', elect: 'start an election', propose: 'propose'};
 const takenBy = protocol => TAKES[protocol] || 'propose';
 
-const mistakesOf = protocol => state.protocols.find(one => one.name === protocol)?.bugs || [];
+const mistakesOf = protocol => state.protocols.find(one => one.name === protocol)?.bugs.filter(bug => !bug.shards) || [];
 /* Mistakes of leases need one. */
 const needs = bug => (/lease/.test(bug) ? {lease: '150ms'} : {});
 const changes = ({options}) => +options.spares; /* whether nodes may join and leave */

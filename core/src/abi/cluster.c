@@ -394,7 +394,7 @@ static qrt_status submit(qrt_cluster *c, uint16_t client, const char *read, cons
 static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count, uint64_t *ticket) {
     struct error *e = &c->handle.error;
     struct buffer all = {0}, encoded = {0};
-    qrt_status s = count ? cluster_transacts(c->cluster, e)
+    qrt_status s = count ? cluster_transacts(c->cluster, c->cluster->config.options.client_retry, e)
                          : error_set(e, QRT_EINVAL, "a transaction needs a key that it compares or writes");
     for (size_t i = 0; i < count && !s; i++) {
         const qrt_command *m = &steps[i];
@@ -404,10 +404,12 @@ static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *s
         if (m->operation == QRT_GET) step.value = bytes_of(m->expected, m->expected_size);
         step.kind = m->operation == QRT_PUT      ? STEP_PUT
                     : m->operation == QRT_DELETE ? STEP_DELETE
+                    : m->operation == QRT_READ   ? STEP_READ
                     : m->expected                ? STEP_IS
                                                  : STEP_ABSENT;
-        if (!s && m->operation != QRT_GET && m->operation != QRT_PUT && m->operation != QRT_DELETE)
-            s = error_set(e, QRT_EINVAL, "a step of a transaction is get, put or delete, not %s",
+        if (!s && m->operation != QRT_GET && m->operation != QRT_PUT && m->operation != QRT_DELETE &&
+            m->operation != QRT_READ)
+            s = error_set(e, QRT_EINVAL, "a step of a transaction is get, read, put or delete, not %s",
                           command_name(m->operation));
         if (!s && all.size + m->key_size + step.value.size > TRANSACTION_SIZE_MAX)
             s = error_set(e, QRT_ETOOLARGE, "the keys and values of a transaction hold at most %u bytes together",
@@ -496,6 +498,11 @@ QRT_API const char *qrt_cluster_measures(qrt_cluster *c) {
 QRT_API const char *qrt_cluster_diagnose(qrt_cluster *c) {
     ENTER_OR_NULL(c);
     return handle_text(&c->handle, report_diagnosis(c->cluster, &c->handle.error));
+}
+
+QRT_API const char *qrt_cluster_balance(qrt_cluster *c, const char *by) {
+    ENTER_OR_NULL(c);
+    return handle_text(&c->handle, report_balance(c->cluster, by ? by : "load", &c->handle.error));
 }
 
 QRT_API const char *qrt_cluster_ill(qrt_cluster *c) {

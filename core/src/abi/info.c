@@ -11,7 +11,7 @@
 #include "fault/verbs.h"
 #include "machine/command.h"
 #include "machine/machine.h"
-#include "protocol/protocol.h"
+#include "protocol/shard_bugs.h"
 #include "runtime/options.h"
 #include "trace/trace.h"
 
@@ -60,11 +60,17 @@ static json_t *model_value(const struct fault_model *m) {
                      "assumes", m->assumes);
 }
 
-static json_t *bugs_value(const struct bug *bugs) {
-    json_t *list = json_array();
+static void add_bugs(json_t *list, const struct bug *bugs) {
     for (const struct bug *b = bugs; b && b->name; b++)
-        json_array_append_new(list, json_pack("{s:s, s:s, s:s, s:s}", "name", b->name, "mistake", b->mistake,
-                                              "property", b->property, "source", b->source));
+        json_array_append_new(list,
+                              json_pack("{s:s, s:s, s:s, s:s, s:b}", "name", b->name, "mistake", b->mistake, "property",
+                                        b->property, "source", b->source, "shards", bugs == shard_bugs));
+}
+
+static json_t *bugs_value(const struct protocol *p) {
+    json_t *list = json_array();
+    add_bugs(list, protocol_bugs(p));
+    if (protocol_shards(p)) add_bugs(list, shard_bugs);
     return list;
 }
 
@@ -81,7 +87,7 @@ QRT_API const char *qrt_protocols(void) {
         const struct protocol *p = protocol_at(i);
         json_array_append_new(list, json_pack("{s:s, s:s, s:o, s:o, s:o}", "name", p->name, "summary", p->summary,
                                               "fault_model", model_value(p->model), "busy",
-                                              settings_value(p->model->busy), "bugs", bugs_value(protocol_bugs(p))));
+                                              settings_value(p->model->busy), "bugs", bugs_value(p)));
     }
     return dump_value(list, &text, 15);
 }

@@ -4,13 +4,16 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "campaign/doubt.h"
 #include "campaign/fields.h"
+#include "client/teller.h"
 #include "cluster/availability.h"
 #include "cluster/measure.h"
 #include "cluster/values.h"
+#include "protocol/transaction_order.h"
 
 #define SECOND INT64_C(1000000000)
 #define UNIT INT64_C(1000000)   /* what a message takes in the probe */
@@ -31,7 +34,7 @@ struct wanted {
 /* Who did what, from the trace: the coordinator is whoever leads, or else who was proposed to last. */
 struct tally {
     struct trace_sink next;
-    uint16_t coordinator;
+    uint16_t coordinators[SHARDS_MAX + 1]; /* by group */
     bool leads;
     uint64_t with_coordinator, among_others; /* messages between nodes */
     uint64_t steps[2], writes[2];            /* [0] of the coordinator, [1] of the others */
@@ -39,19 +42,20 @@ struct tally {
 
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
     struct tally *t = context;
-    bool other = e->node != t->coordinator;
+    uint16_t *coordinator = &t->coordinators[e->group <= SHARDS_MAX ? e->group : 0];
+    bool other = e->node != *coordinator;
     if (t->next.kinds >> e->kind & 1) t->next.event(t->next.context, e, number);
     if (e->node > QRT_CLIENT) return;
     switch (e->kind) {
     case QRT_KIND_ROLE:
-        if (e->detail == QRT_ROLE_LEADER) t->coordinator = e->node, t->leads = true;
+        if (e->detail == QRT_ROLE_LEADER) *coordinator = e->node, t->leads = true;
         break;
     case QRT_KIND_PROPOSE:
-        if (!t->leads) t->coordinator = e->node;
+        if (!t->leads) *coordinator = e->node;
         break;
     case QRT_KIND_SEND:
         if (e->peer > QRT_CLIENT) break;
-        if (other && e->peer != t->coordinator)
+        if (other && e->peer != *coordinator)
             t->among_others++;
         else
             t->with_coordinator++;
@@ -215,14 +219,33 @@ static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
 
 /* ---- the probe ---- */
 
-/* A proposal at the leader, or anywhere where none leads; how long it took, -1 when it came to nothing. */
-static int64_t probe_once(struct cluster *c, uint64_t number) {
+/* A client writes a key in each of the first so many shards, in one transaction. */
+static qrt_status probe_shards(struct cluster *c, uint16_t client, uint16_t shards, uint64_t *ticket) {
+    struct buffer order = {0};
+    struct error e;
+    char key[48];
+    transaction_order_write(&(struct transaction_order){.kind = TRANSACTION_ALONE}, &order);
+    for (unsigned i = 0, group = 1; group <= shards && i < 64 * KEY_SLOTS; i++) {
+        struct bytes name = teller_key(&(struct workload){0}, i, key);
+        if (shards_of_slot(&c->config.shards, slot_of_key(name)) != group) continue;
+        transaction_step_write(&(struct transaction_step){STEP_PUT, name, name}, &order);
+        group++;
+    }
+    qrt_status s = cluster_submit(c, client, CLIENT_WRITE, bytes_of(order.data, order.size), ticket, &e);
+    buffer_free(&order);
+    return s;
+}
+
+/* A proposal at the leader, or anywhere where none leads; how long it took, -1 when it came to nothing. With shards a client writes
+ * instead. */
+static int64_t probe_once(struct cluster *c, uint64_t number, uint16_t client, uint16_t shards) {
     qrt_result result;
     struct error e;
     uint64_t ticket;
     char value[32];
     snprintf(value, sizeof value, "probe %llu", (unsigned long long)number);
-    if (cluster_propose(c, 0, bytes_text(value), &ticket, &e)) return -1;
+    if (shards ? probe_shards(c, client, shards, &ticket) : cluster_propose(c, 0, bytes_text(value), &ticket, &e))
+        return -1;
     int64_t now = cluster_now(c);
     qrt_status s = cluster_await(c, ticket, now + PROBE_PAUSE, 0, &result, &e);
     return s == QRT_OK && result.status == QRT_OK ? result.latency_ns : -1;
@@ -246,19 +269,21 @@ static json_t *each(uint64_t with, uint64_t without) {
 }
 
 /* What a proposal costs beyond what goes on anyway: as much time without proposals is taken off. */
-static void probe(struct cluster *c, struct tally *t, json_t *root) {
+static json_t *probe(struct cluster *c, struct tally *t, uint16_t shards) {
     struct error e;
+    uint16_t client = 0;
     int64_t took[PROBES];
     size_t answered = 0;
     if (c->config.protocol->leaderless)
         cluster_run(c, SECOND, NULL, 0, &e);
     else
         cluster_run(c, 10 * SECOND, "leader", 0, &e);
+    if (shards && !cluster_client(c, &client, &e)) probe_once(c, 0, client, shards); /* it opens its sessions */
     int64_t begin = cluster_now(c) / PROBE_PAUSE * PROBE_PAUSE + 10 * PROBE_PAUSE;
     c->class->run(c->runtime, begin, &(struct condition){0}, 0);
     struct counted start = counted_now(t);
     for (uint64_t i = 0; i < PROBES; i++) {
-        int64_t ns = probe_once(c, i);
+        int64_t ns = probe_once(c, i, client, shards);
         if (ns >= 0) took[answered++] = ns;
         c->class->run(c->runtime, begin + (int64_t)(i + 1) * PROBE_PAUSE, &(struct condition){0}, 0);
     }
@@ -271,7 +296,7 @@ static void probe(struct cluster *c, struct tally *t, json_t *root) {
     json_object_set_new(o, "messages", each(busy.messages, quiet.messages));
     json_object_set_new(o, "writes", each(busy.writes, quiet.writes));
     json_object_set_new(o, "delays", answered ? json_real((double)took[answered / 2] / (double)UNIT) : json_null());
-    json_object_set_new(root, "proposal", o);
+    return o;
 }
 
 static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e) {
@@ -288,7 +313,9 @@ static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e)
     }
     struct cluster *c = make(&plain, &tally, e);
     if (!c) return e->status;
-    probe(c, &tally, root);
+    json_object_set_new(root, "proposal", probe(c, &tally, c->config.shards.count ? 1 : 0));
+    if (c->config.shards.count > 1 && !strcmp(c->config.machine->name, "kv"))
+        json_object_set_new(root, "transaction", probe(c, &tally, 2));
     cluster_free(c);
     return QRT_OK;
 }

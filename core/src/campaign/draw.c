@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "campaign/run.h"
+#include "client/teller.h"
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
 
@@ -329,15 +330,21 @@ static struct directive directive_at(uint8_t verb, int64_t at, int64_t hold) {
     return (struct directive){.verb = verb, .timing = FAULT_AT, .at = at, .hold = hold, .effect = -1};
 }
 
-/* Of a sharded cluster: slots with keys of the load move, the same ones again and again. */
+/* Of a sharded cluster: slots with keys of the load move, the same ones again and again. In some seeds they never rest, and
+ * answers are lost, so that retries meet moves. */
 static void draw_moves(struct run_spec *spec, int64_t duration) {
     struct random r = random_stream(spec->seed, 8, RANDOM_CONFIG);
     int64_t count = random_between(&r, 0, 40), shards = strtoll(spec_get(spec, "shards"), NULL, 10);
+    if (count > 32) {
+        count *= 5;
+        add_standing(spec, FAULT_LOSS, 0.05, 0, duration);
+    }
     for (int64_t i = 0; i < count; i++) {
-        char key[24];
-        size_t size = text_format(key, sizeof key, "k%u", (unsigned)random_below(&r, spec->workload.keys));
+        char room[48];
+        uint64_t keys = spec->workload.keys * (spec->workload.transactions == WORKLOAD_LISTS ? 2u : 1u);
+        struct bytes key = teller_key(&spec->workload, random_below(&r, keys), room);
         struct directive d = directive_at(FAULT_MOVE, random_between(&r, 0, duration), 0);
-        d.slot = slot_of_key(bytes_of(key, size));
+        d.slot = slot_of_key(key);
         d.shard = random_between(&r, 1, shards);
         plan_add(&spec->plan, &d);
     }
@@ -365,6 +372,22 @@ static void draw_takeovers(struct run_spec *spec, const struct protocol *p, int6
         struct directive d = directive_at(FAULT_ADD, random_between(&r, 0, duration), 0);
         plan_add(&spec->plan, &d);
     }
+}
+
+/* Of a sharded cluster: half of the seeds have transactions, on a few hot keys. A mistake gets the clients that can show it, and a given
+ * workload has none unless it says so. */
+static void draw_transactions(struct run_spec *spec, const struct draw_request *request) {
+    struct random r = random_stream(spec->seed, 90, RANDOM_CONFIG);
+    const struct bug *bug = shard_bug_find(request->bug);
+    struct workload *w = &spec->workload, given = *w;
+    struct error ignored;
+    bool single = random_chance(&r, 0.5), bank = random_chance(&r, 0.5);
+    if (bug) single = !strcmp(bug->property, "linearizability");
+    if (bug && !strcmp(bug->property, BANK_TOTAL)) bank = true;
+    w->transactions = single ? WORKLOAD_SINGLE : bank ? WORKLOAD_BANK : WORKLOAD_LISTS;
+    if (request->workload && !workload_parse(&given, bytes_text(request->workload), &ignored))
+        w->transactions = given.transactions;
+    if (w->transactions) w->keys = (uint32_t)random_between(&r, 3, 8);
 }
 
 /* Somebody looks at how the machines do: a detector that hears it, or repair. */
@@ -588,7 +611,8 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     if (spec_get(spec, "election_timeout")) spec->patience = RUN_PATIENCE_ELECTING;
     scale_times(spec, request, least_unit);
     draw_detector(spec);
-    if (protocol_votes(request->protocol) && !option_wanted(request, "spares", seed) &&
+    if (shard_bug_find(request->bug)) spec_set(spec, "shards", "%u", (spec->nodes + 8u) / 3u);
+    if (protocol_votes(request->protocol) && !option_wanted(request, "spares", seed) && !spec_get(spec, "shards") &&
         !option_wanted(request, "shards", seed))
         draw_quorum(spec); /* which spares and shards go without */
     const char *delay = option_wanted(request, "delay", seed);
@@ -598,6 +622,7 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     int64_t duration = 30 * spec->election_timeout;
     draw_workload(spec, request->protocol, &r, duration, temper);
     bool caches = draw_cache_load(spec, bug_wanted(request).caches, duration);
+    if (number_of(spec, "shards", 0) > 0) draw_transactions(spec, request);
     struct error ignored; /* the campaign has read it once */
     if (request->workload) workload_parse(&spec->workload, bytes_text(request->workload), &ignored);
     if (request->plan) {

@@ -5,6 +5,7 @@
 #include "check/atomic.h"
 #include "check/linear/committed.h"
 #include "check/versioned.h"
+#include "client/sweeper.h"
 #include "cluster/versioned.h"
 #include "protocol/shared/models.h"
 
@@ -15,6 +16,8 @@
 
 #define CHUNK_EVENTS 512 /* how often a run looks at its verdicts and at the clock */
 #define CHECK_SECONDS 5
+#define SWEEP_ROUNDS 30 /* of the sweeper, within which no transaction may be open any more */
+#define LAST_TRANSACTIONS 20
 #define CHECK_MEMORY ((size_t)128 << 20)
 
 static const struct trace *trace_of(const struct runner *r) {
@@ -254,12 +257,40 @@ static void await_replicas(struct runner *r) {
     snprintf(r->result.text, sizeof r->result.text, "a shard lacks a replica, long after all failures were healed");
 }
 
+/* One more client reads what all faults have left. */
+static void read_last(struct runner *r) {
+    struct workload w = r->spec.workload;
+    struct condition idle = {CONDITION_IDLE, 0, 0};
+    w.clients = 1;
+    w.operations = LAST_TRANSACTIONS;
+    w.think_ns = 0;
+    w.retry = true;
+    w.timeout_ns = r->spec.patience * r->spec.election_timeout;
+    if (cluster_load(r->cluster, &w, &(struct error){0})) return;
+    r->cluster->class->run(r->cluster->runtime, now_of(r) + LAST_TRANSACTIONS * w.timeout_ns, &idle, 0);
+}
+
+/* The clients are done. The sweeper must end what they have left open. */
+static void await_transactions(struct runner *r) {
+    char open[PROPERTY_TEXT_MAX / 2];
+    for (int round = 0; cluster_unfinished(r->cluster, open, sizeof open); round++) {
+        if (round == SWEEP_ROUNDS) {
+            r->result.verdict = RUN_STUCK;
+            text_format(r->result.text, sizeof r->result.text, "%s, long after all failures were healed", open);
+            return;
+        }
+        r->cluster->class->run(r->cluster->runtime, now_of(r) + SWEEPER_ROUND * r->spec.workload.retry_ns, NULL, 0);
+    }
+    read_last(r);
+}
+
 static void in_drain(struct runner *r) {
     struct condition idle = {CONDITION_IDLE, 0, 0};
     struct atomic_counts n;
     r->cluster->class->run(r->cluster->runtime, r->deadline, &idle, 0);
     r->phase = RUN_CHECK;
     if (r->cluster->config.shards.change) await_replicas(r);
+    if (r->spec.workload.transactions && r->result.verdict != RUN_STUCK) await_transactions(r);
     if (now_of(r) < r->deadline && versioned_unsettled(r->cluster, r->waits, sizeof r->waits)) {
         advance(r, r->deadline);
         r->phase = RUN_DRAIN;
@@ -322,6 +353,15 @@ static void judge_convergence(struct runner *r) {
     judge(r, CONVERGENCE, differ ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text);
 }
 
+static void judge_transactions(struct runner *r) {
+    struct isolated all[2];
+    for (size_t i = 0, count = cluster_isolated(r->cluster, all); i < count; i++) {
+        bool bad = all[i].verdict == VERDICT_VIOLATED;
+        judge(r, all[i].name, all[i].verdict,
+              bad ? cluster_history(r->cluster)->operations[all[i].operation].return_ns : 0, all[i].text);
+    }
+}
+
 /* Of a protocol of the caller's own. */
 static void look_at_work(struct runner *r) {
     const struct history *h = cluster_history(r->cluster);
@@ -357,7 +397,10 @@ static void in_check(struct runner *r) {
     memcpy(r->waits, r->result.text, sizeof r->waits); /* the verdicts below write over it */
     struct runtime_counts counts;
     for (size_t i = 0; i < count; i++) judge(r, p[i].name, p[i].verdict, p[i].time, p[i].text);
-    if (cluster_promises_linearizability(r->cluster)) judge_history(r);
+    if (cluster_transacted(r->cluster))
+        judge_transactions(r);
+    else if (cluster_promises_linearizability(r->cluster))
+        judge_history(r);
     if (r->cluster->config.protocol->versioned && r->result.probed) judge_convergence(r);
     judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits);
     if (stuck && !(r->result.violated & (r->result.violated - 1))) r->result.verdict = RUN_STUCK;
@@ -375,7 +418,7 @@ static const char *advertised(const struct run_spec *spec) {
     const char *name = spec_get(spec, "bug");
     for (const struct bug *b = p && name ? protocol_bugs(p) : NULL; b && b->name; b++)
         if (!strcmp(b->name, name)) return b->property;
-    return NULL;
+    return name && shard_bug_find(name) ? shard_bug_find(name)->property : NULL;
 }
 
 /* ---- what the caller judges ---- */
@@ -462,7 +505,8 @@ const char *runner_text(const struct runner *r, size_t i) {
 
 bool run_judged_late(const char *property) {
     return !strcmp(property, "linearizability") || !strcmp(property, READ_COMMITTED) || !strcmp(property, "progress") ||
-           !strcmp(property, CONVERGENCE) || kept_name(property, false);
+           !strcmp(property, CONVERGENCE) || !strcmp(property, STRICT_SERIALIZABILITY) ||
+           !strcmp(property, BANK_TOTAL) || kept_name(property, false);
 }
 
 const char *run_harm(const struct runner *r) {

@@ -44,6 +44,8 @@
 #include "client/reply.h"
 #include "client/routes.h"
 #include "client/scan.h"
+#include "client/sweeper.h"
+#include "client/teller.h"
 
 enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3 };
 
@@ -157,16 +159,21 @@ static uint16_t node_next(struct client *c) {
     return node_now(c);
 }
 
+static struct bytes request_of(const struct client *c) {
+    return bytes_of(c->operation.request.data, c->operation.request.size);
+}
+
 /* The slot of the operation under way. */
 static uint16_t slot_wanted(const struct client *c) {
     struct command command = {0};
-    command_decode(bytes_of(c->operation.request.data, c->operation.request.size), &command);
+    command_decode(request_of(c), &command);
     return slot_of_key(command.key);
 }
 
 static uint16_t group_wanted(struct client *c) {
     if (runs_errand(c)) return c->errand->group;
     if (c->mover) return c->mover->group;
+    if (c->workload.sweeps) return (uint16_t)(1 + (c->begun - 1) % c->routes.shards.count);
     uint16_t group = routes_find(&c->routes, slot_wanted(c)), count = c->routes.shards.count;
     uint16_t other = (uint16_t)(c->group % count + 1);
     c->elsewhere = !c->elsewhere && count > 1 && c->seats[group].unheard >= c->asked;
@@ -304,7 +311,8 @@ static void history_end(struct client *c, struct client_io *io, enum history_out
     struct operation *op = &c->operation;
     if (!op->recorded) return;
     struct bytes result = outcome == HISTORY_OK ? reply_told(op->function, status, data) : (struct bytes){0};
-    if (op->function == HISTORY_TRANSACTION) result = io->history->operations[op->number].value;
+    if (errand_transacts(c->errand)) result = errand_tell(c->errand, request_of(c));
+    if (errand_transacts(c->errand) && outcome == HISTORY_OK) io->history->restarted += c->errand->again;
     if (c->versioned && result.data) result = contexts_latest(data, &status);
     history_return(io->history, op->number, outcome, status, result, io->now);
     uint8_t detail = outcome == HISTORY_OK ? 0 : outcome == HISTORY_FAILED ? 1 : 2;
@@ -337,14 +345,13 @@ static void answer_keep(struct client *c, struct bytes data) {
 static void operation_end(struct client *c, struct client_io *io, enum history_outcome outcome, qrt_status status,
                           const struct wire_client_reply *reply) {
     struct bytes data = reply ? reply->data : (struct bytes){0};
-    struct command command;
+    if (errand_transacts(c->errand)) data = errand_answer(c->errand, request_of(c));
     exchange_end(c, io);
     outbox_timer(io->out, TIMER_DEADLINE, INT64_MAX);
     history_end(c, io, outcome, status, data);
     operation_count(c, outcome);
-    if (!c->manual && outcome == HISTORY_OK &&
-        command_decode(bytes_of(c->operation.request.data, c->operation.request.size), &command))
-        workload_see(&c->seen, &command, status, data);
+    if (!c->manual && outcome == HISTORY_OK) workload_see(&c->workload, &c->seen, request_of(c), status, data);
+    if (c->workload.sweeps && outcome == HISTORY_OK) sweeper_see(&c->seen, c->group, reply->index);
     if (!c->manual && c->versioned) contexts_see(&c->seen, &c->operation.request, status, data);
     answer_keep(c, data);
     c->result.done = true;
@@ -355,6 +362,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     c->result.index = reply ? reply->index : 0;
     c->result.latency_ns = io->now - c->operation.invoked;
     if (c->mover && mover_told(c->mover, reply != NULL, status, c->result.data)) c->stopped = true;
+    if (c->mover) c->workload.think_ns = reply ? 0 : mover_backoff(c->mover, c->result.expired, c->workload.think_ns);
     c->result.unsent = !reply && !c->operation.copies;
     c->operation.busy = false;
     errand_free(c->errand);
@@ -370,7 +378,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
 static void operation_expire(struct client *c, struct client_io *io) {
     struct wire_client_reply known = {0};
     bool open = c->operation.copies && (c->operation.kind == CLIENT_WRITE || c->operation.kind == CLIENT_RAW);
-    if (c->errand && c->errand->own && c->errand->result <= QRT_OK) /* decided; others free what is still locked */
+    if (errand_transacts(c->errand) && c->errand->result <= QRT_OK) /* decided; others free what is still locked */
         operation_end(c, io, c->errand->result ? HISTORY_FAILED : HISTORY_OK, c->errand->result, &known);
     else if (open && errand_decides(c->errand))
         operation_end(c, io, HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL);
@@ -394,7 +402,7 @@ static bool operation_looks_up(struct client *c, struct client_io *io) {
 /* Sends the operation's request for the first time, after opening a session where it needs one. */
 static void operation_send(struct client *c, struct client_io *io) {
     if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
-    if (c->errand) errand_next(c->errand, &c->routes, bytes_of(c->operation.request.data, c->operation.request.size));
+    if (c->errand) errand_next(c->errand, &c->routes, request_of(c));
     if (c->routes.shards.count) group_enter(c);
     uint8_t kind = runs_errand(c) ? CLIENT_WRITE : c->operation.kind;
     if (kind == CLIENT_WRITE && !c->seat.session) {
@@ -411,6 +419,12 @@ static void operation_send(struct client *c, struct client_io *io) {
 static void operation_begin(struct client *c, struct client_io *io, uint8_t kind, const struct command *command,
                             int64_t deadline) {
     struct operation *op = &c->operation;
+    struct command whole = {.operation = HISTORY_TRANSACTION};
+    if (c->routes.shards.count && transaction_is_whole(request_of(c))) {
+        c->errand = errand_new(c->workload.transactions == WORKLOAD_LISTS ? ERRAND_LISTS : ERRAND_TRANSACTION);
+        whole.value = errand_tell(c->errand, request_of(c));
+        command = &whole;
+    }
     op->busy = true;
     op->copies = 0;
     op->kind = kind;
@@ -431,9 +445,13 @@ static bool work_is_left(const struct client *c) {
 /* Draws the next operation; its kind. */
 static uint8_t work_draw(struct client *c, struct workload_draw *draw) {
     const struct command *command = &draw->command;
-    workload_draw(&c->workload, &c->draws, (uint16_t)(c->id - QRT_CLIENT), &c->written, &c->seen, draw);
+    struct teller t = {&c->workload, &c->draws, (uint16_t)(c->id - QRT_CLIENT), c->begun, &c->written, &c->seen};
+    if (!c->versioned) buffer_clear(&c->operation.request); /* a versioned one follows from the last */
+    if (c->workload.sweeps)
+        return sweeper_next(&c->seen, (uint16_t)(1 + c->begun % c->routes.shards.count), &c->operation.request);
+    if (c->workload.transactions) return teller_draw(&t, &c->operation.request);
+    workload_draw(&c->workload, &c->draws, t.client, &c->written, &c->seen, draw);
     if (c->versioned) return contexts_request(&c->seen, &c->draws, draw, &c->operation.request);
-    buffer_clear(&c->operation.request);
     if (command->operation == COMMAND_PROPOSE) { /* the value as it is: no machine will look at it */
         buffer_append(&c->operation.request, command->value.data, command->value.size);
         return CLIENT_RAW;
@@ -471,7 +489,7 @@ static bool work_waits_too_long(const struct client *c, const struct client_io *
 
 /* The next operation was never sent, and has failed. */
 static void work_expire(struct client *c, struct client_io *io) {
-    struct workload_draw draw;
+    struct workload_draw draw = {0};
     int64_t since = c->operation.invoked;
     uint8_t kind = work_draw(c, &draw);
     work_take_time(c, io);
@@ -570,8 +588,8 @@ static void operation_moves(struct client *c, struct client_io *io, struct shard
 static bool errand_goes_on(struct client *c, struct client_io *io, qrt_status *status, struct bytes data) {
     struct transaction_id holder;
     if (!c->errand && c->routes.shards.count && transaction_holds(*status, data, &holder))
-        c->errand = errand_new(false);
-    if (!c->errand) return false;
+        c->errand = errand_new(c->workload.sweeps ? ERRAND_SWEEP : ERRAND_OTHER);
+    if (!c->errand || (c->mover && *status == QRT_ESESSION)) return false;
     c->errand->group = c->group;
     if (*status == QRT_ESESSION) c->seat.session = 0;
     enum errand_turn turn = errand_told(c->errand, &c->routes, status, data);
@@ -847,20 +865,9 @@ qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operati
     if (deadline_ns <= io->now) return QRT_ETIMEOUT;
     buffer_clear(&c->operation.request);
     buffer_append(&c->operation.request, command.data, command.size);
-    struct transaction_order order;
-    struct buffer told = {0}; /* a transaction, for the history */
-    if (!command_decode(bytes_of(c->operation.request.data, command.size), &decoded)) decoded = (struct command){0};
+    if (!command_decode(request_of(c), &decoded)) decoded = (struct command){0};
     if (c->versioned) decoded = contexts_command(command);
-    if (c->routes.shards.count && transaction_order_read(command, &order)) {
-        if (!errand_tell(command, &told)) {
-            buffer_free(&told);
-            return QRT_EINVAL;
-        }
-        c->errand = errand_new(true);
-        decoded = (struct command){.operation = HISTORY_TRANSACTION, .value = bytes_of(told.data, told.size)};
-    }
     operation_begin(c, io, operation, &decoded, deadline_ns);
-    buffer_free(&told);
     operation_send(c, io);
     return QRT_OK;
 }
@@ -887,5 +894,5 @@ void client_stop(struct client *c) {
 }
 
 bool client_idle(const struct client *c) {
-    return !c->operation.busy && !c->exchange.operation && !work_is_left(c);
+    return c->workload.sweeps || (!c->operation.busy && !c->exchange.operation && !work_is_left(c));
 }

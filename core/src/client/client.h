@@ -72,4 +72,4 @@ void client_unsent(struct client *c);
 void client_withdraw(struct client *c, struct client_io *io);
 const struct client_result *client_result(const struct client *c);
 void client_stop(struct client *c);       /* finishes what is under way, begins nothing new */
-bool client_idle(const struct client *c); /* nothing under way and nothing left to begin */
+bool client_idle(const struct client *c); /* nothing under way and nothing left to begin; nobody waits for a sweeper */

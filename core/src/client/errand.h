@@ -3,7 +3,16 @@
 #pragma once
 
 #include "client/routes.h"
+#include "history/history.h"
+#include "machine/tree.h"
 #include "protocol/transaction_order.h"
+
+enum errand_kind {
+    ERRAND_OTHER = 0,       /* the operation is no transaction, and has met a lock */
+    ERRAND_SWEEP = 1,       /* the same, of client/sweeper.h: it ends a committed transaction in all groups */
+    ERRAND_TRANSACTION = 2, /* the operation is one */
+    ERRAND_LISTS = 3,       /* the same, and its values are lists */
+};
 
 struct errand {
     struct buffer request; /* the one under way; empty: that of the operation itself */
@@ -15,11 +24,15 @@ struct errand {
     uint8_t frees;                /* enum transaction_order_kind: the step that ends it; 0: none yet */
     bool written;                 /* it was committed */
 
-    bool own;                 /* the operation is a transaction */
+    uint8_t kind;             /* enum errand_kind */
     uint8_t step;             /* enum transaction_order_kind */
     struct transaction_id id; /* index 0: nothing is locked */
     uint64_t prepared, left;  /* groups; left: those that are still to finish */
     qrt_status result;        /* QRT_MORE: not decided, or to be begun again */
+    bool again;               /* its first try has failed */
+    struct buffer asked;      /* of the steps in the request under way: u32 number, u8 kind */
+    struct tree done;         /* number of each step that is prepared -> what it has read */
+    struct buffer text;       /* for errand_tell */
 };
 
 enum errand_turn {
@@ -28,7 +41,10 @@ enum errand_turn {
     ERRAND_WAITS = 2, /* the same after a pause: somebody else is to go on first */
 };
 
-struct errand *errand_new(bool own);
+static inline bool errand_transacts(const struct errand *e) {
+    return e && e->kind >= ERRAND_TRANSACTION;
+}
+struct errand *errand_new(enum errand_kind kind);
 void errand_free(struct errand *e); /* NULL is allowed, also below */
 struct errand *errand_clone(const struct errand *e);
 uint64_t errand_fingerprint(const struct errand *e);
@@ -38,5 +54,7 @@ void errand_next(struct errand *e, const struct routes *r, struct bytes operatio
 enum errand_turn errand_told(struct errand *e, struct routes *r, qrt_status *status, struct bytes data);
 /* Whether the operation may have been executed if the request under way was. */
 bool errand_decides(const struct errand *e);
-/* A transaction as histories have it: [[:r "a" "1"] [:w "a" "2"]]; operation: its request. False: it is malformed, or has no keys. */
-bool errand_tell(struct bytes operation, struct buffer *out);
+/* Of a transaction that is over: what its reads have found, one after another (transaction_found_next). */
+struct bytes errand_answer(struct errand *e, struct bytes operation);
+/* A transaction as histories have it: [[:r "a" "1"] [:w "a" "2"]]; once it is committed, with what its reads have found. */
+struct bytes errand_tell(struct errand *e, struct bytes operation);

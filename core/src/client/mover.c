@@ -2,6 +2,9 @@
 
 #include <stdlib.h>
 
+#define BACKOFF_FIRST_NS 20000000
+#define BACKOFF_ENOUGH_NS 2000000000
+
 struct mover *mover_new(const struct shards *s, uint16_t slot, uint16_t to) {
     struct mover *m = mem_zero(1, sizeof *m);
     m->slot = slot;
@@ -81,7 +84,15 @@ bool mover_told(struct mover *m, bool answered, qrt_status status, struct bytes 
         break;
     case SLOT_TELL: tell_next(m); break;
     }
-    return false;
+    /* It was there once. To look again would bring it back after a later move, and two movers would never end. */
+    return m->step == SLOT_GIVE && m->now.group == m->to;
+}
+
+/* Many movers would otherwise overload a group, or push each other's sessions out, for ever. But once the slot is given away, clients
+ * wait for it: then silence is no reason to pause. */
+int64_t mover_backoff(const struct mover *m, bool expired, int64_t pause_ns) {
+    if (!expired && m->step != SLOT_GIVE) return 0;
+    return !pause_ns ? BACKOFF_FIRST_NS : pause_ns < BACKOFF_ENOUGH_NS ? 2 * pause_ns : pause_ns;
 }
 
 void mover_free(struct mover *m) {

@@ -21,7 +21,9 @@ void mover_next(struct mover *m, struct buffer *request); /* writes the next req
 static inline bool mover_reads(const struct mover *m) {
     return m->step == SLOT_EXPORT;
 }
-/* How it ended; answered: by the group. True: the slot is where it should be. */
+/* How it ended; answered: by the group. True: the slot has arrived; another move may have taken it on since. */
 bool mover_told(struct mover *m, bool answered, qrt_status status, struct bytes data);
+/* The mean pause after one more request without an answer; expired: its session had. */
+int64_t mover_backoff(const struct mover *m, bool expired, int64_t pause_ns);
 void mover_free(struct mover *m);
 struct mover *mover_clone(const struct mover *m); /* NULL is allowed */

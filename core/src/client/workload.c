@@ -10,6 +10,7 @@
 #include "base/real.h"
 #include "base/text.h"
 #include "client/reading.h"
+#include "client/teller.h"
 #include "protocol/message.h"
 
 #define RETRY_STANDARD_NS 200000000 /* 0.2 s, but at most a quarter of the timeout */
@@ -75,7 +76,17 @@ void workload_standard_for(struct workload *w, const char *machine, uint32_t ope
 
 /* ---- reading JSON ---- */
 
-enum field_kind { FIELD_U32 = 1, FIELD_U64, FIELD_REAL, FIELD_TIME, FIELD_MACHINE, FIELD_MIX, FIELD_RETRY, FIELD_READ };
+enum field_kind {
+    FIELD_U32 = 1,
+    FIELD_U64,
+    FIELD_REAL,
+    FIELD_TIME,
+    FIELD_MACHINE,
+    FIELD_MIX,
+    FIELD_RETRY,
+    FIELD_READ,
+    FIELD_TRANSACTIONS
+};
 
 struct field {
     const char *name;
@@ -98,6 +109,7 @@ static const struct field FIELDS[] = {
     {"think", FIELD_TIME, offsetof(struct workload, think_ns), 0, 1e6},
     {"read", FIELD_READ, 0, 0, 0},
     {"rate", FIELD_REAL, offsetof(struct workload, rate), 0, 1e9},
+    {"transactions", FIELD_TRANSACTIONS, 0, 0, 0},
 };
 #define FIELD_COUNT (sizeof FIELDS / sizeof *FIELDS)
 
@@ -272,6 +284,17 @@ static qrt_status read_machine(const struct parse *p, const json_t *value) {
                   name);
 }
 
+static const char *const TRANSACTIONS[] = {
+    [WORKLOAD_SINGLE] = "none", [WORKLOAD_BANK] = "bank", [WORKLOAD_LISTS] = "list-append"};
+
+static qrt_status read_transactions(const struct parse *p, const json_t *value) {
+    if (!json_is_string(value)) return refuse(p, "transactions", QRT_ETYPE, "expects \"bank\" or \"list-append\"");
+    for (p->w->transactions = 0; p->w->transactions <= WORKLOAD_LISTS; p->w->transactions++)
+        if (!strcmp(TRANSACTIONS[p->w->transactions], json_string_value(value))) return QRT_OK;
+    return refuse(p, "transactions", QRT_ENOTFOUND, "there is no \"%.64s\"; known are bank, list-append, none",
+                  json_string_value(value));
+}
+
 static qrt_status read_field(const struct parse *p, const struct field *f, json_t *value) {
     char *place = (char *)p->w + f->offset;
     uint64_t number = 0;
@@ -288,6 +311,7 @@ static qrt_status read_field(const struct parse *p, const struct field *f, json_
     case FIELD_MIX: return read_mix(p, value);
     case FIELD_RETRY: return read_retry(p, f, value);
     case FIELD_READ: return read_reads(p, value);
+    case FIELD_TRANSACTIONS: return read_transactions(p, value);
     }
     return status;
 }
@@ -315,6 +339,9 @@ static qrt_status read_fields(const struct parse *p, json_t *root) {
     if (json_object_get(root, "timeout") && !said) p->w->retry_ns = retry_standard(p->w->timeout_ns);
     if (p->w->rate > 0 && p->w->think_ns > 0)
         return refuse(p, "rate", QRT_EINVAL, "clients with a rate do not pause: leave out one of rate and think");
+    if (p->w->transactions == WORKLOAD_BANK && (p->w->keys < 2 || p->w->keys > TELLER_ACCOUNTS_MAX))
+        return refuse(p, "keys", QRT_ERANGE, "a bank has 2 to %d accounts, not %" PRIu32, TELLER_ACCOUNTS_MAX,
+                      p->w->keys);
     return QRT_OK;
 }
 
@@ -351,6 +378,11 @@ void workload_doubt(const struct workload *w) {
     if (w->key_skew != usual.key_skew && !has_keys(w)) field = "key_skew";
     if (w->keys != usual.keys && !has_keys(w)) field = "keys";
     if (field) warning_set("the workload's '%s' has no effect with machine=\"%s\"", field, w->machine);
+    if (!w->transactions) return;
+    bool mixed = w->mix_count != usual.mix_count;
+    for (uint32_t i = 0; i < usual.mix_count; i++) mixed = mixed || w->mix[i].weight != usual.mix[i].weight;
+    field = w->read_count ? "read" : w->value_size != usual.value_size ? "value_size" : mixed ? "mix" : NULL;
+    if (field) warning_set("the workload's '%s' has no effect with transactions", field);
 }
 
 /* ---- writing JSON ---- */
@@ -387,6 +419,7 @@ void workload_print(const struct workload *w, struct buffer *out) {
         buffer_real(out, w->rate);
     }
     if (w->read_count) print_weights(out, "read", w->reads, w->read_count, reading_name);
+    if (w->transactions) buffer_printf(out, ", \"transactions\": \"%s\"", TRANSACTIONS[w->transactions]);
     buffer_printf(out, "}");
 }
 
@@ -424,7 +457,7 @@ static double zipf_place(double area, double s) {
 
 /* Uniform, or after Zipf's law: key k (from 1) with a probability in proportion to k^-s. Drawn without a table, by rejection-inversion
  * (Hormann and Derflinger 1996): a point below the curve x^-s falls to the nearest k, and stays if it is below k's own bar. */
-static uint64_t draw_key(const struct workload *w, struct random *r) {
+uint64_t workload_key(const struct workload *w, struct random *r) {
     if (w->key_skew <= 0 || w->keys == 1) return random_below(r, w->keys);
     double s = w->key_skew, n = (double)w->keys, low = zipf_area(1.5, s) - 1, high = zipf_area(n + 0.5, s);
     for (;;) {
@@ -483,7 +516,7 @@ void workload_draw(const struct workload *w, struct random *r, uint16_t client, 
     struct command *c = &draw->command;
     struct scratch s = {(char *)draw->scratch, (char *)draw->scratch + sizeof draw->scratch};
     *c = (struct command){.operation = draw_weighted(w->mix, w->mix_count, r)};
-    if (has_keys(w)) c->key = scratch_print(&s, "k%" PRIu64, draw_key(w, r));
+    if (has_keys(w)) c->key = scratch_print(&s, "k%" PRIu64, workload_key(w, r));
     switch ((enum command_operation)c->operation) {
     case COMMAND_PUT:
     case COMMAND_APPEND:
@@ -503,7 +536,7 @@ void workload_draw(const struct workload *w, struct random *r, uint16_t client, 
     }
 }
 
-void workload_see(struct tree *seen, const struct command *command, qrt_status status, struct bytes data) {
+static void see_command(struct tree *seen, const struct command *command, qrt_status status, struct bytes data) {
     bool found = status == QRT_ECAS && data.size;
     switch (command->operation) {
     case COMMAND_GET:
@@ -525,4 +558,13 @@ void workload_see(struct tree *seen, const struct command *command, qrt_status s
     case COMMAND_APPEND: /* its value is known to nobody but the store */ tree_delete(seen, command->key); break;
     default: break;
     }
+}
+
+void workload_see(const struct workload *w, struct tree *seen, struct bytes request, qrt_status status,
+                  struct bytes data) {
+    struct command command;
+    if (w->transactions)
+        teller_see(w, seen, request, data);
+    else if (command_decode(request, &command))
+        see_command(seen, &command, status, data);
 }

@@ -1,7 +1,7 @@
 /* A workload is seeded data beside the plan: how many clients ask for what, how often, how patiently.
  * JSON: {"clients": 8, "operations": 2000, "machine": "kv", "mix": {"get": 0.5, "put": 0.3, "cas": 0.2},
  *        "keys": 5, "key_skew": 0, "value_size": 8, "timeout": 1.0, "retry": true, "retry_after": 0.2,
- *        "think": 0.0, "rate": 0, "read": "linearizable"}
+ *        "think": 0.0, "rate": 0, "read": "linearizable", "transactions": "none"}
  * Times are seconds, or text with a unit ("250ms"). retry_after: else 0.2 s or timeout / 4. */
 #pragma once
 
@@ -21,6 +21,8 @@ struct weighted {
     double weight;
 };
 
+enum workload_transactions { WORKLOAD_SINGLE = 0, WORKLOAD_BANK = 1, WORKLOAD_LISTS = 2 };
+
 struct workload {
     char machine[WORKLOAD_MACHINE_MAX]; /* whose commands: "kv", "register", "counter", "lock" */
     uint32_t clients;
@@ -32,13 +34,15 @@ struct workload {
     uint32_t keys;                             /* "k0" .. */
     double key_skew;                           /* 0 uniform; else Zipf-like exponent */
     uint32_t value_size;                       /* bytes; every written value is unique ("c3-17" padded) */
-    int64_t timeout_ns; /* an operation not answered by then ends unknown, or failed when it was never sent */
-    int64_t retry_ns;   /* resend to the next node (or the hinted leader) when not answered by then */
-    bool patience;      /* the text does not say retry_ns: a cluster whose client_retry was given has that instead */
-    bool retry;         /* false: resent after a refusal only, never after silence */
-    int64_t think_ns;   /* mean pause between operations, exponential */
-    double rate;        /* operations that all clients together are to begin in a second; 0: whenever they can */
-    uint16_t slot, to;  /* to: not 0: instead of all this, its client brings that slot to that shard (client/mover.h) */
+    int64_t timeout_ns;   /* an operation not answered by then ends unknown, or failed when it was never sent */
+    int64_t retry_ns;     /* resend to the next node (or the hinted leader) when not answered by then */
+    bool patience;        /* the text does not say retry_ns: a cluster whose client_retry was given has that instead */
+    bool retry;           /* false: resent after a refusal only, never after silence */
+    int64_t think_ns;     /* mean pause between operations, exponential */
+    double rate;          /* operations that all clients together are to begin in a second; 0: whenever they can */
+    uint8_t transactions; /* enum workload_transactions: instead of the mix (client/teller.h) */
+    bool sweeps;          /* its client is the cluster's own, and never done (client/sweeper.h) */
+    uint16_t slot, to; /* to: not 0: instead of all this, its client brings that slot to that shard (client/mover.h) */
 };
 
 /* w holds the defaults for what is absent: begin with workload_standard. Where the text names a machine, they
@@ -56,6 +60,8 @@ const struct weighted *workload_mix(const char *machine);
 /* The operation by which the next read is asked for. Draws only where there is a choice. */
 uint8_t workload_reading(const struct workload *w, struct random *r);
 
+uint64_t workload_key(const struct workload *w, struct random *r); /* draws the number of one */
+
 /* A drawn command; its bytes point into scratch or into what the client saw. */
 struct workload_draw {
     struct command command;
@@ -66,5 +72,6 @@ struct workload_draw {
  * that one, or now and then another. */
 void workload_draw(const struct workload *w, struct random *r, uint16_t client, uint64_t *written,
                    const struct tree *seen, struct workload_draw *draw);
-/* What its client knows after the answer to a command. */
-void workload_see(struct tree *seen, const struct command *command, qrt_status status, struct bytes data);
+/* What its client knows after the answer to a request. */
+void workload_see(const struct workload *w, struct tree *seen, struct bytes request, qrt_status status,
+                  struct bytes data);

@@ -67,6 +67,7 @@ struct cluster {
     bool retries;               /* the option client_retry was given */
     bool loaded, endless;       /* endless: some load ends only when it is stopped */
     bool remote;                /* as of struct cluster_extras */
+    bool swept;                 /* it has its sweeper (client/sweeper.h) */
     bool closing;               /* other threads still use it, and are told so */
     struct work_before work;
     struct patience patience;
@@ -156,8 +157,6 @@ qrt_status cluster_spread(struct cluster *c, struct error *e);
 #define TRANSFER "transfer of leadership"
 /* Refuses what is for one log, where there are several: "a cluster with shards has no " `lacks`. */
 qrt_status cluster_unsharded(const struct cluster *c, const char *lacks, struct error *e);
-/* Refuses transactions of clients where there can be none. */
-qrt_status cluster_transacts(const struct cluster *c, struct error *e);
 /* Whether each shard has a leader; why the first without one has none: "shard 2, on n4, n5 and n6: 1 of 3 nodes are up, 2 are needed". */
 bool cluster_shards_led(struct cluster *c, char *out, size_t size);
 json_t *cluster_shards(struct cluster *c); /* as reports have them */
@@ -232,14 +231,32 @@ void cluster_check_reset(struct cluster *c);
 void cluster_judged(struct cluster *c, const char *name, const char *text);
 /* The model of its state machine; 0: there is none, or histories need not be linearizable. */
 enum linear_model cluster_linear_model(const struct cluster *c);
-/* Whether clients have used transactions: then the history is judged as one of transactions. */
-bool cluster_transacted(const struct cluster *c);
-/* Whether all operations together are strictly serializable; why not, or why it is not known. */
-enum verdict cluster_isolated(const struct history *h, char *why, size_t size);
 /* Whether its protocol, with the options it has, promises that client histories are linearizable. */
 bool cluster_promises_linearizability(const struct cluster *c);
 /* What its checkers are made of; members, which it fills, and c's quorum are borrowed. */
 struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUDGED_MAX]);
+
+/* isolation.c: transactions of clients. */
+#define STRICT_SERIALIZABILITY "strict-serializability"
+#define BANK_TOTAL "bank-total"
+/* Before each: refuses it where there can be none. retry_ns: after so long its client resends. */
+qrt_status cluster_transacts(struct cluster *c, int64_t retry_ns, struct error *e);
+/* Whether clients have used any: then the history is judged as one of transactions. */
+bool cluster_transacted(const struct cluster *c);
+struct isolated { /* a property of all operations together */
+    const char *name, *says;
+    enum verdict verdict;
+    size_t operation;                 /* violated: the last of those that show it */
+    char text[2 * PROPERTY_TEXT_MAX]; /* why it is violated, or not known */
+};
+size_t cluster_isolated(struct cluster *c, struct isolated out[2]); /* returns how many there are */
+/* Whether a shard has any that has not ended; which, in words. */
+bool cluster_unfinished(struct cluster *c, char *out, size_t size);
+
+/* balance.c: what a shard holds, by its leader or else the member that has applied most. NULL: none of them answers. To be freed. */
+struct shard_held *cluster_shard_held(struct cluster *c, uint16_t group);
+/* by: what the proposed moves even out, "load", "keys" or "bytes". */
+const char *report_balance(struct cluster *c, const char *by, struct error *e);
 
 /* touches.c: a run as the page of `quorate play` has it in its address. QRT_EUNSUPPORTED: that page cannot repeat it. */
 qrt_status cluster_touches(const struct runtime_class *class, const struct retelling *r, struct buffer *out,

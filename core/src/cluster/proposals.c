@@ -144,10 +144,8 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
                           struct error *e) {
     uint64_t inner = 0;
     struct command decoded;
-    struct transaction_order order;
     if (denied(c, e)) return QRT_EDENIED;
-    bool one =
-        command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_order_read(command, &order);
+    bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
     if (!one && cluster_unsharded(c, SCANS, e)) return e->status;
     qrt_status s = c->class->submit(c->runtime, client, operation, command, &inner);
     if (s == QRT_EFULL)
@@ -219,9 +217,12 @@ static void say_not_executed(struct cluster *c, const struct ticket *t, struct e
     uint16_t leader = c->class->leader(c->runtime);
     bool headless = !leader && !c->config.protocol->leaderless;
     char full[ERROR_TEXT_MAX / 2];
-    if (headless) cluster_no_leader(c, why, sizeof why);
+    if (c->config.shards.count)
+        headless = !cluster_shards_led(c, why, sizeof why);
+    else if (headless)
+        cluster_no_leader(c, why, sizeof why);
     error_set(e, t->status, "the operation of client %u was not executed%s%s%s", t->node - QRT_CLIENT,
-              headless ? "; no leader: " : ": no node answered in time, or a node refused", why,
+              headless ? "; no leader: " : ": no node answered in time, or a node refused", headless ? why : "",
               cluster_full_too(c, full, sizeof full));
 }
 
@@ -234,6 +235,8 @@ static void say_full(struct cluster *c, const struct ticket *t, struct error *e)
 static void say_full_too(struct cluster *c, struct error *e) {
     char full[ERROR_TEXT_MAX / 2];
     size_t length = strlen(e->text);
+    if (c->config.shards.count && !cluster_shards_led(c, full, sizeof full))
+        length += text_format(e->text + length, sizeof e->text - length, "; no leader: %s", full);
     snprintf(e->text + length, sizeof e->text - length, "%s", cluster_full_too(c, full, sizeof full));
 }
 
@@ -444,8 +447,10 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                          "a cluster has at most %d clients; it has room for %zu more, and this load needs %llu: wait "
                          "for other loads, or stop them",
                          CLIENTS_MAX, room, (unsigned long long)clients);
+    int64_t retry_ns = w->patience && c->retries ? c->config.options.client_retry : w->retry_ns;
+    if (w->transactions && cluster_transacts(c, retry_ns, e)) return e->status;
     c->workload = *w;
-    if (w->patience && c->retries) c->workload.retry_ns = c->config.options.client_retry;
+    c->workload.retry_ns = retry_ns;
     w = &c->workload;
     work_begin(c);
     c->loaded = true;

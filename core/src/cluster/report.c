@@ -76,8 +76,6 @@ static void add_linearizability(struct cluster *c, json_t *list, const struct hi
     worsen(&c->verdict, r->verdict);
 }
 
-#define ISOLATION_SAYS "transactions and single operations take effect one after another, in the order of real time"
-
 /* Only where somebody has read so. */
 static void add_committed(struct cluster *c, json_t *list, const struct history *h) {
     struct committed r;
@@ -92,12 +90,26 @@ static void add_committed(struct cluster *c, json_t *list, const struct history 
     worsen(&c->verdict, verdict);
 }
 
+/* Pictures show the first of them that is violated. */
 static void add_isolation(struct cluster *c, json_t *list, const struct history *h) {
-    char why[ERROR_TEXT_MAX];
-    enum verdict verdict = cluster_isolated(h, why, sizeof why);
-    json_array_append_new(
-        list, property_value("strict-serializability", ISOLATION_SAYS, verdict, why, json_null(), json_null(), 0));
-    worsen(&c->verdict, verdict);
+    struct isolated all[2];
+    struct explanation *x = &c->unordered;
+    for (size_t i = 0, count = cluster_isolated(c, all); i < count; i++) {
+        const struct isolated *p = &all[i];
+        bool bad = p->verdict == VERDICT_VIOLATED, shown = bad && !x->property;
+        if (shown) explain_operation(cluster_trace(c), h, p->operation, p->name, p->says, p->text, x);
+        if (shown && c->act.property && !strcmp(c->act.property, p->name)) x->act = c->act.point;
+        if (shown || !i) {
+            c->ordered = (struct property){p->name, p->says, p->verdict, .event = bad ? x->event.number : EXPLAIN_NONE};
+            text_format(c->ordered.text, sizeof c->ordered.text, "%s", p->text);
+        }
+        json_t *event =
+            shown && x->event.number != EXPLAIN_NONE ? json_integer((json_int_t)x->event.number) : json_null();
+        json_array_append_new(list, property_value(p->name, p->says, p->verdict, p->text, event,
+                                                   shown ? seconds_value(x->event.time) : json_null(), 0));
+        worsen(&c->verdict, p->verdict);
+    }
+    c->unfit = SIZE_MAX;
 }
 
 static void add_measures(struct cluster *c, json_t *root) {
@@ -419,11 +431,19 @@ const char *report_load(struct cluster *c) {
     for (uint8_t f = 1; f <= COMMAND_PROPOSE; f++)
         if (t->functions[f] && command_name(f))
             json_object_set_new(each, command_name(f), json_integer((json_int_t)t->functions[f]));
+    size_t transactions = t->functions[HISTORY_TRANSACTION];
+    if (transactions) json_object_set_new(each, "transaction", json_integer((json_int_t)transactions));
     json_t *root = json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "clients",
                              (json_int_t)(c->loaded ? c->workload.clients : 0), "operations", (json_int_t)t->seen, "ok",
                              (json_int_t)t->outcomes[HISTORY_OK], "failed", (json_int_t)t->outcomes[HISTORY_FAILED],
                              "unknown", (json_int_t)(t->outcomes[HISTORY_UNKNOWN] + t->outcomes[HISTORY_PENDING]),
                              "latency", latency_value(&t->latencies), "by_operation", each);
+    if (transactions)
+        json_object_set_new(root, "transactions",
+                            json_pack("{s:I, s:I, s:I, s:I}", "begun", (json_int_t)transactions, "committed",
+                                      (json_int_t)t->committed, "first_try",
+                                      (json_int_t)(t->committed - cluster_history(c)->restarted), "conflicts",
+                                      (json_int_t)t->conflicts));
     add_rates(c, root);
     add_busiest(c, root);
     char text[ERROR_TEXT_MAX];

@@ -5,13 +5,10 @@
 #include "cluster/values.h"
 #include "runtime/owners.h"
 
-static bool suits(const struct protocol *p) {
-    return protocol_votes(p) && p->log && p->log->saves && !p->log->judged_as;
-}
-
 static qrt_status check_options(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
-    if (!suits(c->config.protocol)) return cluster_lacks(c, suits, "%s cannot be sharded; %s can", e);
+    if (!protocol_shards(c->config.protocol))
+        return cluster_lacks(c, protocol_shards, "%s cannot be sharded; %s can", e);
     if (*o->capture) return error_set(e, QRT_EUNSUPPORTED, "shards= does not work with capture: leave out one of them");
     if (o->repair)
         return error_set(e, QRT_EUNSUPPORTED, "shards= does not work with repair: use replace_after=10s, for example");
@@ -35,7 +32,7 @@ static qrt_status check_options(const struct cluster *c, struct error *e) {
 }
 
 static bool replaces(const struct protocol *p) {
-    return suits(p) && protocol_changes(p);
+    return protocol_shards(p) && protocol_changes(p);
 }
 
 static qrt_status check_replacing(const struct cluster *c, struct error *e) {
@@ -64,6 +61,8 @@ static qrt_status check_replacing(const struct cluster *c, struct error *e) {
 
 qrt_status cluster_spread(struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
+    if (!o->shards && shard_bug_find(o->bug))
+        return error_set(e, QRT_EUNSUPPORTED, "the bug %s is one of clusters with shards: add shards=3", o->bug);
     if (!o->shards) return QRT_OK;
     if (check_options(c, e) || (o->replace_after && check_replacing(c, e))) return e->status;
     c->config.shards = (struct shards){(uint16_t)o->shards, (uint16_t)o->replicas, (uint16_t)o->nodes,
@@ -73,15 +72,6 @@ qrt_status cluster_spread(struct cluster *c, struct error *e) {
 
 qrt_status cluster_unsharded(const struct cluster *c, const char *lacks, struct error *e) {
     return c->config.shards.count ? error_set(e, QRT_EUNSUPPORTED, "a cluster with shards has no %s", lacks) : QRT_OK;
-}
-
-qrt_status cluster_transacts(const struct cluster *c, struct error *e) {
-    const char *machine = c->config.machine->name;
-    if (!c->config.shards.count)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "transactions of clients need a cluster with shards: use shards=1 or more");
-    return strcmp(machine, "kv") ? error_set(e, QRT_EUNSUPPORTED, "machine=%s has no transactions: use kv", machine)
-                                 : QRT_OK;
 }
 
 /* What the leader says of a shard's members; without a leader, the node that has come furthest. NULL: they have not changed, or no node

@@ -6,6 +6,8 @@
 static bool count_ended(struct history_tally *t, const struct history_operation *op) {
     if (op->outcome == HISTORY_PENDING) return false;
     t->outcomes[op->outcome & 3]++;
+    t->committed += op->function == HISTORY_TRANSACTION && op->outcome == HISTORY_OK;
+    t->conflicts += op->status == QRT_ECONFLICT;
     if (op->return_ns != INT64_MAX && op->return_ns > t->last) t->last = op->return_ns;
     if (op->outcome == HISTORY_OK) ranked_add(&t->latencies, history_latency(op));
     return true;
@@ -18,7 +20,7 @@ void tally_look(struct history_tally *t, const struct history *h) {
     t->open_count = left;
     for (; t->seen < h->count; t->seen++) {
         const struct history_operation *op = &h->operations[t->seen];
-        if (op->function <= HISTORY_PROPOSE) t->functions[op->function]++;
+        if (op->function <= HISTORY_TRANSACTION) t->functions[op->function]++;
         if (count_ended(t, op)) continue;
         t->open = mem_grow(t->open, &t->open_capacity, t->open_count + 1, sizeof *t->open);
         t->open[t->open_count++] = t->seen;

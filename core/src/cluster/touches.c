@@ -125,8 +125,8 @@ static void put_client(struct touches *t, const struct call *call, struct bytes 
     struct workload w;
     t->has_clients = true;
     if (!data.size) return put_touch(t, call, "client", 0, 0, data);
-    if (t->clients && t->clients--) return;
     memcpy(&w, data.data, sizeof w);
+    if (w.sweeps || (t->clients && t->clients--)) return; /* a cluster starts its sweeper by itself */
     t->clients = (w.operations && w.operations < w.clients ? w.operations : w.clients) - 1;
     workload_print(&w, &text);
     put_touch(t, call, "load", 0, 0, bytes_of(text.data, text.size));

@@ -40,6 +40,9 @@ void explain_violation(const struct trace *t, const struct property *p, struct e
 void explain_history(const struct history *h, const struct linear_result *r, struct explanation *out);
 /* The same where a trace has these operations: their returns take the operations' place. */
 void explain_returns(const struct trace *t, struct explanation *x);
+/* A property of all operations together is violated, as that one shows when it returns; sentence: how. */
+void explain_operation(const struct trace *t, const struct history *h, size_t operation, const char *property,
+                       const char *rule, const char *sentence, struct explanation *out);
 /* At most ten lines, each ended. */
 void explain_print(const struct explanation *x, struct buffer *out);
 /* "n2 votes for n3 in term 4". */

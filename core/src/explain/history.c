@@ -78,3 +78,12 @@ void explain_returns(const struct trace *t, struct explanation *x) {
     place_return(t, &x->against);
     x->of_history = false;
 }
+
+void explain_operation(const struct trace *t, const struct history *h, size_t operation, const char *property,
+                       const char *rule, const char *sentence, struct explanation *out) {
+    *out = (struct explanation){.property = property, .rule = rule};
+    out->against.number = out->act.number = EXPLAIN_NONE;
+    text_format(out->sentence, sizeof out->sentence, "%s", sentence);
+    point_fill(h, operation, &out->event);
+    explain_returns(t, out);
+}

@@ -1,6 +1,7 @@
-/* Single operations as transactions, so that a history that has both is judged by one check. */
+/* The actions of transactions as text. And single operations as transactions, so that a history that has both is judged by one check. */
 #include "base/hex.h"
 #include "base/unicode.h"
+#include "history/edn.h"
 #include "history/text.h"
 
 static void print_text(struct buffer *out, struct bytes text) {
@@ -17,12 +18,38 @@ static void print_text(struct buffer *out, struct bytes text) {
     }
 }
 
-void history_print_action(struct buffer *out, char function, struct bytes key, struct bytes value) {
-    buffer_printf(out, "%s[:%c ", out->size ? " " : "[", function);
+void history_print_action(struct buffer *out, const char *function, struct bytes key, struct bytes value) {
+    buffer_printf(out, "%s[:%s ", out->size ? " " : "[", function);
     print_text(out, key);
     buffer_append(out, " ", 1);
     print_text(out, value);
     buffer_append(out, "]", 1);
+}
+
+void history_print_list(struct buffer *out, struct bytes key, struct bytes elements) {
+    buffer_printf(out, "%s[:r ", out->size ? " " : "[");
+    print_text(out, key);
+    buffer_append(out, " [", 2);
+    for (uint32_t begin = 0, end = 0; begin < elements.size; begin = ++end) {
+        while (end < elements.size && elements.data[end] != ' ') end++;
+        if (begin) buffer_append(out, " ", 1);
+        print_text(out, bytes_of(elements.data + begin, end - begin));
+    }
+    buffer_append(out, "]]", 2);
+}
+
+struct edn_reader history_actions(struct bytes transaction) {
+    bool list = transaction.size > 1 && transaction.data[0] == '[';
+    return edn_reader_of(list ? bytes_of(transaction.data + 1, transaction.size - 2) : bytes_text(""), false);
+}
+
+bool history_action_next(struct edn_reader *actions, struct edn_form *three) {
+    struct edn_form action;
+    if (edn_next(actions, &action, NULL) || action.kind != EDN_SEQUENCE) return false;
+    struct edn_reader inside = edn_inside(actions, &action);
+    for (int i = 0; i < 3; i++)
+        if (edn_next(&inside, &three[i], NULL) || three[i].kind == EDN_END) return false;
+    return true;
 }
 
 /* Which version a read has seen is known once it is answered. */
@@ -31,11 +58,11 @@ static bool print_actions(const struct history_operation *op, struct buffer *out
     struct bytes found = answered ? op->result : (struct bytes){0};
     buffer_clear(out);
     switch (op->function) {
-    case HISTORY_GET: history_print_action(out, 'r', op->key, found); break;
-    case HISTORY_PUT: history_print_action(out, 'w', op->key, op->value); break;
+    case HISTORY_GET: history_print_action(out, "r", op->key, found); break;
+    case HISTORY_PUT: history_print_action(out, "w", op->key, op->value); break;
     case HISTORY_CAS:
-        history_print_action(out, 'r', op->key, other ? found : op->expected);
-        if (!other) history_print_action(out, 'w', op->key, op->value);
+        history_print_action(out, "r", op->key, other ? found : op->expected);
+        if (!other) history_print_action(out, "w", op->key, op->value);
         break;
     default: return false;
     }

@@ -86,6 +86,7 @@ struct history {
     uint64_t order; /* next position */
     /* Of a run: requests that clients sent again because no answer came, and answers that came, also those too late. */
     uint64_t resent, answers;
+    uint64_t restarted;  /* of a run: committed transactions whose first try had failed */
     void *arena;         /* owned text, see history.c */
     struct bytes unread; /* the columns of the file that say nothing here, with commas between them */
     struct bytes *names; /* of the clients from HISTORY_NAMED on */
@@ -115,9 +116,16 @@ void history_print_edn(const struct history *h, struct buffer *out);
 /* Reads back to exactly the same history. */
 void history_print_json(const struct history *h, struct buffer *out);
 
-/* Appends one more action to the text of a transaction, which "]" ends: [[:r "a" "1"] [:w "a" "2"]. function: r, w
- * or, for a key that is deleted, d; NULL value: nil. */
-void history_print_action(struct buffer *out, char function, struct bytes key, struct bytes value);
+/* Appends one more action to the text of a transaction, which "]" ends: [[:r "a" "1"] [:w "a" "2"]. function: r, w,
+ * append or, for a key that is deleted, d; NULL value: nil. */
+void history_print_action(struct buffer *out, const char *function, struct bytes key, struct bytes value);
+/* The same for a read of a list, whose elements each have a space after them. */
+void history_print_list(struct buffer *out, struct bytes key, struct bytes elements);
+/* Reads such a text: function, key and value of each action. False: there are no more. */
+struct edn_reader;
+struct edn_form;
+struct edn_reader history_actions(struct bytes transaction);
+bool history_action_next(struct edn_reader *actions, struct edn_form *three);
 /* The same history, each operation as a transaction. QRT_EUNSUPPORTED: one of them is none. `to` is to be freed in any case. */
 qrt_status history_as_transactions(const struct history *h, struct history *to, struct error *e);
 

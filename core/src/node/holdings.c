@@ -1,8 +1,10 @@
 #include "node/holdings.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "machine/command.h"
+#include "node/slots.h"
 
 static void put(struct buffer *out, const void *data, size_t size) {
     buffer_append(out, data, size);
@@ -71,6 +73,29 @@ static qrt_status tell_value(const struct instance *i, struct bytes key, struct 
     return s;
 }
 
+static qrt_status tell_shard(const struct host *h, struct bytes asked, struct buffer *out) {
+    struct reader r = reader_of(asked);
+    const struct instance *i = host_instance(h, read_u16(&r));
+    struct shard_slot where;
+    struct tree_cursor c;
+    struct bytes key, value;
+    uint64_t *counter;
+    if (!i || !i->slots) return QRT_EUNSUPPORTED;
+    struct shard_held *held = mem_zero(1, sizeof *held);
+    held->locked = i->locks.locked.count;
+    held->begun = i->locks.begun.count;
+    for (uint16_t slot = 0; slot < KEY_SLOTS; slot++) held->slots[slot].served = slots_have(i, slot, &where);
+    for (tree_seek(i->machine->pairs(i->machine_state, &counter), (struct bytes){0}, &c);
+         tree_next(&c, &key, &value);) {
+        struct slot_held *slot = &held->slots[slot_of_key(key)];
+        slot->keys++;
+        slot->bytes += key.size + value.size;
+    }
+    put(out, held, sizeof *held);
+    free(held);
+    return QRT_OK;
+}
+
 qrt_status host_holds(const struct host *h, struct bytes question, struct buffer *answer) {
     uint64_t range[2] = {0};
     if (!h->up) return QRT_EDOWN;
@@ -83,6 +108,7 @@ qrt_status host_holds(const struct host *h, struct bytes question, struct buffer
         memcpy(range, rest.data, sizeof range);
         return tell_log(i, range[0], range[1], answer);
     case HOLD_VALUE: return tell_value(i, rest, answer);
+    case HOLD_SHARD: return tell_shard(h, rest, answer);
     case HOLD_STATE:
         if (!i->protocol->user) return QRT_EUNSUPPORTED;
         return i->protocol->user->save(i->state, answer) ? QRT_OK : QRT_ESCRIPT;

@@ -4,6 +4,7 @@
  *   u8 HOLD_LOG, u64 first, u64 last     u64 committed, u64 applied; each entry: u64 index, u64 term, u8 kind, bytes
  *   u8 HOLD_VALUE, key                   the value's bytes; an instance's number is the key where a protocol decides values
  *   u8 HOLD_STATE                        the state of a user's own protocol, as it saves it
+ *   u8 HOLD_SHARD, u16 group             struct shard_held
  *
  * Bytes are a u32 size and so many. It crosses between a live cluster's processes, and from nodes by hand to
  * clients: a new question gets a number of its own. */
@@ -11,7 +12,14 @@
 
 #include "node/host.h"
 
-enum { HOLD_LOG = 1, HOLD_VALUE = 2, HOLD_STATE = 3 };
+enum { HOLD_LOG = 1, HOLD_VALUE = 2, HOLD_STATE = 3, HOLD_SHARD = 4 };
+
+struct shard_held {
+    uint64_t locked, begun; /* keys that transactions hold; transactions that it coordinates */
+    struct slot_held {
+        uint64_t served, keys, bytes; /* served: 1 or 0; bytes: of keys and values */
+    } slots[KEY_SLOTS];
+};
 
 #define HOLD_ENTRIES_MAX 100000u   /* of one answer */
 #define HOLD_BYTES_MAX (16u << 20) /* likewise; it ends behind the entry that exceeds it */

@@ -107,6 +107,8 @@ struct instance {
     uint16_t served;    /* slots that are here */
     struct key_locks locks;
     struct leases leases;
+    uint64_t bugs; /* of protocol/shard_bugs.h */
+    struct acts *acts;
     uint64_t applied;
     struct buffer reply;       /* scratch */
     struct skipping *skipping; /* skip.h; NULL: a command that fails ends the node */

@@ -4,9 +4,13 @@
 #include "machine/command.h"
 #include "node/slots.h"
 
+#define LOCK_HEAD (8 + 8 + 8 + 1)
+#define DECISION_LOST UINT64_MAX /* no set of groups, since the coordinator is not among them */
+
 struct lock {
     struct transaction_id holder;
-    uint8_t kind;
+    uint64_t since;
+    uint8_t kind; /* an append is kept as the put of the whole value */
     struct bytes value;
 };
 
@@ -33,12 +37,14 @@ void key_locks_write(const struct key_locks *l, struct buffer *out) {
 
 static struct lock lock_read(struct bytes record) {
     struct reader r = reader_of(record);
-    struct lock lock = {.holder.index = read_u64(&r), .holder.group = read_u64(&r), .kind = read_u8(&r)};
+    struct lock lock;
+    lock.holder.index = read_u64(&r);
+    lock.holder.group = read_u64(&r);
+    lock.since = read_u64(&r);
+    lock.kind = read_u8(&r);
     lock.value = bytes_of(r.at, reader_left(&r));
     return lock;
 }
-
-#define LOCK_HEAD (8 + 8 + 1)
 
 static bool are_sound(const struct key_locks *l) {
     struct tree_cursor c;
@@ -69,26 +75,27 @@ static qrt_status refuse(struct buffer *reply, const struct transaction_id *hold
     return QRT_EBUSY;
 }
 
-/* Whether another transaction keeps the key from being read, or written. One that only compared it lets others read. */
+/* Whether another transaction keeps the key from being read, or written. One that only reads it lets others read. */
 static bool is_locked(const struct instance *in, struct bytes key, bool writes, struct transaction_id *holder) {
     struct bytes record;
     if (!tree_get(&in->locks.locked, key, &record)) return false;
     struct lock lock = lock_read(record);
     if (lock.holder.index == holder->index && lock.holder.group == holder->group) return false;
-    if (!writes && lock.kind < STEP_PUT) return false;
+    if (!writes && !step_writes(lock.kind)) return false;
     *holder = lock.holder;
     return true;
 }
 
-static void lock_key(struct instance *in, const struct transaction_id *holder, const struct transaction_step *s) {
+static void lock_key(struct instance *in, struct bytes key, const struct lock *lock) {
     struct buffer record = {0};
     struct bytes before;
-    if (s->kind < STEP_PUT && tree_get(&in->locks.locked, s->key, &before)) return; /* it writes the key as well */
-    buffer_append(&record, &holder->index, 8);
-    buffer_append(&record, &holder->group, 8);
-    buffer_append(&record, &s->kind, 1);
-    buffer_append(&record, s->value.data, s->value.size);
-    tree_put(&in->locks.locked, s->key, bytes_of(record.data, record.size));
+    if (!step_writes(lock->kind) && tree_get(&in->locks.locked, key, &before)) return; /* it is locked already */
+    buffer_append(&record, &lock->holder.index, 8);
+    buffer_append(&record, &lock->holder.group, 8);
+    buffer_append(&record, &lock->since, 8);
+    buffer_append(&record, &lock->kind, 1);
+    if (lock->kind == STEP_PUT) buffer_append(&record, lock->value.data, lock->value.size);
+    tree_put(&in->locks.locked, key, bytes_of(record.data, record.size));
     buffer_free(&record);
 }
 
@@ -96,25 +103,53 @@ static void write_key(struct instance *in, uint64_t index, uint8_t kind, struct 
     struct command c = {.operation = kind == STEP_PUT ? COMMAND_PUT : COMMAND_DELETE, .key = key, .value = value};
     struct buffer command = {0}, unused = {0};
     struct error e = {0};
-    if (kind < STEP_PUT) return;
+    if (!step_writes(kind)) return;
     command_encode(&c, &command);
     in->machine->apply(in->machine_state, index, bytes_of(command.data, command.size), &unused, &e);
     buffer_free(&command);
     buffer_free(&unused);
 }
 
+/* NULL data: it is absent. */
+static struct bytes value_of(const struct instance *in, struct bytes key) {
+    uint64_t *counter;
+    struct bytes value;
+    return tree_get(in->machine->pairs(in->machine_state, &counter), key, &value) ? value : (struct bytes){0};
+}
+
+/* The same for the transaction that may have locked the key to write it. */
+static struct bytes value_to_be(const struct instance *in, struct bytes key) {
+    struct bytes record;
+    if (!tree_get(&in->locks.locked, key, &record)) return value_of(in, key);
+    struct lock lock = lock_read(record);
+    return lock.kind == STEP_PUT ? lock.value : lock.kind == STEP_DELETE ? (struct bytes){0} : value_of(in, key);
+}
+
 static qrt_status compare(const struct instance *in, const struct transaction_step *s) {
-    struct command c = {.operation = COMMAND_GET, .key = s->key};
-    struct buffer command = {0}, found = {0};
-    struct error e = {0};
-    if (s->kind >= STEP_PUT) return QRT_OK;
-    command_encode(&c, &command);
-    qrt_status status = in->machine->query(in->machine_state, bytes_of(command.data, command.size), &found, &e);
-    bool same = s->kind == STEP_ABSENT ? status == QRT_ENOTFOUND
-                                       : status == QRT_OK && bytes_equal(bytes_of(found.data, found.size), s->value);
-    buffer_free(&command);
-    buffer_free(&found);
+    if (s->kind != STEP_IS && s->kind != STEP_ABSENT) return QRT_OK;
+    struct bytes value = value_of(in, s->key);
+    bool same = s->kind == STEP_ABSENT ? !value.data : value.data && bytes_equal(value, s->value);
     return same ? QRT_OK : QRT_ECONFLICT;
+}
+
+/* Locks its key. What a read finds goes into the reply. */
+static qrt_status take_step(struct instance *in, struct lock lock, const struct transaction_step *s,
+                            struct buffer *reply) {
+    struct buffer joined = {0};
+    lock.kind = s->kind;
+    lock.value = s->value;
+    if (s->kind == STEP_READ) transaction_found_write(value_to_be(in, s->key), reply);
+    if (s->kind == STEP_APPEND) {
+        struct bytes before = value_to_be(in, s->key);
+        buffer_append(&joined, before.data, before.size);
+        buffer_append(&joined, s->value.data, s->value.size);
+        lock.kind = STEP_PUT;
+        lock.value = bytes_of(joined.data, joined.size);
+    }
+    bool fits = lock.value.size <= COMMAND_VALUE_MAX && reply->size <= TRANSACTION_SIZE_MAX;
+    if (fits && (step_writes(s->kind) || !errs(in->bugs, SHARD_READS_UNLOCKED, in->acts))) lock_key(in, s->key, &lock);
+    buffer_free(&joined);
+    return fits ? QRT_OK : QRT_ETOOLARGE;
 }
 
 /* ---- orders ---- */
@@ -136,36 +171,14 @@ static qrt_status examine(struct instance *in, const struct transaction_order *o
     }
     if (r.failed) return QRT_EINVAL;
     for (r = reader_of(o->steps); transaction_step_next(&r, &s);)
-        if (is_locked(in, s.key, o->kind == TRANSACTION_PREPARE || s.kind >= STEP_PUT, &holder))
+        if (is_locked(in, s.key, o->kind == TRANSACTION_PREPARE || step_writes(s.kind), &holder))
             return refuse(reply, &holder);
     for (r = reader_of(o->steps); !status && transaction_step_next(&r, &s);) status = compare(in, &s);
     return status;
 }
 
-static qrt_status execute_alone(struct instance *in, uint64_t index, const struct transaction_order *o,
-                                struct buffer *reply) {
-    struct transaction_step s;
-    struct reader r = reader_of(o->steps);
-    qrt_status status = examine(in, o, reply);
-    while (!status && transaction_step_next(&r, &s)) write_key(in, index, s.kind, s.key, s.value);
-    return status;
-}
-
 static void decide(struct instance *in, uint64_t index, uint64_t groups) {
     tree_put(&in->locks.begun, bytes_of(&index, sizeof index), bytes_of(&groups, sizeof groups));
-}
-
-static qrt_status prepare(struct instance *in, uint64_t index, const struct transaction_order *o,
-                          struct buffer *reply) {
-    struct transaction_step s;
-    struct transaction_id id = o->id.index ? o->id : (struct transaction_id){index, in->group};
-    struct reader r = reader_of(o->steps);
-    qrt_status status = examine(in, o, reply);
-    if (status) return status;
-    while (transaction_step_next(&r, &s)) lock_key(in, &id, &s);
-    if (!o->id.index) decide(in, index, 0);
-    buffer_append(reply, &id, sizeof id);
-    return QRT_OK;
 }
 
 /* Frees the keys that a transaction holds here; committed: after it has written them. */
@@ -186,6 +199,23 @@ static void finish(struct instance *in, uint64_t index, const struct transaction
     buffer_free(&key);
 }
 
+static qrt_status prepare(struct instance *in, uint64_t index, const struct transaction_order *o,
+                          struct buffer *reply) {
+    struct transaction_step s;
+    struct lock lock = {.holder = o->id.index ? o->id : (struct transaction_id){index, in->group}, .since = index};
+    struct reader r = reader_of(o->steps);
+    qrt_status status = examine(in, o, reply);
+    if (status) return status;
+    buffer_append(reply, &lock.holder, sizeof lock.holder);
+    while (!status && transaction_step_next(&r, &s)) status = take_step(in, lock, &s, reply);
+    if (status) buffer_clear(reply);
+    if (status || o->kind == TRANSACTION_ALONE)
+        finish(in, index, &lock.holder, !status);
+    else if (!o->id.index)
+        decide(in, index, 0);
+    return status;
+}
+
 /* As the coordinator: how it stands with a transaction. False: it is not known. */
 static bool is_begun(const struct instance *in, const struct transaction_id *id, uint64_t *groups) {
     struct bytes record;
@@ -200,9 +230,11 @@ static void forget(struct instance *in, const struct transaction_id *id) {
 
 static qrt_status obey(struct instance *in, uint64_t index, const struct transaction_order *o, struct buffer *reply) {
     uint64_t groups = 0;
-    bool begun = is_begun(in, &o->id, &groups);
+    bool begun = o->id.group == in->group && is_begun(in, &o->id, &groups);
+    if (groups == DECISION_LOST && o->kind > TRANSACTION_PREPARE) return refuse(reply, &o->id);
     switch ((enum transaction_order_kind)o->kind) {
-    case TRANSACTION_ALONE: return execute_alone(in, index, o, reply);
+    case TRANSACTION_OVERDUE: break;
+    case TRANSACTION_ALONE:
     case TRANSACTION_PREPARE: return prepare(in, index, o, reply);
     case TRANSACTION_COMMIT:
         if (!begun) return QRT_ECONFLICT;
@@ -227,13 +259,45 @@ static qrt_status obey(struct instance *in, uint64_t index, const struct transac
     return QRT_EINVAL;
 }
 
+static qrt_status find_overdue(const struct instance *in, uint64_t since, struct buffer *reply) {
+    struct transaction_id begun = {.group = in->group};
+    struct tree_cursor c;
+    struct bytes key, record;
+    for (tree_seek(&in->locks.locked, (struct bytes){0}, &c); tree_next(&c, &key, &record);) {
+        struct lock lock = lock_read(record);
+        if (lock.since <= since) return refuse(reply, &lock.holder);
+    }
+    for (tree_seek(&in->locks.begun, (struct bytes){0}, &c); tree_next(&c, &key, &record);) {
+        memcpy(&begun.index, key.data, sizeof begun.index);
+        if (begun.index <= since) return refuse(reply, &begun);
+    }
+    return QRT_OK;
+}
+
+void key_locks_succeed(struct instance *in) {
+    struct tree before;
+    struct tree_cursor c;
+    struct bytes key, record;
+    uint64_t index, groups;
+    if (!in->locks.begun.count || !errs(in->bugs, SHARD_COORDINATOR_ALONE, in->acts)) return;
+    tree_clone(&before, &in->locks.begun);
+    for (tree_seek(&before, (struct bytes){0}, &c); tree_next(&c, &key, &record);) {
+        memcpy(&index, key.data, sizeof index);
+        memcpy(&groups, record.data, sizeof groups);
+        if (!groups) decide(in, index, DECISION_LOST);
+    }
+    tree_free(&before);
+}
+
 bool key_locks_answer(struct instance *in, uint64_t index, struct bytes command, bool read, struct buffer *reply,
                       qrt_status *status) {
     struct transaction_order o;
     struct transaction_id holder = {0};
     struct command c;
     if (transaction_order_read(command, &o)) {
-        *status = read ? QRT_EINVAL : obey(in, index, &o, reply);
+        *status = !read                           ? obey(in, index, &o, reply)
+                  : o.kind == TRANSACTION_OVERDUE ? find_overdue(in, o.id.index, reply)
+                                                  : QRT_EINVAL;
         return true;
     }
     if (!in->locks.locked.count || !command_decode(command, &c)) return false;

@@ -3,13 +3,15 @@
 #pragma once
 
 #include "machine/tree.h"
+#include "protocol/shard_bugs.h"
 #include "protocol/transaction_order.h"
 
 struct instance;
 
 struct key_locks {
-    struct tree locked; /* key -> its holder's id, u8 enum transaction_step_kind, the value that is to be written */
-    struct tree begun;  /* index of an id -> u64 groups that are still to finish; 0: not decided */
+    struct tree
+        locked; /* key -> its holder's id, u64 index of the entry, u8 enum transaction_step_kind, the value that is to be written */
+    struct tree begun; /* index of an id -> u64 groups that are still to finish; 0: not decided */
 };
 
 void key_locks_free(struct key_locks *l);
@@ -22,5 +24,7 @@ bool key_locks_restore(struct key_locks *l, struct bytes *snapshot);
  * execute it. A read changes nothing. */
 bool key_locks_answer(struct instance *in, uint64_t index, struct bytes command, bool read, struct buffer *reply,
                       qrt_status *status);
+/* Another node leads from this entry on. Only a mistake cares. */
+void key_locks_succeed(struct instance *in);
 /* Whether a key of the slot is locked, and by whom. */
 bool key_locks_hold(const struct instance *in, uint16_t slot, struct buffer *reply);

@@ -307,7 +307,7 @@ static bool apply_command(struct host *h, struct instance *in, const struct entr
         if (!execute(h, in, entry, a)) return false;
         sessions_record(in->sessions, entry->session, entry->sequence, a->status, a->data);
         break;
-    case SESSION_REPEATED: break;
+    case SESSION_REPEATED: slots_repeat(in, entry->data, a); break;
     case SESSION_STALE:
     case SESSION_UNKNOWN: a->status = QRT_ESESSION; break;
     }
@@ -354,7 +354,7 @@ static bool upgrade(struct host *h, struct instance *in, const struct entry *ent
 bool service_execute(struct host *h, struct instance *in, const struct entry *entry, struct answer *a) {
     buffer_clear(&in->reply);
     switch ((enum entry_kind)entry->kind) {
-    case ENTRY_NOOP:
+    case ENTRY_NOOP: key_locks_succeed(in); break;
     case ENTRY_REPAIR:
     case ENTRY_CONFIG: break;
     case ENTRY_OPEN:
@@ -601,6 +601,8 @@ void service_begin(const struct host *h, struct instance *in) {
     in->machine = h->config.machine;
     in->machine_state = in->machine->create(in->machine->context);
     in->sessions = sessions_new(h->config.sessions_limit);
+    in->bugs = h->config.bugs;
+    in->acts = h->config.acts;
     if (h->config.shards.count) slots_begin(in, &h->config.shards);
 }
 

@@ -80,7 +80,8 @@ static qrt_status give(struct instance *in, const struct slot_order *o, struct b
     struct shard_slot now = table_of(in)[o->slot];
     bool here = is_here(in, now);
     if (here && o->group != in->group) {
-        if (key_locks_hold(in, o->slot, reply)) return QRT_EBUSY;
+        if (key_locks_hold(in, o->slot, reply) && !errs(in->bugs, SHARD_MOVES_LOCKED_KEYS, in->acts)) return QRT_EBUSY;
+        buffer_clear(reply);
         now = (struct shard_slot){.version = now.version + 1, .group = o->group, .state = SLOT_LEAVES};
         change(in, o->slot, now);
     }
@@ -177,7 +178,18 @@ bool slots_answer(struct instance *in, struct bytes command, bool read, struct b
     if (!command_decode(command, &c)) return false;
     struct shard_slot now;
     if (slots_have(in, slot_of_key(c.key), &now)) return false;
+    if (now.state == SLOT_LEAVES && errs(in->bugs, SHARD_KEEPS_SERVING, in->acts)) return false;
     buffer_append(reply, &now, sizeof now);
     *status = QRT_ENOTLEADER;
     return true;
+}
+
+void slots_repeat(struct instance *in, struct bytes command, struct answer *a) {
+    struct command c;
+    struct shard_slot now;
+    if (!(in->bugs >> SHARD_FORGETS_SESSIONS & 1) || !command_decode(command, &c)) return;
+    if (slots_have(in, slot_of_key(c.key), &now) || !errs(in->bugs, SHARD_FORGETS_SESSIONS, in->acts)) return;
+    buffer_append(&in->reply, &now, sizeof now);
+    a->status = QRT_ENOTLEADER;
+    a->data = bytes_of(in->reply.data, in->reply.size);
 }

@@ -11,3 +11,5 @@ bool slots_have(const struct instance *in, uint16_t slot, struct shard_slot *whe
 /* Answers in the machine's place what is about slots: an order, or a command on a key that is not here. False: the machine is to execute
  * it. A read changes nothing. */
 bool slots_answer(struct instance *in, struct bytes command, bool read, struct buffer *reply, qrt_status *status);
+/* A command comes again, and gets its session's answer, also where its slot has moved since. Only a mistake changes that answer. */
+void slots_repeat(struct instance *in, struct bytes command, struct answer *a);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "protocol/protocol.h"
+#include "protocol/shard_bugs.h"
 
 #define P(X, name, NAME) extern const struct protocol protocol_##name;
 PROTOCOLS(P, )
@@ -41,7 +42,11 @@ qrt_status protocol_bug(const struct protocol *p, const char *name, uint64_t *bi
     size_t count = 0;
     *bit = 0;
     if (!*name) return QRT_OK;
-    for (; bugs && bugs[count].name && count < 64; count++) {
+    if (shard_bug_find(name) && protocol_shards(p)) {
+        *bit = UINT64_C(1) << (SHARD_BUGS_FROM + (shard_bug_find(name) - shard_bugs));
+        return QRT_OK;
+    }
+    for (; bugs && bugs[count].name && count < SHARD_BUGS_FROM; count++) {
         known[count] = bugs[count].name;
         if (strcmp(name, bugs[count].name)) continue;
         *bit = UINT64_C(1) << count;

@@ -13,7 +13,7 @@ void transaction_order_write(const struct transaction_order *o, struct buffer *o
 
 bool transaction_order_read(struct bytes command, struct transaction_order *o) {
     struct reader r = reader_of(command);
-    if (command.size < HEAD || *command.data < TRANSACTION_ALONE || *command.data > TRANSACTION_FORGET) return false;
+    if (command.size < HEAD || *command.data < TRANSACTION_ALONE || *command.data > TRANSACTION_OVERDUE) return false;
     o->kind = read_u8(&r);
     o->id.index = read_u64(&r);
     o->id.group = read_u64(&r);
@@ -35,6 +35,28 @@ bool transaction_step_next(struct reader *steps, struct transaction_step *s) {
     s->kind = read_u8(steps);
     s->key = read_bytes(steps);
     s->value = read_bytes(steps);
-    if (s->kind < STEP_IS || s->kind > STEP_DELETE) steps->failed = true;
+    if (s->kind < STEP_IS || s->kind > STEP_APPEND) steps->failed = true;
     return !steps->failed;
+}
+
+bool transaction_is_whole(struct bytes command) {
+    struct transaction_order o;
+    struct transaction_step s;
+    if (!transaction_order_read(command, &o) || o.kind != TRANSACTION_ALONE || !o.steps.size) return false;
+    struct reader steps = reader_of(o.steps);
+    while (transaction_step_next(&steps, &s)) continue;
+    return !steps.failed;
+}
+
+void transaction_found_write(struct bytes value, struct buffer *out) {
+    size_t size = 1 + 4 + (size_t)value.size;
+    struct writer w = writer_of(buffer_extend(out, size), size);
+    write_u8(&w, value.data != NULL);
+    write_bytes(&w, value);
+}
+
+struct bytes transaction_found_next(struct reader *answer) {
+    bool there = read_u8(answer);
+    struct bytes value = read_bytes(answer);
+    return there ? value : (struct bytes){0};
 }

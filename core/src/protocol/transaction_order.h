@@ -1,5 +1,5 @@
 /* Orders that carry out a transaction over keys of several groups: commands in the logs of these groups, from the client that began it.
- * It compares, and then it writes, as Sinfonia's minitransactions do (Aguilera et al. 2007). Coordinator and participants are replicated
+ * It compares, reads and writes, as Sinfonia's minitransactions do (Aguilera et al. 2007). Coordinator and participants are replicated
  * groups, so votes, locks and decisions survive any minority (Gray and Lamport, "Consensus on Transaction Commit", 2006).
  *
  *   prepare (each group) --> commit (coordinator) --> finish (the others) --> forget (coordinator)
@@ -10,7 +10,7 @@
  * Invariants
  *  1. A prepared key is locked: nobody else reads what will be written there, or writes it, before the transaction has ended.
  *  2. The coordinator's first decision stands. Whoever meets a lock may ask for an abort, and is told what was decided; so a client that
- *     is gone leaves no lock for ever.
+ *     is gone leaves no lock for ever. Where nobody wants the keys, client/sweeper.h asks.
  *  3. A transaction that its coordinator does not know was aborted, or has finished everywhere. The coordinator forgets a committed one
  *     when each of its groups has written. */
 #pragma once
@@ -19,18 +19,17 @@
 #include "base/memory.h"
 #include "base/status.h"
 
-#define TRANSACTION_SIZE_MAX (512u * 1024u) /* bytes of its steps */
+#define TRANSACTION_SIZE_MAX (512u * 1024u) /* bytes of its steps, and of what it reads in one group */
 
-enum transaction_order_kind {                         /* beyond enum slot_order_kind */
-                              TRANSACTION_ALONE = 80, /* all keys are of one group: compare, then write */
-                              TRANSACTION_PREPARE =
-                                  81, /* compare, then lock. id.index 0: it begins here, and the answer is its id */
-                              TRANSACTION_COMMIT =
-                                  82, /* to the coordinator. groups: the others that have prepared; QRT_ECONFLICT: it was aborted */
-                              TRANSACTION_ABORT =
-                                  83, /* the same; the answer is a u64: not 0 if it was committed before */
-                              TRANSACTION_FINISH = 84, /* to each other group. groups: not 0 if it was committed */
-                              TRANSACTION_FORGET = 85, /* to the coordinator: these groups have finished */
+/* Beyond enum slot_order_kind. */
+enum transaction_order_kind {
+    TRANSACTION_ALONE = 80,   /* all keys are of one group: the same as to prepare and to commit */
+    TRANSACTION_PREPARE = 81, /* compare, then lock; id.index 0: it begins here. Answer: its id, what reads find */
+    TRANSACTION_COMMIT = 82,  /* to the coordinator; groups: the others. QRT_ECONFLICT: it was aborted */
+    TRANSACTION_ABORT = 83,   /* the same. Answer: u64 groups that are still to write, if it was committed */
+    TRANSACTION_FINISH = 84,  /* to each other group; groups: not 0 if it was committed */
+    TRANSACTION_FORGET = 85,  /* to the coordinator: these groups have finished */
+    TRANSACTION_OVERDUE = 86, /* a read: refused by a transaction that is open here since id.index, or longer */
 };
 
 struct transaction_id {
@@ -50,6 +49,8 @@ enum transaction_step_kind {
     STEP_ABSENT = 2,
     STEP_PUT = 3,
     STEP_DELETE = 4,
+    STEP_READ = 5, /* the answer has its value, with what earlier steps write */
+    STEP_APPEND = 6,
 };
 
 struct transaction_step {
@@ -57,6 +58,9 @@ struct transaction_step {
     struct bytes key, value;
 };
 
+static inline bool step_writes(uint8_t kind) {
+    return kind == STEP_PUT || kind == STEP_DELETE || kind == STEP_APPEND;
+}
 static inline uint64_t group_bit(uint64_t group) {
     return UINT64_C(1) << (group - 1);
 }
@@ -65,6 +69,11 @@ bool transaction_order_read(struct bytes command, struct transaction_order *o); 
 void transaction_step_write(const struct transaction_step *s, struct buffer *out);
 bool transaction_step_next(struct reader *steps,
                            struct transaction_step *s); /* false: at the end, or malformed, as the reader says */
+/* Whether it is a whole transaction, as a client is given it: TRANSACTION_ALONE, with sound steps. */
+bool transaction_is_whole(struct bytes command);
+/* What a read has found is u8 1, or 0 for an absent key, and the value as u32 size and bytes. NULL data: absent. */
+void transaction_found_write(struct bytes value, struct buffer *out);
+struct bytes transaction_found_next(struct reader *answer);
 /* An answer to whoever wants a key that a transaction has locked: status QRT_EBUSY, and the id. */
 static inline bool transaction_holds(qrt_status status, struct bytes data, struct transaction_id *id) {
     if (status != QRT_EBUSY || data.size != sizeof *id) return false;

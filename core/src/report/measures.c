@@ -72,6 +72,9 @@ static const struct {
     {"messages per proposal", "proposal", "messages"},
     {"message delays per proposal", "proposal", "delays"},
     {"writes per proposal", "proposal", "writes"},
+    {"messages per transaction over two shards", "transaction", "messages"},
+    {"message delays per transaction", "transaction", "delays"},
+    {"writes per transaction", "transaction", "writes"},
     {"client operations", NULL, "operations"},
     {"ok", NULL, "ok"},
     {"failed", NULL, "failed"},
@@ -100,6 +103,8 @@ void write_comparison(struct sheet *s, const json_t *r) {
     sheet_cell(s, "%s", "");
     json_array_foreach(r, k, one) sheet_cell(s, "%s", text_at(one, "protocol"));
     for (i = 0; i < sizeof figures / sizeof *figures; i++) {
+        bool sharded = figures[i].of && !strcmp(figures[i].of, "transaction");
+        if (sharded && !has(json_array_get(r, 0), "transaction")) continue;
         sheet_cell(s, "%s", figures[i].says);
         json_array_foreach(r, k, one) {
             const char *of = figures[i].of, *name = figures[i].name;

@@ -104,6 +104,11 @@ void write_load(struct sheet *s, const json_t *r) {
             buffer_printf(&text, "%s %s %s", text.size ? "," : "latency:", points[i],
                           seconds_words(real_at(latency, points[i])).text);
     sheet_line(s, "%s", buffer_text(&text));
+    const json_t *t = json_object_get(r, "transactions");
+    if (has(t, "begun"))
+        sheet_line(s, "%lld transactions: %lld committed, %lld at the first try (%.4g %%); %lld met a conflict",
+                   whole_at(t, "begun"), whole_at(t, "committed"), whole_at(t, "first_try"),
+                   100 * real_at(t, "first_try") / real_at(t, "begun"), whole_at(t, "conflicts"));
     write_busiest(s, r);
     if (has(r, "busiest") || has(r, "resent"))
         sheet_line(s, "goodput %s operations a second, throughput %s; requests resent after silence: %lld",

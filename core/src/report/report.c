@@ -32,6 +32,8 @@ static const struct {
     const char *kind;
     report_writer *write;
 } writers[] = {
+    {"balance", write_balance},
+    {"balance-picture", draw_balance},
     {"ballot", write_ballot},
     {"campaign", write_campaign},
     {"check", write_check},

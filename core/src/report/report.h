@@ -15,3 +15,4 @@ report_writer write_check, write_property, write_history;                       
 report_writer write_status, write_node_status, write_busiest;                                         /* status.c */
 report_writer write_campaign, write_violation;                                                        /* campaign.c */
 report_writer write_comparison, write_sweep, write_grade;                                             /* measures.c */
+report_writer write_balance, draw_balance;                                                            /* balance.c */

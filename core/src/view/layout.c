@@ -110,14 +110,13 @@ static void label_event(struct layout *l, size_t i, const struct node_words *nod
 /* Also how the nodes stood before the first event. */
 static void label_events(struct layout *l) {
     const struct trace *t = l->of.trace;
-    struct node_words node = {0};
     uint8_t *roles = mem_zero(VIEW_NODES, 1);
     uint64_t next = trace_first(t);
     for (size_t i = 0; i < l->count; i++) {
         for (; next < l->of.numbers[i]; next++) words_role(trace_at(t, next), roles);
         if (!i) memcpy(l->roles, roles, VIEW_NODES);
         l->events[i] = *trace_at(t, l->of.numbers[i]);
-        node.role = roles[l->events[i].node];
+        struct node_words node = words_node(&l->events[i], roles);
         label_event(l, i, &node);
     }
     free(roles);

@@ -41,6 +41,7 @@ enum column {
     ALL,
     LOOK,
     LIFE,
+    SHARD,
     STEPS,
     AT,
     FIELD,
@@ -139,7 +140,7 @@ static uint64_t sent_back(struct model *m, const qrt_event *e, uint64_t position
 /* ---- how nodes stand ---- */
 
 static void follow_log(struct model *m, const qrt_event *e, bool tell) {
-    uint64_t *last = &m->lasts[e->node];
+    uint64_t *last = &m->lasts[view_replica(e)];
     int64_t cut = 0;
     if (e->kind == QRT_KIND_APPEND)
         cut = e->index <= *last ? (int64_t)(*last + 1 - e->index) : e->index == *last + 1 ? 0 : -1;
@@ -161,11 +162,21 @@ static void follow_log(struct model *m, const qrt_event *e, bool tell) {
     m->log_at = 0;
 }
 
+/* A crash names no shard, and is that of all of the node's replicas. */
+static void follow_crash(struct model *m, uint16_t node) {
+    uint32_t down = m->fields[node][FIELD_ROLE];
+    for (int at = node + VIEW_SHARD; node < VIEW_SHARD && at < (SHARDS_MAX + 1) * VIEW_SHARD; at += VIEW_SHARD) {
+        if (!m->fields[at][FIELD_ROLE]) continue;
+        m->fields[at][FIELD_ROLE] = down;
+        m->fields[node][FIELD_ROLE] = 0;
+    }
+}
+
 static void follow(struct model *m, const qrt_event *e, const char *says, bool tell) {
     struct field_change changes[VIEW_FIELDS];
     size_t count = states_of(m->run, e, says, changes);
     for (size_t i = 0; i < count; i++) {
-        uint32_t *now = &m->fields[e->node][changes[i].field], value = texts_number(m->texts, changes[i].value);
+        uint32_t *now = &m->fields[view_replica(e)][changes[i].field], value = texts_number(m->texts, changes[i].value);
         if (*now == value) continue;
         *now = value;
         if (!tell) continue;
@@ -174,6 +185,7 @@ static void follow(struct model *m, const qrt_event *e, const char *says, bool t
         add(m, VALUE, value);
         m->state_at = 0;
     }
+    if (e->kind == QRT_KIND_CRASH) follow_crash(m, e->node);
     words_role(e, m->roles);
     if (e->node && e->node < QRT_CLIENT) follow_log(m, e, tell);
 }
@@ -204,6 +216,7 @@ static void add_event(struct model *m, uint64_t number, int64_t *time, const str
     add(m, ALL, told ? told->all : texts_number(m->texts, w->all));
     add(m, LOOK, w->look);
     add(m, LIFE, w->life);
+    add(m, SHARD, view_replica(e) == e->node ? 0 : e->group);
 }
 
 /* What came before the page decides how it begins. */
@@ -224,14 +237,13 @@ static void end_step(struct model *m, uint64_t end, int64_t step, struct trace_s
 }
 
 static void add_events(struct model *m) {
-    struct node_words node = {0};
     struct event_words w;
     struct trace_so_far so = {0};
     const qrt_event *before = NULL;
     int64_t time = m->origin, step = 0;
     for (uint64_t i = m->first; i < m->end; i++) {
         const qrt_event *e = trace_at(m->trace, i);
-        node.role = m->roles[e->node];
+        struct node_words node = words_node(e, m->roles);
         words_of(m->run, m->trace, i, &node, &w);
         if (before && (before->node != e->node || before->time != e->time || is_input(e))) {
             end_step(m, i, step, &so);
@@ -266,8 +278,8 @@ static void add_own(struct model *m) {
 
 static void write_before(struct model *m) {
     buffer_printf(m->out, "\"before\":[");
-    for (uint64_t n = 1; n <= m->run->nodes; n++)
-        for (uint32_t f = 0; f < VIEW_FIELDS; f++) {
+    for (uint64_t n = 1; n < (SHARDS_MAX + 1) * VIEW_SHARD; n++)
+        for (uint32_t f = 0; n % VIEW_SHARD <= m->run->nodes && f < VIEW_FIELDS; f++) {
             if (!m->fields[n][f]) continue;
             write_comma(m->out);
             buffer_printf(m->out, "[%u,%u,%u]", (unsigned)n, f, m->fields[n][f]);
@@ -379,11 +391,11 @@ static void write_names(struct model *m) {
 
 static void write_columns(struct model *m) {
     static const struct {
-        const char *group, *names[10];
+        const char *group, *names[11];
         enum column first;
         size_t count;
     } groups[] = {
-        {"events", {"time", "node", "kind", "peer", "from", "topic", "says", "all", "look", "life"}, TIME, 10},
+        {"events", {"time", "node", "kind", "peer", "from", "topic", "says", "all", "look", "life", "shard"}, TIME, 11},
         {"states", {"at", "field", "value"}, AT, 3},
         {"log", {"at", "cut", "term"}, LOG_AT, 3},
         {"own", {"at", "node", "field", "value"}, OWN_AT, 4},

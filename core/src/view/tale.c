@@ -6,6 +6,8 @@
 #include "base/hash.h"
 #include "base/unicode.h"
 #include "protocol/codec.h"
+#include "protocol/slot_order.h"
+#include "protocol/transaction_order.h"
 #include "view/plain.h"
 #include "view/view.h"
 
@@ -85,11 +87,25 @@ static void say_script(struct sentence *s, struct bytes data) {
     text_format(s->name + strlen(s->name), 4, "...");
 }
 
+/* What a request to a shard orders. NULL: it is a command of a state machine. */
+static const char *order_word(struct bytes command) {
+    static const char *const moves[] = {"give slot", "export slot", "take keys",
+                                        "own slot",  "drop slot",   "slot has moved"};
+    static const char *const steps[] = {"transaction", "prepare", "commit",       "abort",
+                                        "finish",      "forget",  "what is open?"};
+    struct slot_order slot;
+    struct transaction_order transaction;
+    if (slot_order_read(command, &slot) && slot.kind <= SLOT_TELL) return moves[slot.kind - SLOT_GIVE];
+    return transaction_order_read(command, &transaction) ? steps[transaction.kind - TRANSACTION_ALONE] : NULL;
+}
+
 /* What a client asks a node for, and what that node answers. */
 static void say_client(struct sentence *s, const struct message *m) {
     const struct wire_client_reply *reply = &m->as.client_reply;
     uint8_t operation = m->as.client_request.operation;
     const char *asks = operation == CLIENT_OPEN ? "opens a session" : operation == CLIENT_WRITE ? "write" : "read";
+    if (m->group && m->kind == WIRE_CLIENT_REQUEST && order_word(m->as.client_request.data))
+        asks = order_word(m->as.client_request.data);
     s->said = 0;
     *s->says = 0;
     if (m->kind == WIRE_CLIENT_REQUEST)
@@ -136,7 +152,8 @@ void tale_frame(void *tale, struct bytes frame) {
         if (m.kind == WIRE_CLIENT_REQUEST || m.kind == WIRE_CLIENT_REPLY) say_client(&s, &m);
     }
     char says[MESSAGE_SAYS_MAX];
-    text_format(says, sizeof says, "%s%s%s%s", s.name, *s.value ? " " : "", s.value, s.says);
+    size_t used = text_format(says, sizeof says, "%s%s%s%s", s.name, *s.value ? " " : "", s.value, s.says);
+    if (m.group) text_format(says + used, sizeof says - used, ", shard %u", m.group);
     t->messages = mem_grow(t->messages, &t->message_capacity, t->message_count + 1, sizeof *t->messages);
     t->messages[t->message_count] =
         (struct tale_message){m.id, texts_number(&t->texts, says), texts_number(&t->texts, s.all)};

@@ -31,11 +31,11 @@ static void put_words(struct buffer *out, const struct tale *tale, uint64_t mess
     put_text(out, "all", told ? text[1] : all);
 }
 
-static uint8_t role_before(const struct trace *t, uint64_t number, uint16_t node) {
+static uint8_t role_before(const struct trace *t, uint64_t number, uint16_t node, uint16_t group) {
     for (uint64_t i = number, first = trace_first(t); i-- > first;) {
         const qrt_event *e = trace_at(t, i);
         if (e->node != node) continue;
-        if (e->kind == QRT_KIND_ROLE) return e->detail;
+        if (e->kind == QRT_KIND_ROLE && e->group == group) return e->detail;
         if (e->kind == QRT_KIND_CRASH) break;
     }
     return QRT_ROLE_NONE;
@@ -47,7 +47,7 @@ static void tell_event(const struct trace *t, const struct view_run *run, uint64
     struct node_words node = {0};
     struct event_words w;
     struct field_change changes[VIEW_FIELDS];
-    if (e->kind == QRT_KIND_ROLE) node.role = role_before(t, number, e->node);
+    if (e->kind == QRT_KIND_ROLE) node.role = role_before(t, number, e->node, e->group);
     words_of(run, t, number, &node, &w);
     put_time(out, "time", e->time);
     buffer_printf(out,

@@ -24,6 +24,7 @@
 #include "explain/explain.h"
 #include "fault/plan.h"
 #include "protocol/protocol.h"
+#include "protocol/shards.h"
 #include "trace/trace.h"
 
 #define VIEW_EVENTS_MAX 200000 /* in a page: more than a person or a browser's memory wants */
@@ -137,6 +138,7 @@ enum view_life { LIFE_SAME = 0, LIFE_UP = 1, LIFE_STANDS = 2, LIFE_LEADS = 3, LI
 
 struct node_words { /* what the words of an event rest on */
     uint8_t role;   /* before it */
+    bool leads;     /* another shard than that of the event */
 };
 
 struct event_words {
@@ -148,8 +150,14 @@ struct event_words {
 /* A value between quotation marks; of a long one, its beginning. */
 void words_quote(struct bytes value, char *out, size_t size);
 #define ROLE_DOWN 0xff
-/* What a node's role is after an event; roles: by node. */
+/* A node has a role, a term and a log in each of its shards. Arrays by node have them at node + shard * VIEW_SHARD. */
+#define VIEW_SHARD 256
+static inline uint16_t view_replica(const qrt_event *e) {
+    return e->node < VIEW_SHARD && e->group <= SHARDS_MAX ? (uint16_t)(e->node + e->group * VIEW_SHARD) : e->node;
+}
+/* What a node's role is after an event; roles: by node. It leads while it leads any shard. */
 void words_role(const qrt_event *e, uint8_t *roles);
+struct node_words words_node(const qrt_event *e, const uint8_t *roles); /* before that event */
 /* Entries that one step appends are one phrase, which is its first one's. */
 void words_of(const struct view_run *run, const struct trace *t, uint64_t number, const struct node_words *node,
               struct event_words *w);

@@ -4,6 +4,7 @@ const SVG = 'http://www.w3.org/2000/svg';
 const ROW = 19, GAP = 18, TOP = 34, LEFT = 84, LANE = 92, DRAWN = 400; /* rows in the document at a time */
 const QUIET = 20e6; /* a silence that is said, ns */
 const SOON = 5e6; /* what two runs do so close to each other is the same, ns */
+const SHARD = 256; /* how a node stands in a shard is kept at node + shard * SHARD */
 const LIVES = ['', 'up', 'stands', 'leads', 'down'], LOOKS = ['', 'good', 'bad'];
 
 const html = (tag, given, ...kids) => fill(document.createElement(tag), given, kids);
@@ -53,6 +54,7 @@ export class Run {
     this.entries = model.log.at.map((back, i) => [at += back, model.log.cut[i], model.log.term[i]]);
   }
   kind(i) { return this.kinds[this.events.kind[i]]; }
+  replica(i) { return this.events.node[i] + SHARD * this.events.shard[i]; }
   isMessage(i) { return ['send', 'receive', 'drop'].includes(this.kind(i)); }
   arrives(i) { return ['receive', 'drop'].includes(this.kind(i)); }
   says(i) { return this.texts[this.events.says[i]]; }
@@ -70,13 +72,14 @@ export class Run {
     for (const [node, field, value] of this.before) of(node)[field] = value;
     for (const [at, field, value] of this.changes) {
       if (at >= end) break;
-      const state = of(this.events.node[at]);
+      const state = of(this.replica(at));
       if (at >= start && !was.has(field)) was.set(field, state[field] || 0);
       state[field] = value;
+      if (this.kind(at) === 'crash') for (const [n, other] of nodes) if (n % SHARD === this.events.node[at]) other[field] = value;
     }
     for (const [at, cut, term] of this.entries) {
       if (at >= end) break;
-      const node = this.events.node[at], log = logs.get(node) || logs.set(node, []).get(node);
+      const node = this.replica(at), log = logs.get(node) || logs.set(node, []).get(node);
       log.length = cut < 0 ? 0 : Math.max(0, log.length - cut);
       if (term) log.push(this.texts[term]);
     }
@@ -396,18 +399,20 @@ export function view(element, model, from, back) {
     const start = run.starts[selected], end = run.starts[selected + 1], node = e.node[start];
     const {nodes, was, logs} = run.standing(selected), used = run.fields.map((_, f) => [...nodes.values()].some(s => s[f]));
     const fields = run.fields.flatMap((_, f) => used[f] ? [f] : []), text = value => run.texts[value || 0];
+    const replicas = [...nodes.keys()].filter(n => n > SHARD).sort((a, b) => a - b); /* with shards: a row for each */
+    const here = Math.max(...Array.from({length: Math.min(end - start, 9)}, (_, k) => run.replica(start + k)));
     const cell = (n, f) => {
-      const now = text(nodes.get(n)?.[f]), changed = n === node && was.has(f) && text(was.get(f)) !== now;
+      const now = text(nodes.get(n)?.[f]), changed = n === here && was.has(f) && text(was.get(f)) !== now;
       return html('td', {class: changed && 'new'}, changed && was.get(f) > 0 && html('s', {}, text(was.get(f))), changed && ' ', html('bdi', {}, now));
     };
-    const row = n => html('tr', {class: n === node && 'here'}, html('th', {scope: 'row'}, name(n)), fields.map(f => cell(n, f)), logs.size > 0 && html('td', {class: 'log'}, entries(n, nodes, logs)));
+    const row = n => html('tr', {class: n === here && 'here'}, html('th', {scope: 'row'}, n > SHARD ? `shard\u00a0${Math.floor(n / SHARD)},\u00a0${name(n % SHARD)}` : name(n)), fields.map(f => cell(n, f)), logs.size > 0 && html('td', {class: 'log'}, entries(n, nodes, logs)));
     const ids = [...Array(run.nodes).keys()].map(i => i + 1), way = [], fits = run.ownFields() <= 2; /* a protocol of a user's own */
-    const own = (fits ? ids : [node]).flatMap(n => run.fieldsOf(n, selected).map(field => [n, ...field]));
+    const own = (replicas.length ? [] : fits ? ids : [node]).flatMap(n => run.fieldsOf(n, selected).map(field => [n, ...field]));
     for (let i = 0; i < end; i++) if (run.kind(i) === 'send' && (run.arrival[i] < 0 || run.arrival[i] >= end)) way.push(i);
     side.replaceChildren(...[
       run.play && html('button', {class: 'take', title: 'goes on from here, with a cluster that you can touch: t', onclick: takeOver}, 'Take over here'),
       html('h2', {}, `Nodes at ${ms(e.time[start])} ms`),
-      html('div', {class: 'wide'}, html('table', {}, html('thead', {}, html('tr', {}, html('td'), fields.map(f => html('th', {scope: 'col'}, run.fields[f])), logs.size > 0 && html('th', {scope: 'col'}, 'end of log'))), html('tbody', {}, ids.map(row)))),
+      html('div', {class: 'wide'}, html('table', {}, html('thead', {}, html('tr', {}, html('td'), fields.map(f => html('th', {scope: 'col'}, run.fields[f])), logs.size > 0 && html('th', {scope: 'col'}, 'end of log'))), html('tbody', {}, (replicas.length ? replicas : ids).map(row)))),
       html('h2', {}, `${name(node)} at this step`),
       html('ul', {}, Array.from({length: end - start}, (_, k) => start + k).map(i => html('li', {class: marks.has(i) && 'bad'}, html('code', {}, run.kind(i)), ' ', told(i)))),
       own.length > 0 && html('h2', {}, fits ? 'State of every node' : `${name(node)} in full`),

@@ -14,10 +14,20 @@ static void say(struct event_words *w, uint8_t look, const char *verb, const cha
     text_format(w->says, sizeof w->says, *what ? "%s %s" : "%s", verb, what);
 }
 
+struct node_words words_node(const qrt_event *e, const uint8_t *roles) {
+    struct node_words node = {.role = roles[view_replica(e)]};
+    for (int g = 1; view_replica(e) != e->node && g <= SHARDS_MAX; g++)
+        node.leads = node.leads || (g != e->group && roles[e->node + g * VIEW_SHARD] == QRT_ROLE_LEADER);
+    return node;
+}
+
 void words_role(const qrt_event *e, uint8_t *roles) {
-    if (e->kind == QRT_KIND_ROLE) roles[e->node] = e->detail;
+    if (e->kind == QRT_KIND_CRASH && e->node < VIEW_SHARD)
+        for (int g = 1; g <= SHARDS_MAX; g++) roles[e->node + g * VIEW_SHARD] = QRT_ROLE_NONE;
     if (e->kind == QRT_KIND_CRASH) roles[e->node] = ROLE_DOWN;
-    if (e->kind == QRT_KIND_START) roles[e->node] = QRT_ROLE_NONE;
+    if (e->kind != QRT_KIND_ROLE && e->kind != QRT_KIND_START) return;
+    roles[view_replica(e)] = e->kind == QRT_KIND_ROLE ? e->detail : QRT_ROLE_NONE;
+    roles[e->node] = words_node(e, roles).leads ? QRT_ROLE_LEADER : roles[view_replica(e)];
 }
 
 void words_quote(struct bytes value, char *out, size_t size) {
@@ -43,8 +53,8 @@ static void say_role(const qrt_event *e, const struct node_words *node, const ch
 }
 
 static bool continues(const qrt_event *e, const qrt_event *next) {
-    return next && next->kind == QRT_KIND_APPEND && next->node == e->node && next->time == e->time &&
-           next->index == e->index + 1;
+    return next && next->kind == QRT_KIND_APPEND && next->node == e->node && next->group == e->group &&
+           next->time == e->time && next->index == e->index + 1;
 }
 
 static void say_append(const struct trace *t, uint64_t number, const qrt_event *e, struct event_words *w) {
@@ -216,6 +226,7 @@ void words_of(const struct view_run *run, const struct trace *t, uint64_t number
         say_append(t, number, e, w);
     else if (!say_own(run->words, e, peer, w))
         say_other(run, e, peer, index, w);
+    if (node->leads && w->life) w->life = LIFE_LEADS;
     size_t used = strlen(w->says);
     if (e->group && used) text_format(w->says + used, sizeof w->says - used, ", shard %u", e->group);
 }

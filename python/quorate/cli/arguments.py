@@ -142,6 +142,7 @@ def _campaign(sub: Parser) -> None:
     sub.add_argument(
         "--damage", action="store_true", help="also draw damaged disks, if the protocol tolerates a lost disk"
     )
+    sub.add_argument("--transactions", metavar="KIND", help="with shards: bank, list-append or none")
     sub.add_argument("--save", metavar="DIR", default=".", help="folder for failing runs (default: here)")
     _option(
         sub, "option of the clusters, instead of a drawn one; if repeated, each seed draws one of the values"

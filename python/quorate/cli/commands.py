@@ -46,6 +46,7 @@ def campaign(arguments: argparse.Namespace) -> int:
     fields.update(plan=plan, outside=arguments.outside or None, damage=arguments.damage or None)
     fields.update(changes=arguments.changes or None)
     fields["options"] = _option_values(arguments.option) or None
+    fields["workload"] = arguments.transactions and {"transactions": arguments.transactions}
     own = None
     if arguments.property or ".py" in arguments.protocol:
         from quorate.cli.scripts import load_own

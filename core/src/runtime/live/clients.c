@@ -142,7 +142,7 @@ static void add_client(struct live_clients *all, struct order *o) {
     }
     struct live_client *c = &all->clients[place];
     if (l->site->remote) client_meet(c->client, l->members); /* not to begin with one who has left */
-    c->manual = o->workload == NULL;
+    c->manual = o->workload == NULL || o->workload->sweeps;  /* neither is ever done */
     struct client_io io = input_begin(all, c, o->time);
     client_start(c->client, &io);
     input_end(all, c);

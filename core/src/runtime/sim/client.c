@@ -80,7 +80,7 @@ uint16_t sim_client_add(struct sim *s, const struct workload *w, uint64_t operat
         client_renew(s->clients[place].client, &config);
     }
     struct sim_client *c = &s->clients[place];
-    c->manual = w == NULL;
+    c->manual = w == NULL || w->sweeps; /* neither is ever done */
     struct client_io io = io_of(s, c);
     client_start(c->client, &io);
     carry_out(s, c);
