@@ -80,14 +80,16 @@ def test_a_shard_without_its_majority_is_not_rebuilt():
         assert members(c)[0] == [2, 3, 4] and read(c.client()) == KEYS
 
 
-def test_a_learner_that_dies_is_replaced_too():
+@pytest.mark.parametrize("fault", ["crash", "fill"])
+def test_a_learner_that_fails_is_replaced_too(fault):
     with cluster() as c:
         c.crash(2)
         while not c.status().shards[0]["learners"]:
             c.run("1ms")
-        c.crash(4)
+        c.apply(q.Plan().at(0, fault, node=4))
         c.run_until("replicated")
-        assert set(held(c)) == {1, 3, 5, 6} and c.check().ok
+        assert members(c)[0] in ([1, 3, 5], [1, 3, 6])
+        assert c.check().ok
 
 
 @pytest.mark.parametrize("how", [{}, {"read": "stale"}])
@@ -168,6 +170,25 @@ def test_live(transport, tmp_path):
     ]:
         with pytest.raises(q.QuorateError, match=says):
             cluster(**options | other)
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_idle_shards_do_not_keep_the_log_files_of_a_busy_one(protocol):
+    with q.Cluster(protocol, nodes=3, shards=3, seed=3, snapshot_threshold=30) as c:
+        c.wait_leader()
+        client = c.client()
+        for key in ("a", "b", "c", "d"):
+            client.put(key, "1")
+        for _ in range(400):
+            client.put("hot", "x" * 4000)
+        saved = Counter(
+            e.text.split("shard ")[1][0] for e in c.trace if e.kind == "checkpoint" and e.node == 1
+        )
+        assert sorted(saved.values())[:2] == [1, 1], "each idle shard has taken one checkpoint"
+        c.crash("all")
+        c.restart("all")
+        c.wait_leader()
+        assert [client.get(key) for key in "abcd"] == ["1"] * 4 and c.check().ok
 
 
 def test_placements():

@@ -474,7 +474,8 @@ static void work_take_time(struct client *c, const struct client_io *io) {
 }
 
 static void work_begin(struct client *c, struct client_io *io) {
-    struct workload_draw draw = {0};
+    struct workload_draw draw; /* large, and written before it is read */
+    draw.command = (struct command){0};
     uint8_t kind = c->mover ? work_move(c) : work_draw(c, &draw);
     work_take_time(c, io);
     operation_begin(c, io, kind, &draw.command, io->now + c->timeout_ns);

@@ -536,6 +536,7 @@ static void save(struct host *h, struct instance *in, const struct effect *e, st
                  struct image *image) {
     struct error error = {0};
     struct blob *taken = NULL;
+    bool own = e->kind == FX_CHECKPOINT, lags = in->group && h->store && store_laggard(h->store) == in->group;
     struct store_saver saver = {image ? image_take : NULL, image, saving_ended, h};
     buffer_clear(&in->checkpoint_meta);
     buffer_append(&in->checkpoint_meta, meta.data, meta.size);
@@ -546,7 +547,8 @@ static void save(struct host *h, struct instance *in, const struct effect *e, st
         .term = e->term,
         .meta = bytes_of(in->checkpoint_meta.data, in->checkpoint_meta.size),
         .blob = blob,
-        .from_log = e->kind == FX_CHECKPOINT, /* then the log still leads to it from the one before */
+        .from_log = own && !lags, /* then the log still leads to it from the one before */
+        .optional = own,
     };
     in->checkpoint_pending = true;
     if (h->config.inline_store) return;
@@ -583,6 +585,14 @@ void service_restore(struct host *h, struct instance *in, const struct effect *e
     save(h, in, e, meta, blob_ref(e->blob), NULL);
 }
 
+/* The shards of a node share its log files, so one that is idle would keep them all. */
+static void hurry_laggard(struct host *h) {
+    struct instance *in = host_instance(h, store_laggard(h->store));
+    struct event event = {.kind = EVENT_CHANGE, .mono = h->mono, .wall = h->wall};
+    event.as.change = &(struct wish){.what = CHANGE_CHECKPOINT};
+    if (in && !in->checkpoint_pending && !h->dying) driver_step(h, in, &event);
+}
+
 void service_checkpointed(struct host *h, struct instance *in) {
     struct store_checkpoint c = in->checkpoint;
     in->checkpoint_pending = false;
@@ -595,6 +605,7 @@ void service_checkpointed(struct host *h, struct instance *in) {
     event.as.checkpoint.blob = c.blob;
     driver_step(h, in, &event);
     blob_unref(&c.blob);
+    if (in->group && h->store && c.from_log) hurry_laggard(h);
 }
 
 void service_begin(const struct host *h, struct instance *in) {

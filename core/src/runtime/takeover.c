@@ -10,11 +10,11 @@ struct shard {
     uint64_t voters, learners;
     uint64_t ready;     /* nodes that run a replica which has caught up */
     uint64_t doubted;   /* nodes that a voter suspects */
-    uint64_t suspected; /* members that a majority of the voters suspect */
+    uint64_t suspected; /* members that a majority of the voters suspect, and learners that cannot store anything */
 };
 
 struct survey {
-    uint64_t running;
+    uint64_t roomy;                         /* nodes that run, and whose disk is not full */
     uint64_t suspects[SHARD_NODES_MAX + 1]; /* by node */
     uint8_t held[SHARD_NODES_MAX + 1];      /* replicas, by node */
     struct shard shards[SHARDS_MAX + 1];
@@ -61,16 +61,19 @@ static void survey_shard(struct survey *s, struct shard *g, const struct cluster
         if (2 * __builtin_popcountll(accusers(s, g->voters, node)) > __builtin_popcountll(g->voters))
             g->suspected |= shards_bit(node);
     }
+    g->suspected |= g->learners & ~s->roomy;
 }
 
 static void survey(struct survey *s, const struct cluster_seen *all, const struct mender_means *means, void *context) {
     struct cluster_seen seen;
+    struct node_report report;
     for (uint16_t i = 1; i <= all->nodes; i++) {
         uint64_t who[2] = {0};
         if (!all->node[i].up || all->node[i].paused) continue;
         means->suspects(context, i, who);
         s->suspects[i] = who[0];
-        s->running |= shards_bit(i);
+        means->report(context, i, &report);
+        if (!report.full) s->roomy |= shards_bit(i);
     }
     for (uint16_t group = 1; group <= all->groups; group++) {
         means->look(context, group, &seen);
@@ -96,7 +99,7 @@ static uint64_t overdue(struct takeover *t, const struct survey *s, int64_t now)
 /* Of the nodes that every voter trusts, the one with the fewest replicas; 0: there is none. */
 static uint16_t newcomer(const struct survey *s, const struct shard *g) {
     uint16_t best = 0;
-    for (uint64_t left = s->running & ~(g->voters | g->learners | g->doubted); left; left &= left - 1)
+    for (uint64_t left = s->roomy & ~(g->voters | g->learners | g->doubted); left; left &= left - 1)
         if (!best || s->held[first_of(left)] < s->held[best]) best = first_of(left);
     return best;
 }

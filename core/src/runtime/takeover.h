@@ -3,7 +3,7 @@
  * At each look, a shard whose leader is settled takes the first step that applies:
  *
  *   1. it has a voter too many        remove one: a voter that is away, else the one with the most replicas
- *   2. it has a learner               promote it when it has caught up; remove it if it is away itself
+ *   2. it has a learner               promote it when it has caught up; remove it if it is away itself, or its disk stays full
  *   3. a voter is away                add the node with the fewest replicas as a learner
  *   4. no shard has anything to do    the same, if a voter has two replicas more than that node; one shard at a time
  *

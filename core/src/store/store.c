@@ -53,6 +53,7 @@ struct store {
     size_t loaded_count, loaded_capacity;
     struct saving saving;
     bool memory_dirty;
+    uint16_t laggard;                                                 /* as of the last checkpoint */
     uint64_t skipped;                                                 /* checkpoints that found no room */
     void (*give)(void *context, const struct store_visitor *visitor); /* a memory store's recovery; NULL: nothing */
     void *give_context;
@@ -531,19 +532,26 @@ static bool checkpoint_last_of_group(const struct store *s, size_t i) {
 static qrt_status log_trim(struct store *s, struct error *e) {
     struct wal_floor *floors = mem_alloc(s->checkpoint_count * sizeof *floors);
     size_t count = 0;
+    uint64_t covered = 0; /* the busiest group needs no commit up to there */
     for (size_t i = 0; i < s->checkpoint_count; i++) {
         const struct checkpoint_file *f = &s->checkpoints[i];
         if (!checkpoint_last_of_group(s, i)) continue;
         if (f->from_log) {
             if (i == 0 || s->checkpoints[i - 1].group != f->group) continue;
             f--;
+            if (f->commit > covered) covered = f->commit;
         }
         if (f->damaged) continue;
         floors[count++] = (struct wal_floor){is_tombstone(f) ? UINT64_MAX : f->index, f->commit, f->group};
     }
     qrt_status status = count ? wal_trim(&s->wal, floors, count, e) : QRT_OK;
+    s->laggard = wal_laggard(&s->wal, floors, count, covered);
     free(floors);
     return status;
+}
+
+uint16_t store_laggard(const struct store *s) {
+    return s->laggard;
 }
 
 static qrt_status checkpoints_trim(struct store *s, uint16_t group, struct error *e) {
@@ -565,7 +573,7 @@ static qrt_status checkpoint_skip(struct store *s, struct error *e) {
 /* What has become of a checkpoint: behind a durable one goes what it supersedes. */
 static qrt_status checkpoint_done(struct store *s, const struct store_checkpoint *c, uint64_t commit,
                                   qrt_status written, struct error *e) {
-    if (written == QRT_EFULL && c->from_log) return checkpoint_skip(s, e);
+    if (written == QRT_EFULL && (c->from_log || c->optional)) return checkpoint_skip(s, e);
     if (written) return written;
     qrt_status status = checkpoint_enter(s, c, commit, e);
     if (!status) status = checkpoints_trim(s, c->group, e);

@@ -32,6 +32,8 @@ struct store_checkpoint {
     /* This store's log leads up to index: a snapshot of the node's own machine. False: it came from
      * elsewhere, so that an older checkpoint and the log cannot take its place when it is damaged. */
     bool from_log;
+    bool
+        optional; /* it stands alone only so that log files can go; without room it is left out, like one from the log */
 };
 
 /* Recovery hands out, for each group in ascending order, its newest sound checkpoint (if any) and then its
@@ -79,6 +81,9 @@ qrt_status store_flush(struct store *s, struct error *e);
  * every group are superseded, and older checkpoints but one. Flushes first. A checkpoint of the node's own log
  * (from_log) that finds no room on the disk is left out and counted: the log, which then stays, says the same. */
 qrt_status store_save(struct store *s, const struct store_checkpoint *c, struct error *e);
+/* A shard that writes so little that it keeps many log files which the others need no more; 0: there is none. A checkpoint of it that
+ * stands alone lets them go. */
+uint16_t store_laggard(const struct store *s);
 /* Deletes the records and checkpoints of a group other than 0, durably and all at once. Recovery shows a checkpoint of index 0
  * without a blob in their place. The group may be written to again. */
 qrt_status store_delete(struct store *s, uint16_t group, struct error *e);

@@ -308,6 +308,16 @@ qrt_status wal_trim(struct wal *w, const struct wal_floor *floors, size_t count,
     return status ? status : w->disk->class->sync_folder(w->disk, e);
 }
 
+#define LONG_LOG 6 /* files */
+
+uint16_t wal_laggard(const struct wal *w, const struct wal_floor *floors, size_t count, uint64_t covered) {
+    const struct wal_file *oldest = w->files;
+    if (w->file_count < LONG_LOG || w->files[w->file_count * 2 / 3 - 1].last > covered) return 0;
+    for (size_t i = 0; i < oldest->reach_count; i++)
+        if (!reach_superseded(oldest, &oldest->reach[i], floors, count)) return oldest->reach[i].group;
+    return 0;
+}
+
 static void add_names(struct buffer *names, const char *one, const char *other, uint64_t number) {
     char name[WAL_NAME_SIZE];
     wal_file_name(name, one, number);

@@ -139,6 +139,8 @@ bool wal_ids_room(struct wal *w, uint64_t end, qrt_status *status, struct error 
 void wal_names(const struct wal *w, struct buffer *names);
 /* Removes the oldest files while every record in them is superseded. */
 qrt_status wal_trim(struct wal *w, const struct wal_floor *floors, size_t count, struct error *e);
+/* After that: a group that keeps the oldest file, where most of a long log is older than the commit `covered`. 0: there is none. */
+uint16_t wal_laggard(const struct wal *w, const struct wal_floor *floors, size_t count, uint64_t covered);
 
 /* For wal.c and wal_scan.c. */
 void wal_file_name(char name[WAL_NAME_SIZE], const char *prefix, uint64_t number);
