@@ -1,5 +1,6 @@
 """Shards replace nodes that stay away, and give new nodes their share."""
 
+import re
 import runpy
 from collections import Counter
 from pathlib import Path
@@ -144,6 +145,22 @@ def test_a_replacement_continues_after_a_restart_of_all_nodes():
         c.restart("all")
         c.run_until("replicated")
         assert members(c)[0] == [1, 3, 4] and c.check().ok
+
+
+def test_reports_follow_the_new_members():
+    with cluster() as c:
+        c.crash(2)
+        c.run_until("replicated")
+        c.client().put("x", "1")
+        c.run("10s")
+        assert float(re.search(r"logs agreed ([\d.]+) %", str(c.check()))[1]) > 90
+        for node in (1, 3, 4):
+            c.crash(node)
+        with pytest.raises(q.WaitTimeout, match="shard 1, on n1, n3 and n4: 0 of 3 nodes are up"):
+            c.run_until("replicated", timeout=1)
+    with cluster(replace_after=0) as c, pytest.raises(q.WaitTimeout, match="a voter is down"):
+        c.crash(2)
+        c.run_until("replicated", timeout=1)
 
 
 def test_random_faults():

@@ -128,10 +128,11 @@ struct scene {
 /* ---- groups and members: made when they are first heard of ---- */
 
 static void group_reach(const struct logs *logs, struct group *g, uint16_t node) {
-    if (node < g->member_count) return;
+    size_t known = g->member_count;
+    if (node < known) return;
     g->members = mem_reach(g->members, &g->member_count, &g->member_capacity, (size_t)node + 1, sizeof *g->members);
     for (uint16_t i = 0; i < logs->config->member_count; i++)
-        if (g->configured[i] < g->member_count) g->members[g->configured[i]].counts = true;
+        if (g->configured[i] >= known && g->configured[i] < g->member_count) g->members[g->configured[i]].counts = true;
 }
 
 static void group_begin(struct logs *logs, struct group *g) {
@@ -343,9 +344,25 @@ static void commit_majorities(struct scene *s) {
                   s->event->node, s->event->index, s->event->term);
 }
 
+/* For the measure of agreement, the node that replaces a member of a shard counts in its place. */
+static void count_successor(struct scene *s, uint64_t voters) {
+    struct group *g = s->group;
+    struct member *old = NULL, *fresh = NULL;
+    for (size_t i = 1; i < g->member_count && i <= 64; i++) {
+        bool votes = voters >> (i - 1) & 1;
+        if (g->members[i].counts && !votes) old = &g->members[i];
+        if (!g->members[i].counts && votes) fresh = &g->members[i];
+    }
+    if (!old || !fresh) return;
+    agreement_change(&g->agreement, &s->logs->clock, old->value, fresh->value, s->event->time);
+    old->counts = false;
+    fresh->counts = true;
+}
+
 static void on_members(struct scene *s) {
     s->member->voters[0] = s->event->link;
     s->member->voters[1] = s->event->value;
+    if (s->event->group && member_leads(s->member)) count_successor(s, s->event->link);
 }
 
 /* Counts generously: every index that a member ever acknowledged, to whomever. A quorum that is too small is

@@ -286,7 +286,10 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
     } else if (condition->kind == CONDITION_LEADER) {
         say_leader_missing(c, why, sizeof why);
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s", text, why);
-    } else if (!c->class->leader(c->runtime)) {
+    } else if (condition->kind == CONDITION_REPLICATED && cluster_no_leader(c, why, sizeof why)) {
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: a voter is down, or a replica is still being built",
+                  text);
+    } else if (condition->kind == CONDITION_REPLICATED || !c->class->leader(c->runtime)) {
         cluster_no_leader(c, why, sizeof why);
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s%s", text, cluster_missing(c), why);
     } else if (condition->kind == CONDITION_SETTLED) {

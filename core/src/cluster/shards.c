@@ -86,6 +86,8 @@ static const struct protocol_status *changed_members(const struct cluster_seen *
 
 static uint16_t voters_of(const struct cluster *c, uint16_t group, const struct cluster_seen *seen, uint16_t *nodes) {
     const struct protocol_status *s = changed_members(seen);
+    if (!seen_leader(seen) && seen->announced.version > (s ? s->last : 0))
+        return shards_list(seen->announced.nodes, nodes);
     return s ? shards_list(s->voting, nodes) : shards_members(&c->config.shards, group, nodes);
 }
 

@@ -24,6 +24,9 @@ struct shard_nodes {
     uint64_t nodes;   /* bit i - 1: node i */
 };
 
+static inline void shards_keep_newer(struct shard_nodes *known, struct shard_nodes other) {
+    if (other.version > known->version) *known = other;
+}
 static inline uint64_t shards_bit(uint16_t node) {
     return UINT64_C(1) << (node - 1);
 }

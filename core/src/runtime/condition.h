@@ -21,6 +21,7 @@
 
 #include "fault/plan.h"
 #include "protocol/protocol.h"
+#include "protocol/shards.h"
 
 enum condition_kind {
     CONDITION_NONE = 0,
@@ -56,10 +57,11 @@ struct node_seen {
     struct protocol_status status; /* applied: by its state machine */
 };
 
-struct cluster_seen {                         /* what a runtime shows of its nodes, at one instant */
-    uint16_t nodes, overseers;                /* overseers: the last ones, see struct protocol */
-    uint16_t groups;                          /* how many there are, 0: one, whose number is 0 */
-    uint16_t replicas;                        /* of each group, where groups replace their members; else 0 */
+struct cluster_seen {             /* what a runtime shows of its nodes, at one instant */
+    uint16_t nodes, overseers;    /* overseers: the last ones, see struct protocol */
+    uint16_t groups;              /* how many there are, 0: one, whose number is 0 */
+    uint16_t replicas;            /* of each group, where groups replace their members; else 0 */
+    struct shard_nodes announced; /* then: the newest announcement of the group that any node has, up or down */
     struct node_seen node[SIM_NODES_MAX + 1]; /* [1..nodes] */
 };
 

@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "node/opening.h"
+#include "node/replicas.h"
 #include "runtime/live/load.h"
 #include "runtime/live/site.h"
 #include "runtime/vitals.h"
@@ -282,6 +283,8 @@ static bool show(const struct live_node *n, struct node_view *v) {
 static bool show_shards(const struct live_node *n, struct shown *shown) {
     bool news = false;
     if (n->host.up) shown->groups = 0;
+    for (uint16_t group = 1; n->host.news && group <= n->host.config.shards.count; group++)
+        shards_keep_newer(&shown->announced[group], n->host.news[group].members);
     for (uint16_t i = 0; i < n->host.instance_count && n->host.up; i++) {
         const struct instance *in = &n->host.instances[i];
         struct protocol_status *now = &shown->shards[in->group], before = *now;

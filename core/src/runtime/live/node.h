@@ -30,6 +30,7 @@ struct shown {
     bool lagging;                                  /* wiped or damaged, and not yet caught up */
     bool armed;                                    /* a crash waits for its effect */
     struct protocol_status shards[SHARDS_MAX + 1]; /* by group, of a sharded cluster, where it is a member */
+    struct shard_nodes announced[SHARDS_MAX + 1];  /* by group: node/replicas.h */
     uint64_t groups;                               /* that it has: bit i - 1 is group i */
     uint16_t slots[SHARDS_MAX + 1];                /* that the group serves */
     /* Its disk, ns: when the sync under way began (0: none is), what the latest took as a mean, when the last ended. */

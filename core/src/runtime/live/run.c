@@ -17,6 +17,7 @@ void live_look(void *runtime, uint16_t group, struct cluster_seen *out) {
     const struct shards *shards = &l->config.shards;
     out->groups = shards->count;
     out->replicas = shards->change ? shards->replicas : 0;
+    out->announced = (struct shard_nodes){0};
     out->nodes = live_there(l);
     out->overseers = protocol_overseers(l->config.protocol);
     for (uint16_t i = 1; i <= out->nodes; i++) {
@@ -26,6 +27,7 @@ void live_look(void *runtime, uint16_t group, struct cluster_seen *out) {
         bool elsewhere = group && !(shards->change ? shown->groups >> (group - 1) & 1 : shards_has(shards, group, i));
         out->node[i] = (struct node_seen){v->up, v->paused, elsewhere, shown->armed, shown->slots[group], v->status};
         if (group) out->node[i].status = v->up && !elsewhere ? shown->shards[group] : (struct protocol_status){0};
+        if (shards->change) shards_keep_newer(&out->announced, shown->announced[group]);
         pthread_mutex_unlock(&shown->mutex);
     }
     if (l->site->leader) see_leader(out, l->site->leader(l));

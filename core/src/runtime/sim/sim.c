@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/stopwatch.h"
+#include "node/replicas.h"
 
 uint32_t slot_new(struct sim *s) {
     uint32_t slot = s->slot_count++;
@@ -95,6 +96,9 @@ void sim_look(void *runtime, uint16_t group, struct cluster_seen *out) {
     const struct sim *s = runtime;
     out->groups = s->config.shards.count;
     out->replicas = s->config.shards.change ? s->config.shards.replicas : 0;
+    out->announced = (struct shard_nodes){0};
+    for (uint16_t i = 1; out->replicas && i <= s->config.options.nodes; i++)
+        shards_keep_newer(&out->announced, s->nodes[i].host.news[group].members);
     out->nodes = (uint16_t)s->config.options.nodes;
     out->overseers = protocol_overseers(s->config.protocol);
     for (uint16_t i = 1; i <= out->nodes; i++) {
