@@ -1019,14 +1019,14 @@ QRT_API const char *qrt_compare(const char *spec_json);
 
 /* Tries every order of messages, timeouts, crashes and proposals within bounds, with the protocol's real code. spec:
  * {"protocol": "paxos", "proposals": ["a", "b"], "nodes": 3, "crashes": 0, "timeouts": 0, "bug": name, "memory": bytes (1 GiB),
- * "seconds": 0 (no limit), option: value, ..}; the first two are required. Thread-local. The first violation ends it:
+ * "seconds": 0 (no limit), "early_timeouts": false, option: value, ..}: docs/explore.md. Thread-local. The first violation ends it:
  *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, or SIGINT came
  *   complete, states, distinct, depth (no shorter run violates a property), memory, seconds, properties: {name: verdict}
  *   steps: the shortest run to the violation, [{"says", "then": [texts]}]; text: all of this in words */
 QRT_API const char *qrt_explore(const char *spec_json);
 
 typedef struct qrt_bench qrt_bench;
-/* name: a group (sim, costs, paxos, store, checkpoint, live, large, place, detect, check), or the name of one result. */
+/* name: a group (sim, costs, paxos, store, checkpoint, live, large, place, detect, check, explore), or the name of one result. */
 QRT_API qrt_status qrt_bench_new(qrt_bench **out, const char *name);
 QRT_API void qrt_bench_free(qrt_bench **b);
 /* One measurement in each call; QRT_MORE until all are made. If your program handles SIGINT, the signal ends the call

@@ -12,7 +12,7 @@ COLUMNS = ("name", "value", "unit", "baseline", "ratio", "note")
 
 def bench(name: str = "sim") -> Table:
     """Runs a benchmark: a group ("sim", "paxos", "store", "checkpoint", "live", "large", "failover", "place",
-    "detect", "check") or one result, such as "schedule/64".
+    "detect", "check", "explore") or one result, such as "schedule/64".
 
     Returns a table: name, value and its unit, baseline, ratio of the two, note. Raises NotFoundError.
     """

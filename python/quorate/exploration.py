@@ -41,22 +41,24 @@ class Exploration(Report, kind="text"):
 def explore(
     protocol: str,
     *,
-    proposals: Iterable[str],
+    proposals: Iterable[str] = (),
     nodes: int = 3,
     crashes: int = 0,
     timeouts: int = 0,
+    early_timeouts: bool = False,
     bug: str | None = None,
     memory: int = 1 << 30,
     seconds: float = 0,
     **options: Any,
 ) -> Exploration:
     """Tries every order in which messages, proposals, crashes and timeouts can meet, with the protocol's real
-    code. Any message may be late, lost or repeated.
+    code: paxos, 2pc, 3pc or raft. Any message may be late, lost or repeated. In 3pc, a timer fires only when
+    no message is under way, unless `early_timeouts` is set.
 
-    The first proposal is made at n1, the second at n2, and so on. At most `crashes` nodes crash and restart,
-    and at most `timeouts` timers fire. `memory` (bytes) and `seconds` (0: no limit) are budgets. `options`:
-    those of the protocol that decide an outcome. Raises UnsupportedError for a protocol that cannot be
-    explored, OptionError, RangeError.
+    The first proposal is made at n1, the second at n2, and so on; in raft, at any leader. At most `crashes`
+    nodes crash and restart, and at most `timeouts` timers fire. `memory` (bytes) and `seconds` (0: no limit)
+    are budgets. `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
+    protocol that cannot be explored, OptionError, RangeError.
     """
     spec = {
         "protocol": protocol,
@@ -64,6 +66,7 @@ def explore(
         "nodes": nodes,
         "crashes": crashes,
         "timeouts": timeouts,
+        "early_timeouts": early_timeouts,
         "bug": bug,
         "memory": memory,
         "seconds": seconds,

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "explore/explore.h"
 #include "explore/search.h"
 
@@ -38,7 +39,7 @@ static void test_paxos_holds_in_every_order(void **state) {
     json_t *verdict, *one = found("{\"protocol\": \"paxos\", \"proposals\": [\"a\"]}");
     json_t *two = found("{\"protocol\": \"paxos\", \"proposals\": [\"a\", \"b\"], \"crashes\": 1}");
     assert_int_equal(number(one, "distinct"), 98);
-    assert_int_equal(number(two, "distinct"), 157651);
+    assert_int_equal(number(two, "distinct"), 543434);
     assert_true(json_is_true(json_object_get(two, "complete")));
     assert_int_equal(json_object_size(json_object_get(two, "properties")), 4);
     json_object_foreach(json_object_get(two, "properties"), name, verdict)
@@ -70,6 +71,60 @@ static void test_published_bugs_are_found_by_the_shortest_run(void **state) {
     }
 }
 
+/* The same of JSON that is written with single quotes. */
+static json_t *found_by(const char *most, const char *part) {
+    char spec[200];
+    text_format(spec, sizeof spec, "{%s%s}", most, part);
+    for (char *c = spec; *c; c++) *c = *c == '\'' ? '"' : *c;
+    return found(spec);
+}
+
+static void holds(const char *spec, const char *more, long long distinct) {
+    json_t *root = found_by(spec, more);
+    assert_string_equal(text(root, "verdict"), "ok");
+    assert_int_equal(number(root, "distinct"), distinct);
+    json_decref(root);
+}
+
+static void violates(const char *spec, const char *more, const char *property, size_t steps) {
+    json_t *root = found_by(spec, more);
+    assert_string_equal(text(json_object_get(root, "properties"), property), "violated");
+    assert_int_equal(json_array_size(json_object_get(root, "steps")), steps);
+    json_decref(root);
+}
+
+/* Every form of two-phase commit is atomic, whoever votes no, crashes or times out. A commit that is sent before it is durable shows
+ * only if a crash loses a write. */
+static void test_two_phase_commit(void **state) {
+    (void)state;
+    const char *spec = "'protocol': '2pc', 'proposals': ['a'], 'crashes': 1, 'timeouts': 2, ";
+    holds(spec, "'form': 'presumed-nothing'", 10152);
+    holds(spec, "'form': 'presumed-abort'", 4436);
+    holds(spec, "'form': 'participant-initiated'", 3742);
+    holds(spec, "'form': 'presumed-commit'", 12789);
+    violates(spec, "'bug': 'refuse-after-yes'", "atomicity", 6);
+    violates(spec, "'bug': 'commit-before-decision-durable'", "atomicity", 7);
+}
+
+/* Three-phase commit is atomic if silence means a crash, and only then (Skeen 1982). */
+static void test_three_phase_commit_needs_its_bound_on_delays(void **state) {
+    (void)state;
+    const char *spec = "'protocol': '3pc', 'proposals': ['a'], 'timeouts': 3, ";
+    holds(spec, "'crashes': 0", 7480);
+    holds(spec, "'crashes': 2, 'nodes': 2", 32810);
+    violates(spec, "'early_timeouts': true", "atomicity", 8);
+}
+
+static void test_raft(void **state) {
+    (void)state;
+    const char *spec = "'protocol': 'raft', 'timeouts': 2, ";
+    holds(spec, "'crashes': 1", 28016);
+    holds(spec, "'proposals': ['a']", 160714);
+    violates(spec, "'crashes': 1, 'bug': 'vote-before-sync'", "durability", 3);
+    violates(spec, "'bug': 'step-down-clears-vote'", "durability", 8);
+    violates(spec, "'proposals': ['a'], 'bug': 'late-heartbeat-truncates'", "committed-never-truncated", 9);
+}
+
 /* What was not tried is not in order. */
 static void test_a_spent_budget_is_no_verdict(void **state) {
     (void)state;
@@ -86,16 +141,38 @@ static void test_a_spent_budget_is_no_verdict(void **state) {
 
 enum { WALKS = 400, WALK_STEPS = 30, KEPT = 4096 };
 
-/* One input for a node: a message that some order brings about, or a timeout. What the node then sends and is like, as text. */
-static void react(const struct nodes *n, void *state, uint16_t node, uint64_t draw, struct buffer *out) {
-    struct outbox box = {.node = node};
+static const uint16_t members[] = {1, 2, 3};
+
+/* Searches with three nodes, and returns the protocol's options, for free(). */
+static void *search_with(struct search *s, const struct protocol *p, uint64_t bugs) {
+    static const struct bytes proposals[] = {{(const uint8_t *)"a", 1}, {(const uint8_t *)"b", 1}};
+    void *options = mem_zero(1, p->options_size);
+    struct error e = {0};
+    size_t fixed = 0;
+    while (p->untimed->fixed && p->untimed->fixed[fixed].name) fixed++;
+    assert_int_equal(option_read(&p->options, options, p->untimed->fixed, fixed, &e), QRT_OK);
+    s->node_count = 3;
+    nodes_init(&s->nodes, p,
+               &(struct protocol_config){.members = members, .member_count = 3, .options = options, .bugs = bugs},
+               proposals);
+    judges_init(&s->judges, &(struct check_config){.members = members, .member_count = 3, .judged_by = p->judged_by});
+    search_run(s);
+    return options;
+}
+
+/* One input for n2: a message that some order brings about, a proposal, or a timeout. What the node then sends and is like. */
+static void react(const struct nodes *n, void *state, int64_t now, uint64_t draw, struct buffer *out) {
+    struct outbox box = {.node = 2};
     struct message m;
     struct event e = {.kind = EVENT_TIMER, .as.timer.id = 1};
     const struct parcel *p = &n->parcels[draw % n->parcel_count];
-    if (p->to == node && wire_decode_unsealed(bytes_of(n->bytes.data + p->at, p->size), &m))
+    if (p->to == 2 && wire_decode_unsealed(bytes_of(n->bytes.data + p->at, p->size), &m))
         e = (struct event){.kind = EVENT_MESSAGE, .as.message = &m};
+    else if (draw >> 62 == 0 && !n->protocol->untimed->decides_once)
+        e = (struct event){.kind = EVENT_PROPOSE, .as.propose = {1, ENTRY_OPAQUE, .data = bytes_text("b")}};
     buffer_clear(out);
     for (size_t writes = 1; writes; writes--) {
+        e.mono = now;
         n->protocol->step(state, &e, &box);
         for (size_t i = 0; i < box.count; i++) {
             const struct effect *fx = &box.effects[i];
@@ -109,62 +186,93 @@ static void react(const struct nodes *n, void *state, uint16_t node, uint64_t dr
     outbox_free(&box);
 }
 
+/* How often a walk came to a state that was written like an earlier one. Each time, both must act alike. */
+static uint64_t compare_walks(const struct nodes *n) {
+    const struct protocol *p = n->protocol;
+    const int64_t hour = INT64_C(3600000000000);
+    void *kept[KEPT] = {0};
+    uint64_t hashes[KEPT], compared = 0;
+    struct buffer one = {0}, other = {0}, like = {0};
+    struct random r = random_stream(1, 0, RANDOM_BENCH);
+    for (int walk = 0; walk < WALKS; walk++) {
+        void *at = p->clone(n->places[1].live);
+        for (int i = 1; i <= WALK_STEPS; i++) {
+            react(n, at, i * hour, random_u64(&r), &one);
+            buffer_clear(&like);
+            p->untimed->save(at, &like);
+            uint64_t hash = hash_bytes(like.data, like.size, 0), draw = random_u64(&r);
+            void **place = &kept[hash % KEPT];
+            if (*place && hashes[hash % KEPT] == hash) {
+                void *a = p->clone(*place), *b = p->clone(at);
+                react(n, a, 100 * hour, draw, &one);
+                react(n, b, 100 * hour, draw, &other);
+                assert_int_equal(one.size, other.size);
+                assert_memory_equal(one.data, other.data, one.size);
+                p->destroy(a);
+                p->destroy(b);
+                compared++;
+            } else if (!*place) {
+                *place = p->clone(at);
+                hashes[hash % KEPT] = hash;
+            }
+        }
+        p->destroy(at);
+    }
+    for (size_t i = 0; i < KEPT; i++)
+        if (kept[i]) p->destroy(kept[i]);
+    buffer_free(&one);
+    buffer_free(&other);
+    buffer_free(&like);
+    return compared;
+}
+
 /* States of a node that its protocol writes alike do the same with the same input, however different their histories were. All that
  * the search leaves out rests on that. */
 static void test_states_that_are_written_alike_act_alike(void **state) {
     (void)state;
-    struct search s = {.bounds = {.proposals = 2, .timeouts = 1, .memory = 1 << 24}, .node_count = 3};
-    const uint16_t members[] = {1, 2, 3};
-    const struct bytes proposals[] = {bytes_text("a"), bytes_text("b")};
-    const struct protocol *paxos = protocol_find("paxos");
-    void *options = mem_zero(1, paxos->options_size), *kept[KEPT] = {0};
-    uint64_t hashes[KEPT], compared = 0;
-    struct buffer one = {0}, other = {0}, like = {0};
-    struct random r = random_stream(1, 0, RANDOM_BENCH);
-    option_defaults(&paxos->options, options);
-    nodes_init(&s.nodes, paxos, &(struct protocol_config){.members = members, .member_count = 3, .options = options},
-               proposals);
-    judges_init(&s.judges, &(struct check_config){.members = members, .member_count = 3, .judged_by = "consensus"});
-    search_run(&s);
-    for (int walk = 0; walk < WALKS; walk++) {
-        void *at = paxos->clone(s.nodes.places[1].live);
-        for (int i = 0; i < WALK_STEPS; i++) {
-            react(&s.nodes, at, 2, random_u64(&r), &one);
-            buffer_clear(&like);
-            paxos->untimed->save(at, &like);
-            uint64_t hash = hash_bytes(like.data, like.size, 0), draw = random_u64(&r);
-            void **place = &kept[hash % KEPT];
-            if (*place && hashes[hash % KEPT] == hash) {
-                void *a = paxos->clone(*place), *b = paxos->clone(at);
-                react(&s.nodes, a, 2, draw, &one);
-                react(&s.nodes, b, 2, draw, &other);
-                assert_int_equal(one.size, other.size);
-                assert_memory_equal(one.data, other.data, one.size);
-                paxos->destroy(a);
-                paxos->destroy(b);
-                compared++;
-            } else if (!*place) {
-                *place = paxos->clone(at);
-                hashes[hash % KEPT] = hash;
-            }
-        }
-        paxos->destroy(at);
+    const struct protocol *p;
+    for (size_t i = 0; (p = protocol_at(i)); i++) {
+        if (!p->untimed) continue;
+        struct search s = {.bounds = {.proposals = 2, .timeouts = p->untimed->decides_once ? 1 : 2, .memory = 1 << 24}};
+        void *options = search_with(&s, p, 0);
+        assert_true(compare_walks(&s.nodes) > 1000);
+        free(options);
+        search_free(&s);
     }
-    assert_true(compared > 1000);
-    for (size_t i = 0; i < KEPT; i++)
-        if (kept[i]) paxos->destroy(kept[i]);
-    buffer_free(&one);
-    buffer_free(&other);
-    buffer_free(&like);
-    free(options);
-    search_free(&s);
+}
+
+/* Symmetry and forgotten messages leave fewer states, and the same answer after as many steps. */
+static void test_reductions_change_no_answer(void **state) {
+    (void)state;
+    const struct protocol *raft = protocol_find("raft");
+    struct protocol plain = *raft;
+    struct protocol_untimed all = *raft->untimed;
+    all.symmetric = false;
+    all.ignores = NULL;
+    plain.untimed = &all;
+    for (uint64_t bugs = 0; bugs < 3; bugs++) { /* none, vote-before-sync, step-down-clears-vote */
+        struct search few = {.bounds = {.timeouts = 2, .crashes = bugs == 1, .memory = 1 << 30}}, many = few;
+        void *options[] = {search_with(&few, raft, bugs), search_with(&many, &plain, bugs)};
+        assert_int_equal(few.end, bugs ? SEARCH_VIOLATED : SEARCH_COMPLETE);
+        assert_int_equal(many.end, few.end);
+        assert_true(few.count < many.count);
+        if (bugs) assert_int_equal(few.depth, many.depth);
+        free(options[0]);
+        free(options[1]);
+        search_free(&few);
+        search_free(&many);
+    }
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_paxos_holds_in_every_order),
         cmocka_unit_test(test_published_bugs_are_found_by_the_shortest_run),
+        cmocka_unit_test(test_two_phase_commit),
+        cmocka_unit_test(test_three_phase_commit_needs_its_bound_on_delays),
+        cmocka_unit_test(test_raft),
         cmocka_unit_test(test_states_that_are_written_alike_act_alike),
+        cmocka_unit_test(test_reductions_change_no_answer),
         cmocka_unit_test(test_a_spent_budget_is_no_verdict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

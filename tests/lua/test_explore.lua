@@ -9,8 +9,11 @@ local broken = assert(q.explore { protocol = "paxos", proposals = { "a", "b" }, 
 assert(broken.verdict == "violated" and #broken.steps == 10)
 assert(broken.steps[1].says == 'n1 receives the proposal "a"')
 
+assert(q.explore { protocol = "raft", proposals = {}, timeouts = 2 }.verdict == "ok")
+assert(q.explore { protocol = "3pc", proposals = { "a" }, timeouts = 3, early_timeouts = true }.verdict == "violated")
+
 for wrong, spec in pairs { ["without a bound on them"] = { protocol = "paxos" },
-   ["cannot be explored"] = { protocol = "raft", proposals = { "a" } },
+   ["cannot be explored"] = { protocol = "bully", proposals = { "a" } },
    ["has no option 'runtime'"] = { protocol = "paxos", proposals = { "a" }, runtime = "live" } } do
    local done, made, why = pcall(q.explore, spec)
    assert(tostring(done and why or made):find(wrong, 1, true), tostring(done and why or made))

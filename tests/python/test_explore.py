@@ -24,6 +24,17 @@ def test_a_violation_is_told_step_by_step():
     assert result.steps[-1]["then"] == ['n1 decides "a" in instance 1, by ballot 2.n1']
 
 
+def test_a_lost_write_is_a_step():
+    result = q.explore("raft", timeouts=1, crashes=1, bug="vote-before-sync")
+    assert result.properties["durability"] == "violated"
+    assert "from n1; it crashes before its write is durable" in result.steps[1]["says"]
+
+
+def test_options_of_a_protocol_change_the_search():
+    both = [q.explore("2pc", proposals=["a"], timeouts=2, cooperative=asks) for asks in (False, True)]
+    assert both[0].ok and both[1].ok and both[0].distinct < both[1].distinct
+
+
 def test_only_proposers_receive_proposals():
     """With one proposer and a second value, both are its own: the second waits for the first's decision."""
     apart = {"nodes": 4, "acceptors": 3}
@@ -35,7 +46,11 @@ def test_only_proposers_receive_proposals():
     ("error", "says", "fields"),
     [
         (q.ArgumentError, "without a bound on them it would never end", {"proposals": []}),
-        (q.UnsupportedError, "raft cannot be explored: clocks", {"protocol": "raft"}),
+        (q.UnsupportedError, "bully cannot be explored: it has no untimed mode", {"protocol": "bully"}),
+        (q.RangeError, "nothing happens in raft without a timeout", {"protocol": "raft"}),
+        (q.OptionError, "has no option 'lease'", {"protocol": "raft", "timeouts": 1, "lease": "50ms"}),
+        (q.OptionError, "early_timeouts changes nothing for paxos", {"early_timeouts": True}),
+        (q.WrongTypeError, "must be true or false", {"protocol": "3pc", "early_timeouts": 1}),
         (q.NotFoundError, "did you mean 'paxos'", {"protocol": "paxoss"}),
         (q.NotFoundError, "has no bug 'x'", {"bug": "x"}),
         (q.OptionError, "has no option 'transport'", {"transport": "tcp"}),
@@ -57,3 +72,7 @@ def test_the_command(capsys: pytest.CaptureFixture[str]):
     assert main(["explore", "paxos", "a", "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["distinct"] == 98
     assert main(["explore", "paxos", "a", "b", "--timeouts", "1", "--memory", "4000000"]) == 3
+    assert main(["explore", "3pc", "a", "--timeouts", "3"]) == 0
+    assert "timers fire only when no message is under way" in capsys.readouterr().out
+    assert main(["explore", "3pc", "a", "--timeouts", "3", "--early-timeouts"]) == 1
+    assert main(["explore", "raft", "--timeouts", "1"]) == 0

@@ -196,8 +196,8 @@ static const struct bench_case cases[] = {
 };
 /* clang-format on */
 
-static const char *const groups[] = {"sim",  "costs", "paxos", "store",  "checkpoint",
-                                     "live", "large", "place", "detect", "check"};
+static const char *const groups[] = {"sim",   "costs", "paxos",  "store", "checkpoint", "live",
+                                     "large", "place", "detect", "check", "explore"};
 #define GROUPS (sizeof groups / sizeof *groups)
 
 /* What a round has freed serves the next one: the median is of a simulator at work, not of a kernel that clears pages
@@ -210,8 +210,8 @@ static void keep_memory(void) {
 }
 
 struct bench *bench_new(const char *name, struct error *e) {
-    static const struct bench_case *const tables[] = {cases, bench_checkpoint_cases, bench_live_cases, bench_data_cases,
-                                                      bench_check_cases};
+    static const struct bench_case *const tables[] = {
+        cases, bench_checkpoint_cases, bench_live_cases, bench_data_cases, bench_check_cases, bench_explore_cases};
     keep_memory();
     struct bench *b = mem_zero(1, sizeof *b);
     const char *known[BENCH_CASES_MAX];
@@ -225,9 +225,10 @@ struct bench *bench_new(const char *name, struct error *e) {
         }
     b->results = json_array();
     if (b->count) return b;
-    error_set(e, QRT_ENOTFOUND, "there is no benchmark '%s'%s", name,
-              option_hint(name, known, count,
-                          "; there are sim, costs, paxos, store, checkpoint, live, large, place, detect and check"));
+    error_set(
+        e, QRT_ENOTFOUND, "there is no benchmark '%s'%s", name,
+        option_hint(name, known, count,
+                    "; there are sim, costs, paxos, store, checkpoint, live, large, place, detect, check and explore"));
     bench_free(b);
     return NULL;
 }

@@ -25,8 +25,9 @@ struct bench_case {
     uint32_t bytes;    /* live: of a value, and it is measured in MB/s; 0: 128 */
 };
 
-/* Of checkpoint.c, live.c, data.c and check.c; each ends with one that has no name. */
-extern const struct bench_case bench_checkpoint_cases[], bench_live_cases[], bench_data_cases[], bench_check_cases[];
+/* Of checkpoint.c, live.c, data.c, check.c and explore.c; each ends with one that has no name. */
+extern const struct bench_case bench_checkpoint_cases[], bench_live_cases[], bench_data_cases[], bench_check_cases[],
+    bench_explore_cases[];
 
 static inline double per_second(uint64_t count, int64_t ns) {
     return (double)count * 1e9 / (double)(ns > 0 ? ns : 1);

@@ -321,6 +321,24 @@ static void atomic_measure(const void *state, int64_t now, struct agreement_meas
     m->of = "decisions";
 }
 
+/* Transactions by ascending id, so that it does not matter which began first. */
+static void atomic_save(const void *state, struct buffer *out) {
+    const struct atomic *a = state;
+    for (size_t rank = 0; rank < a->count; rank++) {
+        for (size_t i = 0; i < a->count; i++) {
+            const struct seen *t = &a->list[i];
+            size_t lower = 0;
+            for (size_t k = 0; k < a->count; k++) lower += a->list[k].id < t->id;
+            if (lower != rank) continue;
+            const uint64_t facts[] = {t->id, t->wanted, t->refuser != 0, t->outcome,
+                                      t->wanted && a->trouble > t->number};
+            buffer_append(out, facts, sizeof facts);
+            for (const struct seen_part *p = &a->parts[i * a->stride]; p < &a->parts[(i + 1) * a->stride]; p++)
+                buffer_append(out, (const uint8_t[]){p->part.vote, p->part.decision}, 2);
+        }
+    }
+}
+
 const struct checker atomic_checker = {
     .name = "atomic-commit",
     .kinds = KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(TIMER) | KIND(DROP) | KIND(REJECT) | KIND(FAULT) |
@@ -332,6 +350,7 @@ const struct checker atomic_checker = {
     .clone = atomic_clone,
     .event = atomic_event,
     .measure = atomic_measure,
+    .save = atomic_save,
 };
 
 bool atomic_counts_of(const struct checkers *c, struct atomic_counts *counts) {

@@ -192,6 +192,15 @@ size_t checkers_violations(const void *checkers) {
     return violated;
 }
 
+bool checkers_save(const struct checkers *c, struct buffer *out) {
+    for (size_t i = 0; i < CHECKERS; i++) {
+        if (!c->states[i]) continue;
+        if (!registry[i]->save) return false;
+        registry[i]->save(c->states[i], out);
+    }
+    return true;
+}
+
 bool checkers_measure(const struct checkers *c, int64_t now, struct agreement_measure *m) {
     *m = (struct agreement_measure){.consensus_at = -1, .first_inconsistent = -1};
     for (size_t i = 0; i < CHECKERS; i++) {

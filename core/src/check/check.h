@@ -84,6 +84,8 @@ struct trace_sink checkers_sink(struct checkers *c);
 const struct property *checkers_properties(const struct checkers *c, size_t *count);
 bool checkers_violated(const struct checkers *c); /* cheap, as is the next */
 size_t checkers_violations(const void *checkers); /* how many properties are violated */
+/* Appends what later verdicts depend on. Equal bytes: the same events are judged alike from here on. False: a checker cannot tell. */
+bool checkers_save(const struct checkers *c, struct buffer *out);
 /* False when nothing that judges here knows the replicated values. */
 bool checkers_measure(const struct checkers *c, int64_t now, struct agreement_measure *m);
 /* As JSON, when all had the same and when not, of the events that the trace holds; see qrt_trace_agreement. */

@@ -40,6 +40,7 @@ struct checker {
     void (*event)(void *state, struct judge *j, const qrt_event *e);
     /* How far the members agreed, of a checker that knows the replicated values; else NULL. */
     void (*measure)(const void *state, int64_t now, struct agreement_measure *m);
+    void (*save)(const void *state, struct buffer *out); /* see checkers_save; may be NULL */
 };
 
 /* The state of that checker in this run; NULL: it does not judge it. */

@@ -32,6 +32,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "base/memory.h"
 #include "check/agreement.h"
 #include "check/checker.h"
@@ -783,6 +784,56 @@ static void logs_measure(const void *state, int64_t now, struct agreement_measur
     m->of = "logs";
 }
 
+/* ---- what later verdicts depend on: entries by their hashes, as the numbers of records depend on the order of events ---- */
+
+static uint64_t hash_at(const struct group *g, struct log_place place) {
+    return place.index && place.record != LOG_TREE_UNKNOWN ? log_tree_at(&g->tree, place)->hash : place.index;
+}
+
+static void member_save(const struct group *g, const struct member *m, struct buffer *out) {
+    const uint64_t log[] = {hash_at(g, m->tip), hash_at(g, m->snapshot), m->term, m->commit, m->applied};
+    const uint64_t promises[] = {m->vote_term, m->vote_peer, m->acked, m->acked_term, m->told, m->forgot};
+    const uint64_t part[] = {m->role == QRT_ROLE_LEADER ? m->led_term : 0, m->role == QRT_ROLE_RECOVERING,
+                             m->incarnation, m->voters[0], m->voters[1]};
+    buffer_append(out, log, sizeof log);
+    buffer_append(out, promises, sizeof promises);
+    buffer_append(out, part, sizeof part);
+}
+
+/* The records of an index, as a sum: in any order. */
+static uint64_t records_sum(const struct group *g, struct log_place place) {
+    uint64_t sum = 0;
+    do {
+        const struct log_record *r = log_tree_at(&g->tree, place);
+        uint64_t known = hash_fold(r->hash, (uint64_t)(r->parent != LOG_TREE_UNKNOWN) << 2 |
+                                                (uint64_t)r->term_known << 1 | r->applied);
+        sum += hash_fold(hash_fold(known, r->reply), r->decided ? decision_of(g, place)->term + 1 : 0);
+    } while (log_tree_next(&g->tree, &place));
+    return sum;
+}
+
+static void group_save(const struct group *g, struct buffer *out) {
+    const uint64_t counts[] = {g->appends, g->member_count, g->reigns.count, g->decision_count};
+    struct log_place place;
+    buffer_append(out, counts, sizeof counts);
+    for (size_t i = 1; i < g->member_count; i++) member_save(g, &g->members[i], out);
+    for (size_t i = 0; i < g->reigns.count; i++) {
+        const struct reign *r = &g->reigns.list[i];
+        buffer_append(out, (const uint64_t[]){r->term, hash_at(g, r->tip), r->incarnation, r->node}, 32);
+    }
+    for (size_t i = 1; i < g->decision_count; i++)
+        buffer_append(out, (const uint64_t[]){g->decisions[i].term, hash_at(g, g->decisions[i].end)}, 16);
+    for (uint64_t index = 1; log_tree_first(&g->tree, index, &place); index++)
+        buffer_append(out, &(const uint64_t){records_sum(g, place)}, 8);
+}
+
+/* Of short runs: the tree has forgotten nothing, and has no gap. */
+static void logs_save(const void *state, struct buffer *out) {
+    const struct logs *logs = state;
+    for (size_t i = 0; i < logs->group_count; i++)
+        if (logs->groups[i].tree.budget) group_save(&logs->groups[i], out);
+}
+
 const struct checker replicated_log_checker = {
     .name = "replicated-log",
     .kinds = KIND(START) | KIND(CRASH) | KIND(TERM) | KIND(ROLE) | KIND(VOTE) | KIND(APPEND) | KIND(TRUNCATE) |
@@ -795,4 +846,5 @@ const struct checker replicated_log_checker = {
     .clone = logs_clone,
     .event = logs_event,
     .measure = logs_measure,
+    .save = logs_save,
 };

@@ -14,6 +14,7 @@
 
 #define OPTIONS_MAX 16
 #define VALUE_MAX 64
+#define TOLD (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT))
 #define MEMORY_DEFAULT (UINT64_C(1) << 30)
 
 struct wanted {
@@ -38,8 +39,8 @@ static qrt_status refuse_protocol(struct wanted *w) {
     const char *known = buffer_text(&names);
     if (w->protocol)
         error_set(w->e, QRT_EUNSUPPORTED,
-                  "%s cannot be explored: clocks and random draws are a part of its state, so that no two states are "
-                  "equal; run a campaign of it, or explore one of: %s",
+                  "%s cannot be explored: it has no untimed mode, which says what its state is without clocks and "
+                  "random draws; run a campaign of it, or explore one of: %s",
                   w->protocol->name, known);
     else
         error_set(w->e, QRT_EINVAL, "an exploration needs the name of a protocol, one of: %s", known);
@@ -62,10 +63,12 @@ static qrt_status read_protocol(struct wanted *w) {
 static qrt_status read_proposals(struct wanted *w) {
     const json_t *list = json_object_get(w->root, "proposals");
     size_t count = json_array_size(list);
-    if (!count)
+    if (!count && !w->protocol->untimed->symmetric) /* there, timeouts alone make things happen */
         return error_set(w->e, QRT_EINVAL,
                          "an exploration needs a list of proposals, such as [\"a\", \"b\"]: without a bound on them it "
                          "would never end");
+    if (list && !json_is_array(list) && !(json_is_object(list) && !json_object_size(list))) /* Lua's empty table */
+        return error_set(w->e, QRT_ETYPE, "the proposals of an exploration are a list, such as [\"a\", \"b\"]");
     if (count > EXPLORE_PROPOSALS_MAX)
         return error_set(w->e, QRT_ERANGE, "an exploration has at most %d proposals, not %zu", EXPLORE_PROPOSALS_MAX,
                          count);
@@ -110,32 +113,55 @@ static qrt_status read_bounds(struct wanted *w) {
     return QRT_OK;
 }
 
+/* What does not go together, or would search nothing. */
+static qrt_status read_timeouts(struct wanted *w) {
+    const json_t *early = json_object_get(w->root, "early_timeouts");
+    if (early && !json_is_boolean(early))
+        return error_set(w->e, QRT_ETYPE, "early_timeouts of an exploration must be true or false");
+    w->bounds.early_timeouts = json_is_true(early);
+    if (w->bounds.early_timeouts && !w->protocol->model->synchrony)
+        return error_set(w->e, QRT_EOPTION,
+                         "early_timeouts changes nothing for %s: it assumes no bound on delays, so its timers always "
+                         "fire at any time; leave the option out",
+                         w->protocol->name);
+    if (!w->bounds.timeouts && !w->protocol->leaderless)
+        return error_set(w->e, QRT_ERANGE,
+                         "nothing happens in %s without a timeout, because no node starts an election; set timeouts to "
+                         "1 or more",
+                         w->protocol->name);
+    return QRT_OK;
+}
+
 static bool is_field(const char *name) {
     for (size_t i = 0; i < NUMBERS; i++)
         if (!strcmp(name, numbers[i].name)) return true;
-    return text_lists("protocol proposals bug", name);
+    return text_lists("protocol proposals bug early_timeouts", name);
 }
 
 /* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks and sockets, or
  * prefers one order among many. */
 static qrt_status read_options(struct wanted *w) {
-    const char *name, *taken = w->protocol->deployment->agreed;
+    const char *name, *taken = w->protocol->untimed->options;
     json_t *value;
     qrt_option given[OPTIONS_MAX];
     char texts[OPTIONS_MAX][24];
     size_t count = 0;
+    for (const qrt_option *fixed = w->protocol->untimed->fixed; fixed && fixed->name; fixed++) given[count++] = *fixed;
     json_object_foreach(w->root, name, value) {
         if (is_field(name)) continue;
         if (!text_lists(taken, name) || count == OPTIONS_MAX)
-            return error_set(
-                w->e, QRT_EOPTION,
-                "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
-                "threads; it takes protocol, nodes, proposals, crashes, timeouts, bug, memory, seconds, and "
-                "of %s's options: %s",
-                name, w->protocol->name, taken);
-        if (!json_is_string(value) && !json_is_integer(value))
-            return error_set(w->e, QRT_ETYPE, "%s of an exploration must be a whole number", name);
+            return error_set(w->e, QRT_EOPTION,
+                             "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
+                             "threads; it takes protocol, nodes, proposals, crashes, timeouts, early_timeouts, bug, "
+                             "memory, seconds, and "
+                             "of %s's options: %s",
+                             name, w->protocol->name, *taken ? taken : "none");
+        if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
+            return error_set(w->e, QRT_ETYPE, "%s of an exploration must be a whole number, a text, true or false",
+                             name);
         text_format(texts[count], sizeof texts[count], "%lld", (long long)json_integer_value(value));
+        if (json_is_boolean(value))
+            text_format(texts[count], sizeof texts[count], json_is_true(value) ? "true" : "false");
         given[count] = (qrt_option){name, json_is_string(value) ? json_string_value(value) : texts[count]};
         count++;
     }
@@ -149,7 +175,7 @@ static qrt_status read_wanted(struct wanted *w, struct bytes text) {
     w->root = text_to_json(text.data, text.size, JSON_REJECT_DUPLICATES, &wrong);
     if (!json_is_object(w->root)) return error_set(w->e, QRT_EPARSE, "what to explore must be a JSON object");
     qrt_status s = read_protocol(w);
-    if (s || (s = read_proposals(w)) || (s = read_bounds(w))) return s;
+    if (s || (s = read_proposals(w)) || (s = read_bounds(w)) || (s = read_timeouts(w))) return s;
     w->options = mem_zero(1, w->protocol->options_size);
     return read_options(w);
 }
@@ -185,7 +211,12 @@ static const struct bytes *proposal_of(const struct search *s, uint64_t hash) {
 static bool say_event(const struct search *s, const qrt_event *e, char *out, size_t size) {
     const struct bytes *value = proposal_of(s, e->value);
     char ballot[40];
-    if (e->kind != QRT_KIND_BALLOT && e->kind != QRT_KIND_DECIDE) return false;
+    if (e->kind == QRT_KIND_STATE && e->detail == QRT_TRANSACTION_PRECOMMITTED &&
+        s->nodes.protocol->untimed->refused_by) {
+        text_format(out, size, "n%u is precommitted", e->node);
+        return true;
+    }
+    if (!kind_in(e->kind, TOLD)) return false;
     if (e->kind == QRT_KIND_DECIDE && value) {
         trace_print_term(ballot, sizeof ballot, e->term, true);
         text_format(out, size, "n%u decides \"%.*s\" in instance %llu, by ballot %s", e->node, (int)value->size,
@@ -206,9 +237,10 @@ static json_t *steps_of(struct search *s, struct buffer *text) {
     struct step *path = s->end == SEARCH_VIOLATED ? search_path(s, s->last, &count) : NULL;
     for (size_t i = 0; i < count; i++) {
         json_t *then = json_array();
-        nodes_say(&s->nodes, path[i].action.node, path[i].action.input, says, sizeof says);
-        buffer_printf(text, "\n%3zu. %s", i + 1, says);
-        json_array_append_new(out, json_pack("{s:o, s:o}", "says", words_value(says), "then", then));
+        buffer_printf(text, "\n%3zu. ", i + 1);
+        size_t at = text->size;
+        nodes_say(&s->nodes, path[i].place, path[i].input, text);
+        json_array_append_new(out, json_pack("{s:o, s:o}", "says", words_value(buffer_text(text) + at), "then", then));
         for (uint32_t k = 0; k < path[i].event_count; k++) {
             if (!say_event(s, &s->nodes.events[path[i].event + k], says, sizeof says)) continue;
             buffer_printf(text, "\n       %s", says);
@@ -224,10 +256,14 @@ static void say_end(const struct wanted *w, const struct search *s, const char *
     static const char *const spent[] = {[SEARCH_MEMORY] = "the memory was used up",
                                         [SEARCH_TIME] = "the time was up",
                                         [SEARCH_INTERRUPTED] = "interrupted"};
-    buffer_printf(text, "%s with %llu node%s, %u proposal%s, at most %u crash%s and %u timeout%s\n", w->protocol->name,
+    buffer_printf(text, "%s with %llu node%s, %u proposal%s, at most %u crash%s and %u timeout%s", w->protocol->name,
                   (unsigned long long)w->nodes, w->nodes == 1 ? "" : "s", s->bounds.proposals,
                   s->bounds.proposals == 1 ? "" : "s", s->bounds.crashes, s->bounds.crashes == 1 ? "" : "es",
                   s->bounds.timeouts, s->bounds.timeouts == 1 ? "" : "s");
+    if (nodes_synchronous(&s->nodes))
+        buffer_printf(text, "; timers fire %s",
+                      s->bounds.early_timeouts ? "at any time" : "only when no message is under way");
+    buffer_printf(text, "\n");
     if (s->end == SEARCH_COMPLETE)
         buffer_printf(text, "complete: no order of events violates a property");
     else if (s->end == SEARCH_VIOLATED)
@@ -258,7 +294,7 @@ static void print_found(const struct wanted *w, struct search *s, double seconds
 static void run(const struct wanted *w, struct buffer *report) {
     struct search s = {.bounds = w->bounds, .node_count = (uint16_t)w->nodes};
     struct protocol_config config = {
-        .members = w->members, .member_count = s.node_count, .options = w->options, .bugs = w->bugs};
+        .members = w->members, .member_count = s.node_count, .options = w->options, .bugs = w->bugs, .untimed = true};
     struct check_config checks = {.members = w->members,
                                   .member_count = s.node_count,
                                   .fixed_members = true,

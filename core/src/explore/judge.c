@@ -1,6 +1,8 @@
 /* See judge.h.
  *
- * An account is in an order of its own: roles, proposals and ballots, as sets; then each node's starts and decisions, in the order in
+ * Where the checkers tell what they remember (checkers_save), that decides which lists are one account, and the first list stands for it.
+ *
+ * The checker of consensus does not. Its accounts are in an order of their own: roles, proposals and ballots, as sets; then each node's starts and decisions, in the order in
  * which the node made them. While nothing is violated, this order tells the checkers the same: each decision came after its proposal and
  * its quorum, and nodes do not disagree. */
 #include "explore/judge.h"
@@ -12,11 +14,19 @@
 
 #define KINDS (KIND(STATE) | KIND(PROPOSE) | KIND(BALLOT) | KIND(START) | KIND(DECIDE))
 
+struct fingerprint fingerprint_of(const void *data, size_t size) {
+    XXH128_hash_t h = XXH3_128bits(data, size);
+    return (struct fingerprint){h.low64, h.high64};
+}
+
 void judges_init(struct judges *j, const struct check_config *config) {
+    struct checkers *c = checkers_new(config);
     *j = (struct judges){.config = *config};
+    j->saves = checkers_save(c, &j->saved);
+    checkers_free(c);
     j->accounts = mem_grow(NULL, &j->account_capacity, 1, sizeof *j->accounts);
-    j->accounts[j->account_count++] = (struct account){0};
-    lookup_add(&j->accounts_by, 0, 0);
+    j->accounts[j->account_count++] = (struct account){.print = fingerprint_of("", 0)};
+    lookup_add(&j->accounts_by, j->accounts[0].print.low, 0);
 }
 
 void judges_free(struct judges *j) {
@@ -24,6 +34,7 @@ void judges_free(struct judges *j) {
     free(j->lists);
     free(j->accounts);
     free(j->made);
+    buffer_free(&j->saved);
     lookup_free(&j->events_by);
     lookup_free(&j->accounts_by);
     lookup_free(&j->made_by);
@@ -31,7 +42,7 @@ void judges_free(struct judges *j) {
 
 uint64_t judges_memory(const struct judges *j) {
     return j->list_capacity * sizeof *j->lists + j->account_capacity * sizeof *j->accounts +
-           j->made_capacity * sizeof *j->made;
+           j->made_capacity * sizeof *j->made + (j->made_by.size + j->accounts_by.size) * sizeof *j->made_by.slots;
 }
 
 static uint32_t event_of(struct judges *j, const qrt_event *e) {
@@ -91,26 +102,34 @@ static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
     list[count - 1] = event;
     struct checkers *c = judge(j, list, count);
     bool violated = checkers_violated(c);
+    buffer_clear(&j->saved);
+    if (!violated && j->saves) checkers_save(c, &j->saved);
+    if (!violated && !j->saves) count = arrange(j, list, count);
     checkers_free(c);
-    if (!violated) count = arrange(j, list, count);
-    uint64_t hash = count ? hash_bytes(list, count * sizeof *list, 0) : 0;
-    for (struct probe p = lookup_probe(&j->accounts_by, hash); lookup_next(&p);) {
-        const struct account *a = &j->accounts[p.place];
-        if (a->count == count && !memcmp(j->lists + a->at, list, count * sizeof *list)) return p.place;
-    }
+    struct fingerprint print = j->saves && !violated ? fingerprint_of(j->saved.data, j->saved.size)
+                                                     : fingerprint_of(list, count * sizeof *list);
+    for (struct probe p = lookup_probe(&j->accounts_by, print.low); lookup_next(&p);)
+        if (fingerprint_same(j->accounts[p.place].print, print)) return p.place;
     j->accounts = mem_grow(j->accounts, &j->account_capacity, j->account_count + 1, sizeof *j->accounts);
-    lookup_add(&j->accounts_by, hash, j->account_count);
-    j->accounts[j->account_count] = (struct account){(uint32_t)j->list_count, (uint32_t)count, violated};
+    lookup_add(&j->accounts_by, print.low, j->account_count);
+    j->accounts[j->account_count] = (struct account){print, (uint32_t)j->list_count, (uint32_t)count, violated};
     j->list_count += count;
     return (uint32_t)j->account_count++;
 }
 
-uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *e) {
-    bool starts = e->kind == QRT_KIND_START;
+/* What the checker of consensus reads of an event; false: nothing. */
+static bool narrow(qrt_event *e) {
     bool accepts = e->detail == QRT_BALLOT_ACCEPT || e->detail == QRT_BALLOT_ACCEPTED;
-    if (!kind_in(e->kind, KINDS) || (e->kind == QRT_KIND_BALLOT && !accepts)) return account;
-    qrt_event told = {.node = e->node, .kind = e->kind}; /* what the checkers read of it */
-    if (!starts) told.detail = e->detail, told.term = e->term, told.index = e->index, told.value = e->value;
+    if (!kind_in(e->kind, KINDS) || (e->kind == QRT_KIND_BALLOT && !accepts)) return false;
+    if (e->kind == QRT_KIND_START) *e = (qrt_event){.node = e->node, .kind = e->kind};
+    e->peer = 0;
+    e->link = 0;
+    return true;
+}
+
+uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *e) {
+    qrt_event told = *e;
+    if (!j->saves && !narrow(&told)) return account;
     uint32_t event = event_of(j, &told);
     uint64_t hash = hash_fold(account, event);
     for (struct probe p = lookup_probe(&j->made_by, hash); lookup_next(&p);)

@@ -1,11 +1,21 @@
-/* What the checkers must remember of the events so far. An account is a set of events that matter to them, so that orders which come to
- * the same are one account. Each account is judged once, by the checkers of check/, which see its events and nothing else. */
+/* What the checkers must remember of the events so far. An account is a list of events; lists that come to the same for the checkers
+ * are one account. Each account is judged once, by the checkers of check/, which see its events and nothing else. */
 #pragma once
 
 #include "base/lookup.h"
 #include "check/check.h"
 
+struct fingerprint {
+    uint64_t low, high;
+};
+
+struct fingerprint fingerprint_of(const void *data, size_t size);
+static inline bool fingerprint_same(struct fingerprint a, struct fingerprint b) {
+    return a.low == b.low && a.high == b.high;
+}
+
 struct account {
+    struct fingerprint print;
     uint32_t at, count; /* events, by number, in `lists` */
     bool violated;
 };
@@ -23,6 +33,8 @@ struct judges {
     size_t event_count, event_capacity, list_count, list_capacity, account_count, account_capacity, made_count,
         made_capacity;
     struct lookup events_by, accounts_by, made_by;
+    bool saves; /* the checkers tell what they remember */
+    struct buffer saved;
 };
 
 /* Account 0 is that of no event. The config's arrays outlive it. */

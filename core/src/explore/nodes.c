@@ -9,7 +9,8 @@
 #include "protocol/message.h"
 #include "trace/trace.h"
 
-#define PLACE_BYTES 8192u /* what the two states of a place take, with their shared parts */
+#define PLACE_BYTES 8192u                     /* what the two states of a place take, with their shared parts */
+#define LONG_WAIT_NS INT64_C(100000000000000) /* longer than any timeout */
 
 void nodes_free(struct nodes *n) {
     for (size_t i = 0; i < n->place_count; i++) {
@@ -61,6 +62,7 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     buffer_clear(&n->scratch);
     buffer_append(&n->scratch, &p->node, sizeof p->node);
     buffer_append(&n->scratch, &p->timers, sizeof p->timers);
+    buffer_append(&n->scratch, &p->down, sizeof p->down);
     n->protocol->untimed->save(p->live, &n->scratch);
     n->protocol->untimed->save(p->disk, &n->scratch);
     p->size = (uint32_t)n->scratch.size;
@@ -72,8 +74,8 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
         n->protocol->destroy(p->disk);
         return at.place;
     }
-    struct protocol_status status;
-    n->protocol->status(p->live, &status);
+    struct protocol_status status = {0};
+    if (n->protocol->untimed->decides_once) n->protocol->status(p->live, &status);
     p->decided = status.commit;
     p->at = keep(n, n->scratch.data, p->size);
     n->places = mem_grow(n->places, &n->place_capacity, n->place_count + 1, sizeof *n->places);
@@ -102,73 +104,112 @@ static void write_record(struct nodes *n, struct place *p, const struct effect *
     outbox_clear(&n->ignored);
 }
 
-/* Returns how many records the step has written. */
+/* Whether the step's records so far become durable. */
+static bool is_durable(const struct nodes *n) {
+    return !n->now.input.crash || n->now.written < n->now.input.crash;
+}
+
+/* Whether a send or a note happens: the driver holds some of them until the records before them are durable. */
+static bool leaves(struct nodes *n, const struct effect *e) {
+    if (e->kind == FX_NOTE && !(BINDING_NOTES >> e->a & 1)) return true;
+    bool early = !n->now.written || (e->flags & FX_BEFORE_DURABLE);
+    n->now.early = n->now.early || early;
+    return early || is_durable(n);
+}
+
+/* Returns how many records have become durable. No machine runs, so nothing is applied. */
 static size_t carry_out(struct nodes *n, struct place *p) {
-    size_t written = 0;
+    size_t durable = 0;
     for (size_t i = 0; i < n->out.count; i++) {
         const struct effect *e = &n->out.effects[i];
         CHECK(e->kind <= FX_REPLY || e->kind == FX_NOTE);
-        if (e->kind == FX_SEND) {
+        if (e->kind == FX_SEND && leaves(n, e)) {
             n->sent = mem_grow(n->sent, &n->sent_capacity, n->sent_count + 1, sizeof *n->sent);
             n->sent[n->sent_count++] = parcel_of(n, e);
         } else if (e->kind == FX_TIMER) {
             uint32_t bit = UINT32_C(1) << e->a & n->protocol->untimed->timers;
             p->timers = (int64_t)e->b == INT64_MAX ? p->timers & ~bit : p->timers | bit;
         } else if (e->kind == FX_PERSIST) {
-            write_record(n, p, e);
-            written++;
+            n->now.written++;
+            if (is_durable(n)) write_record(n, p, e);
+            durable += is_durable(n);
         } else if (e->kind == FX_REPLY) {
-            n->refuses = n->refuses || e->b != QRT_OK;
-        } else if (e->kind == FX_NOTE) {
+            n->now.refused = n->now.refused || e->b != QRT_OK;
+        } else if (e->kind == FX_NOTE && leaves(n, e)) {
             note(n, e);
         }
     }
     outbox_clear(&n->out);
-    return written;
+    return durable;
 }
 
-static void step(struct nodes *n, struct place *p, const struct event *event) {
-    n->protocol->step(p->live, event, &n->out);
-    const struct event stored = {.kind = EVENT_STORED};
-    for (size_t written = carry_out(n, p); written; written--) {
+static void step(struct nodes *n, struct place *p, struct event event) {
+    const struct event stored = {.kind = EVENT_STORED, .mono = p->clock};
+    event.mono = p->clock;
+    n->protocol->step(p->live, &event, &n->out);
+    for (size_t durable = carry_out(n, p); durable; durable--) {
         n->protocol->step(p->live, &stored, &n->out);
-        written += carry_out(n, p);
+        durable += carry_out(n, p);
     }
 }
 
-static void propose(struct nodes *n, struct place *p, uint32_t which) {
-    struct bytes value = n->proposals[which];
-    struct effect told = {.a = QRT_KIND_PROPOSE, .b = ENTRY_OPAQUE, .d = hash_bytes(value.data, value.size, 0)};
-    struct event event = {.kind = EVENT_PROPOSE,
-                          .as.propose = {.token = which + 1, .kind = ENTRY_OPAQUE, .data = value}};
-    note(n, &told);
-    step(n, p, &event);
+static void propose(struct nodes *n, struct place *p, struct input input) {
+    struct bytes value = n->proposals[input.what];
+    note(n, &(struct effect){.a = QRT_KIND_PROPOSE, .b = ENTRY_OPAQUE, .d = hash_bytes(value.data, value.size, 0)});
+    if (n->protocol->untimed->refused_by) {
+        buffer_clear(&n->scratch);
+        n->protocol->untimed->refused_by(&n->config, value, input.refusers, &n->scratch);
+        value = bytes_of(n->scratch.data, n->scratch.size);
+    }
+    step(n, p,
+         (struct event){.kind = EVENT_PROPOSE,
+                        .as.propose = {.token = input.what + 1, .kind = ENTRY_OPAQUE, .data = value}});
 }
 
 static void receive(struct nodes *n, struct place *p, uint32_t which) {
     const struct parcel *parcel = &n->parcels[which];
+    const struct protocol_untimed *untimed = n->protocol->untimed;
     struct message m;
     buffer_clear(&n->scratch); /* the frames' own memory may move while the step sends */
     buffer_append(&n->scratch, n->bytes.data + parcel->at, parcel->size);
     CHECK(wire_decode_unsealed(bytes_of(n->scratch.data, parcel->size), &m));
-    step(n, p, &(const struct event){.kind = EVENT_MESSAGE, .as.message = &m});
+    n->now.ignored = untimed->ignores && untimed->ignores(p->live, &m);
+    step(n, p, (struct event){.kind = EVENT_MESSAGE, .as.message = &m});
+}
+
+static void time_out(struct nodes *n, struct place *p, uint32_t timer) {
+    p->timers &= ~(UINT32_C(1) << timer);
+    p->clock += LONG_WAIT_NS;
+    note(n, &(struct effect){.a = QRT_KIND_TIMER});
+    step(n, p, (struct event){.kind = EVENT_TIMER, .as.timer.id = timer});
 }
 
 static void start(struct nodes *n, struct place *p, uint8_t how) {
+    p->down = false;
+    step(n, p, (struct event){.kind = EVENT_START, .as.start.how = how});
+}
+
+static void crash(struct nodes *n, struct place *p) {
+    n->protocol->destroy(p->live);
+    p->live = n->protocol->clone(p->disk);
     p->timers = 0;
-    step(n, p, &(const struct event){.kind = EVENT_START, .as.start.how = how});
+    p->down = true;
+    n->now.input.crash = 0; /* what it writes when it starts is durable */
+    note(n, &(struct effect){.a = QRT_KIND_CRASH});
+    if (!nodes_synchronous(n)) start(n, p, QRT_START_RECOVERED);
 }
 
 static void take(struct nodes *n, struct place *p, struct input input) {
+    if (p->down && input.kind != INPUT_RESTART) return;
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE: receive(n, p, input.what); break;
-    case INPUT_TIMER:
-        p->timers &= ~(UINT32_C(1) << input.what);
-        step(n, p, &(const struct event){.kind = EVENT_TIMER, .as.timer.id = input.what});
-        break;
-    case INPUT_PROPOSE: propose(n, p, input.what); break;
+    case INPUT_TIMER: time_out(n, p, input.what); break;
+    case INPUT_PROPOSE: propose(n, p, input); break;
     case INPUT_RESTART: start(n, p, QRT_START_RECOVERED); break;
+    case INPUT_CRASH:
+    case INPUT_LOSS: break;
     }
+    if (input.kind == INPUT_CRASH || input.crash) crash(n, p);
 }
 
 static void begin(struct nodes *n, uint16_t node) {
@@ -186,49 +227,80 @@ void nodes_init(struct nodes *n, const struct protocol *protocol, const struct p
     for (uint16_t i = 0; i < config->member_count; i++) begin(n, config->members[i]);
 }
 
+static uint64_t input_number(struct input i) {
+    return (uint64_t)i.what << 32 | (uint64_t)i.refusers << 16 | (uint64_t)i.crash << 8 | i.kind;
+}
+
 const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input) {
-    uint64_t hash = hash_fold(hash_fold(place, input.kind), input.what);
+    uint64_t hash = hash_fold(place, input_number(input));
     for (struct probe at = lookup_probe(&n->reactions_by, hash); lookup_next(&at);) {
         const struct reaction *r = &n->reactions[at.place];
-        if (r->from == place && r->input.kind == input.kind && r->input.what == input.what) return r;
+        if (r->from == place && input_number(r->input) == input_number(input)) return r;
     }
-    const struct place *from = &n->places[place];
-    bool restarts = input.kind == INPUT_RESTART;
-    struct place p = {.live = n->protocol->clone(restarts ? from->disk : from->live),
-                      .disk = n->protocol->clone(from->disk),
-                      .timers = from->timers,
-                      .node = from->node};
-    struct reaction r = {
+    struct place p = n->places[place];
+    struct reaction *r = &n->now;
+    p.live = n->protocol->clone(p.live);
+    p.disk = n->protocol->clone(p.disk);
+    *r = (struct reaction){
         .input = input, .from = place, .sent = (uint32_t)n->sent_count, .event = (uint32_t)n->event_count};
     n->config.node = n->out.node = p.node;
-    n->refuses = false;
     take(n, &p, input);
-    r.refused = n->refuses;
-    r.sent_count = (uint32_t)n->sent_count - r.sent;
-    r.event_count = (uint32_t)n->event_count - r.event;
-    r.to = place_of(n, &p);
+    r->input = input;
+    r->sent_count = (uint32_t)n->sent_count - r->sent;
+    r->event_count = (uint32_t)n->event_count - r->event;
+    r->to = place_of(n, &p);
     n->reactions = mem_grow(n->reactions, &n->reaction_capacity, n->reaction_count + 1, sizeof *n->reactions);
     lookup_add(&n->reactions_by, hash, n->reaction_count);
-    n->reactions[n->reaction_count] = r;
+    n->reactions[n->reaction_count] = *r;
     return &n->reactions[n->reaction_count++];
 }
 
 /* ---- for people ---- */
 
-void nodes_say(const struct nodes *n, uint16_t node, struct input input, char *out, size_t size) {
-    char term[40] = "";
-    struct bytes value = input.kind == INPUT_PROPOSE ? n->proposals[input.what] : (struct bytes){0};
-    const struct parcel *p = input.kind == INPUT_MESSAGE ? &n->parcels[input.what] : NULL;
+/* "prepare 1.n1 from n1". */
+static void say_message(const struct nodes *n, const struct parcel *p, struct buffer *out) {
+    char term[40];
+    bool ballots = n->protocol->pictures->ballots;
+    trace_print_term(term, sizeof term, p->term, ballots);
+    buffer_printf(out, "%s", wire_kind_label(n->bytes.data[p->at + 9]));
+    if (p->term) buffer_printf(out, ballots ? " %s" : " of term %s", term);
+    buffer_printf(out, " from n%u", p->from);
+}
+
+static void say_proposal(const struct nodes *n, struct input input, struct buffer *out) {
+    struct bytes value = n->proposals[input.what];
+    const char *before = ", to be refused by";
+    buffer_printf(out, "the proposal \"%.*s\"", (int)value.size, (const char *)value.data);
+    for (uint16_t i = 0; i < n->config.member_count; i++) {
+        if (!(input.refusers >> i & 1)) continue;
+        buffer_printf(out, "%s n%u", before, n->config.members[i]);
+        before = " and";
+    }
+}
+
+void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out) {
+    const struct place *p = &n->places[place];
+    const char *restarts = nodes_synchronous(n) ? "" : ", and restarts with its disk";
+    buffer_printf(out, "n%u ", p->node);
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE:
-        if (p->term) trace_print_term(term, sizeof term, p->term, n->protocol->pictures->ballots);
-        text_format(out, size, "n%u receives %s%s%s from n%u", node, wire_kind_label(n->bytes.data[p->at + 9]),
-                    p->term ? " " : "", term, p->from);
+    case INPUT_LOSS:
+        buffer_printf(out, "%s ",
+                      input.kind == INPUT_LOSS ? "never receives"
+                      : p->down                ? "is down, and misses"
+                                               : "receives");
+        say_message(n, &n->parcels[input.what], out);
+        if (input.stays) buffer_printf(out, "; a copy stays under way");
         break;
-    case INPUT_TIMER: text_format(out, size, "n%u times out", node); break;
+    case INPUT_TIMER: buffer_printf(out, "times out"); break;
     case INPUT_PROPOSE:
-        text_format(out, size, "n%u receives the proposal \"%.*s\"", node, (int)value.size, (const char *)value.data);
+        buffer_printf(out, "receives ");
+        say_proposal(n, input, out);
         break;
-    case INPUT_RESTART: text_format(out, size, "n%u crashes, and restarts with its disk", node); break;
+    case INPUT_CRASH: buffer_printf(out, "crashes%s", restarts); break;
+    case INPUT_RESTART: buffer_printf(out, "restarts with its disk"); break;
     }
+    if (input.crash == 1) buffer_printf(out, "; it crashes before its write is durable%s", restarts);
+    if (input.crash > 1)
+        buffer_printf(out, "; it crashes before its write number %u is durable%s", input.crash, restarts);
 }

@@ -3,21 +3,31 @@
  *
  *   place (a node's state, its disk, its timers) + input --nodes_step--> place + messages + events
  *
- * Two states of a node are one place when the protocol writes them alike (protocol_untimed). A write is durable at once, and a crash
- * comes between two steps. */
+ * Two states of a node are one place when the protocol writes them alike (protocol_untimed). A step ends when its writes are durable,
+ * or with a crash that loses some of them, and all that waited for them. */
 #pragma once
 
 #include "base/lookup.h"
-#include "protocol/protocol.h"
+#include "protocol/untimed.h"
 
 #define EXPLORE_NODES_MAX 7
 #define EXPLORE_PROPOSALS_MAX 8
 
-enum input_kind { INPUT_MESSAGE = 1, INPUT_TIMER = 2, INPUT_PROPOSE = 3, INPUT_RESTART = 4 };
+enum input_kind {
+    INPUT_MESSAGE = 1,
+    INPUT_TIMER = 2,
+    INPUT_PROPOSE = 3,
+    INPUT_CRASH = 4,   /* between two steps. The node restarts at once, unless the protocol is synchronous: */
+    INPUT_RESTART = 5, /* then this is a step of its own, */
+    INPUT_LOSS = 6,    /* and so is the loss of a message whose sender is down */
+};
 
 struct input {
     uint8_t kind;  /* enum input_kind */
-    uint32_t what; /* the number of the message, timer or proposal */
+    uint8_t crash; /* 0: none; else the node crashes in this step, and its disk keeps crash - 1 of the step's records */
+    uint8_t refusers; /* of a proposal: see protocol_untimed.refused_by */
+    bool stays;       /* synchronous: a copy of the message stays under way */
+    uint32_t what;    /* the number of the message, timer or proposal */
 };
 
 struct place { /* what a node may be like */
@@ -25,8 +35,10 @@ struct place { /* what a node may be like */
     void *disk;        /* a node that has read back what is written, and has not started */
     uint32_t at, size; /* as the protocol writes both, in `bytes` */
     uint32_t timers;   /* bit i: the timer i is set */
+    int64_t clock;     /* no part of what it is like */
     uint16_t node;
-    bool decided; /* it knows a decision */
+    bool decided; /* it knows the only decision */
+    bool down;
 };
 
 struct parcel { /* a message that was ever sent */
@@ -40,7 +52,10 @@ struct reaction {
     uint32_t from, to;           /* places */
     uint32_t sent, sent_count;   /* messages by number, in `sent` */
     uint32_t event, event_count; /* in `events` */
+    uint8_t written;             /* records */
+    bool early;                  /* something left the node before the first of them was durable */
     bool refused;                /* the proposal was */
+    bool ignored;                /* the message is, for ever */
 };
 
 struct nodes {
@@ -58,7 +73,7 @@ struct nodes {
     struct lookup places_by, parcels_by, reactions_by;
     struct buffer bytes, scratch;
     struct outbox out, ignored;
-    bool refuses; /* in the step under way */
+    struct reaction now; /* the step under way */
 };
 
 /* The first places are those in which the members begin, in their order. What config and proposals point to outlives it. */
@@ -67,7 +82,11 @@ void nodes_init(struct nodes *n, const struct protocol *protocol, const struct p
 void nodes_free(struct nodes *n);
 /* Valid until the next call. */
 const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input);
+/* Whether the protocol relies on a bound on delays. Then it matters which messages are under way, and who is down. */
+static inline bool nodes_synchronous(const struct nodes *n) {
+    return n->protocol->model->synchrony;
+}
 /* Bytes that all this takes, roughly. */
 uint64_t nodes_memory(const struct nodes *n);
 /* "n2 receives prepare 1.n1 from n1". */
-void nodes_say(const struct nodes *n, uint16_t node, struct input input, char *out, size_t size);
+void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out);

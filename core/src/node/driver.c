@@ -122,15 +122,10 @@ static inline __attribute__((always_inline)) void carry_out(struct host *h, stru
         carry_out_other(h, in, e, bytes);
 }
 
-/* What a node has told others binds it from when it leaves, not from when it was decided. */
-#define BINDING                                                                                       \
-    (UINT64_C(1) << QRT_KIND_VOTE | UINT64_C(1) << QRT_KIND_ACK | UINT64_C(1) << QRT_KIND_CAUGHT_UP | \
-     UINT64_C(1) << QRT_KIND_BALLOT | UINT64_C(1) << QRT_KIND_DECIDE)
-
 /* Replies to clients are made by the service as sends and answers of its own, so they wait in their turn. */
 static inline bool must_wait(const struct instance *in, const struct effect *e) {
     if (in->durable == in->issued || (e->flags & FX_BEFORE_DURABLE)) return false;
-    if (e->kind == FX_NOTE) return BINDING >> e->a & 1;
+    if (e->kind == FX_NOTE) return BINDING_NOTES >> e->a & 1;
     return e->kind == FX_SEND || e->kind == FX_ANSWER || e->kind == FX_LOCAL;
 }
 

@@ -177,6 +177,11 @@ enum effect_kind {
 
 enum { FX_BEFORE_DURABLE = 1 };
 
+/* Notes that wait for the disk as sends do: what a node has told others binds it from when it leaves, not from when it was decided. */
+#define BINDING_NOTES                                                                                 \
+    (UINT64_C(1) << QRT_KIND_VOTE | UINT64_C(1) << QRT_KIND_ACK | UINT64_C(1) << QRT_KIND_CAUGHT_UP | \
+     UINT64_C(1) << QRT_KIND_BALLOT | UINT64_C(1) << QRT_KIND_DECIDE)
+
 struct effect {
     uint8_t kind, flags;
     uint16_t peer;
@@ -257,7 +262,8 @@ struct protocol_config {
     const void *options; /* the protocol's own options struct, validated */
     uint64_t bugs;       /* bit set of switched-on mistakes, by position in the protocol's list */
     struct acts *acts;   /* numbers what they do (protocol/acts.h); NULL: nobody does */
-    bool bursts; /* the runtime hands over all that has arrived before a timer that is due at once: gathering pays */
+    bool bursts;  /* the runtime hands over all that has arrived before a timer that is due at once: gathering pays */
+    bool untimed; /* every order is searched: a switched-on mistake is made at every chance */
     const struct quorum_rule *quorum; /* of these members; copied; NULL: majority */
     const void *context;              /* a user's own code: protocol_user.class */
 };
@@ -396,14 +402,7 @@ struct protocol_pictures {
     bool ballots;             /* its terms are ballots, or may be */
 };
 
-/* Needed when every order of its steps is to be searched (explore/), where nothing takes time: a timer that is set may fire at once, or
- * later, or never. Its options are those in deployment.agreed; all others stay at their defaults. */
-struct protocol_untimed {
-    /* Appends all of the state that later effects depend on, without times and random generators. Equal bytes: what the states do
-     * from here on differs in its times alone. */
-    void (*save)(const void *state, struct buffer *out);
-    uint32_t timers; /* bit i: timer i may fire. One whose step draws at random stays silent */
-};
+struct protocol_untimed; /* needed when every order of its steps is to be searched: protocol/untimed.h */
 
 struct node_list {
     const uint16_t *ids; /* ascending */

@@ -209,8 +209,8 @@ def _sweep(sub: Parser) -> None:
 
 
 def _bench(sub: Parser) -> None:
-    names = "sim, costs, paxos, store, checkpoint, live, large, failover, place, detect, check or a result"
-    sub.add_argument("name", metavar="NAME", nargs="?", default="sim", help=names)
+    names = "sim, costs, paxos, store, checkpoint, live, large, failover, place, detect, check, explore"
+    sub.add_argument("name", metavar="NAME", nargs="?", default="sim", help=f"{names} or a result")
 
 
 def _options(sub: Parser) -> None:

@@ -12,7 +12,7 @@ def explore(arguments: argparse.Namespace) -> int:
     from quorate.cli.output import EXIT, show
     from quorate.exploration import explore as run_explore
 
-    names = ("proposals", "nodes", "crashes", "timeouts", "bug", "seconds", "memory")
+    names = ("proposals", "nodes", "crashes", "timeouts", "early_timeouts", "bug", "seconds", "memory")
     result = run_explore(arguments.protocol, **{name: getattr(arguments, name) for name in names})
     show(arguments, vars(result), result)
     return EXIT[result.verdict]
@@ -20,10 +20,11 @@ def explore(arguments: argparse.Namespace) -> int:
 
 def _arguments(sub: Parser) -> None:
     sub.add_argument("protocol", metavar="P", help="docs/explore.md lists those that can be explored")
-    sub.add_argument("proposals", metavar="VALUE", nargs="+", help="the first is proposed at n1, and so on")
+    sub.add_argument("proposals", metavar="VALUE", nargs="*", help="what is proposed; raft needs none")
     sub.add_argument("--nodes", metavar="N", type=int, default=3, help="members (default: 3)")
     sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--timeouts", metavar="K", type=int, default=0, help="at most (default: 0)")
+    sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--seconds", metavar="S", type=float, default=0, help="time budget (default: no limit)")
     sub.add_argument(

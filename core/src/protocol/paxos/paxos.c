@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
+#include "protocol/untimed.h"
 
 /* on disk; never renumber */
 enum { RECORD_ACCEPTOR = 1 };
@@ -249,6 +250,8 @@ static const struct protocol_campaign campaign = {
 static const struct protocol_untimed untimed = {
     .save = paxos_save_untimed,
     .timers = 1u << PAXOS_TIMER_BALLOT,
+    .options = "acceptors proposers",
+    .decides_once = true,
 };
 
 const struct protocol protocol_paxos = {

@@ -536,4 +536,5 @@ const struct protocol protocol_raft = {
     .deployment = &deployment,
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.elections = "vote_request vote_reply"},
+    .untimed = &raft_untimed,
 };

@@ -13,6 +13,7 @@
  *   configuration.c     who takes part, learns, votes; how that changes                   (4)
  *   room.c              a disk that is full
  *   view.c              status, inspect, fingerprint, invariants
+ *   untimed.c           what a search through every order needs
  *
  * Everything here is one node's volatile picture; what must outlive a crash is in its records (raft.c).
  * Nothing holds an absolute time but the fields whose names end in _mono, and now; fingerprints leave them out. */
@@ -422,3 +423,6 @@ bool raft_proves(const void *state, const struct message *m, struct proof *p);
 void raft_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t raft_fingerprint(const void *state);
 bool raft_invariants(const void *state, struct error *e);
+
+/* untimed.c */
+extern const struct protocol_untimed raft_untimed;

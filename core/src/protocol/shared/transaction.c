@@ -48,6 +48,14 @@ bool transaction_encode(const struct transaction_part *parts, size_t count, stru
     return !w.failed;
 }
 
+void transaction_refused_by(const struct protocol_config *config, struct bytes work, uint32_t refusers,
+                            struct buffer *out) {
+    struct transaction_part parts[MEMBERS_MAX];
+    for (uint16_t i = 0; i < config->member_count; i++, refusers >>= 1)
+        parts[i] = (struct transaction_part){config->members[i], refusers & 1 ? QRT_VOTE_NO : QRT_VOTE_YES, work};
+    transaction_encode(parts, config->member_count, out);
+}
+
 size_t transaction_parts(struct bytes data, struct transaction_part parts[MEMBERS_MAX]) {
     struct reader r = reader_of(bytes_of(data.data + sizeof MAGIC, data.size - sizeof MAGIC));
     uint16_t count = read_u16(&r);

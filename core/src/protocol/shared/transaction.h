@@ -43,6 +43,10 @@ bool transaction_is_listed(struct bytes data);
 /* Appends a list; false when nodes do not ascend, a vote is none, there are none or too many, or it is too large. */
 bool transaction_encode(const struct transaction_part *parts, size_t count, struct buffer *out);
 
+/* See protocol_untimed.refused_by: a list with the same work for every member. */
+void transaction_refused_by(const struct protocol_config *config, struct bytes work, uint32_t refusers,
+                            struct buffer *out);
+
 /* The parts of a list, with their work in data. Returns how many; 0: it is malformed. */
 size_t transaction_parts(struct bytes data, struct transaction_part parts[MEMBERS_MAX]);
 

@@ -24,6 +24,7 @@
 
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
+#include "protocol/untimed.h"
 
 /* ---- the log ---- */
 
@@ -205,6 +206,13 @@ static const struct protocol_campaign campaign = {
     .draw = three_phase_draw,
 };
 
+static const struct protocol_untimed untimed = {
+    .save = three_phase_save_untimed,
+    .timers = UINT32_MAX,
+    .options = "",
+    .refused_by = transaction_refused_by,
+};
+
 const struct protocol protocol_three_phase = {
     .name = "3pc",
     .summary = "three-phase commit with its termination protocol: no blocking, given a bound on delays (Skeen 1981)",
@@ -224,4 +232,5 @@ const struct protocol protocol_three_phase = {
     .invariants = three_phase_invariants,
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.words = transaction_words},
+    .untimed = &untimed,
 };

@@ -71,4 +71,5 @@ void three_phase_ask(struct three_phase *t, struct three_phase_live *x);
 
 void three_phase_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t three_phase_fingerprint(const void *state);
+void three_phase_save_untimed(const void *state, struct buffer *out);
 bool three_phase_invariants(const void *state, struct error *e);

@@ -39,6 +39,18 @@ uint64_t three_phase_fingerprint(const void *state) {
     return hash_fold(hash_fold(hash_fold(f, t->base.begun), t->base.committed), t->base.aborted);
 }
 
+/* Whether a participant calls itself blocked changes no message and no decision. */
+void three_phase_save_untimed(const void *state, struct buffer *out) {
+    const struct three_phase *t = state;
+    commit_save(&t->base, out);
+    for (const struct three_phase_live *x = NULL; (x = commit_next(&t->base, x));) {
+        const struct member_set sets[] = {x->everyone, x->writers, x->awaited, x->voted, x->counted};
+        uint64_t flags = (uint64_t)x->recovering | (uint64_t)x->leads << 1 | (uint64_t)x->precommits << 2 |
+                         (uint64_t)x->own << 8 | (uint64_t)x->duty << 16;
+        commit_save_live(&t->base, x, flags, sets, 5, out);
+    }
+}
+
 #define HOLDS(fact) VIEW_HOLDS(e, "3pc", t->base.node, fact)
 
 bool three_phase_invariants(const void *state, struct error *e) {

@@ -84,7 +84,8 @@ static void acknowledge(struct two_phase *t, uint16_t to, uint64_t id) {
 
 /* A switched-on mistake: it looks at the work again before it commits, and refuses one in eight that it had agreed to. */
 static bool second_look_refuses(const struct two_phase *t, const struct two_phase_live *x) {
-    return random_mix(x->digest ^ t->base.node) % 8 == 0 && two_phase_errs(t, TWO_PHASE_REFUSE_AFTER_YES);
+    return (t->untimed || random_mix(x->digest ^ t->base.node) % 8 == 0) &&
+           two_phase_errs(t, TWO_PHASE_REFUSE_AFTER_YES);
 }
 
 static void conclude(struct two_phase *t, struct two_phase_live *x, bool commit, uint16_t teller) {

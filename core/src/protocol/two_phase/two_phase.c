@@ -23,6 +23,7 @@
 
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
+#include "protocol/untimed.h"
 
 #define LAZY_MAX 65536 /* bytes that may wait for a force; beyond, they are forced themselves */
 
@@ -205,6 +206,7 @@ static void *two_phase_create(const struct protocol_config *c) {
     memcpy(&t->options, c->options, sizeof t->options);
     t->bugs = c->bugs;
     t->acts = c->acts;
+    t->untimed = c->untimed;
     t->base.refuse = t->options.refuse;
     t->base.live_most = (size_t)t->options.max_transactions;
     if (t->options.form == FORM_PARTICIPANT) t->base.manager = (uint16_t)t->options.manager;
@@ -270,6 +272,13 @@ static const struct protocol_campaign campaign = {
     .bugs = bugs,
 };
 
+static const struct protocol_untimed untimed = {
+    .save = two_phase_save_untimed,
+    .timers = UINT32_MAX,
+    .options = "form manager cooperative",
+    .refused_by = transaction_refused_by,
+};
+
 const struct protocol protocol_two_phase = {
     .name = "2pc",
     .summary =
@@ -292,4 +301,5 @@ const struct protocol protocol_two_phase = {
     .deployment = &deployment,
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.words = transaction_words},
+    .untimed = &untimed,
 };

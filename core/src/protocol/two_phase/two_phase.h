@@ -60,7 +60,8 @@ struct two_phase {
     struct two_phase_options options;
     uint64_t bugs;
     struct acts *acts;
-    bool gap; /* recovery met a record that it could not read */
+    bool untimed; /* as of struct protocol_config */
+    bool gap;     /* recovery met a record that it could not read */
 };
 
 static inline bool two_phase_errs(const struct two_phase *t, enum two_phase_bug bug) {
@@ -102,4 +103,5 @@ struct member_set two_phase_peers(const struct two_phase *t, uint64_t id, const 
 
 void two_phase_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t two_phase_fingerprint(const void *state);
+void two_phase_save_untimed(const void *state, struct buffer *out);
 bool two_phase_invariants(const void *state, struct error *e);

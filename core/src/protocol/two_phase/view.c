@@ -63,6 +63,17 @@ uint64_t two_phase_fingerprint(const void *state) {
     return hash_fold(hash_fold(hash_fold(f, t->base.begun), t->base.committed), t->base.aborted);
 }
 
+/* How often a participant has asked, and whether it calls itself blocked, changes no message and no decision. */
+void two_phase_save_untimed(const void *state, struct buffer *out) {
+    const struct two_phase *t = state;
+    commit_save(&t->base, out);
+    for (const struct two_phase_live *x = NULL; (x = commit_next(&t->base, x));) {
+        const struct member_set sets[] = {x->awaited, x->voted, x->owed, x->peers};
+        commit_save_live(&t->base, x, (uint64_t)x->prepared | (uint64_t)x->yes << 1 | (uint64_t)x->duty << 8, sets, 4,
+                         out);
+    }
+}
+
 #define HOLDS(fact) VIEW_HOLDS(e, "2pc", t->base.node, fact)
 
 static bool live_invariants(const struct two_phase *t, const struct two_phase_live *x, struct error *e) {
