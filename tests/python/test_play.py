@@ -233,6 +233,21 @@ def test_challenges(browser: Browser, tmp_path: Path) -> None:
     assert browser.errors == []
 
 
+def test_every_mistake_can_be_chosen(browser: Browser, tmp_path: Path) -> None:
+    """The page adds the options that a mistake needs. Then a client reads through its cache."""
+    q.play(nodes=3).save(page := tmp_path / "play.html")
+    browser.open(page)
+    for name in browser.run("mistakesOf('raft').map(one => one.name)"):
+        browser.run(f"$('bug').value = '{name}'; $('bug').dispatchEvent(new Event('change')); turn")
+        assert browser.run("[state.run.setup.options.bug, state.word]") == [name, ""]
+    wait(browser, LEADS, 0)
+    for key in "ck":
+        press(browser, key)
+    wait(browser, ANSWERED, 0)
+    here, script = settled(browser), browser.run("pythonNow()")
+    assert 'read="cached"' in script and printed(script).startswith(here)
+
+
 def test_challenge_by_name(browser: Browser, tmp_path: Path) -> None:
     """The page opens it with its own cluster."""
     q.play(challenge="blocked").save(page := tmp_path / "play.html")

@@ -76,6 +76,7 @@ function openClient(id) {
       ['r', 'read x', {is: 'read', node}],
       ['w', `write x = “${nextValue()}”`, {is: 'write', node, value: nextValue()}],
       raft && options.lease && ['l', 'read x from a leader with a lease', {is: 'read', node, value: 'leased'}],
+      options.cache_lease && ['k', 'read x through its cache', {is: 'read', node, value: 'cached'}],
       raft && ['f', 'read x at a follower', {is: 'read', node, value: 'follower'}],
       ['s', 'read x at any node, perhaps stale', {is: 'read', node, value: 'stale'}],
     ],

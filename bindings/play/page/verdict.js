@@ -13,7 +13,7 @@ const takenBy = protocol => TAKES[protocol] || 'propose';
 
 const mistakesOf = protocol => state.protocols.find(one => one.name === protocol)?.bugs.filter(bug => !bug.shards) || [];
 /* Mistakes of leases need one. */
-const needs = bug => (/lease/.test(bug) ? {lease: '150ms'} : {});
+const needs = bug => (/^cache-/.test(bug) ? {cache_lease: '500ms'} : /lease/.test(bug) ? {lease: '150ms'} : {});
 const changes = ({options}) => +options.spares; /* whether nodes may join and leave */
 
 function drawSetup() {
