@@ -51,9 +51,15 @@ function Base:persist(value)
    self:_persist(encode(value, "the persisted value"))
 end
 
+--- Without a ticket, a function of such a name is the protocol's own, for example for a kind of message.
+local function serves(handler)
+   return type(handler) == "function" and debug.getlocal(handler, debug.getinfo(handler, "u").nparams) == "ticket"
+end
+
 --- Whether clients read and write it, and propose nothing.
 local function is_register(class)
-   return (class.on_read or class.on_write or class.on_cas) and class.on_propose == Base.on_propose
+   return class.on_propose == Base.on_propose
+      and (serves(class.on_read) or serves(class.on_write) or serves(class.on_cas))
 end
 
 function Base:reply(ticket, text, named)
@@ -237,7 +243,7 @@ local function judged_by(class)
    end
    local words = {}
    for _, name in ipairs { "read", "write", "cas" } do
-      words[#words + 1] = class["on_" .. name] and name
+      words[#words + 1] = serves(class["on_" .. name]) and name or nil
    end
    words[#words + 1] = class.judged_by ~= "" and class.judged_by or nil
    return table.concat(words, " ")

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import inspect
 import itertools
+import inspect
 import json
 from typing import Any
 
@@ -41,9 +42,7 @@ class Scripts(Callbacks):
         self.values: dict[int, Any] = {}  # what was decided, by its hash
         self._handle = ffi.new_handle(self)
         self.byzantine = classes_of(kind.byzantine)
-        self.operations = [
-            name[3:] for name in OPERATIONS if _has(kind, name) and not _has(kind, "on_propose")
-        ]
+        self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name)]
         self._ids: list[int] = []
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
@@ -111,6 +110,13 @@ class Scripts(Callbacks):
 
 def _has(kind: type[Node], handler: str) -> bool:
     return getattr(kind, handler) is not getattr(Node, handler)
+
+
+def _serves(kind: type[Node], operation: str) -> bool:
+    """Without a ticket, a method of that name is the class's own, for example for a kind of message."""
+    if _has(kind, "on_propose") or not _has(kind, operation):
+        return False
+    return "ticket" in inspect.signature(getattr(kind, operation)).parameters
 
 
 def _judged_by(kind: type[Node], operations: list[str]) -> str:

@@ -25,6 +25,11 @@ local function verdicts(c)
    return found
 end
 
+function TestScriptKinds:test_a_function_without_a_ticket_makes_no_register()
+   local c <close> = q.cluster { protocol = { name = "Old", on_write = function(_, _sender, _message) end } }
+   lu.assertNotNil(verdicts(c).agreement)
+end
+
 function TestScriptKinds:test_a_client_reads_writes_and_swaps()
    local c <close> = q.cluster { protocol = Local, nodes = 1 }
    local client = c:client()

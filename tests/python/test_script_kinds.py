@@ -96,6 +96,15 @@ def test_a_class_that_takes_proposals_may_have_a_method_on_read():
         assert c.load(machine="values", clients=1, operations=3).ok == 3
 
 
+def test_a_method_without_a_ticket_makes_no_register():
+    class Old(q.Node):
+        def on_write(self, sender, message):
+            raise AssertionError
+
+    with q.Cluster(Old) as c:
+        assert "agreement" in [one.name for one in c.check().properties]
+
+
 def test_what_a_register_lacks_is_refused():
     class Blind(q.Node):
         def on_write(self, value, ticket):
