@@ -205,12 +205,18 @@ def test_bad_options(options, said):
 def test_what_it_cannot_do_is_refused():
     with store(read_quorum=3, write_quorum=3) as c:
         client = c.client()
-        for ask in (lambda: client.get(KEY, read="linearizable"), lambda: c.load(read="linearizable")):
+        for ask in (
+            lambda: client.get(KEY, read="linearizable"),
+            lambda: c.load(read="linearizable"),
+            c.history().check,
+        ):
             with pytest.raises(q.UnsupportedError, match="not linearizable, whatever its quorums are"):
                 ask()
         for ask in (lambda: client.cas(KEY, None, "v"), lambda: c.load(mix={"cas": 1})):
             with pytest.raises(q.UnsupportedError, match="has no cas"):
                 ask()
+        with pytest.raises(q.UnsupportedError, match="runs no state machine"):
+            client.call("anything")
         with pytest.raises(q.ArgumentError, match="not a context"):
             client.put(KEY, "v", context="a: 1")
         with pytest.raises(q.ArgumentError, match="has no context"):
@@ -218,6 +224,12 @@ def test_what_it_cannot_do_is_refused():
         with pytest.raises(q.TooLargeError, match="32768 bytes"):
             client.put(KEY, "v" * 32769)
         assert not holders(c) and "linearizability" not in c.check().verdicts
+
+
+def test_nodes_by_hand_are_refused(tmp_path):
+    (file := tmp_path / "cluster.toml").write_text('[cluster]\nprotocol = "versions"\n')
+    with pytest.raises(q.QuorateError, match="does not run on nodes by hand"):
+        q.connect(file)
 
 
 def test_too_many_siblings_are_refused_and_can_be_replaced():

@@ -7,13 +7,15 @@
 #include "base/interrupt.h"
 #include "check/transactions/transactions.h"
 #include "cluster/values.h"
+#include "cluster/versioned.h"
 #include "view/anomaly.h"
 
 struct qrt_history {
     struct handle handle;
     struct history history;
     struct linear *linear;
-    qrt_verdict verdict; /* of the last complete check */
+    qrt_verdict verdict;   /* of the last complete check */
+    const char *versioned; /* the protocol that it is of, if that is a versioned store */
     char *initial;
     struct buffer text, report;
 };
@@ -32,6 +34,7 @@ QRT_API qrt_status qrt_cluster_history(qrt_cluster *c, qrt_history **out) {
     if (!out) return handle_leave(&c->handle, error_set(&c->handle.error, QRT_EINVAL, "out must not be NULL"));
     *out = handle_new(sizeof **out, HANDLE_HISTORY, history_end);
     history_clone(&(*out)->history, cluster_history(c->cluster));
+    if (c->cluster->config.protocol->versioned) (*out)->versioned = c->cluster->config.protocol->name;
     return handle_leave(&c->handle, QRT_OK);
 }
 
@@ -208,6 +211,7 @@ static qrt_status go_on(qrt_history *h, int64_t slice_ns) {
 static qrt_status check_begin(qrt_history *h, const char *model, const char *initial, double seconds, size_t memory) {
     struct linear_options options = {
         .model = linear_model_find(model), .seconds = seconds, .memory = memory, .wants_answers = true};
+    if (h->versioned) return versioned_refuse_order(h->versioned, "use the check of the cluster", &h->handle.error);
     if (!options.model)
         return error_set(&h->handle.error, QRT_ENOTFOUND,
                          "there is no model '%s'; there are cas-register, append-kv, kv, counter, lock, and for "

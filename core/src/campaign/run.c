@@ -6,7 +6,6 @@
 #include "check/linear/committed.h"
 #include "check/versioned.h"
 #include "client/sweeper.h"
-#include "cluster/versioned.h"
 #include "protocol/shared/models.h"
 
 #include <pthread.h>
@@ -287,11 +286,12 @@ static void await_transactions(struct runner *r) {
 static void in_drain(struct runner *r) {
     struct condition idle = {CONDITION_IDLE, 0, 0};
     struct atomic_counts n;
+    struct versioned_counts copies;
     r->cluster->class->run(r->cluster->runtime, r->deadline, &idle, 0);
     r->phase = RUN_CHECK;
     if (r->cluster->config.shards.change) await_replicas(r);
     if (r->spec.workload.transactions && r->result.verdict != RUN_STUCK) await_transactions(r);
-    if (now_of(r) < r->deadline && versioned_unsettled(r->cluster, r->waits, sizeof r->waits)) {
+    if (now_of(r) < r->deadline && versioned_counts_of(r->cluster->checkers, &copies) && copies.differing) {
         advance(r, r->deadline);
         r->phase = RUN_DRAIN;
     }
@@ -348,9 +348,12 @@ static void judge_history(struct runner *r) {
 }
 
 static void judge_convergence(struct runner *r) {
-    char text[PROPERTY_TEXT_MAX] = "";
-    bool differ = versioned_unsettled(r->cluster, text, sizeof text);
-    judge(r, CONVERGENCE, differ ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text);
+    char text[PROPERTY_TEXT_MAX];
+    struct versioned_counts n;
+    if (!r->result.probed || !versioned_counts_of(r->cluster->checkers, &n)) return;
+    text_format(text, sizeof text, "the replicas of %llu keys still differ, long after all failures were healed",
+                (unsigned long long)n.differing);
+    judge(r, CONVERGENCE, n.differing ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text);
 }
 
 static void judge_transactions(struct runner *r) {
@@ -401,7 +404,7 @@ static void in_check(struct runner *r) {
         judge_transactions(r);
     else if (cluster_promises_linearizability(r->cluster))
         judge_history(r);
-    if (r->cluster->config.protocol->versioned && r->result.probed) judge_convergence(r);
+    judge_convergence(r);
     judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits);
     if (stuck && !(r->result.violated & (r->result.violated - 1))) r->result.verdict = RUN_STUCK;
     r->cluster->class->counts(r->cluster->runtime, &counts);

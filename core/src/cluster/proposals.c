@@ -145,6 +145,9 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     uint64_t inner = 0;
     struct command decoded;
     if (denied(c, e)) return QRT_EDENIED;
+    if (c->config.protocol->versioned && operation == CLIENT_WRITE)
+        return error_set(e, QRT_EUNSUPPORTED, "%s runs no state machine: use get, put and delete",
+                         c->config.protocol->name);
     bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
     if (!one && cluster_unsharded(c, SCANS, e)) return e->status;
     qrt_status s = c->class->submit(c->runtime, client, operation, command, &inner);
@@ -190,6 +193,10 @@ static void say_result(const struct ticket *t, const struct protocol *p, struct 
                   "`sessions`): its operation may or may not have been executed, and the next one opens a new session"
                 : "the operation of client %u was sent but not answered: it may or may not have been executed",
             t->node - QRT_CLIENT);
+    else if (t->status == QRT_EUNKNOWN && p->versioned)
+        error_set(e, t->status,
+                  "n%u took the proposal, but crashed or reached no write quorum: it may or may not be stored",
+                  t->node);
     else if (t->status == QRT_EUNKNOWN)
         error_set(e, t->status,
                   "n%u took the proposal, but crashed or lost leadership before it was committed: it may or may not be",
@@ -416,6 +423,9 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
     if (runs_own_machine(c))
         return error_set(e, QRT_EUNSUPPORTED,
                          "workloads support only the built-in state machines; for your own use c.client().call()");
+    struct workload fitted = *w;
+    if (c->config.protocol->versioned && versioned_load(c, &fitted, e)) return e->status;
+    w = &fitted;
     bool values = !strcmp(w->machine, "values");
     if (!values && c->config.protocol->elects)
         return error_set(e, QRT_EUNSUPPORTED,
@@ -433,9 +443,6 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                          values ? "%s runs a state machine: a workload of proposals is for protocols that decide values"
                                 : "%s decides values and runs no state machine: give the workload machine=\"values\"",
                          c->config.protocol->name);
-    struct workload fitted = *w;
-    if (c->config.protocol->versioned && versioned_load(c, &fitted, e)) return e->status;
-    w = &fitted;
     if (cluster_reads_of(c, w, e)) return e->status;
     for (uint32_t i = 0; i < w->mix_count; i++)
         if (w->mix[i].operation == COMMAND_SCAN && w->mix[i].weight > 0 && cluster_unsharded(c, SCANS, e))

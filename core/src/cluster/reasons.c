@@ -77,6 +77,11 @@ bool cluster_no_leader(struct cluster *c, char *out, size_t size) {
     presence_take(c, &s);
     uint16_t group = largest_group(c, s.usable, (uint16_t)c->config.options.nodes);
     if (group < s.up) snprintf(together, sizeof together, "%u of them reach each other", group);
+    if (c->config.protocol->versioned) { /* no number of nodes is enough for all keys, or needed for one */
+        snprintf(out, size, "%u of %u nodes %s and %s; each key needs a quorum of its own%s", s.up, n, there, together,
+                 s.why);
+        return group > 0;
+    }
     if (s.up < needed)
         snprintf(out, size, "%u of %u nodes %s, %u are needed%s", s.up, n, there, needed, s.why);
     else if (s.up - s.paused < needed)

@@ -137,6 +137,8 @@ static void put_client(struct touches *t, const struct call *call, struct bytes 
 static qrt_status put_operation(struct touches *t, const struct call *call, struct bytes data) {
     struct command c;
     json_t *list = NULL;
+    if (t->setup->protocol->versioned)
+        return error_set(t->e, QRT_EUNSUPPORTED, "the page cannot repeat operations with contexts");
     if (command_decode(data, &c)) {
         const char *how = command_is_read(c.operation) ? reading_name(call->operation) : NULL;
         list = json_pack("[i, s, s%, s%, o, s]", c.operation, command_name(c.operation), text_at(c.key), c.key.size,

@@ -15,11 +15,16 @@ static qrt_status refuse_operation(const struct cluster *c, uint8_t operation, s
                      c->config.protocol->name, command_name(operation));
 }
 
-qrt_status versioned_refuse_read(const struct cluster *c, struct error *e) {
+qrt_status versioned_refuse_order(const char *protocol, const char *advice, struct error *e) {
     return error_set(e, QRT_EUNSUPPORTED,
                      "%s is not linearizable, whatever its quorums are: a write that has reached one replica may be "
-                     "seen by one read and missed by the next; leave out read=, and pass a context for monotonic reads",
-                     c->config.protocol->name);
+                     "seen by one read and missed by the next; %s",
+                     protocol, advice);
+}
+
+qrt_status versioned_refuse_read(const struct cluster *c, struct error *e) {
+    return versioned_refuse_order(c->config.protocol->name, "leave out read=, and pass a context for monotonic reads",
+                                  e);
 }
 
 qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct command *command, uint64_t *ticket,
@@ -35,7 +40,10 @@ qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct com
         return error_set(e, QRT_ETOOLARGE, "a value of %s holds at most %u bytes, not %u", c->config.protocol->name,
                          VERSION_VALUE_MAX, r.value.size);
     qrt_status s = QRT_OK;
-    if (r.context.size > VERSION_CONTEXT_MAX || !version_context_parse(r.context, &bytes))
+    if (r.context.size > VERSION_CONTEXT_MAX)
+        return error_set(e, QRT_ETOOLARGE, "a context holds at most %u bytes, not %u", VERSION_CONTEXT_MAX,
+                         r.context.size);
+    if (!version_context_parse(r.context, &bytes))
         s = error_set(e, QRT_EINVAL, "this is not a context; nothing was sent: pass the context of an earlier answer");
     buffer_clear(&bytes);
     version_request_write(&r, &bytes);
@@ -61,14 +69,6 @@ qrt_status versioned_load(const struct cluster *c, struct workload *w, struct er
     }
     w->mix_count = kept;
     return QRT_OK;
-}
-
-bool versioned_unsettled(const struct cluster *c, char *text, size_t size) {
-    struct versioned_counts n;
-    if (!versioned_counts_of(c->checkers, &n) || !n.differing) return false;
-    text_format(text, size, "keys whose replicas differ: %llu; hints: %llu", (unsigned long long)n.differing,
-                (unsigned long long)n.hints);
-    return true;
 }
 
 /* Replicas that differ now may agree later, which is no verdict. */

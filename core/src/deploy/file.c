@@ -252,6 +252,10 @@ static qrt_status check_settings(struct hand_file *f, struct error *e) {
     struct cluster_options options;
     struct option_table tables[2] = {cluster_option_table, p ? p->options : cluster_option_table};
     if (!p) return e->status;
+    if (p->versioned)
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "%s does not run on nodes by hand, whose clients carry no contexts: use runtime=\"live\"",
+                         p->name);
     void *places[2] = {&options, mem_zero(1, p->options_size + 1)};
     qrt_status status = QRT_OK;
     for (int i = 0; i < 2; i++)

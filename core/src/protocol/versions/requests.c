@@ -305,7 +305,9 @@ static void forward(struct versions *v, struct request *r, const struct place *p
 
 void on_answer(struct versions *v, const struct wire_versions_answer *a) {
     struct request *r = request_find(v, a->request);
-    if (r && !r->reads) finish(v, r, (qrt_status)(int32_t)a->status, a->data);
+    qrt_status status = (qrt_status)(int32_t)a->status;
+    if (!r || r->reads) return;
+    finish(v, r, status == QRT_OK || status == QRT_ETOOLARGE ? status : QRT_EUNKNOWN, a->data);
 }
 
 static bool coordinates_write(const struct request *r) {

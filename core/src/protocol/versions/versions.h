@@ -27,8 +27,8 @@
 #define SIBLINGS_MAX 256             /* a write that would make more is refused */
 #define SET_WRITE_MAX (128u * 1024u) /* bytes; the same */
 #define SET_MAX (960u * 1024u)       /* what writes at several nodes may add up to: it fits a frame */
-#define REQUESTS_MAX 1024
-#define FAN_OUT 16u /* of a hash tree: a root, 16 branches, 256 leaves */
+#define REQUESTS_MAX 400             /* one step may send a message to every node for each: that fits an outbox */
+#define FAN_OUT 16u                  /* of a hash tree: a root, 16 branches, 256 leaves */
 #define LEAVES (FAN_OUT * FAN_OUT)
 
 /* identifies timers in the trace */
