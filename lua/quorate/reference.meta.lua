@@ -311,6 +311,7 @@
 ---@field history table
 ---@field counts table
 ---@field transactions table
+---@field writes table?
 ---@field availability table
 ---@field assumption table
 ---@field explain fun(self, name: string?): quorate.Explanation?

@@ -11,7 +11,7 @@ import quorate as q
 STALENESS = runpy.run_path(str(Path(__file__).resolve().parents[2] / "bench/staleness.py"))
 KEY = "k"
 FIRST, SECOND, THIRD, FALLBACK, LAST = (
-    int(name[1:]) for name in q.Ring([f"n{n}" for n in range(1, 6)]).replicas(KEY, 5)
+    int(name[1:]) for name in q.Ring([f"n{n}" for n in range(1, 6)], vnodes=16).replicas(KEY, 5)
 )
 
 

@@ -285,13 +285,14 @@ static void coordinate(struct versions *v, struct request *r, const struct place
     write_advance(v, r);
 }
 
-/* To the first replica that seems to be up. Where none does, a strict quorum can only try them in turn. */
+/* To the first replica that seems to be up. Where none does, a strict quorum can only try them in turn. A write that
+ * has arrived here through another coordinator meanwhile is not made again. */
 static void forward(struct versions *v, struct request *r, const struct place *p) {
     int at = 0;
     while (at < v->options.copies && v->peers[r->order[at]].suspected) at++;
     bool none = at == v->options.copies;
     uint32_t to = r->order[none ? r->age / TICKS_SILENT % v->options.copies : at];
-    if (to == v->slot || (none && v->options.sloppy)) {
+    if (to == v->slot || (none && v->options.sloppy) || made_before(copy_of(v, p).set, r->origin)) {
         coordinate(v, r, p);
         return;
     }

@@ -50,10 +50,12 @@ void hint_stored(struct versions *v, const struct wire_versions_stored *s, uint3
 
 /* ---- hash trees ---- */
 
+/* Of a branch or a leaf. */
 static uint64_t tree_hash(const struct versions *v, uint32_t slot, uint32_t node) {
+    const uint64_t *leaves = &v->leaves[slot * LEAVES];
     uint64_t sum = 0;
-    if (node >= FIRST_LEAF) return v->leaves[slot * LEAVES + node - FIRST_LEAF];
-    for (uint32_t i = 1; i <= FAN_OUT; i++) sum += tree_hash(v, slot, node * FAN_OUT + i);
+    if (node >= FIRST_LEAF) return leaves[node - FIRST_LEAF];
+    for (uint32_t i = 0; i < FAN_OUT; i++) sum += leaves[(node - FIRST_BRANCH) * FAN_OUT + i];
     return sum;
 }
 

@@ -149,11 +149,12 @@ static void versions_step(void *state, const struct event *e, struct outbox *out
 
 /* ---- life and death ---- */
 
-/* The ring is the default one of its users, with the nodes "n1", "n2", ...: its slots are those of the members. */
+/* Of the nodes "n1", "n2", ...; its slots are those of the members. Users can build the same ring. */
 static void make_ring(struct versions *v) {
     struct ring_options options;
     char name[8];
     option_defaults(&ring_option_table, &options);
+    options.vnodes = RING_POINTS;
     CHECK(ring_init(&v->ring, &options, NULL) == QRT_OK);
     for (uint16_t i = 0; i < v->members.count; i++) {
         struct ring_member m = {.name = bytes_of(name, text_format(name, sizeof name, "n%u", v->members.ids[i])),

@@ -28,6 +28,7 @@
 #define SET_WRITE_MAX (128u * 1024u) /* bytes; the same */
 #define SET_MAX (960u * 1024u)       /* what writes at several nodes may add up to: it fits a frame */
 #define REQUESTS_MAX 400             /* one step may send a message to every node for each: that fits an outbox */
+#define RING_POINTS 16               /* of a node; each start and each fork pays for them */
 #define FAN_OUT 16u                  /* of a hash tree: a root, 16 branches, 256 leaves */
 #define LEAVES (FAN_OUT * FAN_OUT)
 
