@@ -13,6 +13,12 @@ include(QuorateSources) # core_sources
 # The simulator, its protocols and checkers: not what runs many clusters, or live ones.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|campaign|replay|deploy|bench)/")
 list(FILTER core_sources EXCLUDE REGEX "/(interrupt|mapping|apart)\\.c$") # signals and processes
+
+# Everything is compiled to be as small as possible, except the code that most events pass through.
+set(hot ${core_sources})
+list(FILTER hot INCLUDE REGEX "/core/src/(base|trace|node|store|runtime/sim|protocol/shared|protocol/raft)/|/core/src/(protocol|runtime|check)/[^/]*$")
+set_source_files_properties(${hot} PROPERTIES COMPILE_OPTIONS -Os)
+
 file(GLOB jansson_sources ${QUORATE_JANSSON}/src/*.c)
 
 add_library(core STATIC ${core_sources} ${jansson_sources})

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import base64
-import gzip
 import hashlib
 import re
+import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 SIMULATOR = ["touches", "core", "simulator"]  # what runs in a thread of its own
@@ -26,8 +27,10 @@ def source(text: str) -> str:
 
 
 def packed(data: bytes) -> str:
-    """What unpack.js turns into that data again."""
-    return base64.b64encode(gzip.compress(data, mtime=0)).decode()
+    """What unpack.js turns into that data again. Zopfli writes the format of gzip, 5 % smaller."""
+    with tempfile.NamedTemporaryFile() as file:
+        Path(file.name).write_bytes(data)
+        return base64.b64encode(subprocess.check_output(["zopfli", "--i5", "-c", file.name])).decode()
 
 
 def main(wasm: str, out: str) -> None:
