@@ -156,9 +156,7 @@ def _with_liars(kind: type, places: Any, beside: Path | None) -> tuple[type, boo
     if not isinstance(places, list) or not all(
         _is_place(place) and place.get("nodes", "").replace(" ", "").isdecimal() for place in places
     ):
-        raise ParseError(
-            'the run file\'s "code" does not say which nodes are Byzantine'
-        )
+        raise ParseError('the run file\'s "code" does not say which nodes are Byzantine')
     found = [(place["nodes"].split(), *find(place, beside)) for place in places]
     liars = {int(node): liar for nodes, liar, _ in found for node in nodes}
     return mixed(kind, liars), all(same for *_, same in found)

@@ -46,7 +46,7 @@ struct nodes {
 };
 
 struct write {
-    uint64_t id, actor, counter;
+    uint64_t id, key, actor, counter;
     uint64_t request; /* once it is acknowledged; a request that was resent may have made several writes */
     uint64_t made;    /* number of the event */
     int64_t time;
@@ -147,7 +147,8 @@ static bool is_missing(const struct write *w) {
 }
 
 static void violate(struct judge *j, size_t property, const struct write *w, const char *does, const char *why) {
-    struct counterpart made = {.kinds = KIND(VERSION), .node = w->node, .term = w->counter, .detail = VERSION_WRITTEN};
+    struct counterpart made = against(KIND(VERSION), w->node, w->counter, w->key);
+    made.detail = VERSION_WRITTEN;
     judge_violate(j, property, made, "n%u %s the write that n%u made at %.6g s%s", j->event->node, does, w->node,
                   (double)w->time / 1e9, why);
 }
@@ -169,7 +170,8 @@ static void on_written(struct versioned *c, struct judge *j, const qrt_event *e)
     if (c->nodes[e->node].writing) return;
     struct key *k = item_of(&c->keys, hash_fold(0, e->index));
     struct write *w = item_of(&c->writes, id);
-    *w = (struct write){id, e->link, e->term, .made = j->number, .time = e->time, .next = k->writes, .node = e->node};
+    *w = (struct write){
+        id, e->index, e->link, e->term, .made = j->number, .time = e->time, .next = k->writes, .node = e->node};
     w->deletes = e->detail == VERSION_DELETED;
     k->writes = c->nodes[e->node].writing = (uint32_t)c->writes.count;
 }

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/version_events.h"
 #include "explain/explain.h"
 #include "protocol/message.h"
 
@@ -79,6 +80,20 @@ static void say_ack(const qrt_event *e, char *out, size_t size) {
                     name_of(e->peer, peer), e->term, e->index);
 }
 
+static const char *version_words(uint8_t detail) {
+    switch (detail) {
+    case VERSION_WRITTEN: return "makes a write";
+    case VERSION_DELETED: return "deletes a key";
+    case VERSION_ACKNOWLEDGED: return "acknowledges a write";
+    case VERSION_HELD: return "stores a write";
+    case VERSION_RECOVERED: return "has read its disk";
+    case VERSION_CARRIED: return "answers a read that has a context";
+    case VERSION_DROPPED:
+    case VERSION_HANDED_OFF: return "drops a write";
+    default: return "changes what it knows of a key";
+    }
+}
+
 static void say_kind(const qrt_event *e, char *out, size_t size) {
     char peer[16], index[40];
     switch (e->kind) {
@@ -111,6 +126,7 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
                     e->index);
         break;
     case QRT_KIND_RETURN: text_format(out, size, "learns how its operation %" PRIu64 " ended", e->link); break;
+    case QRT_KIND_VERSION: text_format(out, size, "%s", version_words(e->detail)); break;
     case QRT_KIND_BALLOT: say_ballot(e, out, size); break;
     case QRT_KIND_DECIDE: say_decision(e, out, size); break;
     case QRT_KIND_STATE:
