@@ -18,7 +18,7 @@ WAITING = {
 }  # fmt: skip
 OPERATIONS = {
     "get", "get_bytes", "put", "delete", "append", "cas", "scan", "read", "write", "add", "acquire",
-    "release", "call", "transact",
+    "release", "call", "get_many", "transact",
 }  # fmt: skip
 LIVE = {"runtime": "live", "election_timeout": "60ms", "heartbeat_interval": "15ms"}
 

@@ -269,6 +269,7 @@ WORKLOAD = {
     "think": "1ms",
     "rate": 100,
     "read": "stale",
+    "transactions": "bank",
 }
 OPERATIONS = {"kv": "get", "register": "read", "counter": "read", "lock": "acquire", "values": "propose"}
 

@@ -361,8 +361,8 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     c->result.term = reply ? reply->term : 0;
     c->result.index = reply ? reply->index : 0;
     c->result.latency_ns = io->now - c->operation.invoked;
+    if (c->mover) mover_pace(c->mover, &c->result, &c->workload.think_ns, &c->retry_ns, &c->timeout_ns);
     if (c->mover && mover_told(c->mover, reply != NULL, status, c->result.data)) c->stopped = true;
-    if (c->mover) c->workload.think_ns = reply ? 0 : mover_backoff(c->mover, c->result.expired, c->workload.think_ns);
     c->result.unsent = !reply && !c->operation.copies;
     c->operation.busy = false;
     errand_free(c->errand);

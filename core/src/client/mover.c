@@ -2,8 +2,11 @@
 
 #include <stdlib.h>
 
-#define BACKOFF_FIRST_NS 20000000
-#define BACKOFF_ENOUGH_NS 2000000000
+#include "client/client.h"
+
+#define SLOWED_MAX 4
+#define PAUSE_FIRST_NS 20000000 /* after its session has expired */
+#define PAUSE_ENOUGH_NS 2000000000
 
 struct mover *mover_new(const struct shards *s, uint16_t slot, uint16_t to) {
     struct mover *m = mem_zero(1, sizeof *m);
@@ -88,11 +91,23 @@ bool mover_told(struct mover *m, bool answered, qrt_status status, struct bytes 
     return m->step == SLOT_GIVE && m->now.group == m->to;
 }
 
-/* Many movers would otherwise overload a group, or push each other's sessions out, for ever. But once the slot is given away, clients
- * wait for it: then silence is no reason to pause. */
-int64_t mover_backoff(const struct mover *m, bool expired, int64_t pause_ns) {
-    if (!expired && m->step != SLOT_GIVE) return 0;
-    return !pause_ns ? BACKOFF_FIRST_NS : pause_ns < BACKOFF_ENOUGH_NS ? 2 * pause_ns : pause_ns;
+/* Many movers would otherwise keep a group overloaded with their resends, or push each other's sessions out, for ever. */
+void mover_pace(struct mover *m, const struct client_result *r, int64_t *think_ns, int64_t *retry_ns,
+                int64_t *timeout_ns) {
+    bool silent = (r->status == QRT_EUNKNOWN || r->status == QRT_EFAILED) && !r->expired && m->step != SLOT_TELL;
+    if (silent && m->slowed < SLOWED_MAX) {
+        m->slowed++;
+        *retry_ns *= 2;
+        *timeout_ns *= 2;
+    } else if (m->slowed && r->latency_ns < *retry_ns / 4) {
+        m->slowed--;
+        *retry_ns /= 2;
+        *timeout_ns /= 2;
+    }
+    if (!r->expired)
+        *think_ns = 0;
+    else if (*think_ns < PAUSE_ENOUGH_NS)
+        *think_ns = *think_ns ? 2 * *think_ns : PAUSE_FIRST_NS;
 }
 
 void mover_free(struct mover *m) {

@@ -10,6 +10,7 @@ struct mover {
     uint16_t group;        /* whose the request under way is */
     uint16_t groups, told; /* how many there are; those up to it know */
     uint8_t step;          /* enum slot_order_kind; 0: none yet */
+    uint8_t slowed;        /* how often its client's times are doubled now */
     struct shard_slot now; /* as it was given away */
     uint64_t counter;
     struct buffer pairs; /* on their way */
@@ -23,7 +24,9 @@ static inline bool mover_reads(const struct mover *m) {
 }
 /* How it ended; answered: by the group. True: the slot has arrived; another move may have taken it on since. */
 bool mover_told(struct mover *m, bool answered, qrt_status status, struct bytes data);
-/* The mean pause after one more request without an answer; expired: its session had. */
-int64_t mover_backoff(const struct mover *m, bool expired, int64_t pause_ns);
+/* Before mover_told: changes its client's times by how the request has ended. */
+struct client_result;
+void mover_pace(struct mover *m, const struct client_result *r, int64_t *think_ns, int64_t *retry_ns,
+                int64_t *timeout_ns);
 void mover_free(struct mover *m);
 struct mover *mover_clone(const struct mover *m); /* NULL is allowed */

@@ -11,10 +11,11 @@ static const char *const measures[MEASURES] = {"load", "keys", "bytes"};
 
 enum { LABEL = 70, BAR = 140, COLUMN = 220, ROW = 20, WIDTH = LABEL + MEASURES * COLUMN };
 
-/* Hues a golden angle apart: neighbours in number differ. */
-static void draw_bar(struct buffer *out, double x, size_t y, double width, long long shard) {
-    buffer_printf(out, "<rect x=\"%.1f\" y=\"%zu\" width=\"%.1f\" height=\"14\" fill=\"hsl(%lld, 60%%, 55%%)\"/>\n", x,
-                  y - 11, width, (shard * 137 + 70) % 360);
+static void draw_bar(struct buffer *out, double x, size_t y, double width, size_t shard) {
+    static const char *const colours[] = {"4f86d6", "d98a1f", "3f9d63", "d1524f",
+                                          "8d6bc4", "2fa6b0", "b5a332", "8b949e"};
+    buffer_printf(out, "<rect x=\"%.1f\" y=\"%zu\" width=\"%.1f\" height=\"14\" fill=\"#%s\"/>\n", x, y - 11, width,
+                  colours[(shard - 1) % 8]);
 }
 
 /* One row for each of `rows`, from y on. The bar of a node consists of its shards, in their colours. */
@@ -30,11 +31,11 @@ static void draw_rows(struct buffer *out, const json_t *rows, const json_t *shar
             if (!m)
                 buffer_printf(out, "<text x=\"4\" y=\"%zu\">%s%lld</text>\n", line, rows == shards ? "shard " : "n",
                               whole_at(row, rows == shards ? "shard" : "node"));
-            if (rows == shards) draw_bar(out, x, line, scale * real_at(row, measures[m]), (long long)i + 1);
+            if (rows == shards) draw_bar(out, x, line, scale * real_at(row, measures[m]), i + 1);
             json_array_foreach(json_object_get(row, m ? "shards" : "leads"), k, part) {
                 double width =
                     scale * real_at(json_array_get(shards, (size_t)json_integer_value(part) - 1), measures[m]);
-                draw_bar(out, x, line, width, json_integer_value(part) % 1000);
+                draw_bar(out, x, line, width, (size_t)json_integer_value(part));
                 x += width;
             }
             buffer_printf(out, "<text x=\"%.1f\" y=\"%zu\">",
