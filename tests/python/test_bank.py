@@ -27,9 +27,9 @@ def test_campaign(protocol, kind):
     ("bug", "first"),
     [
         ("old-shard-keeps-serving", 1),
-        ("move-forgets-sessions", 68),
-        ("move-ignores-locks", 29),
-        ("reads-take-no-locks", 7),
+        ("move-forgets-sessions", 13),
+        ("move-ignores-locks", 1),
+        ("reads-take-no-locks", 3),
         ("coordinator-is-one-node", 1),
     ],
 )

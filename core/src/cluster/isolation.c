@@ -92,6 +92,8 @@ static bool judge_by_dependencies(const struct history *h, bool lists, struct is
                 status == QRT_MORE ? "the check was interrupted"
                 : status           ? e.text
                                    : buffer_text(&told));
+    char *cut = told.size >= sizeof p->text ? strrchr(p->text, '\n') : NULL; /* after the last whole line */
+    if (cut) text_format(cut, sizeof p->text - (size_t)(cut - p->text), " ...");
     for (size_t i = 0; r.count && i < r.cases[0].count; i++) {
         size_t one = r.cases[0].operations[i];
         bool later = h->operations[p->operation].outcome != HISTORY_OK ||

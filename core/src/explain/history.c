@@ -84,6 +84,8 @@ void explain_operation(const struct trace *t, const struct history *h, size_t op
     *out = (struct explanation){.property = property, .rule = rule};
     out->against.number = out->act.number = EXPLAIN_NONE;
     text_format(out->sentence, sizeof out->sentence, "%s", sentence);
+    for (char *at = out->sentence; *at; at++) /* pictures have it as one line */
+        if (*at == '\n') *at = ' ';
     point_fill(h, operation, &out->event);
     explain_returns(t, out);
 }

@@ -91,8 +91,7 @@ static void say_script(struct sentence *s, struct bytes data) {
 static const char *order_word(struct bytes command) {
     static const char *const moves[] = {"give slot", "export slot", "take keys",
                                         "own slot",  "drop slot",   "slot has moved"};
-    static const char *const steps[] = {"transaction", "prepare", "commit",       "abort",
-                                        "finish",      "forget",  "what is open?"};
+    static const char *const steps[] = {"transaction", "prepare", "commit", "abort", "finish", "forget", "sweep"};
     struct slot_order slot;
     struct transaction_order transaction;
     if (slot_order_read(command, &slot) && slot.kind <= SLOT_TELL) return moves[slot.kind - SLOT_GIVE];
