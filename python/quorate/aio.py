@@ -29,7 +29,7 @@ from typing import Any, cast
 
 from quorate import _boundary, benchmarks, campaigns, captures, grading, replays, shrinking
 from quorate._ffi import Handle, c_text, lib
-from quorate.base import several
+from quorate.base import several, with_byzantine
 from quorate.campaigns import CampaignResult, Run
 from quorate.catalogue import Table
 from quorate.cluster import Cluster
@@ -91,12 +91,14 @@ async def campaign(
     workload: Workload | Mapping[str, Any] | None = None,
     properties: Iterable[PropertyFunction] = (),
     executor: Executor | None = None,
+    byzantine: Mapping[int, type[Node]] | None = None,
     **options: Any,
 ) -> CampaignResult:
     """Like :func:`quorate.campaign`. Cancelling it stops its threads."""
     fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}
     fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
     fields |= {"workload": workload, "options": options}
+    protocol = with_byzantine(protocol, byzantine)
     name = protocol if isinstance(protocol, str) else "script"
     spec = campaigns.campaign_spec(name, seeds, fields)
     whole = campaigns.Campaign(spec, campaigns.own_runs(protocol, properties))

@@ -407,6 +407,7 @@ LARGER = {
         "events": 30000,
         "workload": {"clients": 2},
         "properties": [lambda run: "never"],
+        "byzantine": {3: Waits},
         "options": {"election_timeout": "50ms"},
     },
     q.sweep: {
