@@ -149,3 +149,17 @@ def test_mistakes_with_leases_are_caught(bug):
     """Their campaigns draw leases, and leaders that are cut off while they have one."""
     found = q.campaign("raft", seeds=40, bug=bug, save=None)
     assert any("linearizability" in v.properties for v in found.violations), found
+
+
+def test_a_new_tail_of_a_chain_answers_reads_without_a_write():
+    """The update that tells the tail that it has everything may be lost, or overtake the master's word."""
+    for seed in range(40):
+        with q.Cluster("chain-replication", nodes=3, seed=seed) as c:
+            client = c.client()
+            client.put("k", "v")
+            c.crash(2)
+            c.run("500ms")
+            c.restart(2)
+            c.apply(q.Plan().at(0, "loss", probability=0.3, link=(1, 2), for_="500ms"))
+            c.run("1s")
+            assert client.get("k") == "v" and c.check().ok

@@ -378,6 +378,17 @@ static void report(struct chain *c) {
     outbox_send(c->out, c->master, &m, 0, c->epoch, c->log.last);
 }
 
+/* The update that makes a new tail whole may have overtaken the master's word, or been lost with a connection. Without a further
+ * write the tail would then answer no read, so it asks for another update. */
+static void ask_to_become_whole(struct chain *c) {
+    enum { PATIENCE = 4 }; /* heartbeats */
+    c->waited = !c->whole && c->place.tail == c->node && c->place.previous ? (uint8_t)(c->waited + 1) : 0;
+    if (c->waited < PATIENCE) return;
+    c->waited = 0;
+    struct message m = {.kind = WIRE_CHAIN_ACK, .as.chain_ack = {c->log.last, c->log.last_term, c->commit, 1}};
+    outbox_send(c->out, c->place.previous, &m, 0, c->epoch, c->log.last);
+}
+
 static void take_place(struct chain *c, const struct wire_chain_place *p) {
     bool later = p->version > c->place.version;
     bool linked = p->next && (p->next != c->place.next || p->linked != c->place.linked);
@@ -394,6 +405,7 @@ static void take_place(struct chain *c, const struct wire_chain_place *p) {
     if (linked) c->sent = c->held = log_find_term(&c->log, p->from, p->from_term);
     forward(c, later || linked);
     settle(c);
+    ask_to_become_whole(c);
 }
 
 static void on_place(struct chain *c, const struct message *m) {

@@ -61,6 +61,7 @@ struct chain {
     uint8_t role;
     bool whole, forgot, gap;
     uint64_t heard; /* the latest version in which the previous server spoke */
+    uint8_t waited; /* how often the master has called it the tail since it last asked to become whole */
 
     struct log log;
     uint64_t commit, durable, processed;

@@ -70,7 +70,8 @@ static uint64_t fold_rule(uint64_t f, const struct chain *c) {
 uint64_t chain_fingerprint(const void *state) {
     const struct chain *c = state;
     uint64_t f = hash_fold(c->node, c->epoch);
-    f = hash_fold(f, (uint64_t)c->role | (uint64_t)c->whole << 8 | (uint64_t)c->forgot << 9);
+    f = hash_fold(f,
+                  (uint64_t)c->role | (uint64_t)c->whole << 8 | (uint64_t)c->forgot << 9 | (uint64_t)c->waited << 10);
     f = hash_fold(hash_fold(hash_fold(f, c->place.version), c->place.linked), c->heard);
     f = hash_fold(f, (uint64_t)c->place.previous | (uint64_t)c->place.next << 16 | (uint64_t)c->place.head << 32 |
                          (uint64_t)c->place.tail << 48);
