@@ -8,6 +8,7 @@ with q.Cluster("raft", nodes=9, shards=3, seed=3) as c:
     c.load(clients=6, operations=3000, keys=30, wait=False)
     for key in ("anna", "ben", "clara"):
         kv.put(key, "0")
+    for key in ("ben", "clara"):  # to the shard of anna
         c.move(key, to=1)
     c.run_until("idle")
     print(c.status())

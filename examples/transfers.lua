@@ -15,7 +15,9 @@ end
 c:load({ transactions = "bank", keys = 12, operations = 600 }, { wait = false }) -- eight more clients
 for turn = 0, 5 do
    c:crash(1 + turn)
-   c:move("anna", 1 + turn % 3)
+   if turn < 2 then
+      c:move("anna", 2 + turn) -- from shard 1
+   end
    assert(client:transact(transfer))
    c:restart(1 + turn)
 end

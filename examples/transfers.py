@@ -15,7 +15,8 @@ with q.Cluster("raft", nodes=6, shards=3, seed=3) as c:
     c.load(transactions="bank", keys=12, operations=600, wait=False)  # eight more clients
     for turn in range(6):
         c.crash(1 + turn)
-        c.move("anna", to=1 + turn % 3)
+        if turn < 2:
+            c.move("anna", to=2 + turn)  # from shard 1
         client.transact(transfer)
         c.restart(1 + turn)
     c.run_until("idle")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from quorate._ffi import c_text, encode, lib
+from quorate._ffi import c_text, encode, lib, warn
 from quorate._json import written
 from quorate.base import ClusterBase
 from quorate.catalogue import verbs
@@ -26,6 +26,7 @@ class Faults(Verbs):
 
     def _fault(self, verb: str, /, *given: Any, **fields: Any) -> None:
         self._call(lib.qrt_cluster_fault, encode(written(directive(verb, fields, given))))
+        warn()
 
     def apply(self, plan: Plan | str) -> None:
         """Starts a plan (or its JSON); its times count from now."""

@@ -7,6 +7,9 @@ from xml.etree import ElementTree
 import pytest
 import quorate as q
 
+# These tests put keys into certain shards, wherever they were.
+pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
+
 OPTIONS = {"nodes": 6, "shards": 3}
 KINDS = ["bank", "list-append"]
 

@@ -6,6 +6,9 @@ import random
 import pytest
 import quorate as q
 
+# These tests put keys into certain shards, wherever they were.
+pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
+
 ACCOUNTS = [f"account{i}" for i in range(6)]
 OPTIONS = {"nodes": 6, "shards": 3}
 

@@ -1,7 +1,12 @@
 """Keys spread over groups of nodes, each with a log and a leader of its own."""
 
+import warnings
+
 import pytest
 import quorate as q
+
+# These tests put keys into certain shards, wherever they were.
+pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
 
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
@@ -188,3 +193,16 @@ def test_live(transport, tmp_path):
         assert [client.get(f"mine{i}") for i in range(12)] == [str(i) for i in range(12)]
     with pytest.raises(q.QuorateError, match="created with shards=3, and this cluster has 2"):
         q.Cluster("raft", **options | {"shards": 2})
+
+
+@pytest.mark.parametrize("runtime", ["sim", "live"])
+def test_a_move_to_the_same_shard_warns(runtime):
+    with q.Cluster("raft", nodes=3, shards=2, runtime=runtime) as c:
+        c.wait_leader()
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            c.move(0, to=2)
+        c.run_until("idle")
+        c.wait_leader()
+        with pytest.warns(UserWarning, match="shard 2 has slot 0 already"):
+            c.move(0, to=2)

@@ -8,6 +8,9 @@ from pathlib import Path
 import pytest
 import quorate as q
 
+# These tests put keys into certain shards, wherever they were.
+pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
+
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/takeover.py"))
 KEYS = {f"mine{i}": str(i) for i in range(24)}
 

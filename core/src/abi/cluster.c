@@ -547,6 +547,7 @@ QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *json) {
     qrt_status s = directive_parse_named(&d, bytes_text(json), nodes_ever(c->cluster),
                                          c->cluster->remote ? &names : NULL, &c->handle.error);
     if (s) LEAVE(c, s);
+    cluster_doubt_move(c->cluster, &d);
     plan_add(&plan, &d);
     return apply_plan(c, &plan);
 }

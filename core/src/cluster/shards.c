@@ -3,6 +3,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/values.h"
+#include "node/holdings.h"
 #include "runtime/owners.h"
 
 static qrt_status check_options(const struct cluster *c, struct error *e) {
@@ -68,6 +69,21 @@ qrt_status cluster_spread(struct cluster *c, struct error *e) {
     c->config.shards = (struct shards){(uint16_t)o->shards, (uint16_t)o->replicas, (uint16_t)o->nodes,
                                        o->replace_after != 0, owners_of((uint8_t)o->placement, (uint16_t)o->shards)};
     return QRT_OK;
+}
+
+void cluster_doubt_move(struct cluster *c, const struct directive *d) {
+    uint16_t asked[] = {(uint16_t)d->shard, (uint16_t)d->slot};
+    uint8_t question[1 + sizeof asked] = {HOLD_SLOT};
+    struct cluster_seen seen;
+    struct buffer answer = {0};
+    if (d->verb != FAULT_MOVE || d->shard > c->config.shards.count) return;
+    memcpy(question + 1, asked, sizeof asked);
+    c->class->look(c->runtime, asked[0], &seen);
+    uint16_t leader = seen_leader(&seen);
+    if (leader && !c->class->holds(c->runtime, leader, bytes_of(question, sizeof question), &answer))
+        warning_set("shard %u has slot %u already, so this move does nothing, unless the slot is about to leave it",
+                    asked[0], asked[1]);
+    buffer_free(&answer);
 }
 
 qrt_status cluster_unsharded(const struct cluster *c, const char *lacks, struct error *e) {

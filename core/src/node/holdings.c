@@ -96,6 +96,15 @@ static qrt_status tell_shard(const struct host *h, struct bytes asked, struct bu
     return QRT_OK;
 }
 
+static qrt_status tell_slot(const struct host *h, struct bytes question) {
+    struct reader in = reader_of(question);
+    uint16_t group = read_u16(&in), slot = read_u16(&in);
+    struct shard_slot where;
+    if (in.failed || slot >= KEY_SLOTS) return QRT_EINVAL;
+    const struct instance *i = host_instance(h, group);
+    return i && i->slots && slots_have(i, slot, &where) ? QRT_OK : QRT_ENOTFOUND;
+}
+
 qrt_status host_holds(const struct host *h, struct bytes question, struct buffer *answer) {
     uint64_t range[2] = {0};
     if (!h->up) return QRT_EDOWN;
@@ -109,6 +118,7 @@ qrt_status host_holds(const struct host *h, struct bytes question, struct buffer
         return tell_log(i, range[0], range[1], answer);
     case HOLD_VALUE: return tell_value(i, rest, answer);
     case HOLD_SHARD: return tell_shard(h, rest, answer);
+    case HOLD_SLOT: return tell_slot(h, rest);
     case HOLD_STATE:
         if (!i->protocol->user) return QRT_EUNSUPPORTED;
         return i->protocol->user->save(i->state, answer) ? QRT_OK : QRT_ESCRIPT;

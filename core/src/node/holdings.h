@@ -5,6 +5,7 @@
  *   u8 HOLD_VALUE, key                   the value's bytes; an instance's number is the key where a protocol decides values
  *   u8 HOLD_STATE                        the state of a user's own protocol, as it saves it
  *   u8 HOLD_SHARD, u16 group             struct shard_held
+ *   u8 HOLD_SLOT, u16 group, u16 slot    nothing; QRT_ENOTFOUND unless that group serves the slot
  *
  * Bytes are a u32 size and so many. It crosses between a live cluster's processes, and from nodes by hand to
  * clients: a new question gets a number of its own. */
@@ -12,7 +13,7 @@
 
 #include "node/host.h"
 
-enum { HOLD_LOG = 1, HOLD_VALUE = 2, HOLD_STATE = 3, HOLD_SHARD = 4 };
+enum { HOLD_LOG = 1, HOLD_VALUE = 2, HOLD_STATE = 3, HOLD_SHARD = 4, HOLD_SLOT = 5 };
 
 struct shard_held {
     uint64_t locked, begun; /* keys that transactions hold; transactions that it coordinates */
