@@ -74,7 +74,7 @@ static qrt_status read_regions(struct draft *d, json_t *regions) {
 static qrt_status read_row(struct draft *d, const char *from, json_t *row) {
     const char *to;
     json_t *time;
-    uint8_t a, b;
+    uint8_t a = 0, b = 0;
     if (region_named(d, from, &a)) return d->r.e->status;
     if (!json_is_object(row))
         return refuse_value(&d->r, QRT_ETYPE, from, "regions with their round trips, such as {\"tokyo\": \"160ms\"}",
