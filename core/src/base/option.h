@@ -17,7 +17,7 @@ enum option_type {
     OPTION_SIZE = 5,     /* int64_t bytes; text in bytes, or with a unit B, KiB, MiB, GiB */
     OPTION_CHOICE = 6,   /* int32_t, the index into choices ("a|b|c") */
     OPTION_TEXT = 7,     /* char[OPTION_TEXT_MAX], or as many as `high` says; with choices: one of them, or JSON */
-    OPTION_DOCUMENT = 8, /* const char *: text of any length, borrowed from whoever sets it; NULL: empty */
+    OPTION_DOCUMENT = 8, /* const char *: text of any length, borrowed from the caller; NULL: empty */
 };
 
 #define OPTION_TEXT_MAX 256

@@ -21,5 +21,5 @@ enum version_event {
     VERSION_READ = 13,      /* the node answers a read that has a context */
     VERSION_SHOWN = 14,     /* one sibling of that answer: id */
     VERSION_CARRIED = 15,   /* after the siblings, one entry of that read's context: dot */
-    VERSION_REPAIRED = 16,  /* a read has found that the copy of peer is behind */
+    VERSION_REPAIRED = 16,  /* a read has found that the copy of peer is stale */
 };

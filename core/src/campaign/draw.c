@@ -541,7 +541,7 @@ static void draw_cache_reads(struct workload *w) {
     w->reads[w->read_count++] = (struct weighted){CLIENT_CACHED, 4};
 }
 
-/* All zero where none is switched on. */
+/* All zero if no bug is switched on. */
 static struct bug bug_wanted(const struct draw_request *request) {
     for (const struct bug *b = protocol_bugs(request->protocol); b && b->name; b++)
         if (!strcmp(b->name, request->bug)) return *b;

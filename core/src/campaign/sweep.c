@@ -75,7 +75,7 @@ static const char *axis_label(const struct sweep *s, uint64_t point, size_t axis
     return json_string_value(json_array_get(s->axes[axis].labels, axis_place(s, point, axis)));
 }
 
-/* axis_count: there is none. */
+/* axis_count: there is no such axis. */
 static size_t axis_named(const struct sweep *s, const char *name) {
     size_t i = 0;
     while (i < s->axis_count && strcmp(s->axes[i].name, name)) i++;

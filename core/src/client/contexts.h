@@ -11,7 +11,7 @@ uint8_t contexts_request(const struct tree *contexts, struct random *r, struct w
                          struct buffer *request);
 /* What the answer to a request teaches. No answer: the context may be what kept it back, so it goes. */
 void contexts_see(struct tree *contexts, const struct buffer *request, qrt_status status, struct bytes answer);
-/* A request as histories have it; operation 0: it is none. */
+/* A request as histories have it; operation 0: the request is malformed. */
 struct command contexts_command(struct bytes request);
-/* The first value of an answer, which is the latest: histories have no siblings. QRT_ENOTFOUND where there is none. */
+/* The first value of an answer, which is the latest: histories have no siblings. QRT_ENOTFOUND: there is no value. */
 struct bytes contexts_latest(struct bytes answer, qrt_status *status);

@@ -14,8 +14,8 @@ struct seat {
 
 struct routes {
     struct shards shards;        /* count 0: there is one group */
-    struct shard_slot *moved;    /* by slot; NULL: none is known to have moved */
-    struct shard_nodes *members; /* by group; NULL: none is known to have changed */
+    struct shard_slot *moved;    /* by slot; NULL: no slot is known to have moved */
+    struct shard_nodes *members; /* by group; NULL: no group is known to have changed */
     uint16_t there;              /* nodes that the cluster has by now */
 };
 

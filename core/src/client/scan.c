@@ -16,7 +16,7 @@ static bool scan_pairs(struct bytes data, uint64_t *count, struct bytes *last) {
     return *count > 0 && last->size <= COMMAND_KEY_MAX;
 }
 
-/* The least key behind that one; false: there is none. */
+/* The least key after that one; false: there is no such key. */
 static bool scan_after(struct bytes last, struct buffer *key) {
     buffer_append(key, last.data, last.size);
     if (last.size < COMMAND_KEY_MAX) {
