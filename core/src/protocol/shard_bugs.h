@@ -16,7 +16,7 @@ enum shard_bug {
 
 extern const struct bug shard_bugs[]; /* in that order; ends with a NULL name */
 
-const struct bug *shard_bug_find(const char *name); /* NULL: it is none of these */
+const struct bug *shard_bug_find(const char *name); /* NULL: no bug of shards has that name */
 
 /* Whether the groups of a sharded cluster can run this protocol. */
 static inline bool protocol_shards(const struct protocol *p) {

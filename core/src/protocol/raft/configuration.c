@@ -22,7 +22,7 @@
  *  - a leader adds a successor only once the removal is committed, so whoever holds the entry knows that the one before is gone. What
  *    was known of him is forgotten with that entry (seat), and again if it is truncated;
  *  - votes are written down by number;
- *  - who is behind may not know the number of a leader or candidate yet, and follows and votes all the same: neither needs a slot.
+ *  - a lagging node may not know the number of a leader or candidate yet, and follows and votes all the same: neither needs a slot.
  *
  * Return. In a shard, a node that was removed may be added again under its old number. It has deleted its data meanwhile, and is a
  * member with a wiped disk (recover.c). A voter that has not heard of the return yet still votes for it, if its log is the newer one. */

@@ -372,7 +372,7 @@ void raft_on_hand_over(struct raft *r, const struct message *m);
 enum quorum_result raft_vote(const struct raft *r, const struct member_set *yes, const struct member_set *no);
 bool raft_met(const struct raft *r, enum quorum_phase phase, const struct member_set *who);
 uint64_t raft_reached(const struct raft *r, const uint64_t *values);          /* by a quorum that writes */
-int raft_slot(const struct raft *r, uint16_t node);                           /* whoever has it; -1: it can have none */
+int raft_slot(const struct raft *r, uint16_t node);                           /* of any node; -1: it can have no slot */
 struct raft_config raft_config_first(const struct raft *r);                   /* that the cluster began with */
 uint64_t raft_nodes_of(const struct raft *r, const struct member_set *slots); /* bit i - 1: node i */
 /* The same for statuses and events, which name places where slots are places. */

@@ -2,7 +2,7 @@
  *
  *   write   FORWARDED --no replica answers, and quorums are sloppy--> QUORUM --> answered
  *   read    QUORUM --> answered --all have answered, or time is up--> read repair
- *              '--behind the client's context--> HINTS --> REPLICAS --> answered
+ *              '--older than the context------> HINTS --> REPLICAS --> answered
  *
  * A write is coordinated by a replica of its key, so that vectors have few actors. Any node coordinates a read.
  *
@@ -61,7 +61,7 @@ static void finish(struct versions *v, struct request *r, qrt_status status, str
     request_end(v, r);
 }
 
-/* ---- whom to ask ---- */
+/* ---- which nodes to ask ---- */
 
 static unsigned quorum_of(const struct versions *v, const struct request *r) {
     return (unsigned)(r->reads ? v->options.read_quorum : v->options.write_quorum);
