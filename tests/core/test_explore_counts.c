@@ -67,9 +67,9 @@ static const struct protocol two_phase = {
 static size_t states_with(uint16_t managers) {
     static const uint16_t members[] = {1, 2, 3, 4, 5, 6, 7, 8};
     uint16_t count = (uint16_t)(managers + 1);
-    struct search s = {.bounds = {.timeouts = BOUND_NONE, .memory = 1 << 30}, .node_count = count};
-    nodes_init(&s.nodes, &two_phase, &(struct protocol_config){.members = members, .member_count = count}, NULL);
-    judges_init(&s.judges,
+    struct search s = {.system = {.bounds = {.timeouts = BOUND_NONE, .memory = 1 << 30}, .node_count = count}};
+    nodes_init(&s.system.nodes, &two_phase, &(struct protocol_config){.members = members, .member_count = count}, NULL);
+    judges_init(&s.system.judges,
                 &(struct check_config){.members = members, .member_count = count, .judged_by = "atomic-commit"});
     search_run(&s);
     assert_int_equal(s.end, SEARCH_COMPLETE);

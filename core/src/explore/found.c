@@ -1,0 +1,122 @@
+/* See found.h. */
+#include "explore/found.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "cluster/values.h"
+#include "explain/explain.h"
+
+#define TOLD (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT))
+
+/* A property holds only where every order was tried. */
+static json_t *properties_of(const struct search *s, struct buffer *violated) {
+    struct checkers *c = judges_checkers(&s->system.judges, s->last_account);
+    size_t count;
+    const struct property *all = checkers_properties(c, &count);
+    json_t *out = json_object();
+    for (size_t i = 0; i < count; i++) {
+        enum verdict v = all[i].verdict;
+        if (v == VERDICT_OK && s->end != SEARCH_COMPLETE) v = VERDICT_UNKNOWN;
+        if (v == VERDICT_VIOLATED)
+            buffer_printf(violated, "%s%s is violated: %s", violated->size ? "; " : "", all[i].name, all[i].text);
+        json_object_set_new(out, all[i].name, json_string(verdict_name(v)));
+    }
+    checkers_free(c);
+    return out;
+}
+
+/* The proposal with that hash; NULL: none has it. */
+static const struct bytes *proposal_of(const struct search *s, uint64_t hash) {
+    for (size_t i = 0; i < s->system.bounds.proposals; i++)
+        if (hash_bytes(s->system.nodes.proposals[i].data, s->system.nodes.proposals[i].size, 0) == hash)
+            return &s->system.nodes.proposals[i];
+    return NULL;
+}
+
+/* What a node does in a step; false: the step has said it. */
+static bool say_event(const struct search *s, const qrt_event *e, char *out, size_t size) {
+    const struct bytes *value = proposal_of(s, e->value);
+    char ballot[40];
+    if (e->kind == QRT_KIND_STATE && e->detail == QRT_TRANSACTION_PRECOMMITTED &&
+        s->system.nodes.protocol->untimed->refused_by) {
+        text_format(out, size, "n%u is precommitted", e->node);
+        return true;
+    }
+    if (!kind_in(e->kind, TOLD)) return false;
+    if (e->kind == QRT_KIND_DECIDE && value) {
+        trace_print_term(ballot, sizeof ballot, e->term, true);
+        text_format(out, size, "n%u decides \"%.*s\" in instance %llu, by ballot %s", e->node, (int)value->size,
+                    (const char *)value->data, (unsigned long long)e->index, ballot);
+        return true;
+    }
+    explain_event(e, out, size);
+    size_t length = strlen(out);
+    if (value) text_format(out + length, size - length, ": \"%.*s\"", (int)value->size, (const char *)value->data);
+    return true;
+}
+
+/* The steps to the violation: [{"says", "then": [..]}], and the same as text. */
+static json_t *steps_of(struct search *s, struct buffer *text) {
+    size_t count = 0;
+    char says[EXPLAIN_SAYS_MAX];
+    json_t *out = json_array();
+    struct step *path = s->end == SEARCH_VIOLATED ? search_path(s, s->last, &count) : NULL;
+    for (size_t i = 0; i < count; i++) {
+        json_t *then = json_array();
+        buffer_printf(text, "\n%3zu. ", i + 1);
+        size_t at = text->size;
+        nodes_say(&s->system.nodes, path[i].place, path[i].input, text);
+        json_array_append_new(out, json_pack("{s:o, s:o}", "says", words_value(buffer_text(text) + at), "then", then));
+        for (uint32_t k = 0; k < path[i].event_count; k++) {
+            if (!say_event(s, &s->system.nodes.events[path[i].event + k], says, sizeof says)) continue;
+            buffer_printf(text, "\n       %s", says);
+            json_array_append_new(then, words_value(says));
+        }
+    }
+    free(path);
+    return out;
+}
+
+/* What was tried, and how far it got. */
+static void say_end(const struct wanted *w, const struct search *s, const char *violated, struct buffer *text) {
+    static const char *const spent[] = {[SEARCH_MEMORY] = "the memory was used up",
+                                        [SEARCH_TIME] = "the time was up",
+                                        [SEARCH_INTERRUPTED] = "interrupted"};
+    buffer_printf(text, "%s with %llu node%s, %u proposal%s, at most %u crash%s and %u timeout%s", w->protocol->name,
+                  (unsigned long long)w->nodes, w->nodes == 1 ? "" : "s", s->system.bounds.proposals,
+                  s->system.bounds.proposals == 1 ? "" : "s", s->system.bounds.crashes,
+                  s->system.bounds.crashes == 1 ? "" : "es", s->system.bounds.timeouts,
+                  s->system.bounds.timeouts == 1 ? "" : "s");
+    if (nodes_synchronous(&s->system.nodes))
+        buffer_printf(text, "; timers fire %s",
+                      s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
+    buffer_printf(text, "\n");
+    if (s->end == SEARCH_COMPLETE)
+        buffer_printf(text, "complete: no order of events violates a property");
+    else if (s->end == SEARCH_VIOLATED)
+        buffer_printf(text, "%s", violated);
+    else
+        buffer_printf(text, "not complete: %s; no run of up to %u steps violates a property", spent[s->end], s->depth);
+    buffer_printf(text, "\n%llu states, %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
+                  s->depth);
+    if (s->end == SEARCH_VIOLATED) buffer_printf(text, "\nthe shortest run that does this:");
+}
+
+void found_print(const struct wanted *w, struct search *s, double seconds, struct buffer *report) {
+    struct buffer violated = {0}, text = {0};
+    json_t *properties = properties_of(s, &violated);
+    const char *verdict = s->end == SEARCH_COMPLETE ? "ok" : s->end == SEARCH_VIOLATED ? "violated" : "unknown";
+    say_end(w, s, buffer_text(&violated), &text);
+    json_t *steps = steps_of(s, &text);
+    print_value(json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:f, s:o, s:o, s:o}", "protocol", w->protocol->name,
+                          "verdict", verdict, "complete", s->end == SEARCH_COMPLETE, "states", (json_int_t)s->steps + 1,
+                          "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth, "memory",
+                          (json_int_t)s->memory, "seconds", seconds, "properties", properties, "steps", steps, "text",
+                          words_value(buffer_text(&text))),
+                JSON_INDENT(1), report);
+    buffer_free(&violated);
+    buffer_free(&text);
+}

@@ -1,0 +1,66 @@
+/* A whole cluster as states and steps: what may happen next, and the state that it leads to. A search (search.h) walks over these.
+ *
+ *   words of a state   | place of n1 | .. | place of nN | account | used | messages, ascending |
+ *
+ * A state is the place of each node (nodes.h), the account of the checkers (judge.h), what is used up of the bounds, and all messages
+ * that were sent.
+ *
+ * A message stays: it may arrive at any time, again, or never. So loss needs no step of its own, nor does a node that stays down.
+ *
+ * A synchronous protocol is the exception, as its timers wait until no message is under way. There a message leaves the state when it
+ * arrives, unless a copy stays; it is lost only if its sender or its receiver is down. */
+#pragma once
+
+#include "explore/judge.h"
+#include "explore/nodes.h"
+
+#define BOUND_MAX 9
+#define BOUND_NONE 255 /* of timeouts, where the protocol has few states without a bound */
+
+struct bounds {
+    uint32_t proposals, crashes, timeouts; /* each of them happens at most so often */
+    uint64_t memory;                       /* bytes */
+    int64_t time_ns;                       /* 0: as long as it takes */
+    bool early_timeouts;                   /* timers of a synchronous protocol do not wait for messages */
+};
+
+struct action {
+    uint16_t node;
+    struct input input;
+};
+
+struct step {       /* of a path */
+    uint32_t place; /* of the node, before it */
+    struct input input;
+    uint32_t event, event_count; /* what the node then did, in nodes.events */
+};
+
+struct words {
+    uint32_t *at;
+    size_t count, capacity;
+};
+
+struct actions {
+    struct action *at;
+    size_t count, capacity;
+};
+
+struct system {
+    struct nodes nodes;
+    struct judges judges;
+    struct bounds bounds;
+    uint16_t node_count;
+    uint16_t proposers[EXPLORE_NODES_MAX], proposer_count; /* the nodes that take proposals */
+};
+
+static inline void words_put(struct words *w, uint32_t word) {
+    w->at = mem_grow(w->at, &w->capacity, w->count + 1, sizeof *w->at);
+    w->at[w->count++] = word;
+}
+
+/* Appends the first state. */
+void system_begin(struct system *s, struct words *first);
+/* All that may happen next. */
+void system_actions(struct system *s, const uint32_t *state, size_t count, struct actions *a);
+/* The state after that step; false: nothing has changed. */
+bool system_take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to);

@@ -1,0 +1,167 @@
+/* See wanted.h. */
+#include "explore/wanted.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "cluster/values.h"
+
+#define OPTIONS_MAX 16
+#define VALUE_MAX 64
+#define MEMORY_DEFAULT (UINT64_C(1) << 30)
+
+/* Names those that can be explored. */
+static qrt_status refuse_protocol(struct wanted *w) {
+    struct buffer names = {0};
+    const struct protocol *p;
+    for (size_t i = 0; (p = protocol_at(i)); i++)
+        if (p->untimed) buffer_printf(&names, "%s%s", names.size ? ", " : "", p->name);
+    const char *known = buffer_text(&names);
+    if (w->protocol)
+        error_set(w->e, QRT_EUNSUPPORTED,
+                  "%s cannot be explored: it has no untimed mode, which says what its state is without clocks and "
+                  "random draws; run a campaign of it, or explore one of: %s",
+                  w->protocol->name, known);
+    else
+        error_set(w->e, QRT_EINVAL, "an exploration needs the name of a protocol, one of: %s", known);
+    buffer_free(&names);
+    return w->e->status;
+}
+
+static qrt_status read_protocol(struct wanted *w) {
+    const json_t *bug = json_object_get(w->root, "bug");
+    const char *name = json_string_value(json_object_get(w->root, "protocol"));
+    if (!name) return refuse_protocol(w);
+    w->protocol = protocol_named(name, w->e);
+    if (!w->protocol) return w->e->status;
+    if (!w->protocol->untimed) return refuse_protocol(w);
+    if (bug && !json_is_null(bug) && !json_is_string(bug))
+        return error_set(w->e, QRT_ETYPE, "`bug` is the name of a bug; `quorate bugs` lists them");
+    return protocol_bug(w->protocol, json_is_string(bug) ? json_string_value(bug) : "", &w->bugs, w->e);
+}
+
+static qrt_status read_proposals(struct wanted *w) {
+    const json_t *list = json_object_get(w->root, "proposals");
+    size_t count = json_array_size(list);
+    if (!count && !w->protocol->untimed->symmetric) /* there, timeouts alone make things happen */
+        return error_set(w->e, QRT_EINVAL,
+                         "an exploration needs a list of proposals, such as [\"a\", \"b\"]: without a bound on them it "
+                         "would never end");
+    if (list && !json_is_array(list) && !(json_is_object(list) && !json_object_size(list))) /* Lua's empty table */
+        return error_set(w->e, QRT_ETYPE, "the proposals of an exploration are a list, such as [\"a\", \"b\"]");
+    if (count > EXPLORE_PROPOSALS_MAX)
+        return error_set(w->e, QRT_ERANGE, "an exploration has at most %d proposals, not %zu", EXPLORE_PROPOSALS_MAX,
+                         count);
+    for (size_t i = 0; i < count; i++) {
+        const json_t *value = json_array_get(list, i);
+        if (!json_is_string(value) || json_string_length(value) > VALUE_MAX)
+            return error_set(w->e, QRT_ETYPE, "a proposal of an exploration is a text of at most %d bytes", VALUE_MAX);
+        w->proposals[i] = bytes_of(json_string_value(value), json_string_length(value));
+    }
+    w->bounds.proposals = (uint32_t)count;
+    return QRT_OK;
+}
+
+static const struct {
+    const char *name;
+    uint64_t standard, low, high;
+} numbers[] = {{"nodes", 3, 1, EXPLORE_NODES_MAX},
+               {"crashes", 0, 0, BOUND_MAX},
+               {"timeouts", 0, 0, BOUND_MAX},
+               {"memory", MEMORY_DEFAULT, 1 << 20, UINT64_C(1) << 40},
+               {"seconds", 0, 0, 1000000}};
+enum { NODES, CRASHES, TIMEOUTS, MEMORY, SECONDS, NUMBERS };
+
+static qrt_status read_bounds(struct wanted *w) {
+    double got[NUMBERS];
+    for (size_t i = 0; i < NUMBERS; i++) {
+        const json_t *v = json_object_get(w->root, numbers[i].name);
+        bool given = v && !json_is_null(v), fits = i == SECONDS ? json_is_number(v) : json_is_integer(v);
+        got[i] = given ? json_number_value(v) : (double)numbers[i].standard;
+        if (given && (!fits || got[i] < (double)numbers[i].low || got[i] > (double)numbers[i].high))
+            return error_set(w->e, fits ? QRT_ERANGE : QRT_ETYPE,
+                             "%s of an exploration must be a %snumber from %llu to %llu", numbers[i].name,
+                             i == SECONDS ? "" : "whole ", (unsigned long long)numbers[i].low,
+                             (unsigned long long)numbers[i].high);
+    }
+    w->nodes = (uint64_t)got[NODES];
+    w->bounds.crashes = (uint32_t)got[CRASHES];
+    w->bounds.timeouts = (uint32_t)got[TIMEOUTS];
+    w->bounds.memory = (uint64_t)got[MEMORY];
+    w->bounds.time_ns = (int64_t)(got[SECONDS] * 1e9);
+    for (uint16_t i = 0; i < w->nodes; i++) w->members[i] = (uint16_t)(i + 1);
+    return QRT_OK;
+}
+
+/* What does not go together, or would search nothing. */
+static qrt_status read_timeouts(struct wanted *w) {
+    const json_t *early = json_object_get(w->root, "early_timeouts");
+    if (early && !json_is_boolean(early))
+        return error_set(w->e, QRT_ETYPE, "early_timeouts of an exploration must be true or false");
+    w->bounds.early_timeouts = json_is_true(early);
+    if (w->bounds.early_timeouts && !w->protocol->model->synchrony)
+        return error_set(w->e, QRT_EOPTION,
+                         "early_timeouts changes nothing for %s: it assumes no bound on delays, so its timers always "
+                         "fire at any time; leave the option out",
+                         w->protocol->name);
+    if (!w->bounds.timeouts && !w->protocol->leaderless)
+        return error_set(w->e, QRT_ERANGE,
+                         "nothing happens in %s without a timeout, because no node starts an election; set timeouts to "
+                         "1 or more",
+                         w->protocol->name);
+    return QRT_OK;
+}
+
+static bool is_field(const char *name) {
+    for (size_t i = 0; i < NUMBERS; i++)
+        if (!strcmp(name, numbers[i].name)) return true;
+    return text_lists("protocol proposals bug early_timeouts", name);
+}
+
+/* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks and sockets, or
+ * prefers one order among many. */
+static qrt_status read_options(struct wanted *w) {
+    const char *name, *taken = w->protocol->untimed->options;
+    json_t *value;
+    qrt_option given[OPTIONS_MAX];
+    char texts[OPTIONS_MAX][24];
+    size_t count = 0;
+    for (const qrt_option *fixed = w->protocol->untimed->fixed; fixed && fixed->name; fixed++) given[count++] = *fixed;
+    json_object_foreach(w->root, name, value) {
+        if (is_field(name)) continue;
+        if (!text_lists(taken, name) || count == OPTIONS_MAX)
+            return error_set(w->e, QRT_EOPTION,
+                             "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
+                             "threads; it takes protocol, nodes, proposals, crashes, timeouts, early_timeouts, bug, "
+                             "memory, seconds, and "
+                             "of %s's options: %s",
+                             name, w->protocol->name, *taken ? taken : "none");
+        if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
+            return error_set(w->e, QRT_ETYPE, "%s of an exploration must be a whole number, a text, true or false",
+                             name);
+        text_format(texts[count], sizeof texts[count], "%lld", (long long)json_integer_value(value));
+        if (json_is_boolean(value))
+            text_format(texts[count], sizeof texts[count], json_is_true(value) ? "true" : "false");
+        given[count] = (qrt_option){name, json_is_string(value) ? json_string_value(value) : texts[count]};
+        count++;
+    }
+    qrt_status s = option_read(&w->protocol->options, w->options, given, count, w->e);
+    if (s || !w->protocol->fits) return s;
+    return w->protocol->fits(w->options, (uint16_t)w->nodes, w->e);
+}
+
+qrt_status wanted_read(struct wanted *w, struct bytes text) {
+    json_error_t wrong;
+    w->root = text_to_json(text.data, text.size, JSON_REJECT_DUPLICATES, &wrong);
+    if (!json_is_object(w->root)) return error_set(w->e, QRT_EPARSE, "what to explore must be a JSON object");
+    qrt_status s = read_protocol(w);
+    if (s || (s = read_proposals(w)) || (s = read_bounds(w)) || (s = read_timeouts(w))) return s;
+    w->options = mem_zero(1, w->protocol->options_size);
+    return read_options(w);
+}
+
+void wanted_free(struct wanted *w) {
+    free(w->options);
+    json_decref(w->root);
+}

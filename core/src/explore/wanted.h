@@ -1,0 +1,21 @@
+/* What a user wants to be searched: the protocol, its options and the bounds. */
+#pragma once
+
+#include <jansson.h>
+
+#include "explore/system.h"
+
+struct wanted {
+    struct error *e;
+    json_t *root;
+    const struct protocol *protocol;
+    void *options;
+    uint64_t nodes, bugs;
+    struct bytes proposals[EXPLORE_PROPOSALS_MAX];
+    struct bounds bounds;
+    uint16_t members[EXPLORE_NODES_MAX];
+};
+
+/* Reads the JSON of qrt_explore. Errors go to w->e. Afterwards, in any case: wanted_free. */
+qrt_status wanted_read(struct wanted *w, struct bytes text);
+void wanted_free(struct wanted *w);
