@@ -151,11 +151,12 @@ static void *search_with(struct search *s, const struct protocol *p, uint64_t bu
     size_t fixed = 0;
     while (p->untimed->fixed && p->untimed->fixed[fixed].name) fixed++;
     assert_int_equal(option_read(&p->options, options, p->untimed->fixed, fixed, &e), QRT_OK);
-    s->node_count = 3;
-    nodes_init(&s->nodes, p,
+    s->system.node_count = 3;
+    nodes_init(&s->system.nodes, p,
                &(struct protocol_config){.members = members, .member_count = 3, .options = options, .bugs = bugs},
                proposals);
-    judges_init(&s->judges, &(struct check_config){.members = members, .member_count = 3, .judged_by = p->judged_by});
+    judges_init(&s->system.judges,
+                &(struct check_config){.members = members, .member_count = 3, .judged_by = p->judged_by});
     search_run(s);
     return options;
 }
@@ -233,9 +234,10 @@ static void test_states_that_are_written_alike_act_alike(void **state) {
     const struct protocol *p;
     for (size_t i = 0; (p = protocol_at(i)); i++) {
         if (!p->untimed) continue;
-        struct search s = {.bounds = {.proposals = 2, .timeouts = p->untimed->decides_once ? 1 : 2, .memory = 1 << 24}};
+        struct search s = {
+            .system.bounds = {.proposals = 2, .timeouts = p->untimed->decides_once ? 1 : 2, .memory = 1 << 24}};
         void *options = search_with(&s, p, 0);
-        assert_true(compare_walks(&s.nodes) > 1000);
+        assert_true(compare_walks(&s.system.nodes) > 1000);
         free(options);
         search_free(&s);
     }
@@ -251,7 +253,7 @@ static void test_reductions_change_no_answer(void **state) {
     all.ignores = NULL;
     plain.untimed = &all;
     for (uint64_t bugs = 0; bugs < 3; bugs++) { /* none, vote-before-sync, step-down-clears-vote */
-        struct search few = {.bounds = {.timeouts = 2, .crashes = bugs == 1, .memory = 1 << 30}}, many = few;
+        struct search few = {.system.bounds = {.timeouts = 2, .crashes = bugs == 1, .memory = 1 << 30}}, many = few;
         void *options[] = {search_with(&few, raft, bugs), search_with(&many, &plain, bugs)};
         assert_int_equal(few.end, bugs ? SEARCH_VIOLATED : SEARCH_COMPLETE);
         assert_int_equal(many.end, few.end);
