@@ -247,14 +247,10 @@ static void test_states_that_are_written_alike_act_alike(void **state) {
 static void test_reductions_change_no_answer(void **state) {
     (void)state;
     const struct protocol *raft = protocol_find("raft");
-    struct protocol plain = *raft;
-    struct protocol_untimed all = *raft->untimed;
-    all.symmetric = false;
-    all.ignores = NULL;
-    plain.untimed = &all;
     for (uint64_t bugs = 0; bugs < 3; bugs++) { /* none, vote-before-sync, step-down-clears-vote */
         struct search few = {.system.bounds = {.timeouts = 2, .crashes = bugs == 1, .memory = 1 << 30}}, many = few;
-        void *options[] = {search_with(&few, raft, bugs), search_with(&many, &plain, bugs)};
+        few.system.bounds.symmetry = few.system.bounds.partial_order = true;
+        void *options[] = {search_with(&few, raft, bugs), search_with(&many, raft, bugs)};
         assert_int_equal(few.end, bugs ? SEARCH_VIOLATED : SEARCH_COMPLETE);
         assert_int_equal(many.end, few.end);
         assert_true(few.count < many.count);

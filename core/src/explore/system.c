@@ -66,7 +66,7 @@ void system_actions(struct system *s, const uint32_t *state, size_t count, struc
     bool fires = !waits && used(s, state, USED_TIMEOUTS) < s->bounds.timeouts;
     bool crashes = used(s, state, USED_CRASHES) < s->bounds.crashes;
     uint16_t nodes = s->node_count;
-    if (s->nodes.protocol->untimed->symmetric && used(s, state, USED_NODES) < nodes)
+    if (s->bounds.symmetry && s->nodes.protocol->untimed->symmetric && used(s, state, USED_NODES) < nodes)
         nodes = (uint16_t)(used(s, state, USED_NODES) + 1);
     a->count = 0;
     for (uint16_t node = 1; node <= nodes; node++)
@@ -87,7 +87,8 @@ static uint32_t use(const struct system *s, const uint32_t *state, const struct 
     if (a->input.kind == INPUT_CRASH || a->input.crash) more += 1u << USED_CRASHES;
     if (a->input.kind == INPUT_TIMER && s->bounds.timeouts != BOUND_NONE) more += 1u << USED_TIMEOUTS;
     if (a->input.kind == INPUT_PROPOSE) more += 1u << (USED_PROPOSALS + a->input.what);
-    if (s->nodes.protocol->untimed->symmetric && a->node > used(s, state, USED_NODES)) more += 1u << USED_NODES;
+    if (s->bounds.symmetry && s->nodes.protocol->untimed->symmetric && a->node > used(s, state, USED_NODES))
+        more += 1u << USED_NODES;
     return more;
 }
 
@@ -98,7 +99,7 @@ static bool was_sent(const struct system *s, const uint32_t *state, size_t count
 }
 
 static bool is_ignored(struct system *s, const uint32_t *state, uint32_t message) {
-    if (!s->nodes.protocol->untimed->ignores) return false;
+    if (!s->bounds.partial_order || !s->nodes.protocol->untimed->ignores) return false;
     uint32_t place = state[s->nodes.parcels[message].to - 1];
     return nodes_step(&s->nodes, place, (struct input){.kind = INPUT_MESSAGE, .what = message})->ignored;
 }

@@ -113,10 +113,18 @@ static qrt_status read_timeouts(struct wanted *w) {
     return QRT_OK;
 }
 
+static qrt_status read_reduction(struct wanted *w, const char *name, bool *on) {
+    const json_t *given = json_object_get(w->root, name);
+    if (given && !json_is_boolean(given))
+        return error_set(w->e, QRT_ETYPE, "%s of an exploration must be true or false", name);
+    *on = !json_is_false(given);
+    return QRT_OK;
+}
+
 static bool is_field(const char *name) {
     for (size_t i = 0; i < NUMBERS; i++)
         if (!strcmp(name, numbers[i].name)) return true;
-    return text_lists("protocol proposals bug early_timeouts", name);
+    return text_lists("protocol proposals bug early_timeouts symmetry partial_order", name);
 }
 
 /* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks and sockets, or
@@ -134,7 +142,7 @@ static qrt_status read_options(struct wanted *w) {
             return error_set(w->e, QRT_EOPTION,
                              "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
                              "threads; it takes protocol, nodes, proposals, crashes, timeouts, early_timeouts, bug, "
-                             "memory, seconds, and "
+                             "symmetry, partial_order, memory, seconds, and "
                              "of %s's options: %s",
                              name, w->protocol->name, *taken ? taken : "none");
         if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
@@ -157,6 +165,8 @@ qrt_status wanted_read(struct wanted *w, struct bytes text) {
     if (!json_is_object(w->root)) return error_set(w->e, QRT_EPARSE, "what to explore must be a JSON object");
     qrt_status s = read_protocol(w);
     if (s || (s = read_proposals(w)) || (s = read_bounds(w)) || (s = read_timeouts(w))) return s;
+    if ((s = read_reduction(w, "symmetry", &w->bounds.symmetry))) return s;
+    if ((s = read_reduction(w, "partial_order", &w->bounds.partial_order))) return s;
     w->options = mem_zero(1, w->protocol->options_size);
     return read_options(w);
 }
