@@ -59,7 +59,7 @@ static uint64_t memory_of(const struct search *s, const struct words *now, const
 
 /* Ends the search when its budget is spent. */
 static void look(struct search *s, int64_t since, uint64_t memory) {
-    if (interrupt_seen()) s->end = SEARCH_INTERRUPTED;
+    if (interrupt_seen() || (s->goes_on && !s->goes_on(s->context, s->count, s->depth))) s->end = SEARCH_INTERRUPTED;
     if (s->system.bounds.time_ns && stopwatch_ns() - since > s->system.bounds.time_ns) s->end = SEARCH_TIME;
     if (memory > s->system.bounds.memory || s->count > UINT32_MAX / 2) s->end = SEARCH_MEMORY;
 }

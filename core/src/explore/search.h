@@ -18,6 +18,9 @@ struct search {
     uint32_t last, last_account; /* the state that violates something */
     enum search_end end;
     uint64_t memory; /* bytes that it took, roughly */
+    /* NULL, or asked whenever the budgets are, on the thread that called search_run. False interrupts the search. */
+    bool (*goes_on)(void *context, uint64_t distinct, uint32_t depth);
+    void *context;
 };
 
 void search_run(struct search *s);
