@@ -215,8 +215,9 @@ static void take(struct nodes *n, struct place *p, struct input input) {
 static void begin(struct nodes *n, uint16_t node) {
     n->config.node = n->out.node = node;
     struct place p = {.live = n->protocol->create(&n->config), .disk = n->protocol->create(&n->config), .node = node};
+    n->now = (struct reaction){0};
     start(n, &p, QRT_START_FORMAT);
-    CHECK(!n->sent_count); /* nobody would hear it */
+    n->begun_sent = n->sent_count;
     n->begun = n->event_count;
     place_of(n, &p);
 }
@@ -262,8 +263,12 @@ static void say_message(const struct nodes *n, const struct parcel *p, struct bu
     char term[40];
     bool ballots = n->protocol->pictures->ballots;
     trace_print_term(term, sizeof term, p->term, ballots);
-    buffer_printf(out, "%s", wire_kind_label(n->bytes.data[p->at + 9]));
-    if (p->term) buffer_printf(out, ballots ? " %s" : " of term %s", term);
+    if (n->protocol->untimed->say_message) {
+        n->protocol->untimed->say_message(bytes_of(n->bytes.data + p->at, p->size), out);
+    } else {
+        buffer_printf(out, "%s", wire_kind_label(n->bytes.data[p->at + 9]));
+        if (p->term) buffer_printf(out, ballots ? " %s" : " of term %s", term);
+    }
     buffer_printf(out, " from n%u", p->from);
 }
 
@@ -292,7 +297,11 @@ void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct
         say_message(n, &n->parcels[input.what], out);
         if (input.stays) buffer_printf(out, "; a copy stays under way");
         break;
-    case INPUT_TIMER: buffer_printf(out, "times out"); break;
+    case INPUT_TIMER:
+        buffer_printf(out, "times out");
+        if (n->protocol->untimed->timer_name)
+            buffer_printf(out, ": \"%s\"", n->protocol->untimed->timer_name(p->live, input.what));
+        break;
     case INPUT_PROPOSE:
         buffer_printf(out, "receives ");
         say_proposal(n, input, out);

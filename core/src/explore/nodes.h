@@ -69,7 +69,7 @@ struct nodes {
     qrt_event *events;
     size_t place_count, place_capacity, parcel_count, parcel_capacity, reaction_count, reaction_capacity, sent_count,
         sent_capacity, event_count, event_capacity;
-    size_t begun; /* the first so many events are those of the members' first starts */
+    size_t begun, begun_sent; /* the first so many events, and of `sent`, are those of the members' first starts */
     struct lookup places_by, parcels_by, reactions_by;
     struct buffer bytes, scratch;
     struct outbox out, ignored;

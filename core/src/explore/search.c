@@ -35,6 +35,10 @@ static void push(struct words *frontier, uint32_t state, const struct words *w) 
     for (size_t i = 0; i < w->count; i++) words_put(frontier, w->at[i]);
 }
 
+static bool violates(const struct search *s, const uint32_t *state) {
+    return s->violates && s->violates(s->context, &s->system.nodes, state);
+}
+
 /* Tries all that may happen in one state. */
 static void expand(struct search *s, uint32_t state, const uint32_t *words, size_t count, struct actions *actions,
                    struct words *to, struct words *next) {
@@ -44,7 +48,7 @@ static void expand(struct search *s, uint32_t state, const uint32_t *words, size
         s->steps++;
         if (!meet(s, print_of(to), state)) continue;
         push(next, (uint32_t)s->count - 1, to);
-        if (!s->system.judges.accounts[to->at[s->system.node_count]].violated) continue;
+        if (!violates(s, to->at) && !s->system.judges.accounts[to->at[s->system.node_count]].violated) continue;
         s->end = SEARCH_VIOLATED;
         s->last = (uint32_t)s->count - 1;
         s->last_account = to->at[s->system.node_count];
@@ -72,6 +76,8 @@ void search_run(struct search *s) {
     system_begin(&s->system, &to);
     meet(s, print_of(&to), 0);
     push(&now, 0, &to);
+    s->last_account = to.at[s->system.node_count];
+    if (violates(s, to.at) || s->system.judges.accounts[s->last_account].violated) s->end = SEARCH_VIOLATED;
     while (now.count && s->end == SEARCH_COMPLETE) {
         for (size_t i = 0; i < now.count && s->end == SEARCH_COMPLETE; i += now.at[i] + 2u) {
             expand(s, now.at[i + 1], now.at + i + 2, now.at[i], &actions, &to, &next);

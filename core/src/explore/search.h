@@ -20,6 +20,8 @@ struct search {
     uint64_t memory; /* bytes that it took, roughly */
     /* NULL, or asked whenever the budgets are, on the thread that called search_run. False interrupts the search. */
     bool (*goes_on)(void *context, uint64_t distinct, uint32_t depth);
+    /* NULL, or asked of each new state, on that thread too: whether its nodes, by their places, violate a property of the caller's. */
+    bool (*violates)(void *context, const struct nodes *n, const uint32_t *places);
     void *context;
 };
 

@@ -31,8 +31,8 @@ static void list_proposals(const struct system *s, const uint32_t *state, uint16
     const struct protocol_untimed *untimed = s->nodes.protocol->untimed;
     uint32_t made = used(s, state, USED_PROPOSALS), sets = untimed->refused_by ? 1u << s->node_count : 1;
     for (uint32_t i = 0; i < s->bounds.proposals && !place_in(s, state, node)->decided; i++) {
-        bool due =
-            untimed->symmetric ? made + 1 == 1u << i : !(made >> i & 1) && s->proposers[i % s->proposer_count] == node;
+        bool here = !s->proposer_count || s->proposers[i % s->proposer_count] == node; /* at first, no node takes any */
+        bool due = untimed->symmetric ? made + 1 == 1u << i : !(made >> i & 1) && here;
         for (uint32_t refusers = 0; due && refusers < sets; refusers++)
             add(a, node, (struct input){.kind = INPUT_PROPOSE, .refusers = (uint8_t)refusers, .what = i});
     }
@@ -159,9 +159,9 @@ void system_begin(struct system *s, struct words *first) {
     for (uint16_t i = 0; i < s->node_count && s->bounds.proposals; i++)
         if (!nodes_step(&s->nodes, i, (struct input){.kind = INPUT_PROPOSE})->refused)
             s->proposers[s->proposer_count++] = (uint16_t)(i + 1);
-    CHECK(s->proposer_count || !s->bounds.proposals || s->nodes.protocol->untimed->symmetric);
     for (size_t i = 0; i < s->nodes.begun; i++) account = judges_enter(&s->judges, account, &s->nodes.events[i]);
     for (uint16_t i = 0; i < s->node_count; i++) words_put(first, i);
     words_put(first, account);
     words_put(first, 0);
+    for (size_t i = 0; i < s->nodes.begun_sent; i++) send(s, first, s->nodes.sent[i]);
 }

@@ -23,4 +23,7 @@ struct protocol_untimed {
     void (*refused_by)(const struct protocol_config *config, struct bytes value, uint32_t refusers, struct buffer *out);
     /* Whether the node ignores that message now and for ever, also after a crash. The search forgets such messages. */
     bool (*ignores)(const void *state, const struct message *m);
+    /* For people, where the kind of a message and "times out" say too little. */
+    void (*say_message)(struct bytes frame, struct buffer *out);
+    const char *(*timer_name)(const void *state, uint32_t timer);
 };
