@@ -47,9 +47,10 @@ static bool say_event(const struct search *s, const qrt_event *e, char *out, siz
     }
     if (!kind_in(e->kind, TOLD)) return false;
     if (e->kind == QRT_KIND_DECIDE && value) {
-        trace_print_term(ballot, sizeof ballot, e->term, true);
-        text_format(out, size, "n%u decides \"%.*s\" in instance %llu, by ballot %s", e->node, (int)value->size,
-                    (const char *)value->data, (unsigned long long)e->index, ballot);
+        bool rounds = s->system.nodes.protocol->untimed->rounds;
+        trace_print_term(ballot, sizeof ballot, e->term, !rounds);
+        text_format(out, size, "n%u decides \"%.*s\" in instance %llu, %s %s", e->node, (int)value->size,
+                    (const char *)value->data, (unsigned long long)e->index, rounds ? "in round" : "by ballot", ballot);
         return true;
     }
     explain_event(e, out, size);
@@ -90,6 +91,7 @@ static void say_end(const struct wanted *w, const struct search *s, const char *
                   s->system.bounds.proposals == 1 ? "" : "s", s->system.bounds.crashes,
                   s->system.bounds.crashes == 1 ? "" : "es", s->system.bounds.timeouts,
                   s->system.bounds.timeouts == 1 ? "" : "s");
+    if (s->system.bounds.rounds) buffer_printf(text, ", up to round %u", s->system.bounds.rounds);
     if (nodes_synchronous(&s->system.nodes))
         buffer_printf(text, "; timers fire %s",
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");

@@ -77,6 +77,7 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     struct protocol_status status = {0};
     if (n->protocol->untimed->decides_once) n->protocol->status(p->live, &status);
     p->decided = status.commit;
+    p->round = (uint32_t)status.term;
     p->at = keep(n, n->scratch.data, p->size);
     n->places = mem_grow(n->places, &n->place_capacity, n->place_count + 1, sizeof *n->places);
     lookup_add(&n->places_by, hash, n->place_count);
@@ -129,6 +130,7 @@ static size_t carry_out(struct nodes *n, struct place *p) {
         } else if (e->kind == FX_TIMER) {
             uint32_t bit = UINT32_C(1) << e->a & n->protocol->untimed->timers;
             p->timers = (int64_t)e->b == INT64_MAX ? p->timers & ~bit : p->timers | bit;
+            n->now.armed |= p->timers & bit;
         } else if (e->kind == FX_PERSIST) {
             n->now.written++;
             if (is_durable(n)) write_record(n, p, e);
@@ -196,7 +198,7 @@ static void crash(struct nodes *n, struct place *p) {
     p->down = true;
     n->now.input.crash = 0; /* what it writes when it starts is durable */
     note(n, &(struct effect){.a = QRT_KIND_CRASH});
-    if (!nodes_synchronous(n)) start(n, p, QRT_START_RECOVERED);
+    if (!nodes_tracked(n)) start(n, p, QRT_START_RECOVERED);
 }
 
 static void take(struct nodes *n, struct place *p, struct input input) {
@@ -219,17 +221,20 @@ static void begin(struct nodes *n, uint16_t node) {
     start(n, &p, QRT_START_FORMAT);
     n->begun_sent = n->sent_count;
     n->begun = n->event_count;
+    n->draws_missed = n->draws_missed || n->now.draws.next || n->now.draws.missed;
     place_of(n, &p);
 }
 
 void nodes_init(struct nodes *n, const struct protocol *protocol, const struct protocol_config *config,
                 const struct bytes *proposals) {
     *n = (struct nodes){.protocol = protocol, .config = *config, .proposals = proposals};
+    if (protocol->untimed->draws) n->config.draws = &n->now.draws;
     for (uint16_t i = 0; i < config->member_count; i++) begin(n, config->members[i]);
 }
 
 static uint64_t input_number(struct input i) {
-    return (uint64_t)i.what << 32 | (uint64_t)i.refusers << 16 | (uint64_t)i.crash << 8 | i.kind;
+    return (uint64_t)i.what << 32 | (uint64_t)i.draw << 24 | (uint64_t)i.refusers << 16 | (uint64_t)i.crash << 8 |
+           i.kind;
 }
 
 const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input) {
@@ -245,7 +250,9 @@ const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input 
     *r = (struct reaction){
         .input = input, .from = place, .sent = (uint32_t)n->sent_count, .event = (uint32_t)n->event_count};
     n->config.node = n->out.node = p.node;
+    r->draws = (struct draws){.wanted = input.draw, .fixed = n->fixed_coins ? p.node : 0};
     take(n, &p, input);
+    n->draws_missed = n->draws_missed || r->draws.missed;
     r->input = input;
     r->sent_count = (uint32_t)n->sent_count - r->sent;
     r->event_count = (uint32_t)n->event_count - r->event;
@@ -261,6 +268,12 @@ const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input 
 /* "prepare 1.n1 from n1". */
 static void say_message(const struct nodes *n, const struct parcel *p, struct buffer *out) {
     char term[40];
+    struct message m;
+    if (n->protocol->untimed->says && wire_decode_unsealed(bytes_of(n->bytes.data + p->at, p->size), &m)) {
+        n->protocol->untimed->says(&m, out);
+        buffer_printf(out, " from n%u", p->from);
+        return;
+    }
     bool ballots = n->protocol->pictures->ballots;
     trace_print_term(term, sizeof term, p->term, ballots);
     if (n->protocol->untimed->say_message) {
@@ -285,7 +298,7 @@ static void say_proposal(const struct nodes *n, struct input input, struct buffe
 
 void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out) {
     const struct place *p = &n->places[place];
-    const char *restarts = nodes_synchronous(n) ? "" : ", and restarts with its disk";
+    const char *restarts = nodes_tracked(n) ? "" : ", and restarts with its disk";
     buffer_printf(out, "n%u ", p->node);
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE:

@@ -27,6 +27,7 @@ struct input {
     uint8_t crash; /* 0: none; else the node crashes in this step, and its disk keeps crash - 1 of the step's records */
     uint8_t refusers; /* of a proposal: see protocol_untimed.refused_by */
     bool stays;       /* synchronous: a copy of the message stays under way */
+    uint8_t draw;     /* the outcomes of the step's random draws: struct draws */
     uint32_t what;    /* the number of the message, timer or proposal */
 };
 
@@ -37,7 +38,8 @@ struct place { /* what a node may be like */
     uint32_t timers;   /* bit i: the timer i is set */
     int64_t clock;     /* no part of what it is like */
     uint16_t node;
-    bool decided; /* it knows the only decision */
+    uint32_t round; /* where protocol_untimed.rounds is set */
+    bool decided;   /* it knows the only decision */
     bool down;
 };
 
@@ -52,10 +54,12 @@ struct reaction {
     uint32_t from, to;           /* places */
     uint32_t sent, sent_count;   /* messages by number, in `sent` */
     uint32_t event, event_count; /* in `events` */
-    uint8_t written;             /* records */
-    bool early;                  /* something left the node before the first of them was durable */
-    bool refused;                /* the proposal was */
-    bool ignored;                /* the message is, for ever */
+    uint32_t armed;              /* bit i: it has set the timer i */
+    struct draws draws;
+    uint8_t written; /* records */
+    bool early;      /* something left the node before the first of them was durable */
+    bool refused;    /* the proposal was */
+    bool ignored;    /* the message is, for ever */
 };
 
 struct nodes {
@@ -74,6 +78,9 @@ struct nodes {
     struct buffer bytes, scratch;
     struct outbox out, ignored;
     struct reaction now; /* the step under way */
+    bool eventually;     /* progress is searched (progress.h) */
+    bool fixed_coins;    /* struct draws: `fixed` is the node's id */
+    bool draws_missed;   /* an outcome is not tried: a step has too many, or a node draws when it first starts */
 };
 
 /* The first places are those in which the members begin, in their order. What config and proposals point to outlives it. */
@@ -85,6 +92,10 @@ const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input 
 /* Whether the protocol relies on a bound on delays. Then it matters which messages are under way, and who is down. */
 static inline bool nodes_synchronous(const struct nodes *n) {
     return n->protocol->model->synchrony;
+}
+/* Whether a message leaves the network when it arrives, and a restart is a step of its own. */
+static inline bool nodes_tracked(const struct nodes *n) {
+    return nodes_synchronous(n) || n->eventually;
 }
 /* Bytes that all this takes, roughly. */
 uint64_t nodes_memory(const struct nodes *n);

@@ -44,8 +44,8 @@ static void list_messages(const struct system *s, const uint32_t *state, size_t 
         const struct parcel *p = &s->nodes.parcels[state[i]];
         if (p->to > nodes) continue;
         add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .what = state[i]});
-        if (!nodes_synchronous(&s->nodes)) continue;
-        add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
+        if (!nodes_tracked(&s->nodes)) continue;
+        if (!s->nodes.eventually) add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
         if (place_in(s, state, p->from)->down) add(a, p->to, (struct input){.kind = INPUT_LOSS, .what = state[i]});
     }
 }
@@ -58,6 +58,15 @@ static void list_lost_writes(struct system *s, const uint32_t *state, struct act
         const struct reaction *r = nodes_step(&s->nodes, state[torn.node - 1], torn.input);
         for (torn.input.crash = r->early ? 1 : 2; torn.input.crash <= r->written; torn.input.crash++)
             add(a, torn.node, torn.input);
+    }
+}
+
+/* Each step from `first` on once more for each other outcome of its random draws. */
+static void list_draws(struct system *s, const uint32_t *state, size_t first, struct actions *a) {
+    for (size_t i = first; s->nodes.protocol->untimed->draws && i < a->count; i++) {
+        struct action other = a->at[i];
+        other.input.draw = (uint8_t)nodes_step(&s->nodes, state[other.node - 1], other.input)->draws.next;
+        if (other.input.draw) add(a, other.node, other.input);
     }
 }
 
@@ -77,9 +86,12 @@ void system_actions(struct system *s, const uint32_t *state, size_t count, struc
             if (timers & 1) add(a, node, (struct input){.kind = INPUT_TIMER, .what = id});
         if (place_in(s, state, node)->down) add(a, node, (struct input){.kind = INPUT_RESTART});
     }
+    list_draws(s, state, 0, a);
+    size_t whole = a->count;
     if (crashes) list_lost_writes(s, state, a);
     for (uint16_t node = 1; crashes && node <= nodes; node++)
         if (!place_in(s, state, node)->down) add(a, node, (struct input){.kind = INPUT_CRASH});
+    list_draws(s, state, whole, a); /* a node may draw when it restarts */
 }
 
 static uint32_t use(const struct system *s, const uint32_t *state, const struct action *a) {
@@ -135,11 +147,12 @@ static void forget(struct system *s, const struct action *a, bool gone, struct w
 bool system_take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
     const struct reaction r = *nodes_step(&s->nodes, state[a->node - 1], a->input);
     bool arrives = a->input.kind == INPUT_MESSAGE || a->input.kind == INPUT_LOSS;
-    bool gone = arrives && nodes_synchronous(&s->nodes) && !a->input.stays;
+    bool gone = arrives && nodes_tracked(&s->nodes) && !a->input.stays;
     bool idle = !gone && is_idle(s, state, count, &r);
     uint32_t account = state[s->node_count];
     if (idle && (a->input.kind == INPUT_CRASH || r.refused)) return false;
-    for (uint32_t i = 0; i < r.event_count; i++)
+    if (s->bounds.rounds && s->nodes.places[r.to].round > s->bounds.rounds) return false;
+    for (uint32_t i = 0; i < r.event_count && !s->nodes.eventually; i++)
         account = judges_enter(&s->judges, account, &s->nodes.events[r.event + i]);
     if (idle && account == state[s->node_count]) return false;
     to->at = mem_grow(to->at, &to->capacity, count, sizeof *to->at);

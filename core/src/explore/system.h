@@ -19,6 +19,7 @@
 
 struct bounds {
     uint32_t proposals, crashes, timeouts; /* each of them happens at most so often */
+    uint32_t rounds;                       /* no node goes beyond this round; 0: no bound */
     uint64_t memory;                       /* bytes */
     int64_t time_ns;                       /* 0: as long as it takes */
     bool early_timeouts;                   /* timers of a synchronous protocol do not wait for messages */

@@ -69,9 +69,10 @@ static const struct {
 } numbers[] = {{"nodes", 3, 1, EXPLORE_NODES_MAX},
                {"crashes", 0, 0, BOUND_MAX},
                {"timeouts", 0, 0, BOUND_MAX},
+               {"rounds", 0, 0, BOUND_MAX},
                {"memory", MEMORY_DEFAULT, 1 << 20, UINT64_C(1) << 40},
                {"seconds", 0, 0, 1000000}};
-enum { NODES, CRASHES, TIMEOUTS, MEMORY, SECONDS, NUMBERS };
+enum { NODES, CRASHES, TIMEOUTS, ROUNDS, MEMORY, SECONDS, NUMBERS };
 
 static qrt_status read_bounds(struct wanted *w) {
     double got[NUMBERS];
@@ -88,6 +89,11 @@ static qrt_status read_bounds(struct wanted *w) {
     w->nodes = (uint64_t)got[NODES];
     w->bounds.crashes = (uint32_t)got[CRASHES];
     w->bounds.timeouts = (uint32_t)got[TIMEOUTS];
+    w->bounds.rounds = got[ROUNDS] > 0 ? (uint32_t)got[ROUNDS] : w->protocol->untimed->rounds;
+    if (w->bounds.rounds && !w->protocol->untimed->rounds)
+        return error_set(w->e, QRT_EOPTION,
+                         "rounds changes nothing for %s: its other bounds end every run; leave the option out",
+                         w->protocol->name);
     w->bounds.memory = (uint64_t)got[MEMORY];
     w->bounds.time_ns = (int64_t)(got[SECONDS] * 1e9);
     for (uint16_t i = 0; i < w->nodes; i++) w->members[i] = (uint16_t)(i + 1);
@@ -139,12 +145,13 @@ static qrt_status read_options(struct wanted *w) {
     json_object_foreach(w->root, name, value) {
         if (is_field(name)) continue;
         if (!text_lists(taken, name) || count == OPTIONS_MAX)
-            return error_set(w->e, QRT_EOPTION,
-                             "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
-                             "threads; it takes protocol, nodes, proposals, crashes, timeouts, early_timeouts, bug, "
-                             "symmetry, partial_order, memory, seconds, and "
-                             "of %s's options: %s",
-                             name, w->protocol->name, *taken ? taken : "none");
+            return error_set(
+                w->e, QRT_EOPTION,
+                "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
+                "threads; it takes protocol, nodes, proposals, crashes, timeouts, rounds, early_timeouts, bug, "
+                "symmetry, partial_order, memory, seconds, and "
+                "of %s's options: %s",
+                name, w->protocol->name, *taken ? taken : "none");
         if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
             return error_set(w->e, QRT_ETYPE, "%s of an exploration must be a whole number, a text, true or false",
                              name);

@@ -264,6 +264,7 @@ struct protocol_config {
     struct acts *acts;   /* numbers what they do (protocol/acts.h); NULL: nobody does */
     bool bursts;  /* the runtime hands over all that has arrived before a timer that is due at once: gathering pays */
     bool untimed; /* every order is searched: a switched-on mistake is made at every chance */
+    struct draws *draws;              /* decides the outcomes of draws (protocol/untimed.h); NULL: chance does */
     const struct quorum_rule *quorum; /* of these members; copied; NULL: majority */
     const void *context;              /* a user's own code: protocol_user.class */
 };

@@ -6,6 +6,59 @@
 
 #include "protocol/protocol.h"
 
+/* ---- a random draw is an action with every outcome ---- */
+
+#define DRAWS_MAX 256u /* combinations of outcomes in one step */
+
+/* The outcomes of all draws of one step are the digits of one number: the first draw is the lowest digit, and the base of each digit
+ * is how many outcomes that draw has. A step is first taken with the number 0, and then with `next`, until that is 0. */
+struct draws {
+    uint32_t wanted;       /* set before the step; the rest is 0 then */
+    uint32_t drawn, count; /* the number so far, and how many there could be; 0: nothing was drawn */
+    uint32_t next;
+    uint16_t fixed; /* not 0: each draw has the outcome fixed - 1, modulo its count, and no other */
+    bool missed;    /* there are more than DRAWS_MAX combinations, so `next` leaves some out */
+};
+
+/* A number below `count`. d: protocol_config.draws. For all draws that decide more than a time. */
+static inline uint64_t draws_below(struct draws *d, struct random *random, uint64_t count) {
+    if (!d) return random_below(random, count);
+    uint32_t weight = d->count ? d->count : 1;
+    if (count > DRAWS_MAX / weight) {
+        d->missed = true;
+        return 0;
+    }
+    uint32_t outcome = (d->fixed ? d->fixed - 1u : d->wanted / weight) % (uint32_t)count;
+    d->drawn += outcome * weight;
+    d->count = weight * (uint32_t)count;
+    if (!d->fixed && outcome + 1 < count) d->next = d->drawn + weight;
+    return outcome;
+}
+
+/* ---- the normal form: rounds relative to the lowest ---- */
+
+/* Rounds (or ballots, or terms) grow for ever, so an endless run never returns to a state. It returns to one that is the same but for
+ * higher rounds. The search writes each node and message twice: to learn their lowest round, and relative to the cluster's lowest. */
+struct normal {
+    struct buffer *out;
+    uint64_t base;   /* at most `lowest` */
+    uint64_t lowest; /* of the rounds that were written; UINT64_MAX: none was */
+};
+
+static inline void normal_number(struct normal *n, uint64_t number) {
+    buffer_append(n->out, &number, sizeof number);
+}
+static inline void normal_round(struct normal *n, uint64_t round) {
+    if (round < n->lowest) n->lowest = round;
+    normal_number(n, round - n->base);
+}
+static inline void normal_value(struct normal *n, struct bytes value) {
+    normal_number(n, value.size);
+    if (value.size) buffer_append(n->out, value.data, value.size);
+}
+
+/* ---- what a protocol declares ---- */
+
 struct protocol_untimed {
     /* Appends all of the state that later messages, records and notes depend on, without times and random generators. Equal bytes:
      * what the states do from here on differs in its times alone. */
@@ -26,4 +79,17 @@ struct protocol_untimed {
     /* For people, where the kind of a message and "times out" say too little. */
     void (*say_message)(struct bytes frame, struct buffer *out);
     const char *(*timer_name)(const void *state, uint32_t timer);
+
+    bool draws; /* it calls draws_below: the search tries every outcome */
+    uint8_t
+        rounds; /* not 0: rounds (protocol_status.term) go on without timeouts, and this is the default bound on them */
+    /* Appends what a message says, for people, where its name and its term do not tell. */
+    void (*says)(const struct message *m, struct buffer *out);
+
+    /* For `eventually`. Whether the node has begun something that needs a decision, and does not know that decision. */
+    bool (*waits)(const void *state);
+    /* Like `save`, and the same of a message; both or neither. The protocol acts alike if all rounds that these write are higher by
+     * the same number, and no step writes or sends a round below the lowest of the node and its input. */
+    void (*normal)(const void *state, struct normal *n);
+    void (*normal_message)(const struct message *m, struct normal *n);
 };

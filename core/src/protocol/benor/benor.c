@@ -27,6 +27,7 @@
 #include "protocol/shared/decisions.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/view.h"
+#include "protocol/untimed.h"
 
 #define ROUND_MAX 1000000u /* no honest peer comes near */
 #define NOTHING UINT16_MAX /* no suggestion */
@@ -57,6 +58,7 @@ struct voice {      /* what a member said in a step of the present instance */
 struct benor {
     struct decisions base;
     struct benor_options options;
+    struct draws *draws;             /* as of struct protocol_config */
     uint64_t instance;               /* being worked on: known + 1 */
     uint32_t step;                   /* where we are, as in voice; 0: no estimate yet */
     uint32_t tosses;                 /* of the coin, in this instance */
@@ -203,14 +205,23 @@ static uint16_t loudest(const struct benor *b, const uint16_t *counts) {
     return best;
 }
 
-/* The coin: one of the values that were reported to us in this round, our own among them. */
+/* How many of the reported values stand before that one, by their bytes. */
+static uint64_t rank_of(const struct benor *b, uint16_t place) {
+    uint64_t rank = 0;
+    for (uint16_t i = 0; i < b->pool_count; i++)
+        rank += set_has(&b->reported, i) && bytes_compare(value_at(b, i), value_at(b, place)) < 0;
+    return rank;
+}
+
+/* The coin: one of the values that were reported to us in this round, our own among them. An outcome that a search has set must
+ * not depend on the order in which we heard of the values. */
 static uint16_t toss(struct benor *b) {
     uint16_t chosen = NOTHING;
     set_add(&b->reported, b->said[b->step - 3]);
     size_t count = set_count(&b->reported);
-    uint64_t pick = random_below(&b->base.random, count);
+    uint64_t pick = draws_below(b->draws, &b->base.random, count);
     for (uint16_t i = 0; i < b->pool_count; i++)
-        if (set_has(&b->reported, i) && pick-- == 0) chosen = i;
+        if (set_has(&b->reported, i) && (b->draws ? rank_of(b, i) == pick : pick-- == 0)) chosen = i;
     b->tosses++;
     outbox_note(b->base.out, QRT_KIND_NOTE, NOTE_COIN, 0, round_of(b->step), b->instance, count, 0);
     return chosen;
@@ -412,6 +423,7 @@ static void *benor_create(const struct protocol_config *c) {
     const struct benor_options *options = c->options;
     struct benor *b = decisions_create(c, sizeof *b, options->max_waiting);
     b->options = *options;
+    b->draws = c->draws;
     forget_instance(b);
     return b;
 }
@@ -480,6 +492,70 @@ static void benor_inspect(const void *state, inspect_fn *field, void *context) {
     view_number(field, context, "rounds", b->rounds_total);
 }
 
+/* ---- without time: protocol/untimed.h ---- */
+
+static void normal_place(const struct benor *b, uint16_t place, struct normal *n) {
+    normal_number(n, place != NOTHING);
+    normal_value(n, value_at(b, place));
+}
+
+/* Round 1 is like no other: a node that knows the decision answers its reports. */
+static void normal_step(uint32_t step, struct normal *n) {
+    normal_round(n, step ? round_of(step) : 1);
+    normal_number(n, step < 4 ? step : 4 + (step & 1));
+}
+
+/* Nobody asks what we said before the lowest round. */
+static void benor_normal(const void *state, struct normal *n) {
+    const struct benor *b = state;
+    normal_number(n, b->base.instances.known << 1 | b->base.asking);
+    if (b->base.instances.known) {
+        normal_value(n, instances_value(&b->base.instances, 1));
+        return;
+    }
+    normal_step(b->step, n);
+    for (uint64_t step = n->base ? 2 * n->base : 2; step <= b->step; step++) normal_place(b, b->said[step - 2], n);
+    for (uint16_t i = 0; i < b->base.members.count; i++) {
+        bool heard = b->step && b->voices[i].step == b->step, ahead = b->ahead[i].step > b->step;
+        normal_number(n, (uint64_t)heard << 1 | ahead);
+        if (heard) normal_place(b, b->voices[i].value, n);
+        if (ahead) normal_step(b->ahead[i].step, n);
+        if (ahead) normal_place(b, b->ahead[i].value, n);
+    }
+    for (uint64_t rank = 0; b->step & 1 && rank < set_count(&b->reported); rank++)
+        for (uint16_t i = 0; i < b->pool_count; i++)
+            if (set_has(&b->reported, i) && rank_of(b, i) == rank) normal_place(b, i, n);
+    normal_place(b, NOTHING, n);
+}
+
+/* The round of a decision is handed on, and changes nothing else. */
+static void benor_normal_message(const struct message *m, struct normal *n) {
+    const struct wire_benor *v = &m->as.benor;
+    normal_number(n, v->instance << 32 | v->known << 24 | (uint64_t)v->what << 16 | (uint64_t)v->asks << 8 | v->has);
+    normal_value(n, v->value);
+    if (v->what <= SUGGEST) normal_step(2 * v->round + (v->what == SUGGEST), n);
+}
+
+static void benor_save(const void *state, struct buffer *out) {
+    const struct benor *b = state;
+    struct normal n = {.out = out};
+    benor_normal(b, &n);
+    normal_number(&n, instances_at(&b->base.instances, 1)->decided);
+}
+
+static bool benor_waits(const void *state) {
+    return ((const struct benor *)state)->step;
+}
+
+static void benor_says(const struct message *m, struct buffer *out) {
+    static const char *const names[] = {"", "report", "suggestion", "decision", "a request for the decision"};
+    const struct wire_benor *v = &m->as.benor;
+    buffer_printf(out, "%s%s", v->asks ? "the repeated " : v->what == ASK ? "" : "the ", names[v->what]);
+    if (v->has) buffer_printf(out, " \"%.*s\"", (int)v->value.size, (const char *)v->value.data);
+    if (v->what == SUGGEST && !v->has) buffer_printf(out, " of nothing");
+    if (v->what <= SUGGEST) buffer_printf(out, " in round %" PRIu32, v->round);
+}
+
 #define HOLDS(fact) VIEW_HOLDS(e, "benor", b->base.node, fact)
 
 static bool benor_invariants(const void *state, struct error *e) {
@@ -524,6 +600,19 @@ static const struct protocol_campaign campaign = {
     .finish = benor_finish,
 };
 
+static const struct protocol_untimed untimed = {
+    .save = benor_save,
+    .timers = 1u << TIMER_REPEAT,
+    .options = "",
+    .decides_once = true,
+    .draws = true,
+    .rounds = 2,
+    .says = benor_says,
+    .waits = benor_waits,
+    .normal = benor_normal,
+    .normal_message = benor_normal_message,
+};
+
 const struct protocol protocol_benor = {
     .name = "benor",
     .summary = "randomised consensus without leaders or clocks (Ben-Or 1983)",
@@ -543,4 +632,5 @@ const struct protocol protocol_benor = {
     .invariants = benor_invariants,
     .log = &(const struct protocol_log){.entry = decisions_entry},
     .campaign = &campaign,
+    .untimed = &untimed,
 };
