@@ -1019,9 +1019,9 @@ QRT_API const char *qrt_compare(const char *spec_json);
 
 /* Tries every order of messages, timeouts, crashes and proposals within bounds, with the protocol's real code. spec:
  * {"protocol": "paxos", "proposals": ["a", "b"], "nodes": 3, "crashes": 0, "timeouts": 0, "bug": name, "memory": bytes (1 GiB),
- * "seconds": 0 (no limit), "early_timeouts": false, option: value, ..}: docs/explore.md. Thread-local. The first violation ends it:
+ * "seconds": 0 (no limit), "jobs": 0, "early_timeouts": false, option: value, ..}: docs/explore.md. Thread-local. The first violation ends it:
  *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, or SIGINT came
- *   complete, states, distinct, depth (no shorter run violates a property), memory, seconds, properties: {name: verdict}
+ *   complete, states, distinct, depth (no shorter run violates a property), collision, memory, seconds, properties: {name: verdict}
  *   steps: the shortest run to the violation, [{"says", "then": [texts]}]; text: all of this in words */
 QRT_API const char *qrt_explore(const char *spec_json);
 

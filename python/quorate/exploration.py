@@ -19,7 +19,7 @@ class Exploration(Report, kind="text"):
 
     `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up.
     No run of up to `depth` steps violates a property. `steps`: the shortest run that does, each step with
-    ``says`` and ``then``.
+    ``says`` and ``then``. `collision`: the probability that the search took two different states for one.
     """
 
     verdict: str
@@ -27,6 +27,7 @@ class Exploration(Report, kind="text"):
     states: int
     distinct: int
     depth: int
+    collision: float
     seconds: float
     properties: dict[str, str]
     steps: list[dict[str, Any]]
@@ -49,6 +50,7 @@ def explore(
     bug: str | None = None,
     memory: int = 1 << 30,
     seconds: float = 0,
+    jobs: int | None = None,
     **options: Any,
 ) -> Exploration:
     """Tries every order in which messages, proposals, crashes and timeouts can meet, with the protocol's real
@@ -59,6 +61,8 @@ def explore(
     nodes crash and restart, and at most `timeouts` timers fire. `memory` (bytes) and `seconds` (0: no limit)
     are budgets. `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
     protocol that cannot be explored, OptionError, RangeError.
+
+    `jobs`: threads, None: all cores; the result is the same for any number.
     """
     spec = {
         "protocol": protocol,
@@ -70,6 +74,7 @@ def explore(
         "bug": bug,
         "memory": memory,
         "seconds": seconds,
+        "jobs": jobs,
         **options,
     }
     return Exploration.from_report(json.loads(library_text(lib.qrt_explore(encode(written(spec))))))

@@ -104,6 +104,7 @@ static void say_end(const struct wanted *w, const struct search *s, const char *
         buffer_printf(text, "not complete: %s; no run of up to %u steps violates a property", spent[s->end], s->depth);
     buffer_printf(text, "\n%llu states, %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
                   s->depth);
+    buffer_printf(text, "; probability of a collision: %.0e", seen_collision(s->count));
     if (s->end == SEARCH_VIOLATED) buffer_printf(text, "\nthe shortest run that does this:");
 }
 
@@ -113,11 +114,11 @@ void found_print(const struct wanted *w, struct search *s, double seconds, struc
     const char *verdict = s->end == SEARCH_COMPLETE ? "ok" : s->end == SEARCH_VIOLATED ? "violated" : "unknown";
     say_end(w, s, buffer_text(&violated), &text);
     json_t *steps = steps_of(s, &text);
-    print_value(json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:f, s:o, s:o, s:o}", "protocol", w->protocol->name,
+    print_value(json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:f, s:f, s:o, s:o, s:o}", "protocol", w->protocol->name,
                           "verdict", verdict, "complete", s->end == SEARCH_COMPLETE, "states", (json_int_t)s->steps + 1,
                           "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth, "memory",
-                          (json_int_t)s->memory, "seconds", seconds, "properties", properties, "steps", steps, "text",
-                          words_value(buffer_text(&text))),
+                          (json_int_t)s->memory, "collision", seen_collision(s->count), "seconds", seconds,
+                          "properties", properties, "steps", steps, "text", words_value(buffer_text(&text))),
                 JSON_INDENT(1), report);
     buffer_free(&violated);
     buffer_free(&text);

@@ -49,6 +49,7 @@ static uint32_t event_of(struct judges *j, const qrt_event *e) {
     uint64_t hash = hash_bytes(e, sizeof *e, 0);
     for (struct probe p = lookup_probe(&j->events_by, hash); lookup_next(&p);)
         if (!memcmp(&j->events[p.place], e, sizeof *e)) return p.place;
+    if (j->frozen) return UINT32_MAX; /* no account was entered with that */
     j->events = mem_grow(j->events, &j->event_capacity, j->event_count + 1, sizeof *j->events);
     lookup_add(&j->events_by, hash, j->event_count);
     j->events[j->event_count] = *e;
@@ -134,6 +135,10 @@ uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *e) {
     uint64_t hash = hash_fold(account, event);
     for (struct probe p = lookup_probe(&j->made_by, hash); lookup_next(&p);)
         if (j->made[p.place].from == account && j->made[p.place].event == event) return j->made[p.place].to;
+    if (j->frozen) {
+        j->missed = true;
+        return account;
+    }
     uint32_t to = account_of(j, account, event);
     j->made = mem_grow(j->made, &j->made_capacity, j->made_count + 1, sizeof *j->made);
     lookup_add(&j->made_by, hash, j->made_count);

@@ -35,6 +35,7 @@ struct judges {
     struct lookup events_by, accounts_by, made_by;
     bool saves; /* the checkers tell what they remember */
     struct buffer saved;
+    bool frozen, missed; /* a frozen copy makes no account: it sets `missed`, and answers with the old one */
 };
 
 /* Account 0 is that of no event. The config's arrays outlive it. */

@@ -243,8 +243,13 @@ const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input 
         const struct reaction *r = &n->reactions[at.place];
         if (r->from == place && input_number(r->input) == input_number(input)) return r;
     }
-    struct place p = n->places[place];
     struct reaction *r = &n->now;
+    if (n->frozen) {
+        n->missed = true;
+        *r = (struct reaction){.input = input, .from = place, .to = place};
+        return r;
+    }
+    struct place p = n->places[place];
     p.live = n->protocol->clone(p.live);
     p.disk = n->protocol->clone(p.disk);
     *r = (struct reaction){

@@ -81,6 +81,7 @@ struct nodes {
     bool eventually;     /* progress is searched (progress.h) */
     bool fixed_coins;    /* struct draws: `fixed` is the node's id */
     bool draws_missed;   /* an outcome is not tried: a step has too many, or a node draws when it first starts */
+    bool frozen, missed; /* a frozen copy computes no step: it sets `missed`, and answers that nothing happens */
 };
 
 /* The first places are those in which the members begin, in their order. What config and proposals point to outlives it. */

@@ -1,100 +1,218 @@
-/* See search.h.
- *
- *   the frontier       | number of words | number of the state | words | ...                   | */
+/* See search.h. */
 #include "explore/search.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/interrupt.h"
 #include "base/stopwatch.h"
+#include "explore/frontier.h"
+#include "explore/team.h"
 
-#define LOOK_EVERY 4096u /* states between two looks at the clock and the memory */
+#define BLOCKS_PER_JOB 12u /* in a round */
+#define CACHE_LINE 64
+
+struct successor { /* a state that a step leads to */
+    struct fingerprint print;
+    uint32_t at, count; /* in share.words */
+    bool violated;      /* in a space. A state of the system is judged when it is entered */
+    bool known;
+};
+
+struct share { /* the work on one block; one thread has it at a time */
+    _Alignas(CACHE_LINE) const struct block *block;
+    struct {
+        const uint8_t *bytes;
+        uint32_t first, count; /* in `successors` */
+        bool done;
+    } states[BLOCK_STATES];
+    struct successor *successors;
+    size_t count, capacity;
+    struct words words, from, to;
+    struct actions actions;
+};
+
+struct walk {
+    struct search *search;
+    struct frontier frontier;
+    struct team team;
+    struct share *shares;
+    size_t share_count;
+    uint32_t entered; /* states whose successors are entered; so the number of the frontier's first state */
+    int64_t since;
+};
 
 static struct fingerprint print_of(const struct words *w) {
     return fingerprint_of(w->at, w->count * sizeof *w->at);
 }
 
-/* False: it was met before. */
-static bool meet(struct search *s, struct fingerprint f, uint32_t before) {
-    for (struct probe p = lookup_probe(&s->places, f.low); lookup_next(&p);)
-        if (fingerprint_same(s->seen[p.place], f)) return false;
-    s->seen = mem_grow(s->seen, &s->capacity, s->count + 1, sizeof *s->seen);
-    s->before = mem_grow(s->before, &s->before_capacity, s->count + 1, sizeof *s->before);
-    lookup_add(&s->places, f.low, s->count);
-    s->seen[s->count] = f;
-    s->before[s->count++] = before;
-    return true;
+/* ---- trying steps, on any thread ---- */
+
+/* Keeps the state in share.to. */
+static void keep(const struct search *s, struct share *h, bool violated) {
+    struct fingerprint print = print_of(&h->to);
+    struct words *w = &h->words;
+    seen_expect(&s->seen, print);
+    h->successors = mem_grow(h->successors, &h->capacity, h->count + 1, sizeof *h->successors);
+    h->successors[h->count++] = (struct successor){print, (uint32_t)w->count, (uint32_t)h->to.count, violated, false};
+    w->at = mem_grow(w->at, &w->capacity, w->count + h->to.count, sizeof *w->at);
+    memcpy(w->at + w->count, h->to.at, h->to.count * sizeof *w->at);
+    w->count += h->to.count;
 }
 
-static void push(struct words *frontier, uint32_t state, const struct words *w) {
-    words_put(frontier, (uint32_t)w->count);
-    words_put(frontier, state);
-    for (size_t i = 0; i < w->count; i++) words_put(frontier, w->at[i]);
-}
-
-static bool violates(const struct search *s, const uint32_t *state) {
-    return s->violates && s->violates(s->context, &s->system.nodes, state);
-}
-
-/* Tries all that may happen in one state. */
-static void expand(struct search *s, uint32_t state, const uint32_t *words, size_t count, struct actions *actions,
-                   struct words *to, struct words *next) {
-    system_actions(&s->system, words, count, actions);
-    for (size_t i = 0; i < actions->count && s->end == SEARCH_COMPLETE; i++) {
-        if (!system_take(&s->system, words, count, &actions->at[i], to)) continue;
-        s->steps++;
-        if (!meet(s, print_of(to), state)) continue;
-        push(next, (uint32_t)s->count - 1, to);
-        if (!violates(s, to->at) && !s->system.judges.accounts[to->at[s->system.node_count]].violated) continue;
-        s->end = SEARCH_VIOLATED;
-        s->last = (uint32_t)s->count - 1;
-        s->last_account = to->at[s->system.node_count];
+static void try_space(const struct search *s, struct share *h) {
+    const struct space *m = s->space;
+    for (size_t i = 0, count = m->actions(m, h->from.at, h->from.count); i < count; i++) {
+        enum space_step step = m->take(m, h->from.at, h->from.count, i, &h->to);
+        if (step != SPACE_IDLE) keep(s, h, step == SPACE_VIOLATED);
     }
 }
 
-static uint64_t memory_of(const struct search *s, const struct words *now, const struct words *next) {
-    return s->capacity * (sizeof *s->seen + sizeof *s->before) + s->places.size * sizeof *s->places.slots +
-           (now->capacity + next->capacity) * sizeof *now->at + nodes_memory(&s->system.nodes) +
-           judges_memory(&s->system.judges);
+/* False: the system is frozen, and lacks a step. */
+static bool try_system(const struct search *s, struct system *system, struct share *h) {
+    system->nodes.missed = system->judges.missed = false;
+    system_actions(system, h->from.at, h->from.count, &h->actions);
+    for (size_t i = 0; i < h->actions.count && !system->nodes.missed && !system->judges.missed; i++)
+        if (system_take(system, h->from.at, h->from.count, &h->actions.at[i], &h->to)) keep(s, h, false);
+    return !system->nodes.missed && !system->judges.missed;
 }
 
-/* Ends the search when its budget is spent. */
-static void look(struct search *s, int64_t since, uint64_t memory) {
+/* Tries the steps of each state of the block that is not done. */
+static void try_block(const struct search *s, struct system *system, struct share *h) {
+    for (uint32_t i = 0; i < h->block->count; i++) {
+        if (h->states[i].done) continue;
+        size_t first = h->count;
+        const uint8_t *next = frontier_read(h->states[i].bytes, &h->from);
+        if (i + 1 < h->block->count) h->states[i + 1].bytes = next;
+        if (s->space) try_space(s, h);
+        h->states[i].done = s->space || try_system(s, system, h);
+        if (!h->states[i].done) h->count = first;
+        h->states[i].first = (uint32_t)first;
+        h->states[i].count = (uint32_t)(h->count - first);
+    }
+}
+
+/* Also marks the successors that earlier rounds have met, which saves the calling thread that work. */
+static void try_frozen(void *context, size_t number) {
+    const struct walk *w = context;
+    const struct search *s = w->search;
+    struct share *h = &w->shares[number];
+    struct system frozen = s->system;
+    frozen.nodes.frozen = frozen.judges.frozen = true;
+    try_block(s, &frozen, h);
+    for (size_t i = 0; i < h->count; i++)
+        h->successors[i].known = seen_find(&s->seen, h->successors[i].print) != SEEN_NONE;
+}
+
+/* ---- entering states, on the calling thread ---- */
+
+static bool violates(const struct search *s, const uint32_t *state) {
+    if (s->violates && s->violates(s->context, &s->system.nodes, state)) return true;
+    return s->system.judges.accounts[state[s->system.node_count]].violated;
+}
+
+static void enter(struct walk *w, const struct words *words, const struct successor *next) {
+    struct search *s = w->search;
+    if (next->known || seen_find(&s->seen, next->print) != SEEN_NONE) return;
+    const uint32_t *state = words->at + next->at;
+    uint32_t number = seen_add(&s->seen, next->print, w->entered);
+    frontier_put(&w->frontier, state, next->count);
+    if (s->space ? !next->violated : !violates(s, state)) return;
+    s->end = SEARCH_VIOLATED;
+    s->last = number;
+    if (!s->space) s->last_account = state[s->system.node_count];
+}
+
+static uint64_t kept_with(const struct search *s, uint64_t states) {
+    return seen_memory(states) + nodes_memory(&s->system.nodes) + judges_memory(&s->system.judges);
+}
+
+/* Ends the search if its budget does not allow that many more states. So the table never grows past the budget. */
+static void look(struct walk *w, size_t more) {
+    struct search *s = w->search;
+    const struct bounds *b = &s->system.bounds;
+    uint64_t states = (uint64_t)s->seen.count + more;
     if (interrupt_seen() || (s->goes_on && !s->goes_on(s->context, s->count, s->depth))) s->end = SEARCH_INTERRUPTED;
-    if (s->system.bounds.time_ns && stopwatch_ns() - since > s->system.bounds.time_ns) s->end = SEARCH_TIME;
-    if (memory > s->system.bounds.memory || s->count > UINT32_MAX / 2) s->end = SEARCH_MEMORY;
+    if (b->time_ns && stopwatch_ns() - w->since > b->time_ns) s->end = SEARCH_TIME;
+    if (kept_with(s, states) + w->frontier.memory > b->memory || states > SEEN_MAX) s->end = SEARCH_MEMORY;
+}
+
+static void enter_block(struct walk *w, struct share *h) {
+    struct search *s = w->search;
+    for (size_t i = 0; i < h->count; i++)
+        if (!h->successors[i].known) seen_expect(&s->seen, h->successors[i].print);
+    try_block(s, &s->system, h);
+    look(w, h->count);
+    for (uint32_t i = 0; i < h->block->count && s->end == SEARCH_COMPLETE; i++, w->entered++)
+        for (uint32_t k = 0; k < h->states[i].count && s->end == SEARCH_COMPLETE; k++, s->steps++)
+            enter(w, &h->words, &h->successors[h->states[i].first + k]);
+    frontier_drop(&w->frontier);
+    s->count = s->seen.count;
+    s->kept = kept_with(s, s->count);
+    if (s->kept + w->frontier.memory > s->memory) s->memory = s->kept + w->frontier.memory;
+}
+
+/* Takes the first blocks of the frontier. */
+static void run_round(struct walk *w, size_t blocks) {
+    const struct block *b = w->frontier.first;
+    for (size_t i = 0; i < blocks; i++, b = b->next) {
+        struct share *h = &w->shares[i];
+        h->block = b;
+        h->count = h->words.count = 0;
+        memset(h->states, 0, sizeof h->states);
+        h->states[0].bytes = b->bytes;
+    }
+    if (blocks > 1) team_run(&w->team, blocks);
+    for (size_t i = 0; i < blocks && w->search->end == SEARCH_COMPLETE; i++) enter_block(w, &w->shares[i]);
+}
+
+static void walk_begin(struct walk *w, struct search *s) {
+    struct words first = {0};
+    *w = (struct walk){.search = s, .since = stopwatch_ns()};
+    team_init(&w->team, s->system.bounds.jobs, try_frozen, w);
+    w->share_count = w->team.jobs == 1 ? 1 : w->team.jobs * BLOCKS_PER_JOB;
+    w->shares = mem_aligned(CACHE_LINE, w->share_count * sizeof *w->shares);
+    memset(w->shares, 0, w->share_count * sizeof *w->shares);
+    if (s->space)
+        s->space->begin(s->space, &first);
+    else
+        system_begin(&s->system, &first);
+    if (!s->space) s->last_account = first.at[s->system.node_count];
+    enter(w, &first, &(struct successor){.print = print_of(&first), .count = (uint32_t)first.count});
+    s->count = 1;
+    frontier_close(&w->frontier);
+    free(first.at);
+}
+
+static void walk_free(struct walk *w) {
+    team_free(&w->team);
+    frontier_free(&w->frontier);
+    for (size_t i = 0; i < w->share_count; i++) {
+        free(w->shares[i].successors);
+        free(w->shares[i].words.at);
+        free(w->shares[i].from.at);
+        free(w->shares[i].to.at);
+        free(w->shares[i].actions.at);
+    }
+    free(w->shares);
 }
 
 void search_run(struct search *s) {
-    struct words now = {0}, next = {0}, to = {0};
-    struct actions actions = {0};
-    int64_t since = stopwatch_ns();
-    uint64_t expanded = 0;
-    system_begin(&s->system, &to);
-    meet(s, print_of(&to), 0);
-    push(&now, 0, &to);
-    s->last_account = to.at[s->system.node_count];
-    if (violates(s, to.at) || s->system.judges.accounts[s->last_account].violated) s->end = SEARCH_VIOLATED;
-    while (now.count && s->end == SEARCH_COMPLETE) {
-        for (size_t i = 0; i < now.count && s->end == SEARCH_COMPLETE; i += now.at[i] + 2u) {
-            expand(s, now.at[i + 1], now.at + i + 2, now.at[i], &actions, &to, &next);
-            if (s->end == SEARCH_COMPLETE && ++expanded % LOOK_EVERY == 0) look(s, since, memory_of(s, &now, &next));
+    struct walk w;
+    walk_begin(&w, s);
+    while (w.frontier.blocks && s->end == SEARCH_COMPLETE) {
+        for (size_t left = w.frontier.blocks, blocks; left && s->end == SEARCH_COMPLETE; left -= blocks) {
+            blocks = left < w.share_count ? left : w.share_count;
+            run_round(&w, blocks);
         }
-        struct words done = now;
-        now = next;
-        next = done;
-        next.count = 0;
-        if (s->end == SEARCH_COMPLETE && now.count) s->depth++;
+        frontier_close(&w.frontier); /* a block has states of one depth */
+        if (w.frontier.blocks && s->end == SEARCH_COMPLETE) s->depth++;
     }
-    s->memory = memory_of(s, &now, &next);
-    free(now.at);
-    free(next.at);
-    free(to.at);
-    free(actions.at);
+    walk_free(&w);
 }
+
+/* ---- a path ---- */
 
 /* The step that leads from a state to the next of the path, where `state` is then. */
 static struct step find(struct search *s, struct words *state, struct fingerprint wanted, struct actions *actions,
@@ -119,13 +237,13 @@ struct step *search_path(struct search *s, uint32_t state, size_t *count) {
     struct words at = {0}, to = {0};
     struct actions actions = {0};
     *count = 0;
-    for (uint32_t i = state; i; i = s->before[i]) ++*count;
+    for (uint32_t i = state; i; i = seen_before(&s->seen, i)) ++*count;
     struct step *path = mem_zero(*count + 1, sizeof *path);
     uint32_t *states = mem_zero(*count + 1, sizeof *states);
     size_t left = *count;
-    for (uint32_t i = state; i; i = s->before[i]) states[--left] = i;
+    for (uint32_t i = state; i; i = seen_before(&s->seen, i)) states[--left] = i;
     system_begin(&s->system, &at);
-    for (size_t i = 0; i < *count; i++) path[i] = find(s, &at, s->seen[states[i]], &actions, &to);
+    for (size_t i = 0; i < *count; i++) path[i] = find(s, &at, seen_print(&s->seen, states[i]), &actions, &to);
     free(states);
     free(at.at);
     free(to.at);
@@ -136,7 +254,5 @@ struct step *search_path(struct search *s, uint32_t state, size_t *count) {
 void search_free(struct search *s) {
     nodes_free(&s->system.nodes);
     judges_free(&s->system.judges);
-    free(s->seen);
-    free(s->before);
-    lookup_free(&s->places);
+    seen_free(&s->seen);
 }

@@ -1,23 +1,44 @@
 /* Every order in which things may happen to a cluster (system.h), breadth first: the first violation that is met has the fewest steps.
  *
- * Kept of a state is a fingerprint of 128 bits and the state before it; a path is found again by its steps. */
+ * Kept of a state is a fingerprint of 128 bits and the state before it (seen.h); a path is found again by its steps.
+ *
+ * The search takes the frontier (frontier.h) in rounds of several blocks:
+ *
+ *   1. All threads try the steps of these states. Each uses a frozen copy of the system, which only reads the steps that were computed
+ *      before (nodes.h, judge.h). A state that needs any other step is left undone.
+ *   2. The calling thread goes through the blocks in their order. It tries the steps of the undone states, and enters the new states.
+ *
+ * So a protocol's code runs on the calling thread only. All that changes anything happens in the order of the frontier, and the result
+ * is the same for any number of threads.
+ *
+ * For this, system_actions and system_take must write to no memory that a frozen copy shares with its original. */
 #pragma once
 
+#include "explore/seen.h"
 #include "explore/system.h"
 
 enum search_end { SEARCH_COMPLETE = 0, SEARCH_VIOLATED, SEARCH_MEMORY, SEARCH_TIME, SEARCH_INTERRUPTED };
 
+enum space_step { SPACE_IDLE, SPACE_MOVED, SPACE_VIOLATED };
+
+/* States and steps that are given directly, without a protocol. Any thread may call these functions. */
+struct space {
+    void (*begin)(const struct space *m, struct words *first);
+    size_t (*actions)(const struct space *m, const uint32_t *state, size_t count); /* how many there are */
+    enum space_step (*take)(const struct space *m, const uint32_t *state, size_t count, size_t action,
+                            struct words *to);
+};
+
 struct search {
     struct system system;
-    struct fingerprint *seen; /* of each distinct state, in the order in which they were met */
-    uint32_t *before;         /* the state from which each was met */
-    size_t count, capacity, before_capacity;
-    struct lookup places;
+    const struct space *space; /* not NULL: this is searched, and of the system only the bounds count */
+    struct seen seen;
+    size_t count;                /* distinct states */
     uint64_t steps;              /* that were tried: each leads to a state, known or new */
     uint32_t depth;              /* most steps from the beginning that were tried in all orders */
     uint32_t last, last_account; /* the state that violates something */
     enum search_end end;
-    uint64_t memory; /* bytes that it took, roughly */
+    uint64_t memory, kept; /* the most bytes that it took; the same without the frontier */
     /* NULL, or asked whenever the budgets are, on the thread that called search_run. False interrupts the search. */
     bool (*goes_on)(void *context, uint64_t distinct, uint32_t depth);
     /* NULL, or asked of each new state, on that thread too: whether its nodes, by their places, violate a property of the caller's. */
@@ -27,5 +48,5 @@ struct search {
 
 void search_run(struct search *s);
 void search_free(struct search *s);
-/* The steps to that state; free() it. */
+/* The steps of the system to that state; free() it. */
 struct step *search_path(struct search *s, uint32_t state, size_t *count);

@@ -22,6 +22,7 @@ struct bounds {
     uint32_t rounds;                       /* no node goes beyond this round; 0: no bound */
     uint64_t memory;                       /* bytes */
     int64_t time_ns;                       /* 0: as long as it takes */
+    uint32_t jobs;                         /* threads; 0: one for each core */
     bool early_timeouts;                   /* timers of a synchronous protocol do not wait for messages */
     bool symmetry;                         /* states that differ only in the names of nodes or values are one */
     bool partial_order;                    /* steps that commute are tried in one order. Both keep only safety */

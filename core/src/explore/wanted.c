@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "cluster/values.h"
+#include "explore/team.h"
 
 #define OPTIONS_MAX 16
 #define VALUE_MAX 64
@@ -71,8 +72,9 @@ static const struct {
                {"timeouts", 0, 0, BOUND_MAX},
                {"rounds", 0, 0, BOUND_MAX},
                {"memory", MEMORY_DEFAULT, 1 << 20, UINT64_C(1) << 40},
+               {"jobs", 0, 0, TEAM_MAX},
                {"seconds", 0, 0, 1000000}};
-enum { NODES, CRASHES, TIMEOUTS, ROUNDS, MEMORY, SECONDS, NUMBERS };
+enum { NODES, CRASHES, TIMEOUTS, ROUNDS, MEMORY, JOBS, SECONDS, NUMBERS };
 
 static qrt_status read_bounds(struct wanted *w) {
     double got[NUMBERS];
@@ -95,6 +97,7 @@ static qrt_status read_bounds(struct wanted *w) {
                          "rounds changes nothing for %s: its other bounds end every run; leave the option out",
                          w->protocol->name);
     w->bounds.memory = (uint64_t)got[MEMORY];
+    w->bounds.jobs = (uint32_t)got[JOBS];
     w->bounds.time_ns = (int64_t)(got[SECONDS] * 1e9);
     for (uint16_t i = 0; i < w->nodes; i++) w->members[i] = (uint16_t)(i + 1);
     return QRT_OK;
@@ -149,7 +152,7 @@ static qrt_status read_options(struct wanted *w) {
                 w->e, QRT_EOPTION,
                 "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
                 "threads; it takes protocol, nodes, proposals, crashes, timeouts, rounds, early_timeouts, bug, "
-                "symmetry, partial_order, memory, seconds, and "
+                "symmetry, partial_order, memory, seconds, jobs, and "
                 "of %s's options: %s",
                 name, w->protocol->name, *taken ? taken : "none");
         if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))

@@ -12,7 +12,17 @@ def explore(arguments: argparse.Namespace) -> int:
     from quorate.cli.output import EXIT, show
     from quorate.exploration import explore as run_explore
 
-    names = ("proposals", "nodes", "crashes", "timeouts", "early_timeouts", "bug", "seconds", "memory")
+    names = (
+        "proposals",
+        "nodes",
+        "crashes",
+        "timeouts",
+        "early_timeouts",
+        "bug",
+        "seconds",
+        "memory",
+        "jobs",
+    )
     result = run_explore(arguments.protocol, **{name: getattr(arguments, name) for name in names})
     show(arguments, vars(result), result)
     return EXIT[result.verdict]
@@ -26,6 +36,7 @@ def _arguments(sub: Parser) -> None:
     sub.add_argument("--timeouts", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
+    sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
     sub.add_argument("--seconds", metavar="S", type=float, default=0, help="time budget (default: no limit)")
     sub.add_argument(
         "--memory", metavar="BYTES", type=int, default=1 << 30, help="memory budget (default: 1 GiB)"
