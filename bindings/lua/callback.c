@@ -36,6 +36,7 @@ struct own {
     union {
         qrt_machine machine;
         qrt_script script;
+        qrt_watcher watcher;
     } table;
 };
 
@@ -333,6 +334,14 @@ const qrt_script *script_of(lua_State *L, int driver) {
 
 const qrt_upgrade *upgrade_of(lua_State *L, int driver) {
     return lua_isnoneornil(L, driver) ? NULL : &upgrade_callbacks;
+}
+
+const qrt_watcher *watcher_of(lua_State *L, int driver) {
+    if (lua_isnoneornil(L, driver)) return NULL;
+    struct own *own = own_of(L, driver, false);
+    own->table.watcher = watcher_callbacks;
+    own->table.watcher.context = own;
+    return &own->table.watcher;
 }
 
 /* As math.random: (): a float in [0, 1); (n): 1 to n; (m, n): m to n. One draw each, as Python's. */

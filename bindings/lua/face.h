@@ -113,11 +113,13 @@ uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *r
 extern const qrt_machine machine_callbacks; /* in wrappers.c, as those of scripts */
 extern const qrt_script script_callbacks;
 extern const qrt_upgrade upgrade_callbacks;
+extern const qrt_watcher watcher_callbacks;
 
 /* What calls the functions of the driver at that index, a table, and lives as long; nil: NULL. */
 const qrt_machine *machine_of(lua_State *L, int driver);
 const qrt_script *script_of(lua_State *L, int driver);
 const qrt_upgrade *upgrade_of(lua_State *L, int driver);
+const qrt_watcher *watcher_of(lua_State *L, int driver);
 qrt_launch callback_launch(lua_State *L, int driver); /* its `launch`, {program, argument, ..}, and `cargo` */
 qrt_ctx *callback_context(lua_State *L);              /* of the node whose handler runs; raises between handlers */
 int callback_random(lua_State *L);

@@ -31,15 +31,16 @@ local LEFT_OUT = set [[
    qrt_close qrt_hold qrt_release
    qrt_cluster_run_for qrt_cluster_await_for
    qrt_cluster_verdict qrt_history_check qrt_history_verdict qrt_campaign_verdict qrt_replay_verdict
-   qrt_cluster_replay qrt_serve qrt_maglev_fill qrt_sweep_put qrt_ring_lookup_texts]]
+   qrt_cluster_replay qrt_serve qrt_maglev_fill qrt_sweep_put qrt_ring_lookup_texts qrt_explore]]
 -- A Lua state is one thread's, so no other thread has the pointer. Lua runs in slices, so that signals are handled.
--- Reports have the verdict as text. qrt_history_judge does all checks. For the last five: qrt_cluster_replay_script
--- without a script, qrt_serve_upgrade, qrt_maglev_names, a sweep's own rows, and single keys: joining them costs more.
+-- Reports have the verdict as text. qrt_history_judge does all checks. For the last six: qrt_cluster_replay_script
+-- without a script, qrt_serve_upgrade, qrt_maglev_names, a sweep's own rows, single keys (joining them costs more), and
+-- qrt_explore_script.
 
 local JSON = set [[
-   qrt_protocols qrt_options qrt_machines qrt_verbs qrt_compare qrt_explore qrt_keygen qrt_backup_read qrt_restore
+   qrt_protocols qrt_options qrt_machines qrt_verbs qrt_compare qrt_keygen qrt_backup_read qrt_restore
    qrt_node_ask qrt_cluster_status qrt_cluster_inspect qrt_cluster_log qrt_cluster_tracebacks qrt_cluster_transaction
-   qrt_cluster_tell qrt_cluster_under_way qrt_topology qrt_cluster_balance
+   qrt_cluster_tell qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
    qrt_cluster_load_report qrt_cluster_draw qrt_cluster_measures qrt_cluster_diagnose qrt_cluster_ill qrt_cluster_report
    qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_campaign_report qrt_sweep_report
    qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their text is given as a value

@@ -722,8 +722,7 @@ QRT_API uint64_t qrt_ctx_random(qrt_ctx *x);              /* 64 bits of the node
 QRT_API int64_t qrt_ctx_mono(qrt_ctx *x);                 /* the node's monotonic clock, ns: it never jumps */
 QRT_API int64_t qrt_ctx_wall(qrt_ctx *x);                 /* the node's wall clock, ns */
 QRT_API void qrt_ctx_raise(qrt_ctx *x, const char *text); /* the node's code failed: it crashes and reports the text */
-QRT_API uint64_t qrt_hash(const uint8_t *data,
-                          size_t size); /* the hash that events have of proposed and decided bytes */
+QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size); /* as events have it of proposed and decided bytes */
 
 /* Your protocol. Nodes must be deterministic: the same calls give the same effects. The callbacks are called only on
  * the thread that runs the cluster; they cannot call the cluster. node: the number that create returned.
@@ -731,10 +730,9 @@ QRT_API uint64_t qrt_hash(const uint8_t *data,
  * This struct has no size field and never grows. New callbacks will come with a new struct and a new function. */
 typedef struct qrt_script {
     const char *name;
-    const char *judged_by; /* names of checkers, or of protocols whose checkers to use; NULL: "consensus" */
-    const char
-        *fault_model; /* the faults that it tolerates: JSON with the fields of qrt_protocols and "byzantine", or NULL */
-    void *context;    /* passed to every callback */
+    const char *judged_by;   /* names of checkers, or of protocols whose checkers to use; NULL: "consensus" */
+    const char *fault_model; /* what it tolerates: JSON with the fields of qrt_protocols and "byzantine", or NULL */
+    void *context;           /* passed to every callback */
     /* Makes a node and returns its number, or 0 if it cannot. peers: the other members. */
     uint64_t (*create)(void *context, uint16_t id, const uint16_t *peers, size_t count);
     void (*destroy)(void *context, uint64_t node);
@@ -748,11 +746,9 @@ typedef struct qrt_script {
     void (*propose)(void *context, uint64_t node, qrt_ctx *x, uint64_t ticket, const uint8_t *value, size_t size);
     /* With the option detector: the node begins or ceases to suspect that peer. NULL: the node is not told. */
     void (*opinion)(void *context, uint64_t node, qrt_ctx *x, uint16_t peer, bool suspected, double suspicion);
-    /* Live clusters: how to start the program of one node. It calls qrt_node_main with the same script. Both are
-     * copied. */
-    const char *const
-        *launch;          /* program (looked for in PATH) and arguments, ended by NULL; NULL: simulated clusters only */
-    const uint8_t *cargo; /* bytes that the program can read from descriptor 7 (/proc/self/fd/7) */
+    /* Live clusters: how to start the program of one node, which calls qrt_node_main with the same script. Both are copied. */
+    const char *const *launch; /* program (looked for in PATH) and arguments, ended by NULL; NULL: simulated only */
+    const uint8_t *cargo;      /* bytes that the program can read from descriptor 7 (/proc/self/fd/7) */
     size_t cargo_size;
 } qrt_script;
 
@@ -1024,6 +1020,12 @@ QRT_API const char *qrt_compare(const char *spec_json);
  *   complete, states, distinct, depth (no shorter run violates a property), collision, memory, seconds, properties: {name: verdict}
  *   steps: the shortest run to the violation, [{"says", "then": [texts]}]; text: all of this in words */
 QRT_API const char *qrt_explore(const char *spec_json);
+typedef struct qrt_watcher { /* Is called on the thread that began the search. A callback may be NULL. */
+    void *context;
+    bool (*progress)(void *context, uint64_t distinct, uint32_t depth); /* from time to time; false ends the search */
+} qrt_watcher;
+/* The same for your own protocol (NULL: the spec's), with a watcher (NULL: none). */
+QRT_API const char *qrt_explore_script(const qrt_script *script, const char *spec_json, const qrt_watcher *watcher);
 
 typedef struct qrt_bench qrt_bench;
 /* name: a group (sim, costs, paxos, store, checkpoint, live, large, place, detect, check, explore), or the name of one result. */

@@ -19,7 +19,7 @@
 ---@field replay fun(run: any, bug: string?, record: integer?, named: { protocol: any?, properties: table? }?): quorate.Cluster|quorate.CaptureReplay?, string?, string? a run file (path, text or data) repeated to its end, or a capture
 ---@field shrink fun(run: any, progress: function?, named: { keep: string?, protocol: any?, properties: table? }?): string?, string?, string? a smaller run with the same violation
 ---@field compare fun(spec: table): quorate.Comparison?, string?, string? protocols on the same load: `{ "raft", "paxos", nodes = 5, clients = 4, plan = p }`
----@field explore fun(spec: table): table?, string?, string? every order of events: `{ protocol = "paxos", proposals = { "a", "b" } }`
+---@field explore fun(spec: table, progress: function?): table?, string?, string? every order of events: `{ protocol = "paxos", proposals = { "a", "b" } }`
 ---@field sweep fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? measures combinations of options
 ---@field curve fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? goodput and latency over a list of `clients` or `rates`
 ---@field topology fun(fields: table): quorate.Topology?, string?, string? a network, for the option `network`

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._ffi import encode, lib, library_text
-from quorate._json import written
 from quorate.base import several
 from quorate.display import Report
+from quorate.searching import Watcher
 
 
 @dataclass(frozen=True)
@@ -63,6 +61,7 @@ def explore(
     protocol that cannot be explored, OptionError, RangeError.
 
     `jobs`: threads, None: all cores; the result is the same for any number.
+    A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """
     spec = {
         "protocol": protocol,
@@ -77,4 +76,4 @@ def explore(
         "jobs": jobs,
         **options,
     }
-    return Exploration.from_report(json.loads(library_text(lib.qrt_explore(encode(written(spec))))))
+    return Watcher().search(spec, Exploration.from_report)

@@ -46,8 +46,9 @@ class Line:
 
     def _data(self) -> dict[str, str]:
         of = f" of {self._total:.6g}" if self._total and self.n < self._total else ""
+        done = f"{self.n:.6g}" if self.n < 1e6 else f"{self.n:,.0f}"
         seconds = time.monotonic() - self._begun + PATIENCE
-        return {"text/plain": f"{self._what}: {self.n:.6g}{of} {self._unit}, {seconds:.1f} s of real time"}
+        return {"text/plain": f"{self._what}: {done}{of} {self._unit.strip()}, {seconds:.1f} s of real time"}
 
     def update(self, more: float) -> None:
         """Adds to the work that is done."""

@@ -6,7 +6,6 @@
 #include "campaign/compare.h"
 #include "campaign/run.h"
 #include "cluster/values.h"
-#include "explore/explore.h"
 
 struct qrt_campaign {
     struct handle handle;
@@ -169,14 +168,6 @@ QRT_API const char *qrt_compare(const char *spec_json) {
     struct error e = {0};
     if (!spec_json) return last_error_null("spec_json"), NULL;
     if (compare_protocol(bytes_text(spec_json), &text, &e)) return last_error_set(&e), NULL;
-    return buffer_text(&text);
-}
-
-QRT_API const char *qrt_explore(const char *spec_json) {
-    struct error e = {0};
-    buffer_clear(&text);
-    if (!spec_json) return last_error_null("spec_json"), NULL;
-    if (explore(bytes_text(spec_json), &text, &e)) return last_error_set(&e), NULL;
     return buffer_text(&text);
 }
 

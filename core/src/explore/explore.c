@@ -5,8 +5,26 @@
 #include "base/stopwatch.h"
 #include "explore/found.h"
 
-static void run(const struct wanted *w, struct buffer *report) {
+#define TELL_EVERY_NS (20 * QRT_MILLISECOND)
+
+struct watch {
+    const struct explore_caller *caller;
+    int64_t due; /* by the stopwatch: when it is told next */
+};
+
+static bool goes_on(void *context, uint64_t distinct, uint32_t depth) {
+    struct watch *w = context;
+    if (!w->caller->progress || stopwatch_ns() < w->due) return true;
+    bool more = w->caller->progress(w->caller->context, distinct, depth);
+    w->due = stopwatch_ns() + TELL_EVERY_NS;
+    return more;
+}
+
+static void run(const struct wanted *w, const struct explore_caller *caller, struct buffer *report) {
+    struct watch watch = {.caller = caller};
     struct search s = {.system = {.bounds = w->bounds, .node_count = (uint16_t)w->nodes}};
+    s.goes_on = goes_on;
+    s.context = &watch;
     struct protocol_config config = {.members = w->members,
                                      .member_count = s.system.node_count,
                                      .options = w->options,
@@ -27,9 +45,14 @@ static void run(const struct wanted *w, struct buffer *report) {
 }
 
 qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *e) {
-    struct wanted w = {.e = e};
+    return explore_for(&(struct explore_caller){0}, spec_json, report, e);
+}
+
+qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_json, struct buffer *report,
+                       struct error *e) {
+    struct wanted w = {.e = e, .protocol = caller->own};
     qrt_status status = wanted_read(&w, spec_json);
-    if (!status) run(&w, report);
+    if (!status) run(&w, caller, report);
     wanted_free(&w);
     return status;
 }

@@ -5,5 +5,15 @@
 #include "base/memory.h"
 #include "base/status.h"
 
+struct protocol;
+
+struct explore_caller {         /* what JSON cannot say; each may be NULL */
+    const struct protocol *own; /* a user's own, instead of the one that the spec names */
+    void *context;
+    bool (*progress)(void *context, uint64_t distinct, uint32_t depth);
+};
+
 /* JSON in, JSON out: see qrt_explore in quorate.h. */
 qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *e);
+qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_json, struct buffer *report,
+                       struct error *e);

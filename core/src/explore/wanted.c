@@ -33,8 +33,8 @@ static qrt_status refuse_protocol(struct wanted *w) {
 static qrt_status read_protocol(struct wanted *w) {
     const json_t *bug = json_object_get(w->root, "bug");
     const char *name = json_string_value(json_object_get(w->root, "protocol"));
-    if (!name) return refuse_protocol(w);
-    w->protocol = protocol_named(name, w->e);
+    if (!name && !w->protocol) return refuse_protocol(w);
+    if (!w->protocol) w->protocol = protocol_named(name, w->e);
     if (!w->protocol) return w->e->status;
     if (!w->protocol->untimed) return refuse_protocol(w);
     if (bug && !json_is_null(bug) && !json_is_string(bug))

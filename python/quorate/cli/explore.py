@@ -23,7 +23,12 @@ def explore(arguments: argparse.Namespace) -> int:
         "memory",
         "jobs",
     )
-    result = run_explore(arguments.protocol, **{name: getattr(arguments, name) for name in names})
+    try:
+        result = run_explore(arguments.protocol, **{name: getattr(arguments, name) for name in names})
+    except KeyboardInterrupt as stop:
+        if so_far := getattr(stop, "result", None):
+            show(arguments, vars(so_far), so_far)
+        raise
     show(arguments, vars(result), result)
     return EXIT[result.verdict]
 

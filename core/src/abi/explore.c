@@ -1,0 +1,29 @@
+/* The search through every order of events across the ABI. */
+#include "explore/explore.h"
+#include "abi/cluster.h"
+
+static _Thread_local struct buffer text;
+
+static bool tell(void *context, uint64_t distinct, uint32_t depth) {
+    const qrt_watcher *w = context;
+    return w->progress(w->context, distinct, depth);
+}
+
+QRT_API const char *qrt_explore(const char *spec_json) {
+    return qrt_explore_script(NULL, spec_json, NULL);
+}
+
+QRT_API const char *qrt_explore_script(const qrt_script *script, const char *spec_json, const qrt_watcher *watcher) {
+    struct error e = {0};
+    if (!spec_json) return last_error_null("spec_json"), NULL;
+    struct own_script *s = script ? own_script_new(script, &e) : NULL;
+    if (script && !s) return last_error_set(&e), NULL;
+    qrt_watcher w = watcher ? *watcher : (qrt_watcher){0};
+    struct explore_caller caller = {.own = own_script_protocol(s), .context = &w, .progress = w.progress ? tell : NULL};
+    struct buffer report = {0}; /* a callback may search, too */
+    qrt_status status = explore_for(&caller, bytes_text(spec_json), &report, &e);
+    own_script_unref(s);
+    buffer_free(&text);
+    text = report;
+    return status ? (last_error_set(&e), NULL) : buffer_text(&text);
+}

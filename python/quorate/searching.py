@@ -1,0 +1,51 @@
+"""The other side of the callbacks of a search: its progress, and Ctrl-C."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar
+
+from quorate._ffi import encode, ffi, lib, library_text
+from quorate._json import written
+from quorate.callbacks import Callbacks
+from quorate.progress import Progress
+
+R = TypeVar("R")
+
+
+class Watcher:
+    """What C calls while it searches."""
+
+    def __init__(self) -> None:
+        self.callbacks = Callbacks()
+        self.script = ffi.NULL
+        self.progress = Progress("explore", unit=" states")
+        self._handle = ffi.new_handle(self)
+        self.struct = ffi.new("qrt_watcher *", {"context": self._handle, "progress": lib.watcher_progress})
+
+    def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
+        """Searches. The KeyboardInterrupt of a Ctrl-C has what was found so far as its `result`."""
+        given, report = encode(written(spec)), ""
+        try:
+            with self.progress, self.callbacks.called():
+                report = library_text(lib.qrt_explore_script(self.script, given, self.struct))
+        except KeyboardInterrupt as stop:
+            if report:
+                vars(stop)["result"] = so_far = result_of(json.loads(report))
+                stop.args = (str(so_far),)
+            raise
+        return result_of(json.loads(report))
+
+
+def _escaped(_: Any, error: BaseException, trace: Any) -> None:
+    """Keeps what a callback raised until C has returned."""
+    if trace is not None:
+        ffi.from_handle(trace.tb_frame.f_locals["context"]).callbacks.interrupted = error
+
+
+@ffi.def_extern(error=False, onerror=_escaped)  # type: ignore[untyped-decorator]
+def watcher_progress(context: Any, distinct: int, depth: int) -> bool:
+    watcher = ffi.from_handle(context)
+    watcher.progress.update(distinct)
+    return watcher.callbacks.interrupted is None
