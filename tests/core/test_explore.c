@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <jansson.h>
 #include <cmocka.h>
@@ -38,8 +39,8 @@ static void test_paxos_holds_in_every_order(void **state) {
     const char *name;
     json_t *verdict, *one = found("{\"protocol\": \"paxos\", \"proposals\": [\"a\"]}");
     json_t *two = found("{\"protocol\": \"paxos\", \"proposals\": [\"a\", \"b\"], \"crashes\": 1}");
-    assert_int_equal(number(one, "distinct"), 98);
-    assert_int_equal(number(two, "distinct"), 543434);
+    assert_int_equal(number(one, "distinct"), 18);
+    assert_int_equal(number(two, "distinct"), 6719);
     assert_true(json_is_true(json_object_get(two, "complete")));
     assert_int_equal(json_object_size(json_object_get(two, "properties")), 4);
     json_object_foreach(json_object_get(two, "properties"), name, verdict)
@@ -98,10 +99,10 @@ static void violates(const char *spec, const char *more, const char *property, s
 static void test_two_phase_commit(void **state) {
     (void)state;
     const char *spec = "'protocol': '2pc', 'proposals': ['a'], 'crashes': 1, 'timeouts': 2, ";
-    holds(spec, "'form': 'presumed-nothing'", 10152);
-    holds(spec, "'form': 'presumed-abort'", 4436);
-    holds(spec, "'form': 'participant-initiated'", 3742);
-    holds(spec, "'form': 'presumed-commit'", 12789);
+    holds(spec, "'form': 'presumed-nothing'", 1677);
+    holds(spec, "'form': 'presumed-abort'", 1114);
+    holds(spec, "'form': 'participant-initiated'", 1002);
+    holds(spec, "'form': 'presumed-commit'", 2199);
     violates(spec, "'bug': 'refuse-after-yes'", "atomicity", 6);
     violates(spec, "'bug': 'commit-before-decision-durable'", "atomicity", 7);
 }
@@ -110,7 +111,7 @@ static void test_two_phase_commit(void **state) {
 static void test_three_phase_commit_needs_its_bound_on_delays(void **state) {
     (void)state;
     const char *spec = "'protocol': '3pc', 'proposals': ['a'], 'timeouts': 3, ";
-    holds(spec, "'crashes': 0", 7480);
+    holds(spec, "'crashes': 0", 3792);
     holds(spec, "'crashes': 2, 'nodes': 2", 32810);
     violates(spec, "'early_timeouts': true", "atomicity", 8);
 }
@@ -118,8 +119,8 @@ static void test_three_phase_commit_needs_its_bound_on_delays(void **state) {
 static void test_raft(void **state) {
     (void)state;
     const char *spec = "'protocol': 'raft', 'timeouts': 2, ";
-    holds(spec, "'crashes': 1", 28016);
-    holds(spec, "'proposals': ['a']", 160714);
+    holds(spec, "'crashes': 1", 5297);
+    holds(spec, "'proposals': ['a']", 6016);
     violates(spec, "'crashes': 1, 'bug': 'vote-before-sync'", "durability", 3);
     violates(spec, "'bug': 'step-down-clears-vote'", "durability", 8);
     violates(spec, "'proposals': ['a'], 'bug': 'late-heartbeat-truncates'", "committed-never-truncated", 9);
@@ -129,7 +130,7 @@ static void test_raft(void **state) {
 static void test_a_spent_budget_is_no_verdict(void **state) {
     (void)state;
     json_t *root =
-        found("{\"protocol\": \"paxos\", \"proposals\": [\"a\", \"b\"], \"timeouts\": 1, \"memory\": 4000000}");
+        found("{\"protocol\": \"paxos\", \"proposals\": [\"a\", \"b\"], \"timeouts\": 1, \"memory\": 2000000}");
     assert_string_equal(text(root, "verdict"), "unknown");
     assert_string_equal(text(json_object_get(root, "properties"), "agreement"), "unknown");
     assert_true(json_is_false(json_object_get(root, "complete")));
@@ -243,23 +244,127 @@ static void test_states_that_are_written_alike_act_alike(void **state) {
     }
 }
 
-/* Symmetry and forgotten messages leave fewer states, and the same answer after as many steps. */
+/* ---- fewer states, same answer ---- */
+
+/* With each reduction, with both and with none: the same properties are violated, after as many steps. */
 static void test_reductions_change_no_answer(void **state) {
     (void)state;
-    const struct protocol *raft = protocol_find("raft");
-    for (uint64_t bugs = 0; bugs < 3; bugs++) { /* none, vote-before-sync, step-down-clears-vote */
-        struct search few = {.system.bounds = {.timeouts = 2, .crashes = bugs == 1, .memory = 1 << 30}}, many = few;
-        few.system.bounds.symmetry = few.system.bounds.partial_order = true;
-        void *options[] = {search_with(&few, raft, bugs), search_with(&many, raft, bugs)};
-        assert_int_equal(few.end, bugs ? SEARCH_VIOLATED : SEARCH_COMPLETE);
-        assert_int_equal(many.end, few.end);
-        assert_true(few.count < many.count);
-        if (bugs) assert_int_equal(few.depth, many.depth);
-        free(options[0]);
-        free(options[1]);
-        search_free(&few);
-        search_free(&many);
+    static const char *const specs[] = {
+        "'protocol': 'paxos', 'proposals': ['a'], 'crashes': 1, 'timeouts': 1",
+        "'protocol': 'paxos', 'proposals': ['a', 'b'], 'proposers': 1, 'crashes': 1",
+        "'protocol': 'paxos', 'proposals': ['a', 'b'], 'bug': 'one-ballot-variable'",
+        "'protocol': 'paxos', 'proposals': ['a', 'b'], 'bug': 'stale-promise-counted', 'timeouts': 1",
+        "'protocol': '2pc', 'proposals': ['a'], 'crashes': 1, 'timeouts': 1",
+        "'protocol': '2pc', 'proposals': ['a'], 'form': 'participant-initiated', 'manager': 3, 'timeouts': 1",
+        "'protocol': '2pc', 'proposals': ['a'], 'bug': 'refuse-after-yes'",
+        "'protocol': '2pc', 'proposals': ['a'], 'bug': 'commit-before-decision-durable', 'crashes': 1",
+        "'protocol': '3pc', 'proposals': ['a'], 'timeouts': 2",
+        "'protocol': '3pc', 'proposals': ['a'], 'timeouts': 3, 'early_timeouts': true",
+        "'protocol': 'raft', 'proposals': ['a'], 'timeouts': 1, 'crashes': 1",
+        "'protocol': 'raft', 'timeouts': 1, 'crashes': 1, 'bug': 'vote-before-sync'",
+        "'protocol': 'raft', 'timeouts': 2, 'bug': 'step-down-clears-vote'",
+        "'protocol': 'raft', 'proposals': ['a', 'b'], 'timeouts': 1, 'bug': 'late-heartbeat-truncates'",
+    };
+    static const char *const reductions[] = {", 'symmetry': false", ", 'partial_order': false", ""};
+    for (size_t i = 0; i < sizeof specs / sizeof *specs; i++) {
+        json_t *plain = found_by(specs[i], ", 'symmetry': false, 'partial_order': false");
+        assert_non_null(strstr(text(plain, "text"), "symmetry: off; partial order: off"));
+        assert_string_equal(text(plain, "verdict"),
+                            strstr(specs[i], "bug") || strstr(specs[i], "early") ? "violated" : "ok");
+        for (size_t k = 0; k < 3; k++) {
+            json_t *reduced = found_by(specs[i], reductions[k]);
+            assert_true(json_equal(json_object_get(reduced, "properties"), json_object_get(plain, "properties")));
+            assert_int_equal(json_array_size(json_object_get(reduced, "steps")),
+                             json_array_size(json_object_get(plain, "steps")));
+            if (k == 2 && json_is_true(json_object_get(plain, "complete")))
+                assert_true(number(reduced, "distinct") < number(plain, "distinct"));
+            json_decref(reduced);
+        }
+        json_decref(plain);
     }
+}
+
+struct sights { /* of the nodes of each state, whatever their numbers in one search are */
+    struct lookup met;
+    uint64_t *hashes;
+    size_t count, capacity;
+};
+
+static bool has_sight(const struct sights *s, uint64_t hash) {
+    for (struct probe p = lookup_probe(&s->met, hash); lookup_next(&p);)
+        if (s->hashes[p.place] == hash) return true;
+    return false;
+}
+
+static bool note_sight(void *context, const struct nodes *n, const uint32_t *places) {
+    struct sights *s = context;
+    uint64_t hash = 0;
+    for (size_t i = 0; i < 3; i++)
+        hash = hash_bytes(n->bytes.data + n->places[places[i]].at, n->places[places[i]].size, hash);
+    if (has_sight(s, hash)) return false;
+    s->hashes = mem_grow(s->hashes, &s->capacity, s->count + 1, sizeof *s->hashes);
+    lookup_add(&s->met, hash, s->count);
+    s->hashes[s->count++] = hash;
+    return false;
+}
+
+/* Whatever the three nodes can be like together, the pools have it. */
+static void test_pools_miss_no_state_of_the_nodes(void **state) {
+    (void)state;
+    static const struct {
+        const char *protocol;
+        struct bounds bounds;
+    } cases[] = {
+        {"paxos", {.proposals = 2}}, {"2pc", {.proposals = 1, .crashes = 1, .timeouts = 2}}, {"raft", {.timeouts = 2}}};
+    for (size_t i = 0; i < 3; i++) {
+        struct sights sights[2] = {0};
+        for (size_t pooled = 0; pooled < 2; pooled++) {
+            struct search s = {.system.bounds = cases[i].bounds, .violates = note_sight, .context = &sights[pooled]};
+            s.system.bounds.memory = 1 << 30;
+            s.system.bounds.partial_order = pooled;
+            void *options = search_with(&s, protocol_find(cases[i].protocol), 0);
+            assert_int_equal(s.end, SEARCH_COMPLETE);
+            assert_int_equal(s.pooled, pooled);
+            search_free(&s);
+            free(options);
+        }
+        assert_true(sights[0].count > 100);
+        for (size_t k = 0; k < sights[0].count; k++) assert_true(has_sight(&sights[1], sights[0].hashes[k]));
+        for (size_t k = 0; k < 2; k++) {
+            lookup_free(&sights[k].met);
+            free(sights[k].hashes);
+        }
+    }
+}
+
+/* Proposers of Paxos are not alike: the higher id wins a tie. In 2pc, two requests to prepare one transaction come from
+ * different runs. A protocol that declares otherwise gets the right answer all the same, from a search without that reduction. */
+static void test_a_wrong_declaration_changes_no_answer(void **state) {
+    (void)state;
+    struct protocol p = *protocol_find("paxos");
+    struct protocol_untimed wrong = *p.untimed;
+    struct search plain = {.system.bounds = {.proposals = 2, .partial_order = true, .memory = 1 << 30}}, alike = plain;
+    struct search pooled = {
+        .system.bounds = {.proposals = 1, .crashes = 1, .timeouts = 2, .partial_order = true, .memory = 1 << 30}};
+    p.untimed = &wrong;
+    wrong.symmetric = true;
+    wrong.opaque_values = false;
+    alike.system.bounds.symmetry = true;
+    void *options[3] = {search_with(&plain, &p, 0), search_with(&alike, &p, 0)};
+    assert_true(alike.system.symmetry.broken);
+    assert_int_equal(alike.end, SEARCH_COMPLETE);
+    assert_int_equal(alike.count, plain.count);
+    search_free(&plain);
+    search_free(&alike);
+    p = *protocol_find("2pc");
+    wrong = *p.untimed;
+    wrong.unpooled = 0;
+    p.untimed = &wrong;
+    options[2] = search_with(&pooled, &p, 0);
+    assert_int_equal(pooled.end, SEARCH_COMPLETE);
+    assert_false(pooled.pooled);
+    search_free(&pooled);
+    for (size_t i = 0; i < 3; i++) free(options[i]);
 }
 
 int main(void) {
@@ -271,6 +376,8 @@ int main(void) {
         cmocka_unit_test(test_raft),
         cmocka_unit_test(test_states_that_are_written_alike_act_alike),
         cmocka_unit_test(test_reductions_change_no_answer),
+        cmocka_unit_test(test_pools_miss_no_state_of_the_nodes),
+        cmocka_unit_test(test_a_wrong_declaration_changes_no_answer),
         cmocka_unit_test(test_a_spent_budget_is_no_verdict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -70,8 +70,8 @@ def test_the_command(capsys: pytest.CaptureFixture[str]):
     assert main(["explore", "paxos", "a", "b", "--bug", "one-ballot-variable"]) == 1
     assert 'n2 decides "b" in instance 1, by ballot 2.n2' in capsys.readouterr().out
     assert main(["explore", "paxos", "a", "--json"]) == 0
-    assert json.loads(capsys.readouterr().out)["distinct"] == 98
-    assert main(["explore", "paxos", "a", "b", "--timeouts", "1", "--memory", "4000000"]) == 3
+    assert json.loads(capsys.readouterr().out)["distinct"] == 18
+    assert main(["explore", "paxos", "a", "b", "--timeouts", "1", "--memory", "2000000"]) == 3
     assert main(["explore", "3pc", "a", "--timeouts", "3"]) == 0
     assert "timers fire only when no message is under way" in capsys.readouterr().out
     assert main(["explore", "3pc", "a", "--timeouts", "3", "--early-timeouts"]) == 1

@@ -793,8 +793,8 @@ static uint64_t hash_at(const struct group *g, struct log_place place) {
 static void member_save(const struct group *g, const struct member *m, struct buffer *out) {
     const uint64_t log[] = {hash_at(g, m->tip), hash_at(g, m->snapshot), m->term, m->commit, m->applied};
     const uint64_t promises[] = {m->vote_term, m->vote_peer, m->acked, m->acked_term, m->told, m->forgot};
-    const uint64_t part[] = {m->role == QRT_ROLE_LEADER ? m->led_term : 0, m->role == QRT_ROLE_RECOVERING,
-                             m->incarnation, m->voters[0], m->voters[1]};
+    const uint64_t part[] = {m->role == QRT_ROLE_LEADER ? m->led_term : 0, m->role == QRT_ROLE_RECOVERING, m->voters[0],
+                             m->voters[1]};
     buffer_append(out, log, sizeof log);
     buffer_append(out, promises, sizeof promises);
     buffer_append(out, part, sizeof part);
@@ -819,7 +819,8 @@ static void group_save(const struct group *g, struct buffer *out) {
     for (size_t i = 1; i < g->member_count; i++) member_save(g, &g->members[i], out);
     for (size_t i = 0; i < g->reigns.count; i++) {
         const struct reign *r = &g->reigns.list[i];
-        buffer_append(out, (const uint64_t[]){r->term, hash_at(g, r->tip), r->incarnation, r->node}, 32);
+        bool same_life = r->incarnation == g->members[r->node].incarnation;
+        buffer_append(out, (const uint64_t[]){r->term, hash_at(g, r->tip), same_life, r->node}, 32);
     }
     for (size_t i = 1; i < g->decision_count; i++)
         buffer_append(out, (const uint64_t[]){g->decisions[i].term, hash_at(g, g->decisions[i].end)}, 16);

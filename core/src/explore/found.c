@@ -81,6 +81,18 @@ static json_t *steps_of(struct search *s, struct buffer *text) {
     return out;
 }
 
+/* Which reductions were on, and what they came to. */
+static void say_reductions(const struct search *s, struct buffer *text) {
+    const struct system *y = &s->system;
+    bool nodes = y->symmetry.count > 1, values = y->values_alike;
+    bool forgets = y->bounds.partial_order && y->nodes.protocol->untimed->ignores;
+    const char *symmetry = nodes && values ? "on, of nodes and values" : nodes ? "on, of nodes" : "on, of values";
+    const char *order = s->pooled ? "on" : forgets ? "on, only for ignored messages" : "not used";
+    if (!nodes && !values) symmetry = y->bounds.symmetry ? "none found" : "off";
+    buffer_printf(text, "\nsymmetry: %s%s; partial order: %s", symmetry,
+                  y->symmetry.broken ? " (the nodes did not act alike)" : "", y->bounds.partial_order ? order : "off");
+}
+
 /* What was tried, and how far it got. */
 static void say_end(const struct wanted *w, const struct search *s, const char *violated, struct buffer *text) {
     static const char *const spent[] = {[SEARCH_MEMORY] = "the memory was used up",
@@ -105,6 +117,7 @@ static void say_end(const struct wanted *w, const struct search *s, const char *
     buffer_printf(text, "\n%llu states, %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
                   s->depth);
     buffer_printf(text, "; probability of a collision: %.0e", seen_collision(s->count));
+    say_reductions(s, text);
     if (s->end == SEARCH_VIOLATED) buffer_printf(text, "\nthe shortest run that does this:");
 }
 

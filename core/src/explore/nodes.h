@@ -98,6 +98,9 @@ static inline bool nodes_synchronous(const struct nodes *n) {
 static inline bool nodes_tracked(const struct nodes *n) {
     return nodes_synchronous(n) || n->eventually;
 }
+static inline uint8_t nodes_kind(const struct nodes *n, uint32_t message) {
+    return n->bytes.data[n->parcels[message].at + 9];
+}
 /* Bytes that all this takes, roughly. */
 uint64_t nodes_memory(const struct nodes *n);
 /* "n2 receives prepare 1.n1 from n1". */

@@ -8,6 +8,7 @@
 #include "base/interrupt.h"
 #include "base/stopwatch.h"
 #include "explore/frontier.h"
+#include "explore/pools.h"
 #include "explore/team.h"
 
 #define BLOCKS_PER_JOB 12u /* in a round */
@@ -36,6 +37,7 @@ struct share { /* the work on one block; one thread has it at a time */
 struct walk {
     struct search *search;
     struct frontier frontier;
+    struct pools pools;
     struct team team;
     struct share *shares;
     size_t share_count;
@@ -43,15 +45,19 @@ struct walk {
     int64_t since;
 };
 
-static struct fingerprint print_of(const struct words *w) {
-    return fingerprint_of(w->at, w->count * sizeof *w->at);
+/* All images of a state have one fingerprint. A state keeps its own names, so that a path is a real run. A pool has no path: it takes
+ * the names of the least image. */
+static struct fingerprint print_of(const struct search *s, struct system *system, struct words *w) {
+    const uint32_t *least = symmetry_least(system, w);
+    if (!s->pooled) return fingerprint_of(least, w->count * sizeof *least);
+    memmove(w->at, least, w->count * sizeof *least);
+    return pools_print(system, w);
 }
 
 /* ---- trying steps, on any thread ---- */
 
 /* Keeps the state in share.to. */
-static void keep(const struct search *s, struct share *h, bool violated) {
-    struct fingerprint print = print_of(&h->to);
+static void keep(const struct search *s, struct share *h, struct fingerprint print, bool violated) {
     struct words *w = &h->words;
     seen_expect(&s->seen, print);
     h->successors = mem_grow(h->successors, &h->capacity, h->count + 1, sizeof *h->successors);
@@ -65,7 +71,8 @@ static void try_space(const struct search *s, struct share *h) {
     const struct space *m = s->space;
     for (size_t i = 0, count = m->actions(m, h->from.at, h->from.count); i < count; i++) {
         enum space_step step = m->take(m, h->from.at, h->from.count, i, &h->to);
-        if (step != SPACE_IDLE) keep(s, h, step == SPACE_VIOLATED);
+        if (step != SPACE_IDLE)
+            keep(s, h, fingerprint_of(h->to.at, h->to.count * sizeof *h->to.at), step == SPACE_VIOLATED);
     }
 }
 
@@ -74,7 +81,8 @@ static bool try_system(const struct search *s, struct system *system, struct sha
     system->nodes.missed = system->judges.missed = false;
     system_actions(system, h->from.at, h->from.count, &h->actions);
     for (size_t i = 0; i < h->actions.count && !system->nodes.missed && !system->judges.missed; i++)
-        if (system_take(system, h->from.at, h->from.count, &h->actions.at[i], &h->to)) keep(s, h, false);
+        if (system_take(system, h->from.at, h->from.count, &h->actions.at[i], &h->to))
+            keep(s, h, print_of(s, system, &h->to), false);
     return !system->nodes.missed && !system->judges.missed;
 }
 
@@ -93,6 +101,13 @@ static void try_block(const struct search *s, struct system *system, struct shar
     }
 }
 
+static bool is_known(const struct walk *w, const struct words *words, const struct successor *next) {
+    const struct search *s = w->search;
+    uint32_t number = seen_find(&s->seen, next->print);
+    if (!s->pooled) return number != SEEN_NONE;
+    return pools_have(&w->pools, number, system_header(&s->system), words->at + next->at, next->count);
+}
+
 /* Also marks the successors that earlier rounds have met, which saves the calling thread that work. */
 static void try_frozen(void *context, size_t number) {
     const struct walk *w = context;
@@ -101,8 +116,7 @@ static void try_frozen(void *context, size_t number) {
     struct system frozen = s->system;
     frozen.nodes.frozen = frozen.judges.frozen = true;
     try_block(s, &frozen, h);
-    for (size_t i = 0; i < h->count; i++)
-        h->successors[i].known = seen_find(&s->seen, h->successors[i].print) != SEEN_NONE;
+    for (size_t i = 0; i < h->count; i++) h->successors[i].known = is_known(w, &h->words, &h->successors[i]);
 }
 
 /* ---- entering states, on the calling thread ---- */
@@ -114,18 +128,23 @@ static bool violates(const struct search *s, const uint32_t *state) {
 
 static void enter(struct walk *w, const struct words *words, const struct successor *next) {
     struct search *s = w->search;
-    if (next->known || seen_find(&s->seen, next->print) != SEEN_NONE) return;
+    if (next->known) return;
     const uint32_t *state = words->at + next->at;
-    uint32_t number = seen_add(&s->seen, next->print, w->entered);
-    frontier_put(&w->frontier, state, next->count);
+    uint32_t met = seen_find(&s->seen, next->print);
+    uint32_t number = met == SEEN_NONE ? seen_add(&s->seen, next->print, w->entered) : met;
+    if (s->pooled) pools_add(&w->pools, number, system_header(&s->system), state, next->count);
+    if (met != SEEN_NONE) return;
+    if (!s->pooled) frontier_put(&w->frontier, state, next->count);
     if (s->space ? !next->violated : !violates(s, state)) return;
     s->end = SEARCH_VIOLATED;
     s->last = number;
     if (!s->space) s->last_account = state[s->system.node_count];
 }
 
-static uint64_t kept_with(const struct search *s, uint64_t states) {
-    return seen_memory(states) + nodes_memory(&s->system.nodes) + judges_memory(&s->system.judges);
+static uint64_t kept_with(const struct walk *w, uint64_t states) {
+    const struct system *s = &w->search->system;
+    return seen_memory(states) + pools_memory(&w->pools) + nodes_memory(&s->nodes) + judges_memory(&s->judges) +
+           symmetry_memory(&s->symmetry);
 }
 
 /* Ends the search if its budget does not allow that many more states. So the table never grows past the budget. */
@@ -134,8 +153,9 @@ static void look(struct walk *w, size_t more) {
     const struct bounds *b = &s->system.bounds;
     uint64_t states = (uint64_t)s->seen.count + more;
     if (interrupt_seen() || (s->goes_on && !s->goes_on(s->context, s->count, s->depth))) s->end = SEARCH_INTERRUPTED;
+    if (s->system.symmetry.broken && s->system.symmetry.count) s->end = SEARCH_INTERRUPTED; /* and begins again */
     if (b->time_ns && stopwatch_ns() - w->since > b->time_ns) s->end = SEARCH_TIME;
-    if (kept_with(s, states) + w->frontier.memory > b->memory || states > SEEN_MAX) s->end = SEARCH_MEMORY;
+    if (kept_with(w, states) + w->frontier.memory > b->memory || states > SEEN_MAX) s->end = SEARCH_MEMORY;
 }
 
 static void enter_block(struct walk *w, struct share *h) {
@@ -149,7 +169,7 @@ static void enter_block(struct walk *w, struct share *h) {
             enter(w, &h->words, &h->successors[h->states[i].first + k]);
     frontier_drop(&w->frontier);
     s->count = s->seen.count;
-    s->kept = kept_with(s, s->count);
+    s->kept = kept_with(w, s->count);
     if (s->kept + w->frontier.memory > s->memory) s->memory = s->kept + w->frontier.memory;
 }
 
@@ -167,9 +187,9 @@ static void run_round(struct walk *w, size_t blocks) {
     for (size_t i = 0; i < blocks && w->search->end == SEARCH_COMPLETE; i++) enter_block(w, &w->shares[i]);
 }
 
-static void walk_begin(struct walk *w, struct search *s) {
+static void walk_begin(struct walk *w, struct search *s, int64_t since) {
     struct words first = {0};
-    *w = (struct walk){.search = s, .since = stopwatch_ns()};
+    *w = (struct walk){.search = s, .since = since};
     team_init(&w->team, s->system.bounds.jobs, try_frozen, w);
     w->share_count = w->team.jobs == 1 ? 1 : w->team.jobs * BLOCKS_PER_JOB;
     w->shares = mem_aligned(CACHE_LINE, w->share_count * sizeof *w->shares);
@@ -179,8 +199,9 @@ static void walk_begin(struct walk *w, struct search *s) {
     else
         system_begin(&s->system, &first);
     if (!s->space) s->last_account = first.at[s->system.node_count];
-    enter(w, &first, &(struct successor){.print = print_of(&first), .count = (uint32_t)first.count});
+    enter(w, &first, &(struct successor){.print = print_of(s, &s->system, &first), .count = (uint32_t)first.count});
     s->count = 1;
+    pools_flush(&w->pools, &w->frontier);
     frontier_close(&w->frontier);
     free(first.at);
 }
@@ -188,6 +209,7 @@ static void walk_begin(struct walk *w, struct search *s) {
 static void walk_free(struct walk *w) {
     team_free(&w->team);
     frontier_free(&w->frontier);
+    pools_free(&w->pools);
     for (size_t i = 0; i < w->share_count; i++) {
         free(w->shares[i].successors);
         free(w->shares[i].words.at);
@@ -198,18 +220,38 @@ static void walk_free(struct walk *w) {
     free(w->shares);
 }
 
-void search_run(struct search *s) {
+static void walk(struct search *s, int64_t since) {
     struct walk w;
-    walk_begin(&w, s);
+    seen_free(&s->seen);
+    s->seen = (struct seen){0};
+    s->steps = s->depth = 0;
+    s->end = SEARCH_COMPLETE;
+    walk_begin(&w, s, since);
     while (w.frontier.blocks && s->end == SEARCH_COMPLETE) {
         for (size_t left = w.frontier.blocks, blocks; left && s->end == SEARCH_COMPLETE; left -= blocks) {
             blocks = left < w.share_count ? left : w.share_count;
             run_round(&w, blocks);
         }
+        pools_flush(&w.pools, &w.frontier);
         frontier_close(&w.frontier); /* a block has states of one depth */
         if (w.frontier.blocks && s->end == SEARCH_COMPLETE) s->depth++;
     }
     walk_free(&w);
+}
+
+/* A walk counts for nothing if nodes turn out not to be alike (symmetry.h), or if a pool violates a property (pools.h). */
+void search_run(struct search *s) {
+    struct symmetry *symmetry = &s->system.symmetry;
+    int64_t since = stopwatch_ns();
+    s->pooled = !s->space && system_pools(&s->system);
+    for (walk(s, since);; walk(s, since)) {
+        if (symmetry->broken && symmetry->count)
+            symmetry_free(symmetry);
+        else if (s->pooled && s->end == SEARCH_VIOLATED)
+            s->pooled = false;
+        else
+            return;
+    }
 }
 
 /* ---- a path ---- */
@@ -222,7 +264,7 @@ static struct step find(struct search *s, struct words *state, struct fingerprin
     for (;; i++) {
         CHECK(i < actions->count);
         if (system_take(&s->system, state->at, state->count, &actions->at[i], to) &&
-            fingerprint_same(print_of(to), wanted))
+            fingerprint_same(print_of(s, &s->system, to), wanted))
             break;
     }
     const struct action *a = &actions->at[i];
@@ -254,5 +296,6 @@ struct step *search_path(struct search *s, uint32_t state, size_t *count) {
 void search_free(struct search *s) {
     nodes_free(&s->system.nodes);
     judges_free(&s->system.judges);
+    symmetry_free(&s->system.symmetry);
     seen_free(&s->seen);
 }

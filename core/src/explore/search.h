@@ -38,6 +38,7 @@ struct search {
     uint32_t depth;              /* most steps from the beginning that were tried in all orders */
     uint32_t last, last_account; /* the state that violates something */
     enum search_end end;
+    bool pooled;           /* the states are pools (pools.h) */
     uint64_t memory, kept; /* the most bytes that it took; the same without the frontier */
     /* NULL, or asked whenever the budgets are, on the thread that called search_run. False interrupts the search. */
     bool (*goes_on)(void *context, uint64_t distinct, uint32_t depth);

@@ -5,16 +5,11 @@
 
 #include "base/check.h"
 
-/* What is used up: a byte each, and the proposals that were made, a bit each. Last, of a symmetric protocol, how many nodes have
- * taken a step: they take their first steps in the order of their ids, as every other run is one of these with other names. */
-enum { USED_CRASHES = 0, USED_TIMEOUTS = 8, USED_PROPOSALS = 16, USED_NODES = 24 };
+/* What is used up: a byte each, and the proposals that were made, a bit each. */
+enum { USED_CRASHES = 0, USED_TIMEOUTS = 8, USED_PROPOSALS = 16 };
 
 static uint32_t used(const struct system *s, const uint32_t *state, unsigned what) {
     return state[s->node_count + 1] >> what & 0xff;
-}
-
-static size_t header(const struct system *s) {
-    return s->node_count + 2u;
 }
 
 static void add(struct actions *a, uint16_t node, struct input input) {
@@ -26,23 +21,31 @@ static const struct place *place_in(const struct system *s, const uint32_t *stat
     return &s->nodes.places[state[node - 1]];
 }
 
-/* The first proposal is made at the first node that takes any, and so on. Where nodes are symmetric, each is made at any node, in turn. */
+/* The first proposal is made at the first node that takes any, and so on. 0: at any node. */
+static uint16_t proposer_of(const struct system *s, uint32_t proposal) {
+    return s->proposer_count && !s->nodes.protocol->untimed->symmetric ? s->proposers[proposal % s->proposer_count] : 0;
+}
+
+/* Symmetry of values: proposals for the same node are made in their order. Any other run is such a run with the values exchanged. */
+static bool is_due(const struct system *s, uint32_t made, uint32_t proposal) {
+    for (uint32_t i = 0; s->values_alike && i < proposal; i++)
+        if (!(made >> i & 1) && proposer_of(s, i) == proposer_of(s, proposal)) return false;
+    return !(made >> proposal & 1);
+}
+
 static void list_proposals(const struct system *s, const uint32_t *state, uint16_t node, struct actions *a) {
-    const struct protocol_untimed *untimed = s->nodes.protocol->untimed;
-    uint32_t made = used(s, state, USED_PROPOSALS), sets = untimed->refused_by ? 1u << s->node_count : 1;
+    uint32_t made = used(s, state, USED_PROPOSALS);
+    uint32_t sets = s->nodes.protocol->untimed->refused_by ? 1u << s->node_count : 1;
     for (uint32_t i = 0; i < s->bounds.proposals && !place_in(s, state, node)->decided; i++) {
-        bool here = !s->proposer_count || s->proposers[i % s->proposer_count] == node; /* at first, no node takes any */
-        bool due = untimed->symmetric ? made + 1 == 1u << i : !(made >> i & 1) && here;
+        bool due = is_due(s, made, i) && (!proposer_of(s, i) || proposer_of(s, i) == node);
         for (uint32_t refusers = 0; due && refusers < sets; refusers++)
             add(a, node, (struct input){.kind = INPUT_PROPOSE, .refusers = (uint8_t)refusers, .what = i});
     }
 }
 
-static void list_messages(const struct system *s, const uint32_t *state, size_t count, uint16_t nodes,
-                          struct actions *a) {
-    for (size_t i = header(s); i < count; i++) {
+static void list_messages(const struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    for (size_t i = system_header(s); i < count; i++) {
         const struct parcel *p = &s->nodes.parcels[state[i]];
-        if (p->to > nodes) continue;
         add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .what = state[i]});
         if (!nodes_tracked(&s->nodes)) continue;
         if (!s->nodes.eventually) add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
@@ -71,16 +74,14 @@ static void list_draws(struct system *s, const uint32_t *state, size_t first, st
 }
 
 void system_actions(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
-    bool waits = nodes_synchronous(&s->nodes) && !s->bounds.early_timeouts && count > header(s);
+    bool waits = nodes_synchronous(&s->nodes) && !s->bounds.early_timeouts && count > system_header(s);
     bool fires = !waits && used(s, state, USED_TIMEOUTS) < s->bounds.timeouts;
     bool crashes = used(s, state, USED_CRASHES) < s->bounds.crashes;
     uint16_t nodes = s->node_count;
-    if (s->bounds.symmetry && s->nodes.protocol->untimed->symmetric && used(s, state, USED_NODES) < nodes)
-        nodes = (uint16_t)(used(s, state, USED_NODES) + 1);
     a->count = 0;
     for (uint16_t node = 1; node <= nodes; node++)
         if (!place_in(s, state, node)->down) list_proposals(s, state, node, a);
-    list_messages(s, state, count, nodes, a);
+    list_messages(s, state, count, a);
     for (uint16_t node = 1; node <= nodes; node++) {
         for (uint32_t id = 0, timers = place_in(s, state, node)->timers; fires && timers; id++, timers >>= 1)
             if (timers & 1) add(a, node, (struct input){.kind = INPUT_TIMER, .what = id});
@@ -94,18 +95,16 @@ void system_actions(struct system *s, const uint32_t *state, size_t count, struc
     list_draws(s, state, whole, a); /* a node may draw when it restarts */
 }
 
-static uint32_t use(const struct system *s, const uint32_t *state, const struct action *a) {
+static uint32_t use(const struct system *s, const struct action *a) {
     uint32_t more = 0;
     if (a->input.kind == INPUT_CRASH || a->input.crash) more += 1u << USED_CRASHES;
     if (a->input.kind == INPUT_TIMER && s->bounds.timeouts != BOUND_NONE) more += 1u << USED_TIMEOUTS;
     if (a->input.kind == INPUT_PROPOSE) more += 1u << (USED_PROPOSALS + a->input.what);
-    if (s->bounds.symmetry && s->nodes.protocol->untimed->symmetric && a->node > used(s, state, USED_NODES))
-        more += 1u << USED_NODES;
     return more;
 }
 
 static bool was_sent(const struct system *s, const uint32_t *state, size_t count, uint32_t message) {
-    size_t i = header(s);
+    size_t i = system_header(s);
     while (i < count && state[i] < message) i++;
     return i < count && state[i] == message;
 }
@@ -127,13 +126,13 @@ static void send(struct system *s, struct words *to, uint32_t message) {
     if (was_sent(s, to->at, to->count, message) || is_ignored(s, to->at, message)) return;
     words_put(to, message);
     size_t i = to->count - 1;
-    for (; i > header(s) && to->at[i - 1] > message; i--) to->at[i] = to->at[i - 1];
+    for (; i > system_header(s) && to->at[i - 1] > message; i--) to->at[i] = to->at[i - 1];
     to->at[i] = message;
 }
 
 /* Forgets the message that has arrived or is lost, where that matters, and those that their receivers ignore for ever. */
 static void forget(struct system *s, const struct action *a, bool gone, struct words *to) {
-    size_t kept = header(s);
+    size_t kept = system_header(s);
     if (!gone && !s->nodes.protocol->untimed->ignores) return;
     for (size_t i = kept; i < to->count; i++) {
         uint32_t message = to->at[i];
@@ -143,27 +142,64 @@ static void forget(struct system *s, const struct action *a, bool gone, struct w
     to->count = kept;
 }
 
+uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r) {
+    for (uint32_t i = 0; i < r->event_count && !s->nodes.eventually; i++)
+        account = judges_enter(&s->judges, account, &s->nodes.events[r->event + i]);
+    return account;
+}
+
 /* A node whose crash changes nothing may as well not have crashed. */
-bool system_take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
-    const struct reaction r = *nodes_step(&s->nodes, state[a->node - 1], a->input);
+static bool take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
+    const struct reaction *computed = nodes_step(&s->nodes, state[a->node - 1], a->input), r = *computed;
+    if (s->nodes.missed) return false;
+    uint32_t number = (uint32_t)(computed - s->nodes.reactions);
     bool arrives = a->input.kind == INPUT_MESSAGE || a->input.kind == INPUT_LOSS;
     bool gone = arrives && nodes_tracked(&s->nodes) && !a->input.stays;
     bool idle = !gone && is_idle(s, state, count, &r);
-    uint32_t account = state[s->node_count];
     if (idle && (a->input.kind == INPUT_CRASH || r.refused)) return false;
     if (s->bounds.rounds && s->nodes.places[r.to].round > s->bounds.rounds) return false;
-    for (uint32_t i = 0; i < r.event_count && !s->nodes.eventually; i++)
-        account = judges_enter(&s->judges, account, &s->nodes.events[r.event + i]);
+    uint32_t account = system_judge(s, state[s->node_count], &r);
     if (idle && account == state[s->node_count]) return false;
+    symmetry_note(s, state[s->node_count], number, account);
     to->at = mem_grow(to->at, &to->capacity, count, sizeof *to->at);
     to->count = count;
     memcpy(to->at, state, count * sizeof *state);
     to->at[a->node - 1] = r.to;
     to->at[s->node_count] = account;
-    to->at[s->node_count + 1] += use(s, state, a);
+    to->at[s->node_count + 1] += use(s, a);
     forget(s, a, gone, to);
     for (uint32_t i = 0; i < r.sent_count; i++) send(s, to, s->nodes.sent[r.sent + i]);
     return true;
+}
+
+bool system_take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
+    bool moved = take(s, state, count, a, to);
+    symmetry_test(s);
+    return moved;
+}
+
+/* Whether some node has several proposals, and no two of all are equal. */
+static bool can_exchange_values(const struct system *s) {
+    bool any = false;
+    for (uint32_t i = 0; i < s->bounds.proposals; i++) {
+        for (uint32_t k = 0; k < i; k++) {
+            if (bytes_equal(s->nodes.proposals[i], s->nodes.proposals[k])) return false;
+            any = any || proposer_of(s, i) == proposer_of(s, k);
+        }
+    }
+    return any;
+}
+
+/* A node that has a proposal of its own keeps its name. */
+static void begin_symmetry(struct system *s, uint32_t account) {
+    uint32_t fixed = 0;
+    for (uint32_t i = 0; i < s->bounds.proposals; i++) fixed |= 1u << proposer_of(s, i) >> 1;
+    s->values_alike = s->bounds.symmetry && s->nodes.protocol->untimed->opaque_values && can_exchange_values(s);
+    symmetry_begin(s, fixed, account);
+}
+
+bool system_pools(const struct system *s) {
+    return s->bounds.partial_order && s->nodes.protocol->untimed->pools && !nodes_tracked(&s->nodes);
 }
 
 void system_begin(struct system *s, struct words *first) {
@@ -177,4 +213,5 @@ void system_begin(struct system *s, struct words *first) {
     words_put(first, account);
     words_put(first, 0);
     for (size_t i = 0; i < s->nodes.begun_sent; i++) send(s, first, s->nodes.sent[i]);
+    begin_symmetry(s, account);
 }

@@ -13,6 +13,7 @@
 
 #include "explore/judge.h"
 #include "explore/nodes.h"
+#include "explore/symmetry.h"
 
 #define BOUND_MAX 9
 #define BOUND_NONE 255 /* of timeouts, where the protocol has few states without a bound */
@@ -25,7 +26,7 @@ struct bounds {
     uint32_t jobs;                         /* threads; 0: one for each core */
     bool early_timeouts;                   /* timers of a synchronous protocol do not wait for messages */
     bool symmetry;                         /* states that differ only in the names of nodes or values are one */
-    bool partial_order;                    /* steps that commute are tried in one order. Both keep only safety */
+    bool partial_order; /* deliveries that commute are followed in one order. Both keep only safety */
 };
 
 struct action {
@@ -52,7 +53,9 @@ struct actions {
 struct system {
     struct nodes nodes;
     struct judges judges;
+    struct symmetry symmetry;
     struct bounds bounds;
+    bool values_alike; /* symmetry of values is on */
     uint16_t node_count;
     uint16_t proposers[EXPLORE_NODES_MAX], proposer_count; /* the nodes that take proposals */
 };
@@ -62,6 +65,15 @@ static inline void words_put(struct words *w, uint32_t word) {
     w->at[w->count++] = word;
 }
 
+/* How many words of a state come before its messages. */
+static inline size_t system_header(const struct system *s) {
+    return s->node_count + 2u;
+}
+
+/* Whether the search may begin with pools (pools.h). */
+bool system_pools(const struct system *s);
+/* The account after the events of that reaction. */
+uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r);
 /* Appends the first state. */
 void system_begin(struct system *s, struct words *first);
 /* All that may happen next. */

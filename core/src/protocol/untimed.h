@@ -59,6 +59,12 @@ static inline void normal_value(struct normal *n, struct bytes value) {
 
 /* ---- what a protocol declares ---- */
 
+/* For `role`, where all nodes are alike. */
+static inline uint32_t untimed_one_role(const void *state) {
+    (void)state;
+    return 0;
+}
+
 struct protocol_untimed {
     /* Appends all of the state that later messages, records and notes depend on, without times and random generators. Equal bytes:
      * what the states do from here on differs in its times alone. */
@@ -71,7 +77,16 @@ struct protocol_untimed {
     /* The rest is optional. */
 
     bool decides_once; /* a node that knows a decision receives no proposal */
-    bool symmetric;    /* nodes differ in their ids alone, and any of them may receive any proposal */
+    bool symmetric;    /* any node may receive any proposal */
+    /* Symmetry of nodes. Nodes whose first states give the same number differ in their ids alone, unless one of them has a proposal of
+     * its own. The search tests this on every step. */
+    uint32_t (*role)(const void *state);
+    bool
+        opaque_values; /* symmetry of values: a node stores and sends proposals, and at most compares them for equality */
+    bool
+        pools; /* a step survives any message in any state, so the search may combine messages of several runs (explore/pools.h) */
+    uint8_t
+        unpooled; /* a kind of message that tells runs apart: two such messages of different runs contradict each other */
     /* Appends a proposal on which those members vote no (bit i: the i-th). The search tries every such set. */
     void (*refused_by)(const struct protocol_config *config, struct bytes value, uint32_t refusers, struct buffer *out);
     /* Whether the node ignores that message now and for ever, also after a crash. The search forgets such messages. */

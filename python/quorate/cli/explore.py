@@ -18,6 +18,8 @@ def explore(arguments: argparse.Namespace) -> int:
         "crashes",
         "timeouts",
         "early_timeouts",
+        "symmetry",
+        "partial_order",
         "bug",
         "seconds",
         "memory",
@@ -40,6 +42,10 @@ def _arguments(sub: Parser) -> None:
     sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--timeouts", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
+    for name in ("symmetry", "partial-order"):
+        sub.add_argument(
+            f"--no-{name}", dest=name.replace("-", "_"), action="store_false", help="without this reduction"
+        )
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
     sub.add_argument("--seconds", metavar="S", type=float, default=0, help="time budget (default: no limit)")

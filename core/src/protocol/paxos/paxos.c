@@ -246,12 +246,20 @@ static const struct protocol_campaign campaign = {
     .bugs = bugs,
 };
 
+/* An id breaks ties between ballots, but a node without a proposal begins no ballot. */
+static uint32_t paxos_role_untimed(const void *state) {
+    return ((const struct paxos *)state)->roles;
+}
+
 /* Whom a node asks for missed decisions is drawn, so it asks only when it hears of a later instance. */
 static const struct protocol_untimed untimed = {
     .save = paxos_save_untimed,
     .timers = 1u << PAXOS_TIMER_BALLOT,
     .options = "acceptors proposers",
     .decides_once = true,
+    .role = paxos_role_untimed,
+    .opaque_values = true,
+    .pools = true,
 };
 
 const struct protocol protocol_paxos = {

@@ -44,5 +44,9 @@ const struct protocol_untimed raft_untimed = {
     .options = "",
     .fixed = (const qrt_option[]){{"pre_vote", "false"}, {"check_quorum", "false"}, {0}},
     .symmetric = true,
+    .role = untimed_one_role,
+    .opaque_values = true,
+    .pools = true,
+    .unpooled = WIRE_VOTE_REPLY, /* in different runs a node votes for different candidates */
     .ignores = raft_ignores_for_ever,
 };

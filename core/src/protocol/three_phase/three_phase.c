@@ -211,6 +211,7 @@ static const struct protocol_untimed untimed = {
     .timers = UINT32_MAX,
     .options = "",
     .refused_by = transaction_refused_by,
+    .role = untimed_one_role, /* a participant's rank decides only how long it waits */
 };
 
 const struct protocol protocol_three_phase = {

@@ -272,11 +272,20 @@ static const struct protocol_campaign campaign = {
     .bugs = bugs,
 };
 
+/* Participants are alike, except for a manager that the options name. */
+static uint32_t two_phase_role_untimed(const void *state) {
+    const struct two_phase *t = state;
+    return t->base.manager == t->base.node;
+}
+
 static const struct protocol_untimed untimed = {
     .save = two_phase_save_untimed,
     .timers = UINT32_MAX,
     .options = "form manager cooperative",
     .refused_by = transaction_refused_by,
+    .role = two_phase_role_untimed,
+    .pools = true,
+    .unpooled = WIRE_COMMIT_PREPARE, /* it says who will vote no */
 };
 
 const struct protocol protocol_two_phase = {
