@@ -18,6 +18,7 @@ class Exploration(Report, kind="text"):
     `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up.
     No run of up to `depth` steps violates a property. `steps`: the shortest run that does, each step with
     ``says`` and ``then``. `collision`: the probability that the search took two different states for one.
+    With ``eventually``, ``steps[repeats_after:]`` repeat for ever. If that list is empty, the run ends.
     """
 
     verdict: str
@@ -29,6 +30,7 @@ class Exploration(Report, kind="text"):
     seconds: float
     properties: dict[str, str]
     steps: list[dict[str, Any]]
+    repeats_after: int | None
     text: str
 
     @property
@@ -45,8 +47,11 @@ def explore(
     crashes: int = 0,
     timeouts: int = 0,
     early_timeouts: bool = False,
-    symmetry: bool = True,
-    partial_order: bool = True,
+    symmetry: bool | None = None,
+    partial_order: bool | None = None,
+    rounds: int | None = None,
+    eventually: str | None = None,
+    fixed_coins: bool = False,
     bug: str | None = None,
     memory: int = 1 << 30,
     seconds: float = 0,
@@ -54,13 +59,17 @@ def explore(
     **options: Any,
 ) -> Exploration:
     """Tries every order in which messages, proposals, crashes and timeouts can meet, with the protocol's real
-    code: paxos, 2pc, 3pc or raft. Any message may be late, lost or repeated. In 3pc, a timer fires only when
-    no message is under way, unless `early_timeouts` is set.
+    code: paxos, benor, 2pc, 3pc or raft. Any message may be late, lost or repeated. In 3pc, a timer fires
+    only when no message is under way, unless `early_timeouts` is set.
 
     The first proposal is made at n1, the second at n2, and so on; in raft, at any leader. At most `crashes`
     nodes crash and restart, and at most `timeouts` timers fire. `memory` (bytes) and `seconds` (0: no limit)
     are budgets. `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
     protocol that cannot be explored, OptionError, RangeError.
+
+    benor: every outcome of every coin is tried, in up to `rounds` rounds (default: 2).
+    ``eventually="decided"`` checks progress instead of safety: no fair run leaves a running node waiting for
+    ever. With `fixed_coins`, each node's coin then always has the same outcome.
 
     `jobs`: threads, None: all cores; the result is the same for any number.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
@@ -74,6 +83,9 @@ def explore(
         "early_timeouts": early_timeouts,
         "symmetry": symmetry,
         "partial_order": partial_order,
+        "rounds": rounds,
+        "eventually": eventually,
+        "fixed_coins": fixed_coins,
         "bug": bug,
         "memory": memory,
         "seconds": seconds,

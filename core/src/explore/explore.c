@@ -37,10 +37,16 @@ static void run(const struct wanted *w, const struct explore_caller *caller, str
     int64_t since = stopwatch_ns();
     nodes_init(&s.system.nodes, w->protocol, &config, w->proposals);
     judges_init(&s.system.judges, &checks);
+    s.system.nodes.eventually = w->eventually;
+    s.system.nodes.fixed_coins = w->fixed_coins;
+    struct stall stall = {0};
     interrupt_watch();
-    search_run(&s);
+    if (w->eventually)
+        progress_run(&s, &stall);
+    else
+        search_run(&s);
     interrupt_leave();
-    found_print(w, &s, (double)(stopwatch_ns() - since) / 1e9, report);
+    found_print(w, &s, &stall, (double)(stopwatch_ns() - since) / 1e9, report);
     search_free(&s);
 }
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cluster/values.h"
 #include "explain/explain.h"
+#include "explore/eventually.h"
 
 #define TOLD (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT))
 
@@ -60,16 +61,16 @@ static bool say_event(const struct search *s, const qrt_event *e, char *out, siz
 }
 
 /* The steps to the violation: [{"says", "then": [..]}], and the same as text. */
-static json_t *steps_of(struct search *s, struct buffer *text) {
-    size_t count = 0;
+static json_t *steps_of(struct search *s, const struct step *path, size_t count, struct buffer *text) {
     char says[EXPLAIN_SAYS_MAX];
     json_t *out = json_array();
-    struct step *path = s->end == SEARCH_VIOLATED ? search_path(s, s->last, &count) : NULL;
     for (size_t i = 0; i < count; i++) {
         json_t *then = json_array();
         buffer_printf(text, "\n%3zu. ", i + 1);
         size_t at = text->size;
         nodes_say(&s->system.nodes, path[i].place, path[i].input, text);
+        struct draws draws = nodes_step(&s->system.nodes, path[i].place, path[i].input)->draws;
+        if (draws.count > 1) buffer_printf(text, "; it draws outcome %u of %u", draws.drawn + 1, draws.count);
         json_array_append_new(out, json_pack("{s:o, s:o}", "says", words_value(buffer_text(text) + at), "then", then));
         for (uint32_t k = 0; k < path[i].event_count; k++) {
             if (!say_event(s, &s->system.nodes.events[path[i].event + k], says, sizeof says)) continue;
@@ -77,7 +78,6 @@ static json_t *steps_of(struct search *s, struct buffer *text) {
             json_array_append_new(then, words_value(says));
         }
     }
-    free(path);
     return out;
 }
 
@@ -98,41 +98,55 @@ static void say_end(const struct wanted *w, const struct search *s, const char *
     static const char *const spent[] = {[SEARCH_MEMORY] = "the memory was used up",
                                         [SEARCH_TIME] = "the time was up",
                                         [SEARCH_INTERRUPTED] = "interrupted"};
-    buffer_printf(text, "%s with %llu node%s, %u proposal%s, at most %u crash%s and %u timeout%s", w->protocol->name,
+    buffer_printf(text, "%s with %llu node%s, %u proposal%s, at most %u crash%s", w->protocol->name,
                   (unsigned long long)w->nodes, w->nodes == 1 ? "" : "s", s->system.bounds.proposals,
                   s->system.bounds.proposals == 1 ? "" : "s", s->system.bounds.crashes,
-                  s->system.bounds.crashes == 1 ? "" : "es", s->system.bounds.timeouts,
-                  s->system.bounds.timeouts == 1 ? "" : "s");
+                  s->system.bounds.crashes == 1 ? "" : "es");
+    if (w->eventually)
+        buffer_printf(text, " and any number of timeouts%s", w->fixed_coins ? "; the coins are fixed" : "");
+    else
+        buffer_printf(text, " and %u timeout%s", s->system.bounds.timeouts, s->system.bounds.timeouts == 1 ? "" : "s");
     if (s->system.bounds.rounds) buffer_printf(text, ", up to round %u", s->system.bounds.rounds);
     if (nodes_synchronous(&s->system.nodes))
         buffer_printf(text, "; timers fire %s",
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
     buffer_printf(text, "\n");
     if (s->end == SEARCH_COMPLETE)
-        buffer_printf(text, "complete: no order of events violates a property");
+        buffer_printf(text, "complete: %s",
+                      w->eventually ? "every fair run decides" : "no order of events violates a property");
     else if (s->end == SEARCH_VIOLATED)
         buffer_printf(text, "%s", violated);
+    else if (w->eventually)
+        buffer_printf(text, "not complete: %s; a fair run that never decides may still exist", spent[s->end]);
     else
         buffer_printf(text, "not complete: %s; no run of up to %u steps violates a property", spent[s->end], s->depth);
     buffer_printf(text, "\n%llu states, %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
                   s->depth);
     buffer_printf(text, "; probability of a collision: %.0e", seen_collision(s->count));
     say_reductions(s, text);
-    if (s->end == SEARCH_VIOLATED) buffer_printf(text, "\nthe shortest run that does this:");
+    if (s->end == SEARCH_VIOLATED)
+        buffer_printf(text, "\n%s run that does this:", w->eventually ? "a fair" : "the shortest");
 }
 
-void found_print(const struct wanted *w, struct search *s, double seconds, struct buffer *report) {
+void found_print(const struct wanted *w, struct search *s, const struct stall *stall, double seconds,
+                 struct buffer *report) {
     struct buffer violated = {0}, text = {0};
-    json_t *properties = properties_of(s, &violated);
+    json_t *properties = w->eventually ? eventually_properties(s, stall, &violated) : properties_of(s, &violated);
     const char *verdict = s->end == SEARCH_COMPLETE ? "ok" : s->end == SEARCH_VIOLATED ? "violated" : "unknown";
     say_end(w, s, buffer_text(&violated), &text);
-    json_t *steps = steps_of(s, &text);
-    print_value(json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:f, s:f, s:o, s:o, s:o}", "protocol", w->protocol->name,
-                          "verdict", verdict, "complete", s->end == SEARCH_COMPLETE, "states", (json_int_t)s->steps + 1,
-                          "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth, "memory",
-                          (json_int_t)s->memory, "collision", seen_collision(s->count), "seconds", seconds,
-                          "properties", properties, "steps", steps, "text", words_value(buffer_text(&text))),
+    size_t count = stall->count;
+    struct step *path = s->end == SEARCH_VIOLATED && !stall->path ? search_path(s, s->last, &count) : stall->path;
+    json_t *steps = steps_of(s, path, count, &text);
+    if (stall->path) eventually_say_rest(stall, &text);
+    print_value(json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:f, s:f, s:o, s:o, s:o, s:o}", "protocol",
+                          w->protocol->name, "verdict", verdict, "complete", s->end == SEARCH_COMPLETE, "states",
+                          (json_int_t)s->steps + 1, "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth,
+                          "memory", (json_int_t)s->memory, "collision", seen_collision(s->count), "seconds", seconds,
+                          "properties", properties, "steps", steps, "repeats_after",
+                          stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "text",
+                          words_value(buffer_text(&text))),
                 JSON_INDENT(1), report);
+    free(path);
     buffer_free(&violated);
     buffer_free(&text);
 }

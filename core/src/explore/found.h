@@ -1,7 +1,9 @@
 /* What a search has found, as the JSON of qrt_explore. */
 #pragma once
 
-#include "explore/search.h"
+#include "explore/progress.h"
 #include "explore/wanted.h"
 
-void found_print(const struct wanted *w, struct search *s, double seconds, struct buffer *report);
+/* stall: what a search of progress has found. Its path is freed. */
+void found_print(const struct wanted *w, struct search *s, const struct stall *stall, double seconds,
+                 struct buffer *report);

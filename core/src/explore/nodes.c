@@ -273,13 +273,7 @@ const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input 
 /* "prepare 1.n1 from n1". */
 static void say_message(const struct nodes *n, const struct parcel *p, struct buffer *out) {
     char term[40];
-    struct message m;
-    if (n->protocol->untimed->says && wire_decode_unsealed(bytes_of(n->bytes.data + p->at, p->size), &m)) {
-        n->protocol->untimed->says(&m, out);
-        buffer_printf(out, " from n%u", p->from);
-        return;
-    }
-    bool ballots = n->protocol->pictures->ballots;
+    bool ballots = n->protocol->pictures && n->protocol->pictures->ballots;
     trace_print_term(term, sizeof term, p->term, ballots);
     if (n->protocol->untimed->say_message) {
         n->protocol->untimed->say_message(bytes_of(n->bytes.data + p->at, p->size), out);

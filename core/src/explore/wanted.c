@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "cluster/values.h"
+#include "explore/eventually.h"
 #include "explore/team.h"
 
 #define OPTIONS_MAX 16
@@ -124,7 +125,7 @@ static qrt_status read_timeouts(struct wanted *w) {
 
 static qrt_status read_reduction(struct wanted *w, const char *name, bool *on) {
     const json_t *given = json_object_get(w->root, name);
-    if (given && !json_is_boolean(given))
+    if (given && !json_is_null(given) && !json_is_boolean(given))
         return error_set(w->e, QRT_ETYPE, "%s of an exploration must be true or false", name);
     *on = !json_is_false(given);
     return QRT_OK;
@@ -133,7 +134,7 @@ static qrt_status read_reduction(struct wanted *w, const char *name, bool *on) {
 static bool is_field(const char *name) {
     for (size_t i = 0; i < NUMBERS; i++)
         if (!strcmp(name, numbers[i].name)) return true;
-    return text_lists("protocol proposals bug early_timeouts symmetry partial_order", name);
+    return text_lists("protocol proposals bug eventually fixed_coins early_timeouts symmetry partial_order", name);
 }
 
 /* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks and sockets, or
@@ -152,7 +153,7 @@ static qrt_status read_options(struct wanted *w) {
                 w->e, QRT_EOPTION,
                 "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
                 "threads; it takes protocol, nodes, proposals, crashes, timeouts, rounds, early_timeouts, bug, "
-                "symmetry, partial_order, memory, seconds, jobs, and "
+                "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
                 "of %s's options: %s",
                 name, w->protocol->name, *taken ? taken : "none");
         if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
@@ -174,9 +175,10 @@ qrt_status wanted_read(struct wanted *w, struct bytes text) {
     w->root = text_to_json(text.data, text.size, JSON_REJECT_DUPLICATES, &wrong);
     if (!json_is_object(w->root)) return error_set(w->e, QRT_EPARSE, "what to explore must be a JSON object");
     qrt_status s = read_protocol(w);
-    if (s || (s = read_proposals(w)) || (s = read_bounds(w)) || (s = read_timeouts(w))) return s;
+    if (s || (s = read_proposals(w)) || (s = read_bounds(w))) return s;
     if ((s = read_reduction(w, "symmetry", &w->bounds.symmetry))) return s;
     if ((s = read_reduction(w, "partial_order", &w->bounds.partial_order))) return s;
+    if ((s = eventually_read(w)) || (s = read_timeouts(w))) return s;
     w->options = mem_zero(1, w->protocol->options_size);
     return read_options(w);
 }

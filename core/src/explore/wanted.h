@@ -13,6 +13,7 @@ struct wanted {
     uint64_t nodes, bugs;
     struct bytes proposals[EXPLORE_PROPOSALS_MAX];
     struct bounds bounds;
+    bool eventually, fixed_coins; /* as of struct nodes */
     uint16_t members[EXPLORE_NODES_MAX];
 };
 

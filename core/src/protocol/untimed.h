@@ -43,6 +43,7 @@ struct normal {
     struct buffer *out;
     uint64_t base;   /* at most `lowest` */
     uint64_t lowest; /* of the rounds that were written; UINT64_MAX: none was */
+    uint64_t highest;
 };
 
 static inline void normal_number(struct normal *n, uint64_t number) {
@@ -50,6 +51,7 @@ static inline void normal_number(struct normal *n, uint64_t number) {
 }
 static inline void normal_round(struct normal *n, uint64_t round) {
     if (round < n->lowest) n->lowest = round;
+    if (round > n->highest) n->highest = round;
     normal_number(n, round - n->base);
 }
 static inline void normal_value(struct normal *n, struct bytes value) {
@@ -98,8 +100,6 @@ struct protocol_untimed {
     bool draws; /* it calls draws_below: the search tries every outcome */
     uint8_t
         rounds; /* not 0: rounds (protocol_status.term) go on without timeouts, and this is the default bound on them */
-    /* Appends what a message says, for people, where its name and its term do not tell. */
-    void (*says)(const struct message *m, struct buffer *out);
 
     /* For `eventually`. Whether the node has begun something that needs a decision, and does not know that decision. */
     bool (*waits)(const void *state);

@@ -20,6 +20,9 @@ def explore(arguments: argparse.Namespace) -> int:
         "early_timeouts",
         "symmetry",
         "partial_order",
+        "rounds",
+        "eventually",
+        "fixed_coins",
         "bug",
         "seconds",
         "memory",
@@ -44,8 +47,15 @@ def _arguments(sub: Parser) -> None:
     sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
     for name in ("symmetry", "partial-order"):
         sub.add_argument(
-            f"--no-{name}", dest=name.replace("-", "_"), action="store_false", help="without this reduction"
+            f"--no-{name}",
+            dest=name.replace("-", "_"),
+            action="store_false",
+            default=None,
+            help="without this reduction",
         )
+    sub.add_argument("--rounds", metavar="K", type=int, help="benor: at most (default: 2)")
+    sub.add_argument("--eventually", metavar="GOAL", help="check progress instead of safety: decided")
+    sub.add_argument("--fixed-coins", action="store_true", help="with --eventually: no coin changes")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
     sub.add_argument("--seconds", metavar="S", type=float, default=0, help="time budget (default: no limit)")

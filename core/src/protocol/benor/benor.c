@@ -547,9 +547,11 @@ static bool benor_waits(const void *state) {
     return ((const struct benor *)state)->step;
 }
 
-static void benor_says(const struct message *m, struct buffer *out) {
+static void benor_say_message(struct bytes frame, struct buffer *out) {
     static const char *const names[] = {"", "report", "suggestion", "decision", "a request for the decision"};
-    const struct wire_benor *v = &m->as.benor;
+    struct message m;
+    CHECK(wire_decode_unsealed(frame, &m));
+    const struct wire_benor *v = &m.as.benor;
     buffer_printf(out, "%s%s", v->asks ? "the repeated " : v->what == ASK ? "" : "the ", names[v->what]);
     if (v->has) buffer_printf(out, " \"%.*s\"", (int)v->value.size, (const char *)v->value.data);
     if (v->what == SUGGEST && !v->has) buffer_printf(out, " of nothing");
@@ -607,7 +609,7 @@ static const struct protocol_untimed untimed = {
     .decides_once = true,
     .draws = true,
     .rounds = 2,
-    .says = benor_says,
+    .say_message = benor_say_message,
     .waits = benor_waits,
     .normal = benor_normal,
     .normal_message = benor_normal_message,

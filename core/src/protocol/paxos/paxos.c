@@ -260,6 +260,9 @@ static const struct protocol_untimed untimed = {
     .role = paxos_role_untimed,
     .opaque_values = true,
     .pools = true,
+    .waits = paxos_waits,
+    .normal = paxos_normal,
+    .normal_message = paxos_normal_message,
 };
 
 const struct protocol protocol_paxos = {

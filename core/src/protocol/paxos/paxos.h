@@ -5,6 +5,7 @@
  *   acceptor.c         promises and acceptances, each durable before it is spoken
  *   learner.c          decisions: told, asked for, handed on
  *   view.c             status, inspect, fingerprint, invariants
+ *   normal.c           who waits, and the normal form, for a search of progress
  *
  * A node has up to three roles. Together (the default) every node has all; apart, the last `acceptors` nodes accept and
  * nothing else, the first `proposers` nodes propose, and everybody learns.
@@ -113,6 +114,12 @@ void paxos_on_ask(struct paxos *p, const struct message *m);
 void paxos_on_learn_timer(struct paxos *p);
 /* `from` speaks of an instance whose predecessors it knows. */
 void paxos_hear(struct paxos *p, uint16_t from, uint64_t known);
+
+/* normal.c */
+struct normal;
+bool paxos_waits(const void *state);
+void paxos_normal(const void *state, struct normal *n);
+void paxos_normal_message(const struct message *m, struct normal *n);
 
 /* view.c: the interface's read-only half */
 void paxos_status(const void *state, struct protocol_status *status);

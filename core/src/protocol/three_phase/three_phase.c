@@ -206,10 +206,15 @@ static const struct protocol_campaign campaign = {
     .draw = three_phase_draw,
 };
 
+static bool three_phase_waits(const void *state) {
+    return commit_next(state, NULL);
+}
+
 static const struct protocol_untimed untimed = {
     .save = three_phase_save_untimed,
     .timers = UINT32_MAX,
     .options = "",
+    .waits = three_phase_waits,
     .refused_by = transaction_refused_by,
     .role = untimed_one_role, /* a participant's rank decides only how long it waits */
 };

@@ -278,10 +278,18 @@ static uint32_t two_phase_role_untimed(const void *state) {
     return t->base.manager == t->base.node;
 }
 
+/* A manager that only awaits acknowledgements knows the decision. */
+static bool two_phase_waits(const void *state) {
+    for (const struct two_phase_live *x = NULL; (x = commit_next(state, x));)
+        if (x->prepared || x->duty == DUTY_COLLECT) return true;
+    return false;
+}
+
 static const struct protocol_untimed untimed = {
     .save = two_phase_save_untimed,
     .timers = UINT32_MAX,
     .options = "form manager cooperative",
+    .waits = two_phase_waits,
     .refused_by = transaction_refused_by,
     .role = two_phase_role_untimed,
     .pools = true,

@@ -1,0 +1,100 @@
+/* See eventually.h. */
+#include "explore/eventually.h"
+
+#include <string.h>
+
+static qrt_status refuse_protocol(struct wanted *w) {
+    struct buffer names = {0};
+    const struct protocol *p;
+    for (size_t i = 0; (p = protocol_at(i)); i++)
+        if (p->untimed && p->untimed->waits) buffer_printf(&names, "%s%s", names.size ? ", " : "", p->name);
+    error_set(w->e, QRT_EUNSUPPORTED,
+              "eventually cannot be checked for %s: it does not declare when a node waits for a decision; leave the "
+              "option out, or explore one of: %s",
+              w->protocol->name, buffer_text(&names));
+    buffer_free(&names);
+    return w->e->status;
+}
+
+/* Options that would hide endless runs. */
+static qrt_status refuse_limits(struct wanted *w) {
+    static const char *const reductions[] = {"symmetry", "partial_order"}, *const bounds[] = {"timeouts", "rounds"};
+    for (size_t i = 0; i < 2; i++) {
+        if (json_is_true(json_object_get(w->root, reductions[i])))
+            return error_set(w->e, QRT_EOPTION,
+                             "%s cannot be used with eventually: the reduction keeps violations of safety, but not "
+                             "which runs are fair; leave %s out",
+                             reductions[i], reductions[i]);
+        if (json_integer_value(json_object_get(w->root, bounds[i])))
+            return error_set(w->e, QRT_EOPTION,
+                             "%s cannot be bounded with eventually: a run that has used up the bound would look stuck; "
+                             "leave %s out",
+                             bounds[i], bounds[i]);
+    }
+    return QRT_OK;
+}
+
+static qrt_status read_coins(struct wanted *w) {
+    const json_t *fixed = json_object_get(w->root, "fixed_coins");
+    if (fixed && !json_is_boolean(fixed))
+        return error_set(w->e, QRT_ETYPE, "fixed_coins of an exploration must be true or false");
+    w->fixed_coins = json_is_true(fixed);
+    if (w->fixed_coins && !w->protocol->untimed->draws)
+        return error_set(w->e, QRT_EOPTION,
+                         "fixed_coins changes nothing for %s: it tosses no coins; leave the option out",
+                         w->protocol->name);
+    if (w->fixed_coins && !w->eventually)
+        return error_set(
+            w->e, QRT_EOPTION,
+            "fixed_coins needs eventually: safety must hold for every outcome of a coin; set eventually to "
+            "\"decided\", or leave fixed_coins out");
+    return QRT_OK;
+}
+
+qrt_status eventually_read(struct wanted *w) {
+    const json_t *goal = json_object_get(w->root, "eventually");
+    w->eventually = goal && !json_is_null(goal);
+    qrt_status s = read_coins(w);
+    if (s || !w->eventually) return s;
+    if (!json_is_string(goal) || strcmp(json_string_value(goal), "decided") != 0)
+        return error_set(
+            w->e, json_is_string(goal) ? QRT_EOPTION : QRT_ETYPE,
+            "eventually of an exploration must be \"decided\": no running node waits for a decision for ever");
+    if (!w->protocol->untimed->waits) return refuse_protocol(w);
+    w->bounds.timeouts = BOUND_NONE;
+    w->bounds.rounds = 0;
+    w->bounds.symmetry = w->bounds.partial_order = false;
+    return refuse_limits(w);
+}
+
+/* "n1, n2 and n3", and then the verb for one node or for several. */
+static void say_nodes(uint32_t nodes, const char *one, const char *several, struct buffer *out) {
+    const char *verb = nodes & (nodes - 1) ? several : one;
+    for (unsigned node = 1; nodes; node++, nodes >>= 1) {
+        uint32_t rest = nodes >> 1;
+        if (nodes & 1) buffer_printf(out, "n%u%s", node, !rest ? " " : rest & (rest - 1) ? ", " : " and ");
+    }
+    buffer_printf(out, "%s", verb);
+}
+
+json_t *eventually_properties(const struct search *s, const struct stall *stall, struct buffer *violated) {
+    if (s->end != SEARCH_VIOLATED)
+        return json_pack("{s:s}", "eventually-decided", s->end == SEARCH_COMPLETE ? "ok" : "unknown");
+    buffer_printf(violated, "eventually-decided is violated: ");
+    say_nodes(stall->waiting, "waits for ever", "wait for ever", violated);
+    buffer_printf(violated, "%s", stall->down ? ", while " : ", although no node is down");
+    if (stall->down) say_nodes(stall->down, "stays down", "stay down", violated);
+    return json_pack("{s:s}", "eventually-decided", "violated");
+}
+
+void eventually_say_rest(const struct stall *stall, struct buffer *out) {
+    if (stall->stem == stall->count)
+        buffer_printf(out, "\nthen the run ends: no timer is set, and no message between running nodes is under way");
+    else if (stall->stem + 1 == stall->count)
+        buffer_printf(out, "\nstep %zu repeats for ever", stall->count);
+    else
+        buffer_printf(out, "\nsteps %zu to %zu repeat for ever", stall->stem + 1, stall->count);
+    if (stall->rounds)
+        buffer_printf(out, ", each time %llu round%s higher", (unsigned long long)stall->rounds,
+                      stall->rounds == 1 ? "" : "s");
+}

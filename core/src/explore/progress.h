@@ -1,0 +1,23 @@
+/* Whether every fair run of a cluster (system.h) decides: no running node waits for a decision for ever (protocol_untimed.waits).
+ *
+ * A fair run does these duties in the end (lasso.h):
+ *
+ *   - A message between two running nodes arrives.
+ *   - A timer that stays set fires. A timer that is set anew has not stayed.
+ *   - A running node receives its proposals.
+ *
+ * No crash and no restart is owed. Timeouts and rounds have no bound, so no run ends because it has used one up. */
+#pragma once
+
+#include "explore/search.h"
+
+struct stall {         /* a fair run that never decides */
+    struct step *path; /* free() it */
+    size_t count;
+    size_t stem;     /* so many steps come before those that repeat for ever. All of them: nothing is owed then */
+    uint64_t rounds; /* by how many the rounds are higher in each repetition */
+    uint32_t waiting, down; /* the nodes that are so for ever; bit i - 1: node i */
+};
+
+/* Like search_run, for a system whose nodes have `eventually` set. With SEARCH_VIOLATED, `found` is the run. */
+void progress_run(struct search *s, struct stall *found);
