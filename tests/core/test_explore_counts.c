@@ -1,91 +1,136 @@
-/* The search counts as another explorer does. The model is the two-phase commit of Gray and Lamport 2006, appendix A, as Stateright's
- * example `2pc` has it: resource managers and one transaction manager, whose messages stay for ever. */
+/* The search counts as another explorer does. The models are those of Stateright's examples: `2pc` and `paxos` (bench/models.h),
+ * `single-copy-register` and `linearizable-register`. `quorate bench explore` checks the largest count, of Paxos with 3 clients. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
-#include <stdlib.h>
+#include <string.h>
 
 #include <cmocka.h>
 
-#include "explore/search.h"
+#include "bench/models.h"
 
-enum phase { WORKING = 0, PREPARED = 3, COMMITTED = 1, ABORTED = 2 }; /* the last two as decisions have them */
-enum { TIMER_GO_ON = 1, TIMER_ABORT = 2 };                            /* what a node may do by its own choice */
-
-struct model { /* of one node; the last is the transaction manager */
-    uint16_t node, manager, phase, prepared;
-};
-
-static void *model_create(const struct protocol_config *c) {
-    return mem_copy(&(struct model){.node = c->node, .manager = c->member_count}, sizeof(struct model));
-}
-
-static void *model_clone(const void *state) {
-    return mem_copy(state, sizeof(struct model));
-}
-
-static void model_save(const void *state, struct buffer *out) {
-    buffer_append(out, state, sizeof(struct model));
-}
-
-static void decide(struct model *m, uint8_t outcome, struct outbox *out) {
-    struct message told = {.kind = WIRE_COMMIT_DECISION, .as.commit_decision.outcome = outcome};
-    m->phase = outcome;
-    outbox_note(out, QRT_KIND_DECIDE, outcome, 0, 0, 1, 0, 0);
-    for (uint16_t to = 1; m->node == m->manager && to < m->manager; to++) outbox_send(out, to, &told, 0, 0, 0);
-}
-
-static void on_timer(struct model *m, uint32_t id, struct outbox *out) {
-    if (id == TIMER_ABORT || m->node == m->manager) {
-        decide(m, id == TIMER_ABORT ? ABORTED : COMMITTED, out);
+/* Each server is a register of its own. */
+static void serve_single_copy(struct register_step *s, struct register_message m) {
+    if (m.kind == REGISTER_GET) {
+        register_send(s, m.from, REGISTER_GET_OK, s->state[0], 0);
         return;
     }
-    m->phase = PREPARED;
-    outbox_send(out, m->manager, &(struct message){.kind = WIRE_COMMIT_VOTE}, 0, 0, 0);
+    s->state[0] = m.value;
+    register_send(s, m.from, REGISTER_PUT_OK, 0, 0);
 }
 
-static void model_step(void *state, const struct event *e, struct outbox *out) {
-    struct model *m = state;
-    const struct message *heard = e->kind == EVENT_MESSAGE ? e->as.message : NULL;
-    if (e->kind == EVENT_TIMER) on_timer(m, e->as.timer.id, out);
-    if (heard && heard->kind == WIRE_COMMIT_DECISION) decide(m, heard->as.commit_decision.outcome, out);
-    if (heard && heard->kind == WIRE_COMMIT_VOTE && m->phase == WORKING) m->prepared |= (uint16_t)(1 << heard->from);
-    bool ready = m->node != m->manager || m->prepared == (1 << m->manager) - 2;
-    outbox_timer(out, TIMER_GO_ON, m->phase == WORKING && ready ? 0 : INT64_MAX);
-    outbox_timer(out, TIMER_ABORT, m->phase == WORKING ? 0 : INT64_MAX);
-}
+/* ---- Attiya, Bar-Noy and Dolev 1995 ----
+ *
+ * A server asks a majority for its versions, and then stores the newest one, or a new one, at a majority. A version is
+ * clock << 4 | server << 2 | value. The tag of a message has the request in its upper half, and clock and server in its lower. */
 
-static const struct protocol two_phase = {
-    .model = &(const struct fault_model){0},
-    .create = model_create,
-    .destroy = free,
-    .clone = model_clone,
-    .step = model_step,
-    .untimed = &(const struct protocol_untimed){.save = model_save, .timers = UINT32_MAX},
+enum { QUERY = REGISTER_OWN, VERSION, STORE, STORED };
+
+struct replica {
+    uint8_t version;                       /* 0: the first, of clock 0 and this server */
+    uint8_t awaited;                       /* VERSION or STORED; 0: it serves no request */
+    uint8_t request;                       /* client << 1, and 1 for a read */
+    uint8_t value;                         /* at first what is to be written, then what was read */
+    uint8_t answers[REGISTER_SERVERS_MAX]; /* 1 + the version of each, or 1 if it has stored; 0: no answer */
 };
 
-static size_t states_with(uint16_t managers) {
-    static const uint16_t members[] = {1, 2, 3, 4, 5, 6, 7, 8};
-    uint16_t count = (uint16_t)(managers + 1);
-    struct search s = {.system = {.bounds = {.timeouts = BOUND_NONE, .memory = 1 << 30}, .node_count = count}};
-    nodes_init(&s.system.nodes, &two_phase, &(struct protocol_config){.members = members, .member_count = count}, NULL);
-    judges_init(&s.system.judges,
-                &(struct check_config){.members = members, .member_count = count, .judged_by = "atomic-commit"});
-    search_run(&s);
-    assert_int_equal(s.end, SEARCH_COMPLETE);
-    size_t states = s.count;
-    search_free(&s);
-    return states;
+static uint8_t tag_of(unsigned request, unsigned version) {
+    return (uint8_t)(request << 4 | version >> 2);
+}
+
+/* Returns the highest answer as soon as a majority has answered, else 0. */
+static uint8_t collect(const struct register_step *s, struct replica *r, uint8_t from, unsigned answer) {
+    unsigned count = 0;
+    uint8_t highest = 0;
+    r->answers[from] = (uint8_t)(1 + answer);
+    for (size_t i = 0; i < s->servers; i++) {
+        count += r->answers[i] != 0;
+        if (r->answers[i] > highest) highest = r->answers[i];
+    }
+    return count == s->servers / 2u + 1 ? highest : 0;
+}
+
+static void begin_store(struct register_step *s, struct replica *r, uint8_t own, uint8_t newest) {
+    bool reads = r->request & 1;
+    uint8_t version = reads ? newest : (uint8_t)(((newest >> 4) + 1) << 4 | s->self << 2 | r->value);
+    *r = (struct replica){version > own ? version : r->version, STORED, r->request, reads ? version & 3 : 0};
+    r->answers[s->self] = 1;
+    register_broadcast(s, STORE, version & 3, tag_of(r->request, version));
+}
+
+static void serve_abd(struct register_step *s, struct register_message m) {
+    struct replica r;
+    memcpy(&r, s->state, sizeof r);
+    uint8_t own = r.version ? r.version : (uint8_t)(s->self << 2), request = m.tag >> 4;
+    uint8_t version = (uint8_t)((m.tag & 15) << 2 | m.value);
+    uint8_t highest = m.kind == r.awaited && request == r.request ? collect(s, &r, m.from, version) : 0;
+    if (m.kind <= REGISTER_GET && !r.awaited) {
+        r = (struct replica){r.version, VERSION, (uint8_t)(m.from << 1 | (m.kind == REGISTER_GET)), m.value};
+        r.answers[s->self] = (uint8_t)(1 + own);
+        register_broadcast(s, QUERY, 0, tag_of(r.request, 0));
+    } else if (m.kind == QUERY) {
+        register_send(s, m.from, VERSION, own & 3, tag_of(request, own));
+    } else if (m.kind == STORE) {
+        if (version > own) r.version = version;
+        register_send(s, m.from, STORED, 0, tag_of(request, 0));
+    } else if (m.kind == VERSION && highest) {
+        begin_store(s, &r, own, (uint8_t)(highest - 1));
+    } else if (m.kind == STORED && highest) {
+        register_send(s, r.request >> 1, r.request & 1 ? REGISTER_GET_OK : REGISTER_PUT_OK, r.value, 0);
+        r = (struct replica){r.version};
+    }
+    memcpy(s->state, &r, sizeof r);
+}
+
+/* ---- counts ---- */
+
+static size_t states_of(struct search *s, enum search_end end) {
+    search_run(s);
+    assert_int_equal(s->end, end);
+    search_free(s);
+    return s->count;
+}
+
+static size_t commit_states(uint16_t managers) {
+    struct search s;
+    model_commit_init(&s, managers);
+    return states_of(&s, SEARCH_COMPLETE);
+}
+
+static size_t register_states(struct register_model model) {
+    return states_of(&(struct search){.space = &model.space, .system.bounds.memory = 1 << 30}, SEARCH_COMPLETE);
 }
 
 static void test_two_phase_commit_has_the_states_that_stateright_counts(void **state) {
     (void)state;
-    assert_int_equal(states_with(3), 288);
-    assert_int_equal(states_with(5), 8832);
-    assert_int_equal(states_with(7), 296448);
+    assert_int_equal(commit_states(3), 288);
+    assert_int_equal(commit_states(5), 8832);
+    assert_int_equal(commit_states(7), 296448);
+}
+
+static void test_registers_have_the_states_that_stateright_counts(void **state) {
+    (void)state;
+    assert_int_equal(register_states(register_model(1, 2, serve_single_copy)), 93);
+    assert_int_equal(register_states(register_model(1, 3, serve_single_copy)), 4243);
+    assert_int_equal(register_states(register_model(2, 2, serve_abd)), 544);
+    assert_int_equal(register_states(register_model(3, 1, register_serve_paxos)), 265);
+    assert_int_equal(register_states(register_model(3, 2, register_serve_paxos)), 16668);
+}
+
+/* A client writes at one copy, and reads nothing at the other: two requests and two replies. */
+static void test_two_single_copies_are_not_linearizable(void **state) {
+    (void)state;
+    struct register_model model = register_model(2, 2, serve_single_copy);
+    struct search s = {.space = &model.space, .system.bounds.memory = 1 << 30};
+    states_of(&s, SEARCH_VIOLATED);
+    assert_int_equal(s.depth + 1, 4);
 }
 
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_two_phase_commit_has_the_states_that_stateright_counts)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_two_phase_commit_has_the_states_that_stateright_counts),
+        cmocka_unit_test(test_registers_have_the_states_that_stateright_counts),
+        cmocka_unit_test(test_two_single_copies_are_not_linearizable),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,40 +1,71 @@
-/* How fast every order is searched (explore/), on one thread. */
+/* How fast every order is searched (explore/), on all cores. The baseline is the same search on one thread. */
 #include "explore/explore.h"
 
 #include <jansson.h>
 
 #include "base/text.h"
 #include "bench/case.h"
+#include "bench/models.h"
 
 static const char *const searches[] = {
-    "{\"protocol\": \"paxos\", \"proposals\": [\"a\", \"b\"], \"crashes\": 1}",
-    "{\"protocol\": \"2pc\", \"proposals\": [\"a\"], \"nodes\": 4, \"crashes\": 1, \"timeouts\": 2}",
-    "{\"protocol\": \"raft\", \"proposals\": [\"a\"], \"timeouts\": 2}",
+    "\"protocol\": \"paxos\", \"proposals\": [\"a\", \"b\"], \"crashes\": 1",
+    "\"protocol\": \"2pc\", \"proposals\": [\"a\"], \"nodes\": 4, \"crashes\": 1, \"timeouts\": 2",
+    "\"protocol\": \"raft\", \"proposals\": [\"a\"], \"timeouts\": 2",
 };
+
+enum { MODEL_COMMIT, MODEL_PAXOS };
+static const size_t published[] = {[MODEL_COMMIT] = 296448, [MODEL_PAXOS] = 1194428}; /* distinct states */
 
 static double number_of(const json_t *found, const char *name) {
     return json_number_value(json_object_get(found, name));
 }
 
-/* The baseline is the rate of all steps, also of those that lead to a known state. */
-static qrt_status run_search(const struct bench_case *k, struct sample *s, struct error *e) {
-    struct buffer report = {0};
+static qrt_status search_protocol(const char *fields, uint32_t jobs, double *rate, double *bytes, struct error *e) {
+    struct buffer spec = {0}, report = {0};
     json_error_t wrong;
-    qrt_status status = explore(bytes_text(searches[k->size]), &report, e);
+    buffer_printf(&spec, "{%s, \"jobs\": %u}", fields, jobs);
+    qrt_status status = explore(bytes_of(spec.data, spec.size), &report, e);
     json_t *found = status ? NULL : text_to_json(report.data, report.size, 0, &wrong);
-    s->value = number_of(found, "distinct") / number_of(found, "seconds");
-    s->baseline = number_of(found, "states") / number_of(found, "seconds");
-    s->extra = number_of(found, "memory") / number_of(found, "distinct");
+    *rate = number_of(found, "distinct") / number_of(found, "seconds");
+    *bytes = number_of(found, "kept") / number_of(found, "distinct");
     json_decref(found);
     buffer_free(&report);
+    buffer_free(&spec);
     return status;
 }
 
-#define SAYS "bytes for each distinct state, with the frontier; the baseline counts repeated states too"
+static qrt_status run_protocol(const struct bench_case *k, struct sample *s, struct error *e) {
+    qrt_status status = search_protocol(searches[k->size], 1, &s->baseline, &s->extra, e);
+    return status ? status : search_protocol(searches[k->size], 0, &s->value, &s->extra, e);
+}
+
+static qrt_status search_model(uint32_t which, uint32_t jobs, double *rate, double *bytes, struct error *e) {
+    struct register_model paxos = register_model(3, 3, register_serve_paxos);
+    struct search s = {.space = &paxos.space, .system.bounds.memory = 1 << 30};
+    int64_t since = stopwatch_ns();
+    if (which == MODEL_COMMIT) model_commit_init(&s, 7);
+    s.system.bounds.jobs = jobs;
+    search_run(&s);
+    search_free(&s);
+    *rate = per_second(s.count, stopwatch_ns() - since);
+    *bytes = (double)s.kept / (double)s.count;
+    if (s.end == SEARCH_COMPLETE && s.count == published[which]) return QRT_OK;
+    return error_set(e, QRT_ESTATE, "the search met %zu distinct states, and Stateright counts %zu", s.count,
+                     published[which]);
+}
+
+static qrt_status run_model(const struct bench_case *k, struct sample *s, struct error *e) {
+    qrt_status status = search_model(k->size, 1, &s->baseline, &s->extra, e);
+    return status ? status : search_model(k->size, 0, &s->value, &s->extra, e);
+}
+
+#define SAYS "bytes a state beyond the frontier; the baseline is one thread"
 const struct bench_case bench_explore_cases[] = {
-    {"explore", "explore/paxos", "states/s", 0, 0, 0, false, 0, run_search, SAYS},
-    {"explore", "explore/2pc", "states/s", 1, 0, 0, false, 0, run_search, SAYS},
-    {"explore", "explore/raft", "states/s", 2, 0, 0, false, 0, run_search, SAYS},
+    {"explore", "explore/2pc-model", "states/s", MODEL_COMMIT, 0, 0, false, 0, run_model, SAYS "; 296,448 states"},
+    {"explore", "explore/paxos-model", "states/s", MODEL_PAXOS, 0, 0, false, 0, run_model, SAYS "; 1,194,428 states"},
+    {"explore", "explore/paxos", "states/s", 0, 0, 0, false, 0, run_protocol, SAYS},
+    {"explore", "explore/2pc", "states/s", 1, 0, 0, false, 0, run_protocol, SAYS},
+    {"explore", "explore/raft", "states/s", 2, 0, 0, false, 0, run_protocol, SAYS},
     {0},
 };
 #undef SAYS
