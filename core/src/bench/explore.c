@@ -50,7 +50,7 @@ static qrt_status search_model(uint32_t which, uint32_t jobs, double *rate, doub
     *rate = per_second(s.count, stopwatch_ns() - since);
     *bytes = (double)s.kept / (double)s.count;
     if (s.end == SEARCH_COMPLETE && s.count == published[which]) return QRT_OK;
-    return error_set(e, QRT_ESTATE, "the search met %zu distinct states, and Stateright counts %zu", s.count,
+    return error_set(e, QRT_EINTERNAL, "the search met %zu distinct states, and Stateright counts %zu", s.count,
                      published[which]);
 }
 

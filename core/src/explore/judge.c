@@ -49,23 +49,27 @@ static uint32_t event_of(struct judges *j, const qrt_event *e) {
     uint64_t hash = hash_bytes(e, sizeof *e, 0);
     for (struct probe p = lookup_probe(&j->events_by, hash); lookup_next(&p);)
         if (!memcmp(&j->events[p.place], e, sizeof *e)) return p.place;
-    if (j->frozen) return UINT32_MAX; /* no account was entered with that */
     j->events = mem_grow(j->events, &j->event_capacity, j->event_count + 1, sizeof *j->events);
     lookup_add(&j->events_by, hash, j->event_count);
     j->events[j->event_count] = *e;
     return (uint32_t)j->event_count++;
 }
 
-/* Feeds them to new checkers. */
-static struct checkers *judge(const struct judges *j, const uint32_t *list, size_t count) {
+/* Feeds them the events of that account, and returns how many these are. */
+static size_t feed(const struct judges *j, const struct account *a, struct trace_sink sink) {
+    size_t fed = a->before ? feed(j, &j->accounts[a->before], sink) : 0;
+    for (uint32_t i = 0; i < a->count; i++) sink.event(sink.context, &j->events[j->lists[a->at + i]], fed++);
+    return fed;
+}
+
+static struct checkers *judge(const struct judges *j, const struct account *a) {
     struct checkers *c = checkers_new(&j->config);
-    struct trace_sink sink = checkers_sink(c);
-    for (size_t i = 0; i < count; i++) sink.event(sink.context, &j->events[list[i]], i);
+    feed(j, a, checkers_sink(c));
     return c;
 }
 
 struct checkers *judges_checkers(const struct judges *j, uint32_t account) {
-    return judge(j, j->lists + j->accounts[account].at, j->accounts[account].count);
+    return judge(j, &j->accounts[account]);
 }
 
 /* Where an event stands in an account; what is in a set, by its number too. */
@@ -95,26 +99,33 @@ static size_t arrange(const struct judges *j, uint32_t *list, size_t count) {
     return count;
 }
 
+/* A list that is arranged is kept whole; of any other, only the last event. */
 static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
-    size_t count = j->accounts[from].count + 1u;
-    j->lists = mem_grow(j->lists, &j->list_capacity, j->list_count + count, sizeof *j->lists);
-    uint32_t *list = j->lists + j->list_count;
-    memcpy(list, j->lists + j->accounts[from].at, (count - 1) * sizeof *list);
-    list[count - 1] = event;
-    struct checkers *c = judge(j, list, count);
-    bool violated = checkers_violated(c);
+    uint32_t copied = j->saves ? 0 : j->accounts[from].count;
+    struct account a = {.before = j->saves ? from : 0, .at = (uint32_t)j->list_count, .count = copied + 1};
+    j->lists = mem_grow(j->lists, &j->list_capacity, j->list_count + a.count, sizeof *j->lists);
+    uint32_t *list = j->lists + a.at;
+    memcpy(list, j->lists + j->accounts[from].at, copied * sizeof *list);
+    list[copied] = event;
+    struct checkers *c = judge(j, &a);
+    a.violated = checkers_violated(c);
     buffer_clear(&j->saved);
-    if (!violated && j->saves) checkers_save(c, &j->saved);
-    if (!violated && !j->saves) count = arrange(j, list, count);
+    if (a.violated) {
+        buffer_printf(&j->saved, "violated by %u after %u", event, from);
+    } else if (j->saves) {
+        checkers_save(c, &j->saved);
+    } else {
+        a.count = (uint32_t)arrange(j, list, a.count);
+        buffer_append(&j->saved, list, a.count * sizeof *list);
+    }
     checkers_free(c);
-    struct fingerprint print = j->saves && !violated ? fingerprint_of(j->saved.data, j->saved.size)
-                                                     : fingerprint_of(list, count * sizeof *list);
-    for (struct probe p = lookup_probe(&j->accounts_by, print.low); lookup_next(&p);)
-        if (fingerprint_same(j->accounts[p.place].print, print)) return p.place;
+    a.print = fingerprint_of(j->saved.data, j->saved.size);
+    for (struct probe p = lookup_probe(&j->accounts_by, a.print.low); lookup_next(&p);)
+        if (fingerprint_same(j->accounts[p.place].print, a.print)) return p.place;
     j->accounts = mem_grow(j->accounts, &j->account_capacity, j->account_count + 1, sizeof *j->accounts);
-    lookup_add(&j->accounts_by, print.low, j->account_count);
-    j->accounts[j->account_count] = (struct account){print, (uint32_t)j->list_count, (uint32_t)count, violated};
-    j->list_count += count;
+    lookup_add(&j->accounts_by, a.print.low, j->account_count);
+    j->accounts[j->account_count] = a;
+    j->list_count += a.count;
     return (uint32_t)j->account_count++;
 }
 
@@ -129,17 +140,19 @@ static bool narrow(qrt_event *e) {
 }
 
 uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *e) {
-    qrt_event told = *e;
-    if (!j->saves && !narrow(&told)) return account;
-    uint32_t event = event_of(j, &told);
-    uint64_t hash = hash_fold(account, event);
-    for (struct probe p = lookup_probe(&j->made_by, hash); lookup_next(&p);)
-        if (j->made[p.place].from == account && j->made[p.place].event == event) return j->made[p.place].to;
+    qrt_event narrowed = *e;
+    if (!j->saves && !narrow(&narrowed)) return account;
+    if (!j->saves) e = &narrowed;
+    uint64_t hash = hash_bytes(e, sizeof *e, account);
+    for (struct probe p = lookup_probe(&j->made_by, hash); lookup_next(&p);) {
+        const struct entry_made *made = &j->made[p.place];
+        if (made->from == account && !memcmp(&j->events[made->event], e, sizeof *e)) return made->to;
+    }
     if (j->frozen) {
         j->missed = true;
         return account;
     }
-    uint32_t to = account_of(j, account, event);
+    uint32_t event = event_of(j, e), to = account_of(j, account, event);
     j->made = mem_grow(j->made, &j->made_capacity, j->made_count + 1, sizeof *j->made);
     lookup_add(&j->made_by, hash, j->made_count);
     j->made[j->made_count++] = (struct entry_made){account, event, to};

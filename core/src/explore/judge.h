@@ -16,7 +16,8 @@ static inline bool fingerprint_same(struct fingerprint a, struct fingerprint b) 
 
 struct account {
     struct fingerprint print;
-    uint32_t at, count; /* events, by number, in `lists` */
+    uint32_t before;    /* the account whose events come first, */
+    uint32_t at, count; /* and then these, by number, in `lists` */
     bool violated;
 };
 

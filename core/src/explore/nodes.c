@@ -9,13 +9,15 @@
 #include "protocol/message.h"
 #include "trace/trace.h"
 
-#define PLACE_BYTES 8192u                     /* what the two states of a place take, with their shared parts */
+#define STATE_BYTES 4096u                     /* what a state of a node takes, unless its protocol says otherwise */
+#define INDEX_BYTES 32u                       /* for each reaction, at most, in the index of its place */
 #define LONG_WAIT_NS INT64_C(100000000000000) /* longer than any timeout */
 
 void nodes_free(struct nodes *n) {
     for (size_t i = 0; i < n->place_count; i++) {
         n->protocol->destroy(n->places[i].live);
-        n->protocol->destroy(n->places[i].disk);
+        if (!n->places[i].shares_disk) n->protocol->destroy(n->places[i].disk);
+        lookup_free(&n->places[i].reactions_by);
     }
     free(n->places);
     free(n->parcels);
@@ -24,7 +26,7 @@ void nodes_free(struct nodes *n) {
     free(n->events);
     lookup_free(&n->places_by);
     lookup_free(&n->parcels_by);
-    lookup_free(&n->reactions_by);
+    lookup_free(&n->disks_by);
     buffer_free(&n->bytes);
     buffer_free(&n->scratch);
     outbox_free(&n->out);
@@ -32,8 +34,10 @@ void nodes_free(struct nodes *n) {
 }
 
 uint64_t nodes_memory(const struct nodes *n) {
-    return n->place_count * PLACE_BYTES + n->reaction_capacity * sizeof *n->reactions + n->bytes.capacity +
-           n->event_capacity * sizeof *n->events + n->sent_capacity * sizeof *n->sent + n->reactions_by.size * 8;
+    uint64_t each = n->protocol && n->protocol->untimed->state_bytes ? n->protocol->untimed->state_bytes : STATE_BYTES;
+    return (n->place_count + n->disks_by.count) * each + n->place_capacity * sizeof *n->places +
+           n->reaction_capacity * sizeof *n->reactions + n->reaction_count * INDEX_BYTES + n->bytes.capacity +
+           n->event_capacity * sizeof *n->events + n->sent_capacity * sizeof *n->sent;
 }
 
 /* Keeps the bytes, and says where. */
@@ -57,6 +61,26 @@ static uint32_t parcel_of(struct nodes *n, const struct effect *e) {
     return (uint32_t)n->parcel_count++;
 }
 
+static const uint8_t *disk_bytes(const struct nodes *n, const struct place *p) {
+    return n->bytes.data + p->at + p->size - p->disk_size;
+}
+
+/* Many places of a node have the same disk. The next place, `p`, uses that of the first of them. */
+static void share_disk(struct nodes *n, struct place *p) {
+    uint64_t hash = hash_bytes(disk_bytes(n, p), p->disk_size, p->node);
+    for (struct probe at = lookup_probe(&n->disks_by, hash); lookup_next(&at);) {
+        const struct place *known = &n->places[at.place];
+        if (known->node != p->node || known->disk_size != p->disk_size) continue;
+        if (memcmp(disk_bytes(n, known), disk_bytes(n, p), p->disk_size)) continue;
+        n->protocol->destroy(p->disk);
+        p->disk = known->disk;
+        p->shares_disk = true;
+        return;
+    }
+    p->shares_disk = false;
+    lookup_add(&n->disks_by, hash, n->place_count);
+}
+
 /* The place takes both states. */
 static uint32_t place_of(struct nodes *n, struct place *p) {
     buffer_clear(&n->scratch);
@@ -64,8 +88,10 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     buffer_append(&n->scratch, &p->timers, sizeof p->timers);
     buffer_append(&n->scratch, &p->down, sizeof p->down);
     n->protocol->untimed->save(p->live, &n->scratch);
+    size_t before_disk = n->scratch.size;
     n->protocol->untimed->save(p->disk, &n->scratch);
     p->size = (uint32_t)n->scratch.size;
+    p->disk_size = (uint32_t)(n->scratch.size - before_disk);
     uint64_t hash = hash_bytes(n->scratch.data, p->size, 0);
     for (struct probe at = lookup_probe(&n->places_by, hash); lookup_next(&at);) {
         const struct place *known = &n->places[at.place];
@@ -79,6 +105,8 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     p->decided = status.commit;
     p->round = (uint32_t)status.term;
     p->at = keep(n, n->scratch.data, p->size);
+    p->reactions_by = (struct lookup){0};
+    share_disk(n, p);
     n->places = mem_grow(n->places, &n->place_capacity, n->place_count + 1, sizeof *n->places);
     lookup_add(&n->places_by, hash, n->place_count);
     n->places[n->place_count] = *p;
@@ -237,12 +265,13 @@ static uint64_t input_number(struct input i) {
            i.kind;
 }
 
-const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input) {
-    uint64_t hash = hash_fold(place, input_number(input));
-    for (struct probe at = lookup_probe(&n->reactions_by, hash); lookup_next(&at);) {
-        const struct reaction *r = &n->reactions[at.place];
-        if (r->from == place && input_number(r->input) == input_number(input)) return r;
-    }
+/* The upper half, which depends on all bits. */
+static uint64_t input_hash(struct input i) {
+    return input_number(i) * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+}
+
+/* Runs the protocol. Apart from nodes_step, which then saves no registers for it. */
+static __attribute__((noinline)) const struct reaction *compute(struct nodes *n, uint32_t place, struct input input) {
     struct reaction *r = &n->now;
     if (n->frozen) {
         n->missed = true;
@@ -263,9 +292,15 @@ const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input 
     r->event_count = (uint32_t)n->event_count - r->event;
     r->to = place_of(n, &p);
     n->reactions = mem_grow(n->reactions, &n->reaction_capacity, n->reaction_count + 1, sizeof *n->reactions);
-    lookup_add(&n->reactions_by, hash, n->reaction_count);
+    lookup_add(&n->places[place].reactions_by, input_hash(input), n->reaction_count);
     n->reactions[n->reaction_count] = *r;
     return &n->reactions[n->reaction_count++];
+}
+
+const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input) {
+    for (struct probe at = lookup_probe(&n->places[place].reactions_by, input_hash(input)); lookup_next(&at);)
+        if (input_number(n->reactions[at.place].input) == input_number(input)) return &n->reactions[at.place];
+    return compute(n, place, input);
 }
 
 /* ---- for people ---- */

@@ -41,6 +41,9 @@ struct place { /* what a node may be like */
     uint32_t round; /* where protocol_untimed.rounds is set */
     bool decided;   /* it knows the only decision */
     bool down;
+    bool shares_disk;           /* `disk` belongs to an earlier place */
+    uint32_t disk_size;         /* the last so many of its bytes are those of the disk */
+    struct lookup reactions_by; /* its own: the steps of a state ask few places, so these stay in the cache */
 };
 
 struct parcel { /* a message that was ever sent */
@@ -74,7 +77,7 @@ struct nodes {
     size_t place_count, place_capacity, parcel_count, parcel_capacity, reaction_count, reaction_capacity, sent_count,
         sent_capacity, event_count, event_capacity;
     size_t begun, begun_sent; /* the first so many events, and of `sent`, are those of the members' first starts */
-    struct lookup places_by, parcels_by, reactions_by;
+    struct lookup places_by, disks_by, parcels_by;
     struct buffer bytes, scratch;
     struct outbox out, ignored;
     struct reaction now; /* the step under way */

@@ -78,6 +78,8 @@ struct protocol_untimed {
 
     /* The rest is optional. */
 
+    /* Bytes that a clone takes, for the budget of memory; 0: at most 4 KiB. */
+    uint32_t state_bytes;
     bool decides_once; /* a node that knows a decision receives no proposal */
     bool symmetric;    /* any node may receive any proposal */
     /* Symmetry of nodes. Nodes whose first states give the same number differ in their ids alone, unless one of them has a proposal of

@@ -42,6 +42,7 @@ const struct protocol_untimed raft_untimed = {
     .save = raft_save_untimed,
     .timers = 1u << RAFT_TIMER_ELECTION,
     .options = "",
+    .state_bytes = 14 << 10,
     .fixed = (const qrt_option[]){{"pre_vote", "false"}, {"check_quorum", "false"}, {0}},
     .symmetric = true,
     .role = untimed_one_role,
