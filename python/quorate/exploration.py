@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 from quorate.base import several
 from quorate.display import Report
+from quorate.findings import Violation
 from quorate.searching import Watcher
 
 
@@ -19,6 +21,8 @@ class Exploration(Report, kind="text"):
     No run of up to `depth` steps violates a property. `steps`: the shortest run that does, each step with
     ``says`` and ``then``. `collision`: the probability that the search took two different states for one.
     With ``eventually``, ``steps[repeats_after:]`` repeat for ever. If that list is empty, the run ends.
+    `violations` has that run as a campaign would have it, for :func:`replay`.
+    `confirmed`: whether the simulator has repeated it with the same violation; if not, there is no run.
     """
 
     verdict: str
@@ -32,6 +36,14 @@ class Exploration(Report, kind="text"):
     steps: list[dict[str, Any]]
     repeats_after: int | None
     text: str
+    violations: tuple[Violation, ...] = field(default=(), repr=False)
+    confirmed: bool | None = None
+
+    @classmethod
+    def from_report(cls, report: Mapping[str, Any]) -> Exploration:
+        """From the JSON of ``qrt_explore``."""
+        found = tuple(map(Violation.from_report, report["violations"]))
+        return super().from_report({**report, "violations": found})
 
     @property
     def ok(self) -> bool:
@@ -56,6 +68,7 @@ def explore(
     memory: int = 1 << 30,
     seconds: float = 0,
     jobs: int | None = None,
+    save: str | Path | None = None,
     **options: Any,
 ) -> Exploration:
     """Tries every order in which messages, proposals, crashes and timeouts can meet, with the protocol's real
@@ -64,7 +77,8 @@ def explore(
 
     The first proposal is made at n1, the second at n2, and so on; in raft, at any leader. At most `crashes`
     nodes crash and restart, and at most `timeouts` timers fire. `memory` (bytes) and `seconds` (0: no limit)
-    are budgets. `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
+    are budgets. `save`: a folder for the run file of a violation.
+    `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
     protocol that cannot be explored, OptionError, RangeError.
 
     benor: every outcome of every coin is tried, in up to `rounds` rounds (default: 2).
@@ -90,6 +104,7 @@ def explore(
         "memory": memory,
         "seconds": seconds,
         "jobs": jobs,
+        "save": save and str(save),
         **options,
     }
     return Watcher().search(spec, Exploration.from_report)

@@ -9,6 +9,10 @@ local broken = assert(q.explore { protocol = "paxos", proposals = { "a", "b" }, 
 assert(broken.verdict == "violated" and #broken.steps == 10)
 assert(broken.steps[1].says == 'n1 receives the proposal "a"')
 
+local run <close> = assert(q.replay(broken.violations[1].run))
+assert(broken.confirmed and run.hash == broken.violations[1].run.hash)
+assert(tostring(run:check()):find("n1 and n2 decide differently", 1, true))
+
 assert(q.explore { protocol = "raft", proposals = {}, timeouts = 2 }.verdict == "ok")
 assert(q.explore { protocol = "3pc", proposals = { "a" }, timeouts = 3, early_timeouts = true }.verdict == "violated")
 

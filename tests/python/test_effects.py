@@ -134,7 +134,7 @@ def needs_of(option, table, folder):
         met[name] = those.split("|")[0] if those else values_of(other, folder)[0]
         rest = [choice for choice in other["choices"].split("|") if choice and choice not in those.split("|")]
         if name != "runtime":
-            unmet[name] = rest[0] if those else other["default"]
+            unmet[name] = rest[0] if those and rest else other["default"]
     return met, unmet
 
 
@@ -198,6 +198,8 @@ FIELDS = {  # by type, and numbers by name
     "message": ["#10000000421", "#1"],  # one that is under way (c.under_way()), and none
     "slot": ["x", 3],
     "to": [1, 2],
+    "timer": [0, 1, 2],
+    "text": ["a", "b"],
 }
 BEFORE = {  # what a verb ends, or needs
     "restart": ("crash", {"node": "all"}),
@@ -225,6 +227,8 @@ def directed(verb, fields):
     before, those = BEFORE.get(verb, ("heal", {}))
     plan = q.Plan().at("300ms", "transfer", node=1).at("400ms", before, **those)
     try:
+        if verb == "propose":  # where nodes vote on it
+            return run("2pc", [q.Plan()] if fields is None else [q.Plan().at("450ms", verb, **fields)])
         return run(plans=[plan if fields is None else plan.at("450ms", verb, **fields)], spares=1)
     except q.QuorateError as error:
         return str(error)

@@ -51,7 +51,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     struct cluster_extras extras = {
         .plan = &r->spec.plan, .wrap = coverage_wrap, .context = &r->coverage, .protocol = own, .acts = acts};
     r->cluster = cluster_new_with(r->spec.protocol, settings, r->spec.settings + 1, NULL, &extras, e);
-    if (!r->cluster || cluster_load(r->cluster, &r->spec.workload, e)) {
+    if (!r->cluster || (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
         runner_free(r);
         return NULL;
     }
@@ -191,17 +191,23 @@ static bool violated(struct runner *r) {
     return r->cluster->checkers && checkers_violated(r->cluster->checkers);
 }
 
+/* Without clients there may be no more events, so the run does not wait for any after its plan. */
+static int64_t horizon(const struct runner *r) {
+    return r->spec.workload.clients ? INT64_MAX / 2 : r->end;
+}
+
+static bool has_events(const struct runner *r, uint64_t count) {
+    return trace_of(r)->count >= count || !r->spec.workload.clients;
+}
+
 static void in_faults(struct runner *r) {
-    if (now_of(r) < r->end)
-        advance(r, r->end);
-    else
-        advance(r, INT64_MAX / 2);
+    advance(r, now_of(r) < r->end ? r->end : horizon(r));
     if (violated(r)) {
         r->phase = RUN_AFTERMATH;
         r->aftermath_end = trace_of(r)->count + RUN_AFTERMATH_EVENTS;
     } else if (r->give_up && trace_of(r)->count >= r->give_up) {
         r->phase = RUN_CHECK;
-    } else if (now_of(r) >= r->end && trace_of(r)->count >= r->spec.events_min) {
+    } else if (now_of(r) >= r->end && has_events(r, r->spec.events_min)) {
         begin_progress(r);
     }
 }
@@ -531,8 +537,8 @@ bool runner_step(struct runner *r, int64_t slice_ns) {
         switch (r->phase) {
         case RUN_FAULTS: in_faults(r); break;
         case RUN_AFTERMATH:
-            advance(r, INT64_MAX / 2);
-            if (trace_of(r)->count >= r->aftermath_end && now_of(r) >= r->end) r->phase = RUN_CHECK;
+            advance(r, horizon(r));
+            if (has_events(r, r->aftermath_end) && now_of(r) >= r->end) r->phase = RUN_CHECK;
             break;
         case RUN_PROGRESS: in_progress(r); break;
         case RUN_DRAIN: in_drain(r); break;

@@ -29,8 +29,8 @@ struct run_spec {
     char names[RUN_SETTINGS_MAX][32]; /* options, as text */
     char values[RUN_SETTINGS_MAX][64];
     size_t settings;
-    struct blob *network; /* the value of that option, with its end: it may be long. NULL: none */
-    struct workload workload;
+    struct blob *network;     /* the value of that option, with its end: it may be long. NULL: none */
+    struct workload workload; /* without clients, the plan makes the proposals */
     struct plan plan;
     uint64_t events_min;
     int64_t patience; /* RUN_PATIENCE, or RUN_PATIENCE_ELECTING */

@@ -78,8 +78,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
         json_object_set_new(options, spec->names[i], json_string(value_at(spec, i)));
     for (size_t i = 0; result && i < result->property_count; i++)
         if (result->violated >> i & 1) json_array_append_new(names, json_string(result->properties[i]));
-    workload_print(&spec->workload, &part);
-    json_t *workload = parsed(&part);
+    if (spec->workload.clients) workload_print(&spec->workload, &part);
+    json_t *workload = spec->workload.clients ? parsed(&part) : json_pack("{s:i}", "clients", 0);
     plan_print(&spec->plan, &part);
     json_t *plan = parsed(&part);
     const char *seed = spec_get(spec, "seed");
@@ -188,7 +188,11 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s) s = parse_patience(spec, json_object_get(root, "patience"), e);
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
     workload_standard(&spec->workload, "kv");
-    if (!s) s = parse_part(json_object_get(root, "workload"), "workload", spec, e);
+    json_t *workload = json_object_get(root, "workload"), *clients = json_object_get(workload, "clients");
+    if (json_is_integer(clients) && !json_integer_value(clients))
+        spec->workload.clients = 0;
+    else if (!s)
+        s = parse_part(workload, "workload", spec, e);
     if (!s) s = parse_part(json_object_get(root, "plan"), "plan", spec, e);
     if (!s) {
         snprintf(spec->protocol, sizeof spec->protocol, "%s", protocol);

@@ -41,6 +41,10 @@ const char *directive_breaks(const struct directive *d, const struct fault_model
     case FAULT_CORRUPT: return m->tolerates_corruption ? NULL : "no message is damaged";
     case FAULT_SKEW: return skew_breaks(d, m);
     case FAULT_LIE: return strcmp(m->liars, "0") ? NULL : "no node is Byzantine";
+    case FAULT_HOLD: return m->synchrony ? bounded : NULL;
+    case FAULT_DELIVER:
+    case FAULT_EXPIRE:
+    case FAULT_PROPOSE:
     case FAULT_RESUME:
     case FAULT_FILL: /* whoever has no room refuses, or stops when its reserve is used up too */
     case FAULT_FREE:

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/cluster.h"
+#include "protocol/untimed.h"
 
 uint16_t cluster_number(struct cluster *c, uint16_t place) {
     if (!c->remote || !place) return place;
@@ -88,6 +89,18 @@ static qrt_status check_move(const struct cluster *c, const struct directive *d,
     return error_set(e, QRT_ERANGE, "there is no shard %lld; shards are 1 to %u", (long long)d->shard, s->count);
 }
 
+static qrt_status check_step(const struct cluster *c, const struct directive *d, struct error *e) {
+    const struct cluster_options *o = &c->config.options;
+    if (o->runtime == RUNTIME_LIVE || o->shards || o->message_time || o->processor || o->card)
+        return error_set(e, QRT_EUNSUPPORTED,
+                         "'%s' needs a simulated cluster without shards, message_time, processor and card",
+                         fault_verb_name(d->verb));
+    const struct protocol_untimed *untimed = c->config.protocol->untimed;
+    if (!d->group_count || (untimed && untimed->refused_by)) return QRT_OK;
+    return error_set(e, QRT_EUNSUPPORTED, "nodes of %s do not vote on proposals: leave out 'refuse'",
+                     c->config.protocol->name);
+}
+
 #define BY_HAND "promotion or removal on request: with replace_after=, shards replace a node that you stop"
 
 static qrt_status refuse(struct error *e) {
@@ -104,6 +117,8 @@ qrt_status cluster_takes(const struct cluster *c, const struct plan *plan, struc
                 "'%s' needs a simulated cluster: a live message has arrived before anybody can name it; use "
                 "'loss' or 'delay'",
                 fault_verb_name(plan->directives[i].verb));
+    for (size_t i = 0; i < plan->count; i++)
+        if (fault_orders(plan->directives[i].verb) && check_step(c, &plan->directives[i], e)) return e->status;
     for (size_t i = 0; i < plan->count && !c->remote; i++) {
         uint8_t verb = plan->directives[i].verb;
         if (verb == FAULT_TRANSFER && cluster_unsharded(c, TRANSFER, e)) return e->status;

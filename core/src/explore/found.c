@@ -9,6 +9,7 @@
 #include "cluster/values.h"
 #include "explain/explain.h"
 #include "explore/eventually.h"
+#include "explore/simulated.h"
 
 #define TOLD (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT))
 
@@ -138,14 +139,16 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
     struct step *path = s->end == SEARCH_VIOLATED && !stall->path ? search_path(s, s->last, &count) : stall->path;
     json_t *steps = steps_of(s, path, count, &text);
     if (stall->path) eventually_say_rest(stall, &text);
-    print_value(json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:f, s:f, s:o, s:o, s:o, s:o}", "protocol",
-                          w->protocol->name, "verdict", verdict, "complete", s->end == SEARCH_COMPLETE, "states",
-                          (json_int_t)s->steps + 1, "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth,
-                          "memory", (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision",
-                          seen_collision(s->count), "seconds", seconds, "properties", properties, "steps", steps,
-                          "repeats_after", stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "text",
-                          words_value(buffer_text(&text))),
-                JSON_INDENT(1), report);
+    json_t *root =
+        json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:f, s:f, s:o, s:o, s:o, s:[], s:n}", "protocol",
+                  w->protocol->name, "verdict", verdict, "complete", s->end == SEARCH_COMPLETE, "states",
+                  (json_int_t)s->steps + 1, "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth, "memory",
+                  (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision", seen_collision(s->count), "seconds",
+                  seconds, "properties", properties, "steps", steps, "repeats_after",
+                  stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "violations", "confirmed");
+    if (s->end == SEARCH_VIOLATED && !w->eventually) simulated_report(w, &s->system.nodes, path, count, root, &text);
+    json_object_set_new(root, "text", words_value(buffer_text(&text)));
+    print_value(root, JSON_INDENT(1), report);
     free(path);
     buffer_free(&violated);
     buffer_free(&text);

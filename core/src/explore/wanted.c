@@ -134,7 +134,7 @@ static qrt_status read_reduction(struct wanted *w, const char *name, bool *on) {
 static bool is_field(const char *name) {
     for (size_t i = 0; i < NUMBERS; i++)
         if (!strcmp(name, numbers[i].name)) return true;
-    return text_lists("protocol proposals bug eventually fixed_coins early_timeouts symmetry partial_order", name);
+    return text_lists("protocol proposals bug save eventually fixed_coins early_timeouts symmetry partial_order", name);
 }
 
 /* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks and sockets, or

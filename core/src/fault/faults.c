@@ -189,7 +189,7 @@ static struct moment moment_pop(struct faults *f) {
 
 /* Of nodes, and of single messages: the runtime carries it out. */
 static bool is_node_verb(uint8_t verb) {
-    return fault_moves(verb) || (verb >= FAULT_CRASH && verb <= FAULT_RESUME) ||
+    return fault_moves(verb) || fault_orders(verb) || (verb >= FAULT_CRASH && verb <= FAULT_RESUME) ||
            (verb >= FAULT_TRANSFER && verb <= FAULT_REMOVE) || verb == FAULT_CHECKPOINT || verb == FAULT_MOVE;
 }
 
@@ -824,6 +824,12 @@ bool faults_coming(const struct faults *f) {
     return coming;
 }
 
+bool faults_steps_coming(const struct faults *f) {
+    bool coming = false;
+    for (size_t i = 0; i < f->moment_count; i++) coming |= fault_orders(f->items[f->moments[i].item].d.verb);
+    return coming;
+}
+
 /* Fingerprint. */
 
 static uint64_t bits_of(double x) {
@@ -859,6 +865,7 @@ static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
     size_t named = (nodes > FAULT_NODES_MAX ? nodes : FAULT_NODES_MAX) + 1u;
     uint64_t hash = hash_bytes(d->group_of, named, hash_bytes(fields, sizeof fields, 0));
     if (d->message) hash = hash_fold(hash, d->message);
+    if (fault_orders(d->verb)) hash = hash_bytes(d->value, strlen(d->value), hash + 2 * (uint64_t)d->timer + d->copy);
     return d->gap.kind ? hash_distribution(&d->length, hash_distribution(&d->gap, hash)) : hash;
 }
 

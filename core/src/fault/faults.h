@@ -84,7 +84,8 @@ struct fault_standing {                                  /* one that people may 
 bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct fault_standing *out);
 /* When the crash or pause of that node ends; INT64_MAX: when it is undone. */
 int64_t faults_release(struct faults *f, uint8_t verb, uint16_t node);
-bool faults_coming(const struct faults *f); /* some are yet to begin, or to begin again */
+bool faults_coming(const struct faults *f);       /* some are yet to begin, or to begin again */
+bool faults_steps_coming(const struct faults *f); /* the same of the steps of an order (fault_orders) */
 /* Resolves a partition shape into cuts: leader 0 unknown, then nothing is cut. Called by the runtime for
  * actions whose shape wants the leader (they come with applied = false); harmless for others. */
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);

@@ -212,14 +212,15 @@ static qrt_status read_node(const struct field *f, const struct reading *r, cons
     return read_choice(f, r, value, &d->target);
 }
 
-static qrt_status read_group(const struct reading *r, const json_t *group, uint8_t number, struct directive *d) {
-    if (!json_is_array(group)) return refuse_value(r, QRT_ETYPE, "groups", "a list of lists of node numbers", group);
+static qrt_status read_group(const struct reading *r, const char *name, const json_t *group, uint8_t number,
+                             struct directive *d) {
+    if (!json_is_array(group)) return refuse_value(r, QRT_ETYPE, name, "a list of lists of node numbers", group);
     for (size_t i = 0; i < json_array_size(group); i++) {
         uint16_t id;
-        qrt_status status = read_id(r, "groups", json_array_get(group, i), &id);
+        qrt_status status = read_id(r, name, json_array_get(group, i), &id);
         if (status) return status;
         if (d->group_of[id])
-            return refuse(r, QRT_EINVAL, "'groups' must not share nodes, but node %u is there twice", (unsigned)id);
+            return refuse(r, QRT_EINVAL, "'%s' must not share nodes, but node %u is there twice", name, (unsigned)id);
         d->group_of[id] = number;
     }
     return QRT_OK;
@@ -238,7 +239,7 @@ static qrt_status read_groups(const struct field *f, const struct reading *r, co
         if (json_is_array(json_array_get(value, g)) && !json_array_size(json_array_get(value, g))) continue;
         if (d->group_count == FAULT_GROUPS_MAX)
             return refuse(r, QRT_ERANGE, "'groups' holds at most %d groups, not %zu", FAULT_GROUPS_MAX, count);
-        qrt_status status = read_group(r, json_array_get(value, g), ++d->group_count, d);
+        qrt_status status = read_group(r, f->name, json_array_get(value, g), ++d->group_count, d);
         if (status) return status;
     }
     return d->group_count ? QRT_OK : refuse_value(r, QRT_ETYPE, f->name, "a list of lists of node numbers", value);
@@ -271,6 +272,13 @@ static qrt_status read_message(const struct reading *r, const char *name, const 
                : refuse_value(r, QRT_ETYPE, name, "a message's name in the trace, such as \"#10000000005\"", value);
 }
 
+static qrt_status read_text(const struct field *f, const struct reading *r, const json_t *value, char *out) {
+    if (!json_is_string(value) || json_string_length(value) > (size_t)f->high)
+        return refuse(r, QRT_ETYPE, "'%s' must be a text of at most %d bytes", f->name, (int)f->high);
+    memcpy(out, json_string_value(value), json_string_length(value) + 1);
+    return QRT_OK;
+}
+
 /* A time alone is constant, or of a spread the most. */
 static qrt_status read_delay(const struct field *f, const struct reading *r, const json_t *value,
                              struct distribution *d) {
@@ -289,7 +297,12 @@ qrt_status field_read(const struct field *f, const struct reading *r, const json
     case FIELD_NODES:
         if (!json_array_size(value)) return read_node(f, r, value, d);
         d->group_count = 1;
-        return read_group(r, value, 1, d);
+        return read_group(r, f->name, value, 1, d);
+    case FIELD_SET:
+        if (!json_is_array(value)) return refuse_value(r, QRT_ETYPE, f->name, "a list of node numbers", value);
+        d->group_count = json_array_size(value) > 0;
+        return read_group(r, f->name, value, 1, d);
+    case FIELD_TEXT: return read_text(f, r, value, place);
     case FIELD_ID: return read_id(r, f->name, value, place);
     case FIELD_END: return read_end(r, f->name, value, place);
     case FIELD_LINK: return read_link(f, r, value, d);
@@ -384,6 +397,14 @@ static void print_delay(struct buffer *out, enum field_type type, const struct d
         print_distribution(out, d);
 }
 
+/* Without spaces, so that a reader may drop all of a plan's (cluster/touches.c). */
+static void print_text(struct buffer *out, const char *text) {
+    buffer_printf(out, "\"");
+    for (const uint8_t *c = (const uint8_t *)text; *c; c++)
+        buffer_printf(out, *c <= ' ' || *c == '"' || *c == '\\' ? "\\u%04x" : "%c", *c);
+    buffer_printf(out, "\"");
+}
+
 /* Whether the directive says more with it than without. */
 static bool field_says(const struct field *f, const struct directive *d) {
     const void *place = (const char *)d + f->offset;
@@ -396,7 +417,9 @@ static bool field_says(const struct field *f, const struct directive *d) {
     case FIELD_CHOICE: return *(const uint8_t *)place >= f->low;
     case FIELD_WHOLE: return *(const int32_t *)place >= 0;
     case FIELD_FLAG: return *(const bool *)place;
+    case FIELD_SET: return d->group_count;
     case FIELD_LINK: return false;
+    case FIELD_TEXT:
     case FIELD_DELAY:
     case FIELD_SPREAD:
     case FIELD_SPAN:
@@ -432,6 +455,8 @@ void field_print(const struct field *f, const struct directive *d, struct buffer
     case FIELD_COUNT: return buffer_printf(out, "%lld", (long long)*(const int64_t *)place);
     case FIELD_FLAG: return buffer_printf(out, "true");
     case FIELD_MESSAGE: return buffer_printf(out, "\"#%llx\"", (unsigned long long)*(const uint64_t *)place);
+    case FIELD_TEXT: return print_text(out, place);
+    case FIELD_SET: return print_group(out, d, 1);
     case FIELD_LINK: return;
     }
 }

@@ -68,7 +68,16 @@ enum fault_verb {
     FAULT_LOSE = 30,       /* message */
     FAULT_POSTPONE = 31,   /* message, delay.a */
     FAULT_MOVE = 32,       /* slot, shard: no fault; data goes to another group */
+    /* An order of events, step by step: runtime/sim/order.c. */
+    FAULT_HOLD = 33,    /* messages and timers wait for the next three, until a heal */
+    FAULT_DELIVER = 34, /* message, copy */
+    FAULT_EXPIRE = 35,  /* node, timer */
+    FAULT_PROPOSE = 36, /* node, value; those of group 1 vote no */
 };
+#define FAULT_VALUE_MAX 64 /* bytes */
+static inline bool fault_orders(uint8_t verb) {
+    return verb >= FAULT_HOLD && verb <= FAULT_PROPOSE;
+}
 #define FAULT_WHOLE 1000000                    /* faults_strain at its worst */
 static inline bool fault_moves(uint8_t verb) { /* one message that is under way */
     return verb == FAULT_LOSE || verb == FAULT_POSTPONE;
@@ -140,7 +149,9 @@ struct directive {
     double drift_ppm;
     int64_t rate;     /* bytes a second */
     uint64_t message; /* its id; 0: none */
-    int64_t slot, shard;
+    int64_t slot, shard, timer;
+    bool copy; /* of the message stays under way */
+    char value[FAULT_VALUE_MAX + 1];
     /* FAULT_EVERY whose times are drawn (kind 0: they are not): from the end of a firing to the next, and how long it lasts
      * (kind 0: hold). `at` is from when on the first is waited for, `period` 0. */
     struct distribution gap, length;

@@ -19,6 +19,7 @@ static const char *const disks[] = {"kept", "unsynced", "wiped", "damaged", "gon
 enum { /* places in `fields` */
     GROUPS, SHAPE, NODE, STEADY, NUMBER, NODES, CENTRE, ALONE, DISK, EFFECT, GUARDED, ONE_WAY, LIAR, LINK, FROM, TOLD,
     TO, BOTH, PROBABILITY, DELAY, PACE, SPREAD, RATE, WITHIN, OFFSET, DRIFT, MESSAGE, LATER, SLOT, SHARD,
+    COPY, TIMER, VALUE, REFUSE,
 };
 
 #define AT(member) offsetof(struct directive, member)
@@ -70,6 +71,10 @@ static const struct field fields[] = {
     [SLOT] = {"slot", FIELD_SLOT, AT(slot), 0, KEY_SLOTS - 1, .help = "a key, as text: all keys of its slot move; or the number of a slot"},
     [SHARD] = {"to", FIELD_COUNT, AT(shard), 1, 64, .help = "the number of the shard that shall have it"},
     [LATER] = {"delay", FIELD_SPAN, AT(delay), 0, DAY_NS, .help = "how much later it arrives"},
+    [COPY] = {"copy", FIELD_FLAG, AT(copy), .help = "a copy stays under way"},
+    [TIMER] = {"timer", FIELD_COUNT, AT(timer), 0, UINT32_MAX, .help = "its number in the trace"},
+    [VALUE] = {"value", FIELD_TEXT, AT(value), 0, FAULT_VALUE_MAX, .help = "a short text"},
+    [REFUSE] = {"refuse", FIELD_SET, .help = "in a commit protocol: the nodes that vote no"},
 };
 #undef AT
 #define FIELDS (sizeof fields / sizeof *fields)
@@ -115,6 +120,10 @@ static const struct verb verbs[] = {
     {FAULT_POSTPONE, 0, 0, "postpone", "postpone",
      "Delays one message that is under way in a simulated cluster. Later ones may overtake it.",
      {NEEDS(MESSAGE), NEEDS(LATER)}},
+    {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {{0}}},
+    {FAULT_DELIVER, 0, 0, "deliver", NULL, "Delivers one message that is under way, now.", {NEEDS(MESSAGE), NAMED(COPY, "false")}},
+    {FAULT_EXPIRE, 0, 0, "expire", NULL, "Fires one timer that is set, now.", {NEEDS(NUMBER), NEEDS(TIMER)}},
+    {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node.", {NEEDS(NUMBER), NEEDS(VALUE), NAMED(REFUSE, NULL)}},
     {FAULT_SKEW, FAULT_HEAL, 0, "skew", "skew",
      "Sets a node's wall clock wrong and makes both its clocks drift.",
      {NEEDS(STEADY), TAKES(OFFSET, "0.0"), TAKES(DRIFT, "0.0")}},
@@ -216,7 +225,8 @@ static const struct {
     [FIELD_CHOICE] = {"choice", ""},   [FIELD_DELAY] = {"delay", "s"},   [FIELD_SPREAD] = {"delay", "s"},
     [FIELD_SPAN] = {"duration", "s"},  [FIELD_TIME] = {"duration", "s"}, [FIELD_REAL] = {"real", ""},
     [FIELD_WHOLE] = {"integer", ""},   [FIELD_COUNT] = {"integer", ""},  [FIELD_FLAG] = {"bool", ""},
-    [FIELD_MESSAGE] = {"message", ""}, [FIELD_SLOT] = {"slot", ""},
+    [FIELD_MESSAGE] = {"message", ""}, [FIELD_SLOT] = {"slot", ""},      [FIELD_TEXT] = {"text", ""},
+    [FIELD_SET] = {"nodes", ""},
 };
 
 json_t *takes_standard(const struct takes *t) {

@@ -28,6 +28,8 @@ enum field_type {
     FIELD_SLOT,     /* int64_t; its number, or a key that it has */
     FIELD_FLAG,     /* bool */
     FIELD_MESSAGE,  /* uint64_t; its id, or that as lines of the trace have it: "#10000000005" */
+    FIELD_TEXT,     /* char[high + 1] */
+    FIELD_SET,      /* none: group 1; a list of nodes */
 };
 
 struct field {

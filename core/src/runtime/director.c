@@ -72,7 +72,7 @@ void director_act(const struct fault_action *a, const struct cluster_seen *seen,
         means->client(context, &w);
         return;
     }
-    if (fault_moves(d->verb)) {
+    if (fault_moves(d->verb) || fault_orders(d->verb)) {
         if (means->move) means->move(context, d);
         return;
     }

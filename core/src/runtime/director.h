@@ -12,7 +12,7 @@ struct director_means {
     void (*partition)(void *context, const struct fault_action *a, uint16_t named);
     /* The leader is to change the cluster itself (enum change). */
     void (*change)(void *context, uint16_t leader, const struct wish *w);
-    /* One message is lost or late; NULL where time is real: nobody can name it before it arrives. */
+    /* One message is lost or late, or a step of an order is taken; NULL where time is real: nobody can name it before it arrives. */
     void (*move)(void *context, const struct directive *d);
     void (*client)(void *context, const struct workload *w); /* a client with work of its own begins */
 };

@@ -9,7 +9,7 @@ from quorate.cli.command import Command, Parser
 
 def explore(arguments: argparse.Namespace) -> int:
     """Tries every order within the bounds."""
-    from quorate.cli.output import EXIT, show
+    from quorate.cli.output import EXIT, show, tell, typed
     from quorate.exploration import explore as run_explore
 
     names = (
@@ -27,6 +27,7 @@ def explore(arguments: argparse.Namespace) -> int:
         "seconds",
         "memory",
         "jobs",
+        "save",
     )
     try:
         result = run_explore(arguments.protocol, **{name: getattr(arguments, name) for name in names})
@@ -34,8 +35,13 @@ def explore(arguments: argparse.Namespace) -> int:
         if so_far := getattr(stop, "result", None):
             show(arguments, vars(so_far), so_far)
         raise
-    show(arguments, vars(result), result)
-    return EXIT[result.verdict]
+    show(arguments, {**vars(result), "violations": [vars(v) for v in result.violations]}, result)
+    for violation in result.violations:
+        if violation.file:
+            tell(f"replay it: quorate replay {typed(violation.file)}")
+        elif not arguments.save:
+            tell("with --save, this run is written to a file for `quorate replay` and `quorate view`")
+    return 4 if result.confirmed is False else EXIT[result.verdict]
 
 
 def _arguments(sub: Parser) -> None:
@@ -58,6 +64,7 @@ def _arguments(sub: Parser) -> None:
     sub.add_argument("--fixed-coins", action="store_true", help="with --eventually: no coin changes")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
+    sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")
     sub.add_argument("--seconds", metavar="S", type=float, default=0, help="time budget (default: no limit)")
     sub.add_argument(
         "--memory", metavar="BYTES", type=int, default=1 << 30, help="memory budget (default: 1 GiB)"

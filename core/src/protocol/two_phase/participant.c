@@ -82,9 +82,9 @@ static void acknowledge(struct two_phase *t, uint16_t to, uint64_t id) {
     outbox_send(t->base.out, to, &m, 0, 0, id);
 }
 
-/* A switched-on mistake: it looks at the work again before it commits, and refuses one in eight that it had agreed to. */
+/* A switched-on mistake: it looks at the work again before it commits, and refuses some that it had agreed to. */
 static bool second_look_refuses(const struct two_phase *t, const struct two_phase_live *x) {
-    return (t->untimed || random_mix(x->digest ^ t->base.node) % 8 == 0) &&
+    return random_mix(x->digest ^ t->base.node) % (uint64_t)t->options.regret == 0 &&
            two_phase_errs(t, TWO_PHASE_REFUSE_AFTER_YES);
 }
 

@@ -206,7 +206,6 @@ static void *two_phase_create(const struct protocol_config *c) {
     memcpy(&t->options, c->options, sizeof t->options);
     t->bugs = c->bugs;
     t->acts = c->acts;
-    t->untimed = c->untimed;
     t->base.refuse = t->options.refuse;
     t->base.live_most = (size_t)t->options.max_transactions;
     if (t->options.form == FORM_PARTICIPANT) t->base.manager = (uint16_t)t->options.manager;
@@ -220,8 +219,8 @@ static qrt_status two_phase_fits(const void *options, uint16_t members, struct e
 }
 
 /* clang-format off */
-#define OPTION(name, type, low, high, standard, choices, help) \
-    {#name, type, offsetof(struct two_phase_options, name), low, high, standard, choices, help}
+#define OPTION(name, type, low, high, standard, choices, ...) \
+    {#name, type, offsetof(struct two_phase_options, name), low, high, standard, choices, __VA_ARGS__}
 static const struct option_spec option_specs[] = {
     OPTION(form, OPTION_CHOICE, 0, 0, "presumed-abort", "presumed-nothing|presumed-abort|participant-initiated|presumed-commit",
            "the variant: what is forced and acknowledged, and which node starts"),
@@ -237,6 +236,8 @@ static const struct option_spec option_specs[] = {
            "a participant that waits for its manager also asks the other participants"),
     OPTION(max_transactions, OPTION_INTEGER, 1, 1048576, "1024", NULL,
            "transactions in progress at one node before it refuses more"),
+    OPTION(regret, OPTION_INTEGER, 1, 1000000, "8", NULL,
+           "with the bug refuse-after-yes: a participant refuses one commit in this many", "bug=refuse-after-yes"),
     {0},
 };
 #undef OPTION
@@ -290,6 +291,7 @@ static const struct protocol_untimed untimed = {
     .timers = UINT32_MAX,
     .options = "form manager cooperative",
     .waits = two_phase_waits,
+    .fixed = (const qrt_option[]){{"regret", "1"}, {0}},
     .refused_by = transaction_refused_by,
     .role = two_phase_role_untimed,
     .pools = true,

@@ -30,7 +30,7 @@ enum two_phase_bug {
 struct two_phase_options {
     int32_t form;
     double refuse;
-    int64_t vote_timeout, retry_interval, manager, max_transactions;
+    int64_t vote_timeout, retry_interval, manager, max_transactions, regret;
     bool cooperative;
 };
 
@@ -60,8 +60,7 @@ struct two_phase {
     struct two_phase_options options;
     uint64_t bugs;
     struct acts *acts;
-    bool untimed; /* as of struct protocol_config */
-    bool gap;     /* recovery met a record that it could not read */
+    bool gap; /* recovery met a record that it could not read */
 };
 
 static inline bool two_phase_errs(const struct two_phase *t, enum two_phase_bug bug) {

@@ -66,10 +66,8 @@ static qrt_status propose(void *runtime, uint16_t node, struct bytes data, uint6
     struct sim_node *n = &s->nodes[node];
     if (!n->host.up || n->life.paused) return QRT_EDOWN;
     calls_propose(s, node, data);
-    *ticket = tickets_add(&s->tickets, node, s->now);
-    sim_clock(s, n);
-    host_propose(&n->host, 0, data, *ticket);
-    sim_node_after(n);
+    sim_take_over(s);
+    *ticket = sim_propose(s, node, data);
     return QRT_OK;
 }
 
@@ -97,6 +95,7 @@ static size_t client_room(void *runtime, size_t wanted) {
 
 static qrt_status submit(void *runtime, uint16_t id, uint8_t operation, struct bytes command, uint64_t *number) {
     calls_submit(runtime, id, operation, command);
+    sim_take_over(runtime);
     return sim_client_submit(runtime, id, operation, command, number);
 }
 
@@ -125,6 +124,7 @@ static qrt_status fault(void *runtime, const struct plan *plan, struct error *e)
     if (status) return status;
     s->refusal = &refusal;
     calls_fault(s, plan);
+    sim_take_over(s);
     faults_add(s->faults, plan, s->now);
     if (faults_next(s->faults) <= s->now)
         sim_fault_tick(s);

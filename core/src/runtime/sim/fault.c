@@ -55,6 +55,10 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     case FAULT_RECONNECT:
     case FAULT_LOSE:
     case FAULT_POSTPONE:
+    case FAULT_HOLD:
+    case FAULT_DELIVER:
+    case FAULT_EXPIRE:
+    case FAULT_PROPOSE:
     case FAULT_BANDWIDTH: CHECK(false && "these hit no nodes");
     }
 }
@@ -101,7 +105,10 @@ static void change(void *sim, uint16_t leader, const struct wish *w) {
 }
 
 static void move(void *sim, const struct directive *d) {
-    sim_move(sim, d);
+    if (fault_orders(d->verb))
+        sim_order(sim, d);
+    else
+        sim_move(sim, d);
 }
 
 static void client(void *sim, const struct workload *w) {
@@ -152,6 +159,8 @@ void sim_fault_tick(struct sim *s) {
         qrt_event e = director_event(&a, s->now);
         trace_emit(&s->trace, &e);
         if (!a.applied) sim_act(s, &a);
+        if (s->held && a.directive.verb == FAULT_HEAL && !a.directive.hold && a.directive.timing != FAULT_DURING)
+            sim_release(s);
     }
     sim_faults_changed(s);
 }

@@ -156,7 +156,7 @@ void sim_wait(struct sim_node *n, uint32_t slot, bool first) {
     n->waiting[at] = slot;
 }
 
-void sim_deliver(struct sim *s, struct slot *at, uint32_t slot) {
+void sim_deliver(struct sim *s, struct slot *at, uint32_t slot, bool held) {
     uint16_t from = at->from, to = at->to;
     if (to > QRT_CLIENT) {
         s->counts.delivered++;
@@ -165,7 +165,7 @@ void sim_deliver(struct sim *s, struct slot *at, uint32_t slot) {
         return;
     }
     struct sim_node *n = &s->nodes[to];
-    if (n->life.paused && n->host.up) {
+    if ((n->life.paused && n->host.up) || held) {
         sim_wait(n, slot, sim_interrupts(s, at, slot));
         return;
     }

@@ -98,6 +98,17 @@ static bool take_off(struct sim *s, uint64_t id, struct heap_key *taken) {
     return true;
 }
 
+static void miss(struct sim *s, uint64_t id) {
+    if (!s->counts.missed++) s->counts.missed_message = id;
+}
+
+uint32_t sim_catch(struct sim *s, uint64_t id) {
+    struct heap_key taken;
+    if (take_off(s, id, &taken)) return heap_slot(taken);
+    miss(s, id);
+    return NO_SLOT;
+}
+
 void sim_move(struct sim *s, const struct directive *d) {
     struct heap_key *taken = NULL; /* there may be duplicates */
     size_t count = 0, capacity = 0;
@@ -115,5 +126,5 @@ void sim_move(struct sim *s, const struct directive *d) {
         slot_release(s, at, slot);
     }
     free(taken);
-    if (!count && !s->counts.missed++) s->counts.missed_message = d->message;
+    if (!count) miss(s, d->message);
 }

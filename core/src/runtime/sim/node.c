@@ -87,6 +87,7 @@ static void ended(void *runtime, struct host *h) {
     alarms_unset(&n->alarms);
     tickets_orphan(&s->tickets, h->config.node, s->now);
     n->flush_busy = false;
+    if (s->held) return; /* its messages wait in the network */
     for (size_t i = n->waiting_first; i < n->waiting_count; i++)
         slot_release(s, slot_at(s, n->waiting[i]), n->waiting[i]);
     n->waiting_first = n->waiting_count = 0;
@@ -151,20 +152,33 @@ void sim_node_restart(struct sim *s, uint16_t node) {
     sim_node_after(n);
 }
 
-/* What came while it was paused is delivered now, in order, and overdue timers ring behind it. */
-void sim_node_resume(struct sim *s, uint16_t node) {
-    struct sim_node *n = &s->nodes[node];
-    if (!n->life.paused) return;
-    life_pause(&n->life, false);
+/* What has waited is delivered now, in order, and overdue timers ring behind it. */
+void sim_node_wake(struct sim *s, struct sim_node *n) {
     for (size_t i = n->waiting_first; i < n->waiting_count; i++) sim_schedule(s, s->now, n->waiting[i]);
     n->waiting_first = n->waiting_count = 0;
     for (size_t i = 0; i < n->alarms.count; i++) {
         struct alarm *a = &n->alarms.alarms[i];
         if (a->due != ALARM_NEVER && a->queued == ALARM_NEVER) alarm_set(&s->heap, a, s->now);
     }
+}
+
+void sim_node_resume(struct sim *s, uint16_t node) {
+    struct sim_node *n = &s->nodes[node];
+    if (!n->life.paused) return;
+    life_pause(&n->life, false);
+    sim_node_wake(s, n);
     if (n->flush_busy && n->flush_order == FLUSH_WAITS) queue_flush(s, n, s->now);
     host_look(&n->host);
     sim_node_after(n);
+}
+
+uint64_t sim_propose(struct sim *s, uint16_t node, struct bytes data) {
+    struct sim_node *n = &s->nodes[node];
+    uint64_t ticket = tickets_add(&s->tickets, node, s->now);
+    sim_clock(s, n);
+    host_propose(&n->host, 0, data, ticket);
+    sim_node_after(n);
+    return ticket;
 }
 
 void sim_node_flushed(struct sim *s, uint16_t node, uint64_t order) {

@@ -36,7 +36,7 @@ static void node_timer(struct sim *s, uint32_t slot, uint64_t order) {
     struct sim_node *n = &s->nodes[slot_at(s, slot)->to];
     struct alarm *a = &n->alarms.alarms[slot_at(s, slot)->alarm];
     if (!alarm_rings(&s->heap, a, order, s->now) || !n->host.up) return;
-    if (n->life.paused) {
+    if (n->life.paused || s->held) {
         a->due = s->now; /* when the node wakes */
         return;
     }
@@ -63,7 +63,7 @@ bool sim_step(struct sim *s) {
     s->now = key.time;
     s->events++;
     switch ((enum slot_type)at->type) {
-    case SLOT_FRAME: sim_deliver(s, at, slot); break;
+    case SLOT_FRAME: sim_deliver(s, at, slot, s->held); break;
     case SLOT_TIMER:
         if (at->to >= QRT_CLIENT) {
             struct sim_client *c = &s->clients[at->to - QRT_CLIENT - 1];
@@ -312,6 +312,7 @@ uint64_t sim_fingerprint(const struct sim *s) {
     f = hash_fold(f, faults_fingerprint(s->faults));
     if (s->mender) f = hash_fold(f, mender_fingerprint(s->mender, s->now));
     for (uint16_t i = 1; s->costly && i <= s->config.options.nodes; i++) f = hash_fold(f, sim_work_fingerprint(s, i));
+    if (s->held) f = hash_fold(f, s->held);
     uint64_t pending = 0; /* a sum: the heap's shape must not matter */
     for (size_t i = 0; i < s->heap.count; i++) {
         const struct slot *at = slot_at(s, heap_slot(s->heap.keys[i]));

@@ -92,6 +92,7 @@ struct sim {
     uint16_t *members, room; /* room: how many there may ever be */
     int64_t now;
     bool costly;   /* messages cost the nodes time (work.c) */
+    bool held;     /* messages and timers wait for the steps of an order (order.c) */
     int64_t until; /* of the run under way: a message that is served later comes again */
     struct heap heap;
     struct slot **chunks; /* of SLOT_CHUNK slots each, which never move: a frame is read where it lies */
@@ -167,7 +168,7 @@ static inline void sim_node_after(struct sim_node *n) { /* after every input: di
 void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size);
 HOT void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame,
                        uint32_t size); /* host_port.send */
-HOT void sim_deliver(struct sim *s, struct slot *at, uint32_t slot);
+HOT void sim_deliver(struct sim *s, struct slot *at, uint32_t slot, bool held);
 void sim_wait(struct sim_node *n, uint32_t slot, bool first);
 /* The host takes a frame. */
 static inline __attribute__((always_inline)) void sim_take(struct sim *s, struct sim_node *n, const struct slot *at) {
@@ -197,11 +198,18 @@ void sim_hear(struct sim *s, const uint8_t *frame, uint32_t size);
 bool sim_overhear(void *sim, uint64_t from, frame_fn *each, void *context); /* as of struct runtime_class */
 bool sim_carries(const struct sim *s, uint64_t message);                    /* is it under way? */
 void sim_move(struct sim *s, const struct directive *d);                    /* what is not under way is counted */
+/* Takes one copy of it off its way, and says its slot; NO_SLOT: there is none, which is counted. */
+uint32_t sim_catch(struct sim *s, uint64_t message);
+void sim_order(struct sim *s, const struct directive *d); /* order.c: a hold, or a step */
+void sim_release(struct sim *s);
+void sim_take_over(struct sim *s);                                     /* before a call from outside */
+uint64_t sim_propose(struct sim *s, uint16_t node, struct bytes data); /* at a node that runs; returns the ticket */
 void sim_drop(struct sim *s, uint16_t from, uint16_t to, uint8_t why, uint64_t id);
 void sim_under_way(void *sim, passing_fn *each, void *context);
 void sim_node_attach(struct sim *s, struct sim_node *n); /* its life, to it; also of a clone */
 qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e);
-void sim_node_restart(struct sim *s, uint16_t node); /* what goes wrong stays in the node's view */
+void sim_node_restart(struct sim *s, uint16_t node);   /* what goes wrong stays in the node's view */
+void sim_node_wake(struct sim *s, struct sim_node *n); /* its waiting messages and overdue timers are due now */
 void sim_node_resume(struct sim *s, uint16_t node);
 HOT void sim_node_flushed(struct sim *s, uint16_t node, uint64_t order);
 void sim_fault_tick(struct sim *s);

@@ -1,0 +1,236 @@
+/* See simulated.h. The plan holds all messages and timers, and lets one through for each step (runtime/sim/order.c).
+ *
+ * A plan names a message by its id, which only the simulator knows. So a first cluster takes the steps while the plan is written. Then
+ * a second one runs the finished file, as `quorate replay` does, and is judged. */
+#include "explore/simulated.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "campaign/run.h"
+#include "campaign/save.h"
+#include "cluster/values.h"
+
+#define STEP_NS INT64_C(10000000)          /* between two steps; the writes of a step take far less */
+#define TIMEOUT_NS (2 * RUN_TIME_SCALE_NS) /* before a timer fires: the longest election timeout */
+#define FRAME_ID 16                        /* where a frame has its id; the checksum ends at WIRE_VERSION_AT */
+
+struct follower {
+    struct nodes *nodes;
+    const struct step *path;
+    size_t count, taken;
+    struct run_spec spec;
+    struct cluster *cluster;
+    struct error error; /* why the simulator does not confirm the search */
+};
+
+static void wait_for(struct follower *f, int64_t ns) {
+    f->cluster->class->run(f->cluster->runtime, cluster_now(f->cluster) + ns, NULL, 0);
+}
+
+/* Does it now, and writes it into the plan. */
+static void direct(struct follower *f, struct directive d) {
+    d.timing = FAULT_AT;
+    d.target = d.node ? FAULT_NODE : 0;
+    d.effect = -1;
+    cluster_direct(f->cluster, &d, &f->error);
+    d.at = cluster_now(f->cluster);
+    plan_add(&f->spec.plan, &d);
+}
+
+/* ---- steps ---- */
+
+struct sought {
+    struct bytes frame; /* of the search: it has no checksum and no id */
+    uint64_t id;
+    size_t copies;
+};
+
+static void compare(void *sought, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
+    struct sought *s = sought;
+    (void)from, (void)to, (void)arrives;
+    if (frame.size != s->frame.size ||
+        memcmp(frame.data + WIRE_VERSION_AT, s->frame.data + WIRE_VERSION_AT, FRAME_ID - WIRE_VERSION_AT) ||
+        memcmp(frame.data + WIRE_HEADER, s->frame.data + WIRE_HEADER, frame.size - WIRE_HEADER))
+        return;
+    if (!s->copies++) s->id = wire_id(frame.data);
+}
+
+static bool is_needed_again(const struct follower *f, uint32_t parcel) {
+    for (size_t i = f->taken + 1; i < f->count; i++) {
+        struct input later = f->path[i].input;
+        if ((later.kind == INPUT_MESSAGE || later.kind == INPUT_LOSS) && later.what == parcel) return true;
+    }
+    return false;
+}
+
+/* The simulator's nodes must have sent the same bytes as those of the search. */
+static void pass_message(struct follower *f, struct input input) {
+    const struct parcel *p = &f->nodes->parcels[input.what];
+    struct sought s = {bytes_of(f->nodes->bytes.data + p->at, p->size), 0, 0};
+    f->cluster->class->under_way(f->cluster->runtime, compare, &s);
+    if (!s.copies)
+        error_set(&f->error, QRT_EFAILED, "the message of step %zu was never sent there", f->taken + 1);
+    else if (input.kind == INPUT_LOSS)
+        direct(f, (struct directive){.verb = FAULT_LOSE, .message = s.id});
+    else
+        direct(f, (struct directive){
+                      .verb = FAULT_DELIVER, .message = s.id, .copy = s.copies == 1 && is_needed_again(f, input.what)});
+}
+
+static void propose(struct follower *f, uint16_t node, struct input input) {
+    struct directive d = {.verb = FAULT_PROPOSE, .node = node, .group_count = input.refusers != 0};
+    struct bytes value = f->nodes->proposals[input.what];
+    text_format(d.value, sizeof d.value, "%.*s", (int)value.size, (const char *)value.data);
+    for (unsigned i = 0; i < EXPLORE_NODES_MAX; i++) d.group_of[i + 1] = input.refusers >> i & 1;
+    direct(f, d);
+}
+
+/* Runs until so many more writes are durable. Those of one group commit become durable together. */
+static void await_writes(struct follower *f, unsigned writes) {
+    const struct trace *t = cluster_trace(f->cluster);
+    int64_t until = cluster_now(f->cluster) + STEP_NS;
+    for (uint64_t seen = t->count; writes; writes -= trace_at(t, seen++)->kind == QRT_KIND_STORED) {
+        struct condition one = {CONDITION_EVENTS, 0, seen + 1};
+        if (f->cluster->class->run(f->cluster->runtime, until, &one, 0)) return;
+    }
+}
+
+static void crash(struct follower *f, uint16_t node) {
+    wait_for(f, 1000);
+    direct(f, (struct directive){.verb = FAULT_CRASH, .node = node, .disk = QRT_DISK_LOST});
+    if (nodes_synchronous(f->nodes)) return;
+    wait_for(f, STEP_NS);
+    direct(f, (struct directive){.verb = FAULT_RESTART, .node = node});
+}
+
+static void take(struct follower *f, const struct step *step) {
+    uint16_t node = f->nodes->places[step->place].node;
+    struct input input = step->input;
+    wait_for(f, input.kind == INPUT_TIMER ? TIMEOUT_NS : STEP_NS - cluster_now(f->cluster) % STEP_NS);
+    switch ((enum input_kind)input.kind) {
+    case INPUT_MESSAGE:
+    case INPUT_LOSS: pass_message(f, input); break;
+    case INPUT_TIMER: direct(f, (struct directive){.verb = FAULT_EXPIRE, .node = node, .timer = input.what}); break;
+    case INPUT_PROPOSE: propose(f, node, input); break;
+    case INPUT_RESTART: direct(f, (struct directive){.verb = FAULT_RESTART, .node = node}); break;
+    case INPUT_CRASH: break;
+    }
+    if (input.crash) await_writes(f, input.crash - 1u);
+    if (input.crash || input.kind == INPUT_CRASH) crash(f, node);
+}
+
+/* ---- the run ---- */
+
+static void describe(const struct wanted *w, struct run_spec *spec) {
+    const char *bug = json_string_value(json_object_get(w->root, "bug"));
+    *spec = (struct run_spec){.seed = 1,
+                              .patience = RUN_PATIENCE_ELECTING,
+                              .nodes = (uint16_t)w->nodes,
+                              .election_timeout = RUN_TIME_SCALE_NS};
+    text_format(spec->protocol, sizeof spec->protocol, "%s", w->protocol->name);
+    workload_standard(&spec->workload, "kv");
+    spec->workload.clients = 0;
+    spec_set(spec, "nodes", "%u", spec->nodes);
+    spec_set(spec, "seed", "1");
+    if (bug && *bug) spec_set(spec, "bug", "%s", bug);
+}
+
+/* Those of the protocol that are not at their defaults, and have an effect. */
+static void describe_options(const struct wanted *w, struct run_spec *spec) {
+    struct cluster_options cluster;
+    const struct option_table tables[] = {w->protocol->options, cluster_option_table};
+    void *const options[] = {w->options, &cluster};
+    struct buffer text = {0};
+    struct error ignored;
+    qrt_option given[RUN_SETTINGS_MAX];
+    option_read(&cluster_option_table, &cluster, given, spec_settings(spec, given), &ignored);
+    for (const struct option_spec *s = tables[0].specs; s && s->name; s++) {
+        if (option_used(tables, options, 2, s->name, &ignored) != OPTION_USED) continue;
+        buffer_clear(&text);
+        option_print(s, w->options, &text);
+        spec_replace(spec, s->name, buffer_text(&text));
+    }
+    buffer_free(&text);
+}
+
+static struct runner *start(struct follower *f) {
+    struct run_spec copy;
+    spec_clone(&copy, &f->spec);
+    return runner_new_with(&copy, NULL, true, NULL, &f->error);
+}
+
+static void write_plan(struct follower *f) {
+    struct runner *r = start(f);
+    if (!r) return;
+    f->cluster = r->cluster;
+    direct(f, (struct directive){.verb = FAULT_HOLD});
+    for (; f->taken < f->count && !f->error.status; f->taken++) take(f, &f->path[f->taken]);
+    wait_for(f, STEP_NS);
+    direct(f, (struct directive){.verb = FAULT_HEAL});
+    runner_free(r);
+}
+
+/* What the search has found must be violated before the hold ends. */
+static void judge(struct follower *f, const struct run_result *result, json_t *properties) {
+    int64_t end = f->spec.plan.directives[f->spec.plan.count - 1].at;
+    const char *name;
+    json_t *verdict;
+    json_object_foreach(properties, name, verdict) {
+        bool met = strcmp(json_string_value(verdict), "violated") != 0;
+        for (size_t i = 0; i < result->property_count; i++)
+            met = met || (result->violated >> i & 1 && result->times[i] < end && !strcmp(result->properties[i], name));
+        if (!met) error_set(&f->error, QRT_EFAILED, "%s is not violated there", name);
+    }
+}
+
+/* As a campaign reports one. */
+static json_t *violation_of(const struct wanted *w, const struct runner *r, struct buffer *text) {
+    struct buffer file = {0};
+    struct save save;
+    struct error e = {0};
+    const char *folder = json_string_value(json_object_get(w->root, "save")), *bug = spec_get(&r->spec, "bug");
+    spec_print(&r->spec, r->result.hash, &r->result, &file);
+    json_t *run = text_to_json(file.data, file.size, 0, NULL);
+    json_t *violation =
+        json_pack("{s:i, s:O, s:f, s:o, s:o}", "seed", 1, "properties", json_object_get(run, "violated"), "time",
+                  (double)r->result.violated_at / 1e9, "text", words_value(r->result.text), "run", run);
+    char *name = mem_format("explored-%s", r->spec.protocol);
+    if (folder && *folder && !save_begin(&save, folder, name, bug ? bug : "", &e) &&
+        save_write(&save, 1, buffer_text(&file))) {
+        char *path = save_path(&save, 1);
+        json_object_set_new(violation, "file", words_value(path));
+        free(path);
+    } else if (folder && *folder) {
+        buffer_printf(text, "\nthe run is not saved: %s", e.status ? e.text : save.why);
+    }
+    free(name);
+    buffer_free(&file);
+    return violation;
+}
+
+void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count, json_t *report,
+                      struct buffer *text) {
+    struct follower f = {.nodes = n, .path = path, .count = count};
+    describe(w, &f.spec);
+    describe_options(w, &f.spec);
+    write_plan(&f);
+    struct runner *r = f.error.status ? NULL : start(&f);
+    if (r) {
+        runner_step(r, 0);
+        judge(&f, &r->result, json_object_get(report, "properties"));
+    }
+    if (f.error.status) {
+        buffer_printf(
+            text,
+            "\nNOT CONFIRMED: the simulator did not repeat this run: %s. Either the protocol depends on time or chance "
+            "in a way that the search does not see, or this is a bug of Quorate",
+            f.error.text);
+    } else {
+        buffer_printf(text, "\nthe simulator has repeated this run, with the same violation");
+        json_array_append_new(json_object_get(report, "violations"), violation_of(w, r, text));
+    }
+    json_object_set_new(report, "confirmed", json_boolean(!f.error.status));
+    if (r) runner_free(r);
+    spec_free(&f.spec);
+}

@@ -1,0 +1,70 @@
+/* A plan that dictates the order of events. After `hold`, a message that arrives and a timer that is due wait at their node, also
+ * through a crash. `deliver` and `expire` let one of them through. A heal ends the hold. Disks work as always.
+ *
+ * A call from outside takes the run over. The steps that remain belong to a run that will not happen, so they are cancelled. */
+#include "protocol/untimed.h"
+#include "runtime/sim/sim.h"
+
+static void deliver(struct sim *s, const struct directive *d) {
+    uint32_t slot = sim_catch(s, d->message);
+    if (slot == NO_SLOT) return;
+    struct slot *at = slot_at(s, slot);
+    if (d->copy) {
+        uint32_t second = slot_take(s);
+        struct slot *copy = slot_at(s, second);
+        *copy = *at;
+        if (at->size > SLOT_INLINE) copy->frame.large = mem_copy(at->frame.large, at->size);
+        sim_schedule(s, s->now, second);
+    }
+    sim_deliver(s, at, slot, false);
+}
+
+static void expire(struct sim *s, struct sim_node *n, uint32_t timer) {
+    struct alarm *a = alarms_find(&n->alarms, 0, timer);
+    if (!a || a->due == ALARM_NEVER) return;
+    a->due = ALARM_NEVER;
+    sim_clock(s, n);
+    host_timer(&n->host, 0, timer);
+    sim_node_after(n);
+}
+
+static void propose(struct sim *s, const struct directive *d) {
+    const struct protocol_untimed *untimed = s->config.protocol->untimed;
+    struct protocol_config config = {.members = s->members, .member_count = (uint16_t)s->config.options.nodes};
+    struct bytes value = bytes_text(d->value);
+    struct buffer transaction = {0};
+    uint32_t refusers = 0;
+    for (unsigned i = 0; i < 32; i++) refusers |= (uint32_t)d->group_of[i + 1] << i;
+    if (untimed && untimed->refused_by) {
+        untimed->refused_by(&config, value, refusers, &transaction);
+        value = bytes_of(transaction.data, transaction.size);
+    }
+    sim_propose(s, d->node, value);
+    buffer_free(&transaction);
+}
+
+void sim_order(struct sim *s, const struct directive *d) {
+    struct sim_node *n = &s->nodes[d->node];
+    bool runs = n->host.up && !n->life.paused;
+    if (d->verb == FAULT_HOLD) s->held = true;
+    if (d->verb == FAULT_DELIVER) deliver(s, d);
+    if (d->verb == FAULT_EXPIRE && runs) expire(s, n, (uint32_t)d->timer);
+    if (d->verb == FAULT_PROPOSE && runs) propose(s, d);
+}
+
+void sim_release(struct sim *s) {
+    s->held = false;
+    for (uint16_t i = 1; i <= s->config.options.nodes; i++) sim_node_wake(s, &s->nodes[i]);
+}
+
+void sim_take_over(struct sim *s) {
+    static const uint8_t verbs[] = {FAULT_CANCEL, FAULT_HEAL};
+    if (!s->held || !faults_steps_coming(s->faults)) return;
+    for (size_t i = 0; i < sizeof verbs; i++) {
+        struct plan plan = {0};
+        plan_add(&plan, &(struct directive){.verb = verbs[i], .timing = FAULT_AT});
+        faults_add(s->faults, &plan, s->now);
+        plan_free(&plan);
+        sim_fault_tick(s);
+    }
+}
