@@ -17,7 +17,7 @@
 #include "explore/lasso.h"
 
 #define BACKLOGS 256
-#define TIMEOUT_BACKLOG 4 /* timeouts send messages again, and so multiply the states */
+#define UPSET_BACKLOG 4   /* of a crash, or of a timeout while messages are under way: each multiplies the states */
 #define LOOK_EVERY 256u   /* states between two looks at the clock and the memory */
 #define FIRST_FIND 16384u /* states before the first look for a lasso */
 
@@ -26,7 +26,7 @@ enum { DUTY_PROPOSALS = 32, DUTY_NODE = 64, DUTY_MESSAGES = (EXPLORE_NODES_MAX +
 
 struct met {
     struct fingerprint print; /* of the state's normal form */
-    uint32_t timeouts;        /* the fewest on a known way to it */
+    uint32_t upsets;          /* the fewest on a known way to it */
     bool expanded;
 };
 
@@ -84,9 +84,9 @@ static struct fingerprint print_of(struct progress *p, const struct words *state
     return fingerprint_of(p->normal.at, p->normal.count * sizeof *p->normal.at);
 }
 
-/* The messages under way, the rounds by which nodes are ahead, and the timeouts so far. It only decides the order of the search. */
-static size_t backlog_of(struct progress *p, const struct words *state, uint64_t base, uint32_t timeouts) {
-    uint64_t backlog = state->count - system_header(p->system) + (uint64_t)timeouts * TIMEOUT_BACKLOG;
+/* The messages under way, the rounds by which nodes are ahead, and the upsets so far. It only orders the search. */
+static size_t backlog_of(struct progress *p, const struct words *state, uint64_t base, uint32_t upsets) {
+    uint64_t backlog = state->count - system_header(p->system) + (uint64_t)upsets * UPSET_BACKLOG;
     for (size_t i = 0; i < p->system->node_count; i++) {
         uint64_t round = form_at(p, state, i, 0).highest;
         if (round > base) backlog += round - base;
@@ -101,18 +101,18 @@ static uint32_t number_of(struct progress *p, struct fingerprint print) {
     p->met = mem_grow(p->met, &p->met_capacity, g->vertex_count + 1, sizeof *p->met);
     g->vertices = mem_grow(g->vertices, &g->vertex_capacity, g->vertex_count + 1, sizeof *g->vertices);
     lookup_add(&p->met_by, print.low, g->vertex_count);
-    p->met[g->vertex_count] = (struct met){.print = print, .timeouts = UINT32_MAX};
+    p->met[g->vertex_count] = (struct met){.print = print, .upsets = UINT32_MAX};
     g->vertices[g->vertex_count] = (struct vertex){0};
     return (uint32_t)g->vertex_count++;
 }
 
-/* Its number in the graph. A state is queued when it is new, and again when fewer timeouts lead to it. */
-static uint32_t meet(struct progress *p, const struct words *state, uint64_t base, uint32_t timeouts) {
+/* Its number in the graph. A state is queued when it is new, and again when fewer upsets lead to it. */
+static uint32_t meet(struct progress *p, const struct words *state, uint64_t base, uint32_t upsets) {
     uint32_t number = number_of(p, print_of(p, state, base));
     struct met *m = &p->met[number];
-    if (m->expanded || m->timeouts <= timeouts) return number;
-    m->timeouts = timeouts;
-    struct words *queue = &p->queues[backlog_of(p, state, base, timeouts)];
+    if (m->expanded || m->upsets <= upsets) return number;
+    m->upsets = upsets;
+    struct words *queue = &p->queues[backlog_of(p, state, base, upsets)];
     words_put(queue, (uint32_t)state->count);
     words_put(queue, number);
     for (size_t i = 0; i < state->count; i++) words_put(queue, state->at[i]);
@@ -219,8 +219,9 @@ static void expand(struct progress *p, uint32_t number) {
         const struct action *a = &p->actions.at[i];
         take(p, a);
         uint64_t next_base = lowest_round(p, &p->to);
-        add_edge(g, meet(p, &p->to, next_base, p->met[number].timeouts + (a->input.kind == INPUT_TIMER)),
-                 duty_of(p, a, base));
+        bool early = a->input.kind == INPUT_TIMER && p->now.count > system_header(p->system);
+        bool upset = early || a->input.kind == INPUT_CRASH || a->input.crash;
+        add_edge(g, meet(p, &p->to, next_base, p->met[number].upsets + upset), duty_of(p, a, base));
         if (!waits) continue;
         add_timers(g, EDGE_ALSO, a->node, nodes_step(&p->system->nodes, p->now.at[a->node - 1], a->input)->armed);
         if (next_base > base) add_overtaken(p, base);
