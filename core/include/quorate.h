@@ -1018,6 +1018,7 @@ QRT_API const char *qrt_compare(const char *spec_json);
  * "seconds": 0 (no limit), "jobs": 0, "early_timeouts": false, option: value, ..}: docs/explore.md. Thread-local. The first violation ends it:
  *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, or SIGINT came
  *   complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds, properties: {name: verdict}
+ *   repeats_after: with "eventually": "decided" (docs/progress.md), the steps after so many repeat for ever; else null
  *   steps: the shortest run to the violation, [{"says", "then": [texts]}]; text: all of this in words
  *   violations: that run as in qrt_campaign_report, if the simulator has `confirmed` it; spec's "save" names a folder for it */
 QRT_API const char *qrt_explore(const char *spec_json);

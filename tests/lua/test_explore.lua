@@ -16,6 +16,10 @@ assert(tostring(run:check()):find("n1 and n2 decide differently", 1, true))
 assert(q.explore { protocol = "raft", proposals = {}, timeouts = 2 }.verdict == "ok")
 assert(q.explore { protocol = "3pc", proposals = { "a" }, timeouts = 3, early_timeouts = true }.verdict == "violated")
 
+local blocked = assert(q.explore { protocol = "2pc", proposals = { "a" }, crashes = 1, eventually = "decided" })
+assert(blocked.properties["eventually-decided"] == "violated")
+assert(blocked.steps[blocked.repeats_after].says == "n1 crashes")
+
 for wrong, spec in pairs { ["without a bound on them"] = { protocol = "paxos" },
    ["cannot be explored"] = { protocol = "bully", proposals = { "a" } },
    ["has no option 'runtime'"] = { protocol = "paxos", proposals = { "a" }, runtime = "live" } } do

@@ -1,66 +1,63 @@
-"""A long search shows how far it is, and Ctrl-C keeps what it has found."""
+"""`eventually`: fair runs that never decide, their words, and what is refused."""
 
-import json
-import signal
+import re
 
 import pytest
 import quorate as q
-from quorate import progress
 from quorate.cli import main
 
-LONG = {"proposals": ["a", "b"], "timeouts": 2}  # far more states than a test could wait for
+DECIDED = {"eventually": "decided"}
 
 
-def press_at_the_first_report(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(progress.Progress, "update", lambda *_: signal.raise_signal(signal.SIGINT))
+def test_two_phase_commit_blocks_only_with_a_crash():
+    whole, blocked = (q.explore("2pc", proposals=["a"], crashes=k, **DECIDED) for k in (0, 1))
+    assert whole.ok and whole.repeats_after is None and "complete: every fair run decides" in str(whole)
+    assert blocked.properties == {"eventually-decided": "violated"} and not blocked.complete
+    assert "n2 and n3 wait for ever, while n1 stays down" in str(blocked)
+    assert blocked.steps[blocked.repeats_after - 1]["says"] == "n1 crashes"
+    assert "steps 5 to 10 repeat for ever" in str(blocked)
 
 
-def test_a_terminal_shows_the_states(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]):
-    pytest.importorskip("tqdm")
-    monkeypatch.setattr(progress, "PATIENCE", 0)
-    monkeypatch.setattr(progress, "_watched", lambda: True)
-    assert main(["explore", "paxos", "a", "b"]) == 0
-    assert "explore: 0 states" in capsys.readouterr().err
+def test_fixed_coins_never_change():
+    flp = q.explore("benor", proposals=["a", "b"], fixed_coins=True, **DECIDED)
+    assert "n1, n2 and n3 wait for ever, although no node is down" in str(flp)
+    assert "repeat for ever, each time 1 round higher" in str(flp)
+    assert set(re.findall(r"\. (n\d) .* draws outcome (\d)", str(flp))) == {("n1", "1"), ("n2", "2")}
 
 
-def test_a_notebook_shows_the_states(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]):
-    display = pytest.importorskip("IPython.display")
-    lines: list[str] = []
-
-    class Place:
-        def update(self, data: dict[str, str], **_: object) -> "Place":
-            lines.append(data["text/plain"])
-            return self
-
-    monkeypatch.setattr(progress, "PATIENCE", 0)
-    monkeypatch.setattr(progress, "_notebook", lambda: True)
-    monkeypatch.setattr(display, "display", Place().update)
-    result = q.explore("paxos", proposals=["a", "b"])
-    what, done, unit = lines[-1].split()[:3]
-    assert (what, unit) == ("explore:", "states,") and 0 < int(done) <= result.distinct
+def test_a_search_that_is_cut_short_is_not_ok():
+    for budget in ({"memory": 1 << 20}, {"seconds": 1e-9}):
+        result = q.explore("3pc", proposals=["a"], crashes=2, **budget, **DECIDED)
+        assert result.verdict == result.properties["eventually-decided"] == "unknown"
 
 
-def test_ctrl_c_keeps_what_was_found(monkeypatch: pytest.MonkeyPatch):
-    press_at_the_first_report(monkeypatch)
-    handler = signal.getsignal(signal.SIGINT)
-    with pytest.raises(KeyboardInterrupt, match="not complete: interrupted") as stop:
-        q.explore("paxos", **LONG)
-    so_far = vars(stop.value)["result"]
-    assert so_far.verdict == "unknown" and so_far.depth > 0
-    assert set(so_far.properties.values()) == {"unknown"}
-    assert signal.getsignal(signal.SIGINT) is handler
-    monkeypatch.undo()
-    assert q.explore("paxos", proposals=["a", "b"]).ok
+def test_rounds_bound_the_safety_of_ben_or():
+    one, two = (q.explore("benor", nodes=2, proposals=["a", "b"], rounds=k) for k in (1, 2))
+    assert one.ok and two.ok and one.distinct < two.distinct and "up to round 2" in str(two)
 
 
-def test_the_command_prints_it(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]):
-    press_at_the_first_report(monkeypatch)
-    assert main(["explore", "paxos", "a", "b", "--timeouts", "2", "--json"]) == 130
-    said = capsys.readouterr()
-    assert json.loads(said.out)["verdict"] == "unknown" and "quorate: interrupted" in said.err
+@pytest.mark.parametrize(
+    ("error", "says", "fields"),
+    [
+        (q.OptionError, 'must be "decided"', {"eventually": "leader"}),
+        (q.WrongTypeError, 'must be "decided"', {"eventually": True}),
+        (q.UnsupportedError, "eventually cannot be checked for raft", {"protocol": "raft"}),
+        (q.OptionError, "symmetry cannot be used with eventually", {"symmetry": True}),
+        (q.OptionError, "partial_order cannot be used with eventually", {"partial_order": True}),
+        (q.OptionError, "timeouts cannot be bounded with eventually", {"timeouts": 2}),
+        (q.OptionError, "rounds cannot be bounded with eventually", {"rounds": 2}),
+        (q.OptionError, "rounds changes nothing for paxos", {"protocol": "paxos", "rounds": 2}),
+        (q.OptionError, "it tosses no coins", {"protocol": "2pc", "fixed_coins": True}),
+        (q.OptionError, "fixed_coins needs eventually", {"eventually": None, "fixed_coins": True}),
+        (q.WrongTypeError, "must be true or false", {"fixed_coins": 1}),
+    ],
+)
+def test_what_would_hide_a_run_is_refused(error: type[Exception], says: str, fields: dict[str, object]):
+    with pytest.raises(error, match=says):
+        q.explore(**{"protocol": "benor", "proposals": ["a"], **DECIDED, **fields})
 
 
-def test_an_error_of_the_display_ends_the_search(monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(progress.Progress, "update", lambda *_: 1 / 0)
-    with pytest.raises(ZeroDivisionError):
-        q.explore("paxos", **LONG)
+def test_the_command(capsys: pytest.CaptureFixture[str]):
+    assert main(["explore", "3pc", "a", "--crashes", "1", "--eventually", "decided"]) == 0
+    assert main(["explore", "paxos", "a", "b", "--eventually", "decided"]) == 1
+    assert "each time 2 rounds higher" in capsys.readouterr().out

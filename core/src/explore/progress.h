@@ -3,7 +3,7 @@
  * A fair run does these duties in the end (lasso.h):
  *
  *   - A message between two running nodes arrives.
- *   - A timer that stays set fires. A timer that is set anew has not stayed.
+ *   - A timer that stays set fires. A timer that is set again has not stayed.
  *   - A running node receives its proposals.
  *
  * No crash and no restart is owed. Timeouts and rounds have no bound, so no run ends because it has used one up. */
