@@ -17,7 +17,7 @@ static int count_voters(struct net *n) {
     if (!n->spares) return least;
     for (uint16_t i = 1; i <= n->count; i++) {
         if (!n->nodes[i].up) continue;
-        const struct raft_config *c = &net_raft(n, i)->config;
+        const struct configuration *c = &net_raft(n, i)->config;
         int voters = (int)set_count(&c->voters), before = (int)set_count(&c->before);
         if (voters < least) least = voters;
         if (before && before < least) least = before;
@@ -75,7 +75,7 @@ static void act_on_node(struct net *n, uint64_t what) {
 static void follow(struct net *n, uint16_t leader) {
     uint16_t node = (uint16_t)(n->count + 1 + random_below(&n->random, n->places));
     for (uint16_t i = 0; n->nodes[leader].up && i < n->places; i++, node++)
-        if (set_has(&net_raft(n, leader)->config.gone, raft_slot(net_raft(n, leader), node))) break;
+        if (set_has(&net_raft(n, leader)->config.gone, members_place(&net_raft(n, leader)->members, node))) break;
     if (node <= NET_NODES) net_change(n, leader, CHANGE_ADD, node);
 }
 

@@ -38,7 +38,7 @@ static void replace(struct net *n, uint16_t old, uint16_t new) {
     change(n, CHANGE_PROMOTE, new);
 }
 
-static const struct raft_config *config_of(struct net *n, uint16_t node) {
+static const struct configuration *config_of(struct net *n, uint16_t node) {
     return &net_raft(n, node)->config;
 }
 

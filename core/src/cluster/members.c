@@ -61,7 +61,7 @@ uint16_t cluster_members(struct cluster *c, uint16_t *needed) {
     uint16_t nodes = (uint16_t)c->config.options.nodes, members = 0, voters = 0;
     uint16_t overseers = protocol_overseers(c->config.protocol);
     *needed = overseers ? overseers + 1 : quorum_rule_report(&c->config.quorum).read;
-    bool may_change = c->remote && protocol_changes(c->config.protocol);
+    bool may_change = c->remote && protocol_changes_by_hand(c->config.protocol);
     for (uint16_t i = 1; may_change && i <= nodes; i++) {
         const char *part = cluster_part(c, i);
         members = (uint16_t)(members + (*part != 0));

@@ -243,7 +243,7 @@ bool hand_may_change(const struct hand_file *f) {
     const struct protocol *p = protocol_find(f->protocol);
     const struct hand_setting *quorum = hand_setting_named(f, "quorum"), *capture = hand_setting_named(f, "capture");
     bool majority = !quorum || !strcmp(quorum->value, "majority"), captures = capture && *capture->value;
-    return p && protocol_changes(p) && majority && !captures && f->config.node_count < HAND_PLACES;
+    return p && protocol_changes_by_hand(p) && majority && !captures && f->config.node_count < HAND_PLACES;
 }
 
 /* Each option by itself, for its line; whether they fit each other is found when the cluster is made. */

@@ -378,6 +378,7 @@ struct protocol_deployment {
     bool (*grows)(const struct message *m);
     /* Why a node does not take such a change (enum change) now; QRT_OK: it does, as EVENT_CHANGE. NULL: none ever does. */
     qrt_status (*refuses)(const void *state, const struct wish *w, struct error *e);
+    bool successors; /* it knows protocol_config.succession, without which nodes by hand cannot change their members */
     /* What a message proves, seen from its receiver after the step that it caused; false: nothing. So others know better than a member
      * whose folder was exchanged for an older one. NULL: its members cannot tell. */
     bool (*proves)(const void *state, const struct message *m, struct proof *p);
@@ -485,6 +486,9 @@ static inline struct node_list protocol_byzantine(const struct protocol *p) {
 /* Whether people may have its leader or its members changed. */
 static inline bool protocol_changes(const struct protocol *p) {
     return p->deployment && p->deployment->refuses;
+}
+static inline bool protocol_changes_by_hand(const struct protocol *p) {
+    return protocol_changes(p) && p->deployment->successors;
 }
 /* The checkers that judge it with these options, by name. */
 static inline const char *protocol_judged_by(const struct protocol *p, const void *options) {

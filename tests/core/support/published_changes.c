@@ -8,12 +8,12 @@
 #include "support/published.h"
 
 struct changer {
-    struct raft_config config; /* a node's slot is its id */
+    struct configuration config; /* a node's slot is its id */
     bool leaves_itself;
     uint64_t last, next[MEMBERS_MAX]; /* next: of a node that takes part, 0 of any other */
 };
 
-static bool takes_part(const struct raft_config *c, int id) {
+static bool takes_part(const struct configuration *c, int id) {
     return set_has(&c->voters, id) || set_has(&c->before, id) || set_has(&c->learners, id);
 }
 
@@ -24,7 +24,7 @@ static const char *apply(struct changer *c, const char *text) {
         int id = (int)strtoul(text + 1, &end, 10);
         text = end;
         if (!id || what == 'u' || (what == 'r' && !takes_part(&c->config, id))) continue;
-        raft_config_put(&c->config, id, what == 'v' ? CHANGE_PROMOTE : what == 'l' ? CHANGE_ADD : CHANGE_REMOVE);
+        configuration_put(&c->config, id, what == 'v' ? CHANGE_PROMOTE : what == 'l' ? CHANGE_ADD : CHANGE_REMOVE);
         if (!takes_part(&c->config, id))
             c->next[id] = 0;
         else if (!c->next[id])
@@ -34,10 +34,10 @@ static const char *apply(struct changer *c, const char *text) {
 }
 
 static const char *simple(struct changer *c, const char *changes) {
-    struct raft_config before = c->config;
+    struct configuration before = c->config;
     if (!set_is_empty(&before.before)) return "can't apply simple config change in joint config";
     const char *why = apply(c, changes);
-    if (!why && !raft_config_is_near(&before, &c->config))
+    if (!why && !configuration_is_near(&before, &c->config))
         why = "more than one voter changed without entering joint config";
     return why;
 }

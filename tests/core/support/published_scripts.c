@@ -45,7 +45,7 @@ static void add_learners(struct script *s, const struct member_set *learners) {
     for (uint16_t i = 1; i <= s->net->count; i++) {
         net_start(s->net, i);
         struct raft *r = net_raft(s->net, i);
-        struct raft_config c = raft_config_first(r);
+        struct configuration c = configuration_first(&r->members, r->quorum.nodes);
         for (uint16_t id = 1; id <= s->net->count; id++)
             if (set_has(learners, id)) set_add(&c.learners, id - 1);
         raft_config_restored(r, &c);

@@ -14,25 +14,22 @@
  * after a crash; others of one keep to the old leader for an election timeout, while the successor goes on asking. */
 #include "protocol/raft/raft.h"
 
-static qrt_status refuse_successor(const struct raft *r, uint16_t node, struct error *e) {
-    int slot = node ? members_slot(&r->members, node) : -1;
-    if (node && slot < 0) return error_set(e, QRT_ENOTFOUND, "n%u is not a member", node);
-    if (node == r->node) return error_set(e, QRT_EINVAL, "n%u is already the leader", node);
-    if (set_count(&r->config.voters) == 1)
-        return error_set(e, QRT_EINVAL, "n%u is the only voter: no other node can take over", r->node);
-    if (slot >= 0 && !set_has(&r->config.voters, slot))
-        return error_set(e, QRT_EINVAL, "n%u does not vote, and only voters can lead", node);
-    if (r->yields) return error_set(e, QRT_EBUSY, "n%u is already transferring leadership", r->node);
-    if (slot >= 0 && r->peers[slot].full)
-        return error_set(e, QRT_EFULL, "the disk of n%u is full: as the leader it could not accept proposals", node);
-    return QRT_OK;
-}
-
 qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e) {
     const struct raft *r = state;
+    const struct change_leader leader = {.node = r->node,
+                                         .members = &r->members,
+                                         .config = &r->config,
+                                         .quorum = &r->quorum,
+                                         .fresh = r->commit < r->term_start,
+                                         .yields = r->yields,
+                                         .changing = raft_is_changing(r)};
     if (!raft_leads(r)) return error_set(e, QRT_ENOTLEADER, "n%u is not the leader", r->node);
-    return w->what == CHANGE_LEADER ? refuse_successor(r, w->count ? w->nodes[0] : 0, e)
-                                    : raft_refuses_members(r, w, e);
+    if (change_refused(&leader, w, e)) return e->status;
+    uint16_t successor = w->what == CHANGE_LEADER && w->count ? w->nodes[0] : 0;
+    if (successor && r->peers[members_slot(&r->members, successor)].full)
+        return error_set(e, QRT_EFULL, "the disk of n%u is full: as the leader it could not accept proposals",
+                         successor);
+    return QRT_OK;
 }
 
 void raft_hand_on(struct raft *r, uint16_t node) {
@@ -49,7 +46,7 @@ static void hand_over(struct raft *r, uint16_t to) {
     m.as.hand_over.to = to;
     become_follower(r, r->term, 0);
     for (uint16_t i = 0; i < r->members.count; i++) /* all that it says was durable when it was elected */
-        if (i != r->slot && (!r->returns || set_has(&r->heard, i)))
+        if (i != r->slot && (!r->members.returns || set_has(&r->heard, i)))
             outbox_send(r->out, r->members.ids[i], &m, FX_BEFORE_DURABLE, r->term, r->log.last);
 }
 
@@ -63,7 +60,7 @@ void raft_maybe_hand_over(struct raft *r, uint16_t slot) {
 
 void raft_on_hand_over(struct raft *r, const struct message *m) {
     const struct wire_hand_over *q = &m->as.hand_over;
-    bool corrupt = !q->term || q->term > RAFT_NUMBER_MAX || raft_slot(r, q->to) < 0;
+    bool corrupt = !q->term || q->term > RAFT_NUMBER_MAX || members_place(&r->members, q->to) < 0;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
     bool follows = r->role == QRT_ROLE_FOLLOWER || r->role == QRT_ROLE_PRE_CANDIDATE;
     if (q->term != r->term || !follows) return;

@@ -169,11 +169,11 @@ static void on_start(struct raft *r, uint8_t how) {
     r->durable = r->log.last;
     raft_lease_heard(r);
     outbox_note(r->out, QRT_KIND_START, how, r->vote, r->term, r->log.last, r->commit, r->log.last_hash);
-    if (r->config.index) raft_config_show(r);
+    if (r->config.index) configuration_note(&r->config, &r->members, r->out, r->term);
     /* The record that ended a recovery survived, but the crash may have come before the note of it left. */
     if (r->recall_ends && !r->recovering) outbox_note(r->out, QRT_KIND_CAUGHT_UP, 0, 0, r->term, r->log.last, 0, 0);
     r->role = QRT_ROLE_FOLLOWER;
-    if (r->returns && !r->recalled) r->unsaved = true; /* the record tells its node that it is a member */
+    if (r->members.returns && !r->recalled) r->unsaved = true; /* the record tells its node that it is a member */
     if (r->recovering)
         raft_recover_begin(r);
     else {
@@ -260,7 +260,7 @@ static void on_timer(struct raft *r, uint32_t id) {
 /* slot: the sender's; -1 where he has none, and what he says needs none. */
 static bool hears(const struct raft *r, const struct message *m, int *slot) {
     *slot = -1;
-    if (r->succession && members_slot(&r->members, m->from) < 0) return !raft_ignores_stranger(r, m);
+    if (r->members.succession && members_slot(&r->members, m->from) < 0) return !raft_ignores_stranger(r, m);
     *slot = members_sender(&r->members, r->out, m);
     return *slot >= 0 && (__builtin_expect(r->config.index == 0, 1) || !raft_ignores(r, m, *slot));
 }
@@ -329,8 +329,6 @@ static void *raft_create(const struct protocol_config *c) {
     /* A follower must hear several heartbeats within one timeout, whatever the two options say. */
     if (r->options.heartbeat_interval > r->options.election_timeout / 2)
         r->options.heartbeat_interval = r->options.election_timeout / 2;
-    r->succession = c->succession;
-    r->returns = c->returns;
     r->second = c->second;
     r->slot = members_init(&r->members, c);
     raft_config_begin(r);
@@ -351,7 +349,7 @@ static void raft_destroy(void *state) {
     free(r->peers);
     free(r->flights);
     free(r->reads.waiting);
-    free(r->configs);
+    free(r->configs.list);
     free(r);
 }
 
@@ -366,7 +364,7 @@ static void *raft_clone(const void *state) {
     for (size_t i = 0; i < members; i++) raft_snapshot_ref(r->peers[i].transfer);
     r->flights = mem_copy(from->flights, members * (size_t)from->options.max_in_flight * sizeof *from->flights);
     reads_clone(&r->reads, &from->reads);
-    r->configs = mem_copy(from->configs, from->config_capacity * sizeof *from->configs);
+    configurations_clone(&r->configs, &from->configs);
     raft_snapshot_ref(r->snapshot);
     r->incoming.stream = buffer_copy(&from->incoming.stream);
     r->scratch = (struct buffer){0};
@@ -502,6 +500,7 @@ static const struct protocol_deployment deployment = {
     .agreed = "lease",
     .grows = raft_grows,
     .refuses = raft_refuses,
+    .successors = true,
     .proves = raft_proves,
     .pardon = raft_pardon,
 };

@@ -21,6 +21,7 @@
 
 #include "protocol/protocol.h"
 #include "protocol/quorum.h"
+#include "protocol/shared/change.h"
 #include "protocol/shared/log.h"
 #include "protocol/shared/members.h"
 #include "protocol/shared/reads.h"
@@ -30,8 +31,7 @@
 #define RAFT_DATA_MAX (512u * 1024u)        /* the largest proposal: one entry always fits into one frame */
 #define RAFT_NUMBER_MAX (UINT64_C(1) << 56) /* no honest peer's term, index or round comes near */
 #define RAFT_RECORD_HEADER 23u
-#define RAFT_CONFIG_MAX (3 + 3 * MEMBERS_MAX)
-#define RAFT_HEAD_MAX (18 + RAFT_CONFIG_MAX)
+#define RAFT_HEAD_MAX (18 + CONFIGURATION_MAX)
 #define RAFT_SNAPSHOT_MAX (UINT64_C(1) << 31)
 
 /* identifies timers in the trace */
@@ -120,23 +120,6 @@ struct raft_incoming { /* a snapshot on its way in, chunk by chunk */
     struct buffer stream; /* its size is the offset at which the transfer resumes */
 };
 
-struct raft_config { /* who takes part, by slot */
-    uint64_t index;  /* of its entry; 0: the one that the cluster began with */
-    struct member_set voters;
-    struct member_set before; /* joint: a majority of these is needed as well; nobody: it is not */
-    struct member_set learners, gone;
-    uint16_t nodes[MEMBERS_MAX]; /* who has each slot */
-};
-
-struct raft_wish { /* leader: a change that waits until it can be made */
-    uint8_t what;  /* enum change; 0: none */
-    struct member_set who;
-    uint64_t round; /* since which a majority must have answered */
-    uint64_t target, progress;
-    int64_t since; /* when the log ended at target */
-    struct wish asked;
-};
-
 struct raft_end { /* of a log */
     uint64_t term, index;
 };
@@ -165,8 +148,6 @@ struct raft_muster {        /* of a recovering member: muster.c */
 
 struct raft {
     uint16_t node, slot;
-    bool succession; /* see protocol_config: members.ids are those of the configuration in force */
-    bool returns;    /* the same */
     uint64_t bugs;
     struct acts *acts;
     struct raft_options options;
@@ -206,13 +187,12 @@ struct raft {
     uint16_t successor; /* 0: whoever is the first */
     uint64_t yields_round;
 
-    struct raft_config config;   /* in force: the last of configs */
-    struct raft_config *configs; /* ascending; the first was in force at the log's base */
-    size_t config_count, config_capacity;
+    struct configuration config; /* in force: the last of configs */
+    struct configurations configs;
     struct member_set heard; /* whom a leader speaks to */
     bool settling;           /* what follows from the last change is not all done */
     int64_t settled_mono;    /* leader: since when the last change is known to be committed; 0: it is not */
-    struct raft_wish wish;
+    struct waiting_change wish;
 
     uint64_t round,
         round_confirmed; /* of a follower: its last question for a read point, and the last that was answered */
@@ -371,27 +351,12 @@ void raft_on_hand_over(struct raft *r, const struct message *m);
 /* configuration.c */
 enum quorum_result raft_vote(const struct raft *r, const struct member_set *yes, const struct member_set *no);
 bool raft_met(const struct raft *r, enum quorum_phase phase, const struct member_set *who);
-uint64_t raft_reached(const struct raft *r, const uint64_t *values);          /* by a quorum that writes */
-int raft_slot(const struct raft *r, uint16_t node);                           /* of any node; -1: it can have no slot */
-struct raft_config raft_config_first(const struct raft *r);                   /* that the cluster began with */
-uint64_t raft_nodes_of(const struct raft *r, const struct member_set *slots); /* bit i - 1: node i */
-/* The same for statuses and events, which name places where slots are places. */
-static inline uint64_t raft_shown(const struct raft *r, const struct member_set *slots) {
-    return __builtin_expect(r->returns, 0) ? raft_nodes_of(r, slots) : slots->words[0];
-}
+uint64_t raft_reached(const struct raft *r, const uint64_t *values); /* by a quorum that writes */
 void raft_config_begin(struct raft *r);
 void raft_config_anew(struct raft *r); /* an entry that says the same, whoever was a member before it */
-void raft_config_put(struct raft_config *c, int slot, uint8_t what); /* what enum change makes of a node */
-/* So near that every majority of one meets every majority of the other: no joint configuration is needed between them. */
-bool raft_config_is_near(const struct raft_config *a, const struct raft_config *b);
-void raft_config_write(const struct raft *r, const struct raft_config *c, struct writer *w);
-bool raft_config_read(const struct raft *r, struct reader *in, struct raft_config *c);
 void raft_config_appended(struct raft *r, uint64_t index, struct bytes data);
 void raft_config_truncated(struct raft *r); /* the log ends earlier now */
-void raft_config_compacted(struct raft *r); /* and begins later */
-void raft_config_restored(struct raft *r, const struct raft_config *c);
-const struct raft_config *raft_config_at(const struct raft *r, uint64_t index);
-void raft_config_show(struct raft *r);
+void raft_config_restored(struct raft *r, const struct configuration *c);
 void raft_config_led(struct raft *r); /* from now on by this node */
 bool raft_may_stand(const struct raft *r);
 /* Who is gone for good, its removal being committed, neither asks for votes nor deposes by its term. */
@@ -399,9 +364,8 @@ bool raft_ignores(const struct raft *r, const struct message *m, int slot);
 /* The same of one who has no slot, as another has followed in his, or as we have not heard yet that he has it. */
 bool raft_ignores_stranger(const struct raft *r, const struct message *m);
 static inline bool raft_is_changing(const struct raft *r) {
-    return r->yields || r->wish.what || r->config.index > r->commit || !set_is_empty(&r->config.before);
+    return r->yields || r->wish.what || configuration_is_open(&r->config, r->commit);
 }
-qrt_status raft_refuses_members(const struct raft *r, const struct wish *w, struct error *e);
 void raft_change_members(struct raft *r, const struct wish *w);
 void raft_maybe_change(struct raft *r);
 void raft_forget_wish(struct raft *r);

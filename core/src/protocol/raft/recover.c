@@ -50,7 +50,8 @@ static void ask(struct raft *r) {
     struct message m = {.kind = WIRE_RECOVER_REQUEST};
     m.as.recover_request.nonce = r->recover_nonce;
     /* Few of the places that successors may have are taken. Who has come since is heard from when it leads. */
-    members_send(&r->members, r->succession || r->returns ? &r->heard : NULL, r->out, &m, r->term, r->log.last);
+    members_send(&r->members, r->members.succession || r->members.returns ? &r->heard : NULL, r->out, &m, r->term,
+                 r->log.last);
     outbox_timer(r->out, RAFT_TIMER_RECOVER, r->options.heartbeat_interval);
 }
 

@@ -30,7 +30,7 @@ enum { META_RECOVERING = 1, META_TAIL = 11 };
 
 struct head { /* what a stream or a checkpoint's meta begins with */
     uint64_t hash;
-    struct raft_config config;
+    struct configuration config;
     uint32_t size;
 };
 
@@ -41,24 +41,24 @@ static bool head_take(const struct raft *r, struct reader *in, struct head *h) {
     uint64_t index = members == CHANGED ? read_u64(in) : 0;
     bool sound = members > 0 && (index > 0) == (members == CHANGED);
     if (members == CHANGED) {
-        sound = sound && raft_config_read(r, in, &h->config);
+        sound = sound && configuration_read(&h->config, &r->members, in);
     } else {
         if (members > MEMBERS_MAX) in->failed = true;
         for (uint16_t i = 0; i < members && !in->failed; i++) (void)read_u16(in);
-        h->config = raft_config_first(r);
+        h->config = configuration_first(&r->members, r->quorum.nodes);
     }
     h->config.index = index;
     h->size = (uint32_t)(in->at - begin);
     return sound && !in->failed;
 }
 
-static uint32_t head_write(const struct raft *r, uint64_t hash, const struct raft_config *c, uint8_t *out) {
+static uint32_t head_write(const struct raft *r, uint64_t hash, const struct configuration *c, uint8_t *out) {
     struct writer w = writer_of(out, RAFT_HEAD_MAX);
     write_u64(&w, hash);
     if (c->index && !raft_errs(r, RAFT_SNAPSHOT_WITHOUT_CONFIG)) {
         write_u16(&w, CHANGED);
         write_u64(&w, c->index);
-        raft_config_write(r, c, &w);
+        configuration_write(c, &r->members, &w);
     } else {
         write_u16(&w, r->quorum.nodes);
         for (uint16_t i = 0; i < r->quorum.nodes; i++) write_u16(&w, c->nodes[i]);
@@ -137,7 +137,7 @@ static bool checkpoint_is_due(const struct raft *r) {
 static void take_checkpoint(struct raft *r) {
     uint8_t head[RAFT_HEAD_MAX];
     uint64_t hash = log_hash(&r->log, r->applied);
-    uint32_t size = head_write(r, hash, raft_config_at(r, r->applied), head);
+    uint32_t size = head_write(r, hash, configurations_at(&r->configs, r->applied), head);
     r->snapshotting = true;
     add_checkpoint(r, FX_CHECKPOINT, r->applied, log_term(&r->log, r->applied), hash, bytes_of(head, size), NULL);
 }
@@ -164,7 +164,7 @@ static void compact(struct raft *r, uint64_t index) {
     while (to < index && log_knows(&r->log, index) && log_bytes(&r->log, to, index) > most) to++;
     if (to <= r->log.base || !log_knows(&r->log, to)) return;
     log_compact(&r->log, to);
-    raft_config_compacted(r);
+    configurations_compact(&r->configs, r->log.base);
 }
 
 static void reply_chunk(struct raft *r, uint16_t to, uint64_t index, uint64_t offset, uint64_t round, bool done) {
@@ -183,7 +183,7 @@ static void reply_chunk(struct raft *r, uint16_t to, uint64_t index, uint64_t of
 
 /* The log begins anew behind the snapshot, unless it holds the snapshot's last entry: then what follows it
  * stays. */
-static void fit_log(struct raft *r, const struct raft_snapshot *s, const struct raft_config *config) {
+static void fit_log(struct raft *r, const struct raft_snapshot *s, const struct configuration *config) {
     if (log_knows(&r->log, s->index) && log_term(&r->log, s->index) == s->term) {
         log_orphan(&r->log, r->applied + 1, s->index, r->out, r->leader);
         compact(r, s->index);
@@ -201,7 +201,7 @@ static void fit_log(struct raft *r, const struct raft_snapshot *s, const struct 
     if (r->durable < s->index) r->durable = s->index;
 }
 
-static void restored(struct raft *r, const struct raft_snapshot *s, const struct raft_config *config) {
+static void restored(struct raft *r, const struct raft_snapshot *s, const struct configuration *config) {
     fit_log(r, s, config);
     r->restoring = 0;
     r->applied = s->index;
@@ -215,7 +215,7 @@ static void restored(struct raft *r, const struct raft_snapshot *s, const struct
     if (r->recovering) raft_maybe_caught_up(r);
 }
 
-static void recalled(struct raft *r, const struct raft_snapshot *s, const struct raft_config *config) {
+static void recalled(struct raft *r, const struct raft_snapshot *s, const struct configuration *config) {
     log_reset(&r->log, s->index, s->term, s->hash);
     raft_config_restored(r, config);
     r->commit = r->applied = s->index;

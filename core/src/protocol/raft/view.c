@@ -9,9 +9,7 @@ void raft_status(const void *state, struct protocol_status *s) {
     const struct raft *r = state;
     s->role = r->role;
     s->changing = raft_leads(r) && (r->commit < r->term_start || raft_is_changing(r));
-    s->voters = r->config.index ? (uint16_t)set_count(&r->config.voters) : 0;
-    s->voting = raft_shown(r, &r->config.voters);
-    s->learning = raft_shown(r, &r->config.learners);
+    configuration_status(&r->config, &r->members, s);
     s->leader = r->leader;
     s->term = r->term;
     s->first = log_first(&r->log);
@@ -83,23 +81,6 @@ static void inspect_peers(const struct raft *r, inspect_fn *field, void *context
     }
 }
 
-static void inspect_set(const struct raft *r, inspect_fn *field, void *context, const char *name,
-                        const struct member_set *set) {
-    char text[6 * MEMBERS_MAX] = "";
-    size_t used = 0;
-    for (uint16_t i = 0; i < r->members.count; i++)
-        if (set_has(set, i))
-            used += text_format(text + used, sizeof text - used, used ? " %u" : "%u", r->members.ids[i]);
-    field(context, name, text);
-}
-
-static void inspect_members(const struct raft *r, inspect_fn *field, void *context) {
-    inspect_set(r, field, context, "voters", &r->config.voters);
-    inspect_set(r, field, context, "learners", &r->config.learners);
-    inspect_set(r, field, context, "removed", &r->config.gone);
-    view_number(field, context, "members_since", r->config.index);
-}
-
 void raft_inspect(const void *state, inspect_fn *field, void *context) {
     const struct raft *r = state;
     field(context, "role", role_name(r->role));
@@ -113,7 +94,7 @@ void raft_inspect(const void *state, inspect_fn *field, void *context) {
     view_number(field, context, "last", r->log.last);
     view_number(field, context, "snapshot", r->saved);
     view_number(field, context, "pending_reads", r->reads.count);
-    if (r->members.count > r->quorum.nodes) inspect_members(r, field, context);
+    if (r->members.count > r->quorum.nodes) configuration_inspect(&r->config, &r->members, field, context);
     if (r->role == QRT_ROLE_LEADER) inspect_peers(r, field, context);
 }
 
@@ -210,10 +191,10 @@ static uint64_t sum_peers(const struct raft *r) {
 }
 
 static uint64_t sum_config(const struct raft *r) {
-    const struct raft_config *c = &r->config;
+    const struct configuration *c = &r->config;
     uint64_t sum = hash_fold(c->index, (uint64_t)r->wish.what << 1 | r->settling);
     sum = set_fold(set_fold(set_fold(set_fold(sum, &c->voters), &c->before), &c->learners), &c->gone);
-    for (uint16_t i = 0; i < r->members.count && r->succession; i++)
+    for (uint16_t i = 0; i < r->members.count && r->members.succession; i++)
         if (c->nodes[i] > r->members.count) sum = hash_fold(sum, c->nodes[i]);
     return r->wish.what ? set_fold(hash_fold(hash_fold(sum, r->wish.round), r->wish.target), &r->wish.who) : sum;
 }
@@ -290,7 +271,7 @@ bool raft_invariants(const void *state, struct error *e) {
     HOLDS(!r->unsaved);
     HOLDS(r->role == QRT_ROLE_LEADER || (!r->yields && !r->wish.what));
     HOLDS(r->config.index <= r->log.last);
-    HOLDS(r->configs[0].index <= r->log.base);
+    HOLDS(r->configs.list[0].index <= r->log.base);
     HOLDS(r->round_confirmed <= r->round);
     return r->role != QRT_ROLE_LEADER || peer_invariants(r, e);
 }
