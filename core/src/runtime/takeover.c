@@ -17,6 +17,7 @@ struct survey {
     uint64_t roomy;                         /* nodes that run, and whose disk is not full */
     uint64_t suspects[SHARD_NODES_MAX + 1]; /* by node */
     uint8_t held[SHARD_NODES_MAX + 1];      /* replicas, by node */
+    uint8_t led[SHARD_NODES_MAX + 1];       /* shards, by node */
     struct shard shards[SHARDS_MAX + 1];
 };
 
@@ -29,7 +30,7 @@ uint64_t takeover_fingerprint(const struct takeover *t, int64_t now) {
     uint64_t f = hash_fold_all(t->suspected, t->away, t->groups + 1u);
     for (uint16_t i = 1; i <= SHARD_NODES_MAX; i++)
         if (t->suspected & shards_bit(i)) f = hash_fold(f, (uint64_t)(now - t->since[i]));
-    return f;
+    return t->rests > now ? hash_fold(f, (uint64_t)(t->rests - now)) : f;
 }
 
 /* ---- how things are ---- */
@@ -50,6 +51,7 @@ static void survey_shard(struct survey *s, struct shard *g, const struct cluster
     if (!leader) return;
     const struct protocol_status *led = &seen->node[leader].status;
     *g = (struct shard){leader, !led->changing, led->term, led->commit, led->voting, led->learning, 0, 0, 0};
+    s->led[leader]++;
     for (uint16_t i = 1; i <= seen->nodes; i++) {
         const struct node_seen *n = &seen->node[i];
         if (n->up && !n->paused && !n->elsewhere && n->status.role != QRT_ROLE_RECOVERING) g->ready |= shards_bit(i);
@@ -128,14 +130,22 @@ static struct wish next_step(const struct takeover *t, const struct survey *s, c
     return wish_of(CHANGE_ADD, away ? newcomer(s, g) : 0);
 }
 
+/* No shard has anything to do by rules 1 to 3, or may soon have. */
+static bool all_whole(const struct takeover *t, const struct survey *s) {
+    for (uint16_t group = 1; group <= t->groups; group++) {
+        const struct shard *g = &s->shards[group];
+        bool whole = __builtin_popcountll(g->voters) == t->replicas && !(g->voters & ~g->ready) && !g->suspected;
+        if (!g->settled || g->learners || !whole) return false;
+    }
+    return true;
+}
+
 /* Rule 4: the shard in which a move evens out the most. Each move lowers the sum of the squares of `held`, so the moves end. */
 static uint16_t most_uneven(const struct takeover *t, const struct survey *s) {
     uint16_t best = 0;
     int most = 1;
     for (uint16_t group = 1; group <= t->groups; group++) {
         const struct shard *g = &s->shards[group];
-        bool whole = __builtin_popcountll(g->voters) == t->replicas && !(g->voters & ~g->ready) && !g->suspected;
-        if (!g->settled || g->learners || !whole) return 0;
         uint16_t to = newcomer(s, g);
         int gain = to ? s->held[leaver(s, g)] - s->held[to] : 0;
         if (gain <= most) continue;
@@ -143,6 +153,27 @@ static uint16_t most_uneven(const struct takeover *t, const struct survey *s) {
         best = group;
     }
     return best;
+}
+
+/* Rule 5, which ends as rule 4 does. A successor must be trusted by all voters, and have room. */
+static void spread_leaders(struct takeover *t, const struct survey *s, int64_t now, const struct mender_means *means,
+                           void *context) {
+    uint16_t best = 0, successor = 0;
+    int most = 1;
+    for (uint16_t group = 1; group <= t->groups; group++) {
+        const struct shard *g = &s->shards[group];
+        for (uint64_t left = g->voters & s->roomy & ~g->doubted; left; left &= left - 1) {
+            int gain = s->led[g->leader] - s->led[first_of(left)];
+            if (gain <= most) continue;
+            most = gain;
+            best = group;
+            successor = first_of(left);
+        }
+    }
+    if (!best) return;
+    struct wish w = wish_of(CHANGE_LEADER, successor);
+    t->rests = now + t->after;
+    means->change(context, s->shards[best].leader, best, &w);
 }
 
 static void tell_replaced(const struct survey *s, uint16_t group, uint64_t gone, const struct mender_means *means,
@@ -164,7 +195,8 @@ void takeover_look(struct takeover *t, int64_t now, const struct cluster_seen *s
     struct survey s = {0};
     survey(&s, seen, means, context);
     uint64_t late = overdue(t, &s, now);
-    uint16_t uneven = most_uneven(t, &s);
+    bool whole = all_whole(t, &s);
+    uint16_t uneven = whole ? most_uneven(t, &s) : 0;
     for (uint16_t group = 1; group <= t->groups; group++) {
         const struct shard *g = &s.shards[group];
         if (!g->settled) continue;
@@ -176,4 +208,5 @@ void takeover_look(struct takeover *t, int64_t now, const struct cluster_seen *s
         if (w.what == CHANGE_ADD) s.held[w.nodes[0]]++; /* the next shard takes another node */
         means->change(context, g->leader, group, &w);
     }
+    if (whole && !uneven && now >= t->rests) spread_leaders(t, &s, now, means, context);
 }

@@ -47,7 +47,7 @@ void multi_replicate(struct multi *p, uint16_t slot) {
 
 static void replicate_all(struct multi *p) {
     for (uint16_t i = 0; i < p->members.count; i++)
-        if (i != p->slot) multi_replicate(p, i);
+        if (i != p->slot && set_has(&p->present, i)) multi_replicate(p, i);
 }
 
 void multi_replicate_soon(struct multi *p) {
@@ -66,7 +66,14 @@ void multi_on_gather_timer(struct multi *p) {
 
 void multi_send_round(struct multi *p) {
     for (uint16_t i = 0; i < p->members.count; i++)
-        if (i != p->slot) send_accept(p, i, p->peers[i].next - 1);
+        if (i != p->slot && set_has(&p->present, i)) send_accept(p, i, p->peers[i].next - 1);
+}
+
+void multi_meet(struct multi *p, uint16_t slot) {
+    struct multi_peer *peer = &p->peers[slot];
+    peer->match = peer->counted = peer->round = peer->recover_nonce = 0;
+    peer->next = p->log.last + 1;
+    peer->from = p->log.last;
 }
 
 /* The ballot's first entry: once it is chosen, so is all that was taken over. */
@@ -74,12 +81,7 @@ void multi_lead(struct multi *p) {
     p->leader = p->node;
     p->start = p->log.last + 1;
     p->round = p->round_confirmed = 0;
-    for (uint16_t i = 0; i < p->members.count; i++) {
-        struct multi_peer *peer = &p->peers[i];
-        peer->match = peer->counted = peer->round = peer->recover_nonce = 0;
-        peer->next = p->start;
-        peer->from = p->log.last;
-    }
+    for (uint16_t i = 0; i < p->members.count; i++) multi_meet(p, i);
     multi_set_role(p, QRT_ROLE_LEADER);
     multi_append(p, ENTRY_NOOP, 0, 0, (struct bytes){0}, 0);
     replicate_all(p);
@@ -90,7 +92,7 @@ void multi_choose(struct multi *p) {
     uint64_t accepted[MEMBERS_MAX];
     p->peers[p->slot].counted = p->durable;
     for (uint16_t i = 0; i < p->members.count; i++) accepted[i] = p->peers[i].counted;
-    uint64_t index = quorum_rule_reached(&p->quorum, QUORUM_WRITE, accepted);
+    uint64_t index = multi_reached(p, accepted);
     if (index >= p->start) multi_commit(p, index, 1);
 }
 
@@ -133,6 +135,8 @@ void multi_take_entries(struct multi *p, uint64_t previous, uint32_t count, stru
         if (!first) first = index;
         log_append(&p->log, raw, 0);
         outbox_note(p->out, QRT_KIND_APPEND, 0, 0, ballot, index, 0, p->log.last_hash);
+        struct entry entry = entry_view(raw.data);
+        if (__builtin_expect(entry.kind == ENTRY_CONFIG, 0)) multi_config_appended(p, index, entry.data);
     }
     if (first) multi_persist(p, first);
 }

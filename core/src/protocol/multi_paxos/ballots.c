@@ -37,7 +37,8 @@ void become_acceptor(struct multi *p, uint64_t ballot) {
     uint8_t was = p->role;
     if (ballot > p->promised) multi_set_ballot(p, ballot);
     p->leader = 0;
-    p->taking = false;
+    p->taking = p->yields = false;
+    p->wish.what = 0;
     if (was == QRT_ROLE_FOLLOWER || was == QRT_ROLE_RECOVERING) return;
     multi_set_role(p, QRT_ROLE_FOLLOWER);
     silence_begin(&p->silence, p->now);
@@ -63,7 +64,7 @@ static bool is_served(const struct multi *p) {
 }
 
 static bool may_begin(const struct multi *p) {
-    if (p->learns || p->restoring || is_served(p) || !reaches_quorum(p)) return false;
+    if (p->learns || p->restoring || is_served(p) || !multi_may_lead(p) || !reaches_quorum(p)) return false;
     for (int i = 0; i < p->members.count; i++)
         if (i != p->slot && p->peers[i].served && is_heard(p, i)) return false;
     return true;
@@ -71,8 +72,10 @@ static bool may_begin(const struct multi *p) {
 
 static void send_heartbeats(struct multi *p) {
     struct member_set heard = {0};
-    for (int i = 0; i < p->members.count && !p->learns; i++)
+    for (int i = 0; i < p->members.count; i++)
         if (i != p->slot && is_heard(p, i)) set_add(&heard, i);
+    struct member_set audience = multi_audience(p, &heard);
+    if (p->learns) heard = (struct member_set){0}; /* nobody shall count on it */
     struct message m = {.kind = WIRE_MULTI_HEARTBEAT};
     struct wire_multi_heartbeat *h = &m.as.multi_heartbeat;
     h->ballot = p->promised;
@@ -83,7 +86,8 @@ static void send_heartbeats(struct multi *p) {
     h->heard_high = heard.words[1];
     h->state = (uint8_t)((is_served(p) ? MULTI_SERVED : 0) | (multi_leads(p) ? MULTI_LEADS : 0));
     for (uint16_t i = 0; i < p->members.count; i++)
-        if (i != p->slot) outbox_send(p->out, p->members.ids[i], &m, FX_BEFORE_DURABLE, p->promised, h->accepted);
+        if (i != p->slot && set_has(&audience, i))
+            outbox_send(p->out, p->members.ids[i], &m, FX_BEFORE_DURABLE, p->promised, h->accepted);
 }
 
 void multi_begin_clock(struct multi *p) {
@@ -104,7 +108,7 @@ void multi_on_heartbeat_timer(struct multi *p) {
     p->asked = false;
     if (p->learns) multi_ask_recovery(p);
     if (multi_leads(p)) {
-        if (p->reads.count) multi_send_round(p);
+        if (p->reads.count || p->wish.what || p->yields) multi_send_round(p);
     } else if (waited_enough(p) && may_begin(p)) {
         multi_begin_ballot(p);
     } else if (p->role == QRT_ROLE_CANDIDATE) {
@@ -166,7 +170,7 @@ void multi_on_refuse(struct multi *p, const struct message *m) {
     bool led = multi_leads(p), began = led || p->role == QRT_ROLE_CANDIDATE;
     if (a->ballot != p->promised || !began) return;
     become_acceptor(p, p->promised);
-    if (led && !a->served && reaches_quorum(p)) multi_begin_ballot(p);
+    if (led && !a->served && multi_may_lead(p) && reaches_quorum(p)) multi_begin_ballot(p);
 }
 
 bool multi_follow(struct multi *p, uint64_t ballot, const struct message *m) {

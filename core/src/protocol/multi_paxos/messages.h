@@ -2,6 +2,10 @@
 #pragma once
 
 /* clang-format off */
+#define MULTI_SNAPSHOT_FIELDS \
+    F(uint64_t, ballot) F(uint64_t, index) F(uint64_t, index_ballot) F(uint64_t, hash) F(uint64_t, total) \
+    F(uint64_t, checksum) F(uint64_t, offset) B(data)
+
 #define MULTI_PAXOS_MESSAGES(M) \
     /* To all, all the time. ballot: the highest that the sender has promised. accepted: what it has accepted in that ballot,
      * durably. heard: from which members it has heard lately, bit = slot. state: MULTI_SERVED, MULTI_LEADS. */ \
@@ -31,14 +35,16 @@
     M(77, multi_log, MULTI_LOG, "log", \
       F(uint64_t, ballot) F(uint64_t, previous) F(uint64_t, previous_ballot) F(uint32_t, count) B(entries)) \
     /* A part of a snapshot up to index, where the log begins later; hash: the prefix hash there, checksum: of the whole. */ \
-    M(78, multi_snapshot, MULTI_SNAPSHOT, "snapshot", \
-      F(uint64_t, ballot) F(uint64_t, index) F(uint64_t, index_ballot) F(uint64_t, hash) F(uint64_t, total) \
-      F(uint64_t, checksum) F(uint64_t, offset) B(data)) \
+    M(78, multi_snapshot, MULTI_SNAPSHOT, "snapshot", MULTI_SNAPSHOT_FIELDS) \
     /* Wants the next part of it. */ \
     M(79, multi_fetch, MULTI_FETCH, "fetch", \
       F(uint64_t, ballot) F(uint64_t, index) F(uint64_t, checksum) F(uint64_t, offset)) \
     /* A member that has lost its disk asks how far it must catch up; the leader answers with the index of an entry that it
      * added after the question. */ \
     M(80, multi_recover, MULTI_RECOVER, "recover", F(uint64_t, ballot) F(uint64_t, nonce)) \
-    M(81, multi_fresh, MULTI_FRESH, "fresh", F(uint64_t, ballot) F(uint64_t, nonce) F(uint64_t, index))
+    M(81, multi_fresh, MULTI_FRESH, "fresh", F(uint64_t, ballot) F(uint64_t, nonce) F(uint64_t, index)) \
+    /* From the node that led this ballot until now: the receiver shall begin a ballot at once. */ \
+    M(122, multi_hand_over, MULTI_HAND_OVER, "hand over", F(uint64_t, ballot)) \
+    /* As a snapshot, where members have changed: its bytes begin with them (snapshot.c). */ \
+    M(123, multi_snapshot_members, MULTI_SNAPSHOT_MEMBERS, "snapshot", MULTI_SNAPSHOT_FIELDS)
 /* clang-format on */

@@ -54,6 +54,14 @@ void multi_recall(struct multi *p, uint64_t promised, bool learns, uint64_t life
     p->life = life;
 }
 
+/* The log was replaced from `first` on. */
+static void recall_configs(struct multi *p, uint64_t first) {
+    struct entry e;
+    if (configurations_truncate(&p->configs, first - 1)) multi_use_config(p);
+    for (uint64_t i = first; log_entry(&p->log, i, &e); i++)
+        if (e.kind == ENTRY_CONFIG) multi_config_appended(p, i, e.data);
+}
+
 static void on_record(struct multi *p, struct bytes data) {
     struct reader in = reader_of(data);
     uint64_t promised = read_u64(&in);
@@ -68,7 +76,10 @@ static void on_record(struct multi *p, struct bytes data) {
         return;
     }
     multi_recall(p, promised, learns, life);
-    if (!log_replay(&p->log, first, count, entries)) p->gap = true;
+    if (log_replay(&p->log, first, count, entries))
+        recall_configs(p, first > p->log.base ? first : p->log.base + 1);
+    else
+        p->gap = true;
 }
 
 static bool multi_pardon(void *state, struct outbox *out) {
@@ -88,6 +99,7 @@ void multi_truncate(struct multi *p, uint64_t from) {
     log_orphan(&p->log, from > p->applied ? from : p->applied + 1, p->log.last, p->out, p->leader);
     outbox_note(p->out, QRT_KIND_TRUNCATE, 0, 0, p->promised, from, 0, 0);
     log_truncate(&p->log, from);
+    if (configurations_truncate(&p->configs, p->log.last)) multi_use_config(p);
     multi_cut_pending(p, p->log.last);
     if (p->commit > p->log.last) p->commit = p->log.last;
     p->unsaved = true;
@@ -98,6 +110,7 @@ void multi_append(struct multi *p, uint8_t kind, uint64_t session, uint64_t sequ
     struct entry e = {.term = p->promised, .kind = kind, .session = session, .sequence = sequence, .data = data};
     log_append(&p->log, entry_write(&e, &p->scratch), token);
     outbox_note(p->out, QRT_KIND_APPEND, 0, 0, p->promised, p->log.last, 0, p->log.last_hash);
+    if (__builtin_expect(kind == ENTRY_CONFIG, 0)) multi_config_appended(p, p->log.last, data);
     multi_persist(p, p->log.last);
 }
 
@@ -126,6 +139,8 @@ static void on_start(struct multi *p, uint8_t how) {
     p->durable = p->log.last;
     p->seen = p->promised;
     outbox_note(p->out, QRT_KIND_START, how, to, p->promised, p->log.last, p->commit, p->log.last_hash);
+    if (p->config.index) configuration_note(&p->config, &p->members, p->out, p->promised);
+    if (p->members.returns && !p->promised) p->unsaved = true; /* the record tells its node that it is a member */
     if (lost) {
         p->learns = p->unsaved = true;
         p->life = multi_draw_nonce(p);
@@ -145,14 +160,14 @@ static void on_propose(struct multi *p, const struct event *e) {
     struct bytes data = e->as.propose.data;
     uint64_t token = e->as.propose.token;
     qrt_status refused = QRT_OK;
-    if (!multi_leads(p))
+    if (!multi_leads(p) || p->yields)
         refused = QRT_ENOTLEADER;
     else if (data.size > MULTI_DATA_MAX)
         refused = QRT_ETOOLARGE;
     else if (multi_is_full(p))
         refused = QRT_EFULL;
     if (refused) {
-        outbox_reply(p->out, token, refused, p->leader);
+        outbox_reply(p->out, token, refused, p->yields ? p->successor : p->leader);
         return;
     }
     multi_append(p, e->as.propose.kind, e->as.propose.session, e->as.propose.sequence, data, token);
@@ -187,10 +202,12 @@ static void on_message(struct multi *p, const struct message *m) {
     case WIRE_MULTI_REFUSE: multi_on_refuse(p, m); break;
     case WIRE_MULTI_ASK: multi_on_ask(p, m, slot); break;
     case WIRE_MULTI_LOG: multi_on_log(p, m, slot); break;
-    case WIRE_MULTI_SNAPSHOT: multi_on_snapshot(p, m); break;
+    case WIRE_MULTI_SNAPSHOT:
+    case WIRE_MULTI_SNAPSHOT_MEMBERS: multi_on_snapshot(p, m); break;
     case WIRE_MULTI_FETCH: multi_on_fetch(p, m, slot); break;
     case WIRE_MULTI_RECOVER: multi_on_recover(p, m, slot); break;
     case WIRE_MULTI_FRESH: multi_on_fresh(p, m); break;
+    case WIRE_MULTI_HAND_OVER: multi_on_hand_over(p, m, slot); break;
     default: outbox_reject(p->out, m, QRT_DROP_FOREIGN); break;
     }
 }
@@ -198,6 +215,8 @@ static void on_message(struct multi *p, const struct message *m) {
 static void on_timer(struct multi *p, uint32_t id) {
     if (id == MULTI_TIMER_HEARTBEAT) multi_on_heartbeat_timer(p);
     if (id == MULTI_TIMER_GATHER) multi_on_gather_timer(p);
+    if (id == MULTI_TIMER_HAND_OVER) p->yields = false;
+    if (id == MULTI_TIMER_CHANGE) multi_on_change_timer(p);
     if (id != MULTI_TIMER_CHECKPOINT) return;
     p->timed = false;
     multi_want_checkpoint(p);
@@ -217,10 +236,11 @@ static void multi_step(void *state, const struct event *e, struct outbox *out) {
     case EVENT_RECORD: on_record(p, e->as.record.data); break;
     case EVENT_START: on_start(p, e->as.start.how); break;
     case EVENT_OPINION: multi_on_opinion(p, e->as.opinion.peer, e->as.opinion.suspected); break;
-    case EVENT_CHANGE: multi_want_checkpoint(p); break; /* it takes no other */
+    case EVENT_CHANGE: multi_on_change(p, e->as.change); break;
     case EVENT_LOCAL:
     case EVENT_ROOM: break;
     }
+    if (__builtin_expect(p->config.index || p->wish.what || p->yields, 0) && multi_leads(p)) multi_settle(p);
     if (__builtin_expect(p->unsaved, 0)) multi_save(p);
     p->out = NULL;
 }
@@ -235,7 +255,8 @@ static bool holds_values(struct bytes entries, uint32_t count) {
 }
 
 static bool multi_grows(const struct message *m) {
-    if (m->kind == WIRE_MULTI_SNAPSHOT) return m->as.multi_snapshot.data.size > 0;
+    if (m->kind == WIRE_MULTI_SNAPSHOT || m->kind == WIRE_MULTI_SNAPSHOT_MEMBERS)
+        return m->as.multi_snapshot.data.size > 0;
     if (m->kind == WIRE_MULTI_LOG) return holds_values(m->as.multi_log.entries, m->as.multi_log.count);
     return m->kind == WIRE_MULTI_ACCEPT && holds_values(m->as.multi_accept.entries, m->as.multi_accept.count);
 }
@@ -253,8 +274,12 @@ static void *multi_create(const struct protocol_config *c) {
     /* Several heartbeats must fit into one timeout, whatever the two options say. */
     if (p->options.heartbeat_interval > p->options.election_timeout / 2)
         p->options.heartbeat_interval = p->options.election_timeout / 2;
-    p->quorum = quorum_rule_or_majority(c->quorum, c->member_count);
+    p->quorum = quorum_rule_or_majority(c->quorum, (uint32_t)c->member_count - c->spares);
     p->slot = members_init(&p->members, c);
+    p->owners = c->spares ? MULTI_OWNERS : c->member_count;
+    p->config = configuration_first(&p->members, p->quorum.nodes);
+    configurations_reset(&p->configs, &p->config);
+    multi_use_config(p);
     p->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);
     p->peers = mem_zero(c->member_count, sizeof *p->peers);
     for (uint16_t i = 0; i < c->member_count; i++) p->peers[i].heard_mono = INT64_MIN / 2;
@@ -265,7 +290,9 @@ static void multi_destroy(void *state) {
     struct multi *p = state;
     multi_drop_sent(p);
     log_free(&p->log);
+    blob_unref(&p->head);
     blob_unref(&p->blob);
+    free(p->configs.list);
     buffer_free(&p->stream);
     buffer_free(&p->scratch);
     free(p->pending.ring);
@@ -281,8 +308,13 @@ static void *multi_clone(const void *state) {
     log_clone(&p->log, &from->log);
     records_clone(&p->pending, &from->pending);
     p->peers = mem_copy(from->peers, from->members.count * sizeof *from->peers);
-    for (uint16_t i = 0; i < p->members.count; i++) blob_ref(p->peers[i].blob);
+    for (uint16_t i = 0; i < p->members.count; i++) {
+        blob_ref(p->peers[i].head);
+        blob_ref(p->peers[i].blob);
+    }
+    configurations_clone(&p->configs, &from->configs);
     reads_clone(&p->reads, &from->reads);
+    p->head = blob_ref(from->head);
     p->blob = blob_ref(from->blob);
     p->stream = buffer_copy(&from->stream);
     p->scratch = (struct buffer){0};
@@ -344,6 +376,11 @@ static const struct bug bugs[] = {
         "linearizability", "d-engine#381"},
     [MULTI_AMNESIA_VOTES] = {"amnesia-votes", "a member with a wiped or damaged disk votes as if nothing were lost",
         "durability", "tapir#15"},
+    [MULTI_PROMISES_OF_OLD_MEMBERS] = {"promises-of-old-members",
+        "a new leader finds other members in phase 1, and leads without their promises", "leader-completeness",
+        "Paxos made simple, section 3", .changes = true},
+    [MULTI_SNAPSHOT_WITHOUT_CONFIG] = {"snapshot-without-config", "a snapshot does not contain the membership",
+        "state-machine-safety", "canonical/raft#250", .changes = true},
     CACHE_BUGS,
     {0},
 };
@@ -370,6 +407,7 @@ static const struct protocol_log entries = {
 
 static const struct protocol_deployment deployment = {
     .grows = multi_grows,
+    .refuses = multi_refuses,
     .proves = multi_proves,
     .pardon = multi_pardon,
 };

@@ -8,6 +8,7 @@
  *   snapshot.c        checkpoints, compaction, snapshots for those who lack what is compacted
  *   read.c            reads that a quorum confirms
  *   recover.c         a member whose disk was wiped or damaged
+ *   members.c         members that come and go; a leader that hands over                        (Ongaro 2014, 4)
  *   view.c            status, inspect, fingerprint, invariants
  *
  * One Paxos value is a whole log. What a leader asks to accept in its ballot only ever grows at the end, so that of two logs
@@ -24,11 +25,12 @@
  *  4. A node whose disk was wiped, or found damaged, only learns until it has caught up: it neither promises nor counts nor
  *     leads.
  *
- * Nothing holds an absolute time but contact_mono, silence.since, heard_mono and now, which fingerprints leave out. */
+ * Nothing holds an absolute time but contact_mono, silence.since, heard_mono, wish.since and now, which fingerprints leave out. */
 #pragma once
 
 #include "protocol/protocol.h"
 #include "protocol/quorum_rules.h"
+#include "protocol/shared/change.h"
 #include "protocol/shared/log.h"
 #include "protocol/shared/members.h"
 #include "protocol/shared/reads.h"
@@ -38,12 +40,15 @@
 #define MULTI_DATA_MAX (512u * 1024u)        /* the largest proposal: one entry always fits into one frame */
 #define MULTI_NUMBER_MAX (UINT64_C(1) << 56) /* no honest peer's ballot, index or round comes near */
 #define MULTI_SNAPSHOT_MAX (UINT64_C(1) << 31)
+#define MULTI_OWNERS 64 /* of ballots, where there are spares: a cluster may be opened again with more of them */
 
 /* identifies timers in the trace */
 enum multi_timer {
     MULTI_TIMER_HEARTBEAT = 1, /* of every node: all that waits for a time looks at its clock then */
     MULTI_TIMER_GATHER = 2,    /* at once, but behind all that has arrived: what was proposed leaves together */
     MULTI_TIMER_CHECKPOINT = 3,
+    MULTI_TIMER_HAND_OVER = 4,
+    MULTI_TIMER_CHANGE = 5,
 };
 
 /* positions in the list of multi_paxos.c */
@@ -55,6 +60,8 @@ enum multi_bug {
     MULTI_COMMIT_UNCAPPED = 4,
     MULTI_READ_BEFORE_CONFIRM = 5,
     MULTI_AMNESIA_VOTES = 6,
+    MULTI_PROMISES_OF_OLD_MEMBERS = 7,
+    MULTI_SNAPSHOT_WITHOUT_CONFIG = 8,
 };
 
 /* multi_heartbeat.state */
@@ -69,7 +76,8 @@ struct multi_options {
 
 struct multi_snapshot { /* of the machine, up to index */
     uint64_t index, ballot, hash;
-    uint64_t total, checksum;
+    uint64_t total, checksum; /* of the head, followed by the machine's bytes */
+    bool headed;              /* members have changed: snapshot.c */
 };
 
 struct multi_peer {
@@ -78,7 +86,8 @@ struct multi_peer {
     bool served;                /* and it had a leader at work */
     uint64_t life;              /* as it promised us our ballot */
     struct multi_snapshot sent; /* is on its way to it, though newer ones are taken meanwhile; index 0: none */
-    struct blob *blob;          /* its bytes */
+    struct blob *head, *blob;   /* its bytes */
+    uint64_t fetched;           /* how many of them it had when it asked last */
     /* while we lead */
     uint64_t recover_nonce, recover_index; /* which question of it the entry at recover_index answers */
     uint64_t match;                        /* it has accepted up to here, durably */
@@ -94,6 +103,7 @@ struct multi_place { /* the end of a log: ordered by ballot, then by index */
 
 struct multi {
     uint16_t node, slot;
+    uint16_t owners; /* so many slots have ballots in turn */
     struct members members;
     uint64_t bugs;
     struct acts *acts;
@@ -120,6 +130,10 @@ struct multi {
     struct silence silence; /* without a leader for so long, we begin a ballot */
     struct multi_peer *peers;
 
+    struct configuration config; /* in force: the last of configs */
+    struct configurations configs;
+    struct member_set present; /* its voters and learners */
+
     /* phase 1 */
     uint64_t pass;
     struct member_set answered; /* in this pass */
@@ -141,9 +155,13 @@ struct multi {
     bool second;            /* as of struct protocol_config */
     uint64_t round, round_confirmed;
     struct reads reads;
+    struct waiting_change wish;
+    bool yields;        /* it takes no proposals, and hands over to a voter that answers this round and has all */
+    uint16_t successor; /* 0: the first that does */
+    uint64_t yields_round;
 
     struct multi_snapshot snapshot; /* the newest durable checkpoint */
-    struct blob *blob;              /* its bytes */
+    struct blob *head, *blob;       /* its bytes */
     bool snapshotting;              /* FX_CHECKPOINT is under way */
     bool timed;                     /* the next is due by the clock */
     uint64_t wanted;                /* somebody wants one up to there at least, however little it adds */
@@ -168,10 +186,15 @@ static inline bool multi_leads(const struct multi *p) {
 }
 /* Ballots 1..n are those of the members in turn, and so on: each has numbers of its own. */
 static inline uint16_t multi_owner(const struct multi *p, uint64_t ballot) {
-    return (uint16_t)((ballot - 1) % p->members.count);
+    return (uint16_t)((ballot - 1) % p->owners);
 }
 static inline bool multi_met(const struct multi *p, enum quorum_phase phase, const struct member_set *who) {
-    return quorum_rule_met(&p->quorum, phase, who->words);
+    return p->config.index ? configuration_met(&p->config, who) : quorum_rule_met(&p->quorum, phase, who->words);
+}
+/* The largest of the values, by slot, that a quorum of acceptors has reached. */
+static inline uint64_t multi_reached(const struct multi *p, const uint64_t *values) {
+    if (__builtin_expect(p->config.index != 0, 0)) return configuration_reached(&p->config, values);
+    return quorum_rule_reached(&p->quorum, QUORUM_WRITE, values);
 }
 static inline struct multi_place multi_end(const struct multi *p) {
     return (struct multi_place){p->log.last_term, p->log.last};
@@ -216,6 +239,8 @@ void multi_taken(struct multi *p, uint64_t index); /* of the log to take over we
 
 /* accept.c */
 void multi_lead(struct multi *p);
+void multi_meet(struct multi *p,
+                uint16_t slot); /* the leader knows nothing of its log: it sends the next entry, and is asked */
 void multi_replicate(struct multi *p, uint16_t slot);
 void multi_replicate_soon(struct multi *p); /* at the end of the burst, where the runtime has bursts */
 void multi_on_gather_timer(struct multi *p);
@@ -249,6 +274,8 @@ void multi_fetch(struct multi *p); /* the next part of the one that is on its wa
 /* read.c */
 void multi_on_read(struct multi *p, uint64_t token);
 void multi_serve_reads(struct multi *p);
+void multi_advance_round(struct multi *p);
+uint64_t multi_call_roll(struct multi *p); /* begins a round, and returns it: a node that echoes it is there now */
 void multi_on_round(struct multi *p, int slot, uint64_t round);
 
 /* recover.c */
@@ -257,6 +284,18 @@ void multi_ask_recovery(struct multi *p);
 void multi_on_recover(struct multi *p, const struct message *m, int slot);
 void multi_on_fresh(struct multi *p, const struct message *m);
 void multi_maybe_caught_up(struct multi *p);
+
+/* members.c */
+void multi_use_config(struct multi *p); /* the last of configs is another one */
+void multi_config_appended(struct multi *p, uint64_t index, struct bytes data);
+bool multi_may_lead(const struct multi *p);
+struct member_set multi_audience(const struct multi *p, const struct member_set *heard); /* of its heartbeats */
+bool multi_is_changing(const struct multi *p);
+qrt_status multi_refuses(const void *state, const struct wish *w, struct error *e);
+void multi_on_change(struct multi *p, const struct wish *w);
+void multi_on_change_timer(struct multi *p);
+void multi_settle(struct multi *p); /* after each step of a leader whose members have changed, or that has a wish */
+void multi_on_hand_over(struct multi *p, const struct message *m, int slot);
 
 /* view.c: the interface's read-only half */
 void multi_status(const void *state, struct protocol_status *status);

@@ -24,13 +24,14 @@ void multi_ask_again(struct multi *p) {
     }
     struct message m = {.kind = WIRE_MULTI_PREPARE, .as.multi_prepare = {.ballot = p->promised, .pass = p->pass}};
     for (uint16_t i = 0; i < p->members.count; i++)
-        if (i != p->slot && !set_has(&p->answered, i) && (!p->confirming || set_has(&p->first, i)))
+        if (i != p->slot && !set_has(&p->answered, i) &&
+            (p->confirming ? set_has(&p->first, i) : configuration_votes(&p->config, i)))
             outbox_send(p->out, p->members.ids[i], &m, 0, p->promised, p->log.last);
 }
 
 /* The least ballot of ours above all that we heard of. */
 static uint64_t next_ballot(const struct multi *p) {
-    uint64_t n = p->members.count, highest = p->seen > p->promised ? p->seen : p->promised;
+    uint64_t n = p->owners, highest = p->seen > p->promised ? p->seen : p->promised;
     uint64_t ballot = highest / n * n + p->slot + 1;
     return ballot > highest ? ballot : ballot + n;
 }
@@ -81,6 +82,17 @@ void multi_on_prepare(struct multi *p, const struct message *m, int slot) {
     answer(p, m, accepted, multi_errs(p, MULTI_PROMISE_BEFORE_SYNC) ? FX_BEFORE_DURABLE : 0);
 }
 
+/* The log that we took over has other voters. They promise too, and one of them may have a still better log. */
+static void ask_new_voters(struct multi *p) {
+    p->answered = (struct member_set){0};
+    set_add(&p->answered, p->slot); /* our own promise was durable before anybody was asked */
+    p->confirming = false;
+    p->pass = multi_draw_nonce(p);
+    p->best = multi_end(p);
+    p->source = p->slot;
+    multi_ask_again(p);
+}
+
 /* We hold the log to take over up to `index`. What may stand behind its end was never chosen. */
 void multi_taken(struct multi *p, uint64_t index) {
     if (index < p->best.index) {
@@ -89,7 +101,12 @@ void multi_taken(struct multi *p, uint64_t index) {
     }
     if (p->log.last > index) multi_truncate(p, index + 1);
     p->taking = false;
-    multi_lead(p);
+    if (!multi_may_lead(p))
+        become_acceptor(p, p->promised);
+    else if (multi_met(p, QUORUM_READ, &p->answered) || multi_errs(p, MULTI_PROMISES_OF_OLD_MEMBERS))
+        multi_lead(p);
+    else
+        ask_new_voters(p);
 }
 
 static void confirm(struct multi *p) {

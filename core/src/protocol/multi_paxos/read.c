@@ -18,21 +18,30 @@ void multi_serve_reads(struct multi *p) {
     reads_serve(&p->reads, p->out, p->round_confirmed, p->applied, p->promised);
 }
 
-static void advance_round(struct multi *p) {
+void multi_advance_round(struct multi *p) {
     uint64_t echoed[MEMBERS_MAX];
-    p->peers[p->slot].round = p->round;
-    for (uint16_t i = 0; i < p->members.count; i++) echoed[i] = p->peers[i].round;
-    uint64_t confirmed = quorum_rule_reached(&p->quorum, QUORUM_WRITE, echoed);
-    if (confirmed <= p->round_confirmed) return;
-    p->round_confirmed = confirmed;
-    multi_serve_reads(p);
-    if (confirmed == p->round && reads_want_more(&p->reads, p->round)) begin_round(p);
+    for (;;) { /* the only voter confirms the next round at once */
+        p->peers[p->slot].round = p->round;
+        for (uint16_t i = 0; i < p->members.count; i++) echoed[i] = p->peers[i].round;
+        uint64_t confirmed = multi_reached(p, echoed);
+        if (confirmed <= p->round_confirmed) return;
+        p->round_confirmed = confirmed;
+        multi_serve_reads(p);
+        if (confirmed != p->round || !reads_want_more(&p->reads, p->round)) return;
+        begin_round(p);
+    }
+}
+
+uint64_t multi_call_roll(struct multi *p) {
+    begin_round(p);
+    multi_advance_round(p);
+    return p->round;
 }
 
 void multi_on_round(struct multi *p, int slot, uint64_t round) {
     if (round <= p->peers[slot].round) return;
     p->peers[slot].round = round;
-    advance_round(p);
+    multi_advance_round(p);
 }
 
 void multi_on_read(struct multi *p, uint64_t token) {
@@ -51,5 +60,5 @@ void multi_on_read(struct multi *p, uint64_t token) {
     uint64_t index = p->commit > p->start ? p->commit : p->start;
     reads_add(&p->reads, token, p->round + 1, index);
     if (p->round == p->round_confirmed) begin_round(p);
-    advance_round(p);
+    multi_advance_round(p);
 }

@@ -17,6 +17,9 @@
  *  - Ballots of its own. If W led ballot s, then s is at most t, and its next one is above t. If W only asked for s, it may ask for
  *    it again: the pass tells old answers from new ones.
  *
+ * Where members change, V and R may be quorums of different configurations. V is one of the log that C takes over (members.c). That log
+ * holds all that was chosen below s before T, so the next entry to be chosen there needs a quorum that meets V all the same.
+ *
  * A damaged member keeps what its log still holds. All of that was true once, so it is an ordinary log that lags behind. */
 #include "protocol/multi_paxos/multi_paxos.h"
 

@@ -4,7 +4,8 @@
  * whatever checkpoints are taken meanwhile. The checksum names it: who has a part of the same goes on there, whoever sends it now.
  *
  * A checkpoint's meta: u64 prefix hash, u64 promised, u8 learns, u64 life: what must outlive the records that it makes
- * superfluous.
+ * superfluous. Where members have changed, a head follows: u64 index of the configuration, the configuration. A peer is sent that head
+ * before the machine's bytes, in messages of their own kind.
  *
  * While a peer's snapshot is being made durable (restoring) no entry is taken. What conflicts with it leaves the log before,
  * durably; so whatever survives a crash fits together. */
@@ -12,25 +13,44 @@
 
 #include "base/check.h"
 
-#define META_SIZE 25u
+#define META_MAX (25 + 8 + CONFIGURATION_MAX)
 
 /* ---- taking checkpoints ---- */
 
+/* False: it is damaged. */
+static bool head_read(const struct multi *p, struct reader *in, struct configuration *c) {
+    uint64_t index = read_u64(in);
+    bool sound = configuration_read(c, &p->members, in);
+    c->index = index;
+    return sound && index;
+}
+
 /* FX_CHECKPOINT or FX_RESTORE, with the meta that the checkpoint shall carry. */
-static void add_checkpoint(struct multi *p, uint8_t kind, uint64_t index, uint64_t ballot, uint64_t hash,
-                           struct blob *blob) {
-    struct effect *e = outbox_add(p->out, kind);
-    e->index = index;
-    e->term = ballot;
-    e->d = hash;
-    e->blob = blob;
-    e->size = META_SIZE;
-    e->offset = (uint32_t)p->out->arena.size;
-    struct writer w = writer_of(buffer_extend(&p->out->arena, META_SIZE), META_SIZE);
+static void add_checkpoint(struct multi *p, uint8_t kind, struct multi_place end, uint64_t hash,
+                           const struct configuration *config, struct blob *blob) {
+    uint8_t meta[META_MAX];
+    struct writer w = writer_of(meta, sizeof meta);
     write_u64(&w, hash);
     write_u64(&w, p->promised);
     write_u8(&w, p->learns);
     write_u64(&w, p->life);
+    if (config->index && !multi_errs(p, MULTI_SNAPSHOT_WITHOUT_CONFIG)) {
+        write_u64(&w, config->index);
+        configuration_write(config, &p->members, &w);
+    }
+    struct effect *e = outbox_add(p->out, kind);
+    e->index = end.index;
+    e->term = end.ballot;
+    e->d = hash;
+    e->blob = blob;
+    e->size = (uint32_t)(w.at - meta);
+    e->offset = (uint32_t)p->out->arena.size;
+    buffer_append(&p->out->arena, meta, e->size);
+}
+
+static uint64_t checksum_of(struct bytes head, const struct blob *blob) {
+    uint64_t hash = blob ? blob->hash : 0;
+    return head.size ? hash_bytes(head.data, head.size, hash) : hash;
 }
 
 /* By entries or, where they are large, by bytes. */
@@ -49,7 +69,8 @@ void multi_maybe_checkpoint(struct multi *p) {
     }
     if (p->snapshotting || p->restoring || !is_due(p)) return;
     p->snapshotting = true;
-    add_checkpoint(p, FX_CHECKPOINT, p->applied, log_term(&p->log, p->applied), log_hash(&p->log, p->applied), NULL);
+    add_checkpoint(p, FX_CHECKPOINT, (struct multi_place){log_term(&p->log, p->applied), p->applied},
+                   log_hash(&p->log, p->applied), configurations_at(&p->configs, p->applied), NULL);
 }
 
 void multi_want_checkpoint(struct multi *p) {
@@ -63,15 +84,22 @@ static void compact(struct multi *p, uint64_t index) {
     if (to < p->log.base) to = p->log.base;
     while (to < index && log_bytes(&p->log, to, index) > most) to++;
     if (to > p->log.base) log_compact(&p->log, to);
+    configurations_compact(&p->configs, p->log.base);
 }
 
 /* ---- a snapshot has taken the machine's place ---- */
 
+static void begin_log(struct multi *p, const struct configuration *config) {
+    log_reset(&p->log, p->snapshot.index, p->snapshot.ballot, p->snapshot.hash);
+    configurations_reset(&p->configs, config);
+    multi_use_config(p);
+}
+
 /* The log begins anew behind the snapshot: what it held there had to give way (try_install). */
-static void restored(struct multi *p) {
+static void restored(struct multi *p, const struct configuration *config) {
     const struct multi_snapshot *s = &p->snapshot;
     log_orphan(&p->log, p->applied + 1, p->log.last, p->out, p->leader);
-    log_reset(&p->log, s->index, s->ballot, s->hash);
+    begin_log(p, config);
     multi_cut_pending(p, s->index);
     if (p->durable < s->index) p->durable = s->index;
     p->restoring = 0;
@@ -96,22 +124,26 @@ void multi_on_checkpoint(struct multi *p, const struct event *e) {
     uint64_t hash = read_u64(&in), promised = read_u64(&in);
     bool learns = read_u8(&in);
     uint64_t life = read_u64(&in);
-    if (in.failed) {
+    struct bytes head = bytes_of(in.at, reader_left(&in));
+    struct configuration config = configuration_first(&p->members, p->quorum.nodes);
+    if (in.failed || (head.size && !head_read(p, &in, &config))) {
         outbox_reject(p->out, NULL, QRT_DROP_CORRUPT);
         p->gap = true;
         return;
     }
+    blob_unref(&p->head);
     blob_unref(&p->blob);
+    p->head = head.size ? blob_new(head) : NULL;
     p->blob = blob_ref(e->as.checkpoint.blob);
-    struct bytes bytes = blob_bytes(p->blob);
-    p->snapshot = (struct multi_snapshot){e->as.checkpoint.index, e->as.checkpoint.term, hash, bytes.size,
-                                          p->blob ? p->blob->hash : 0};
+    p->snapshot = (struct multi_snapshot){
+        e->as.checkpoint.index,     e->as.checkpoint.term, hash, (uint64_t)head.size + blob_bytes(p->blob).size,
+        checksum_of(head, p->blob), head.size > 0};
     if (e->as.checkpoint.recovered) {
         multi_recall(p, promised, learns, life);
-        log_reset(&p->log, p->snapshot.index, p->snapshot.ballot, hash);
+        begin_log(p, &config);
         p->commit = p->applied = p->snapshot.index;
     } else if (p->restoring == p->snapshot.index) {
-        restored(p);
+        restored(p, &config);
     } else {
         p->snapshotting = false;
         compact(p, p->snapshot.index);
@@ -126,9 +158,9 @@ void multi_on_checkpoint(struct multi *p, const struct event *e) {
 static void send_part(struct multi *p, int slot, uint64_t offset) {
     const struct multi_peer *peer = &p->peers[slot];
     const struct multi_snapshot *s = &peer->sent;
-    uint64_t size = s->total - offset;
+    uint64_t head = blob_bytes(peer->head).size, size = (offset < head ? head : s->total) - offset;
     if (size > (uint64_t)p->options.chunk_size) size = (uint64_t)p->options.chunk_size;
-    struct message m = {.kind = WIRE_MULTI_SNAPSHOT,
+    struct message m = {.kind = s->headed ? WIRE_MULTI_SNAPSHOT_MEMBERS : WIRE_MULTI_SNAPSHOT,
                         .as.multi_snapshot = {.ballot = p->promised,
                                               .index = s->index,
                                               .index_ballot = s->ballot,
@@ -136,7 +168,9 @@ static void send_part(struct multi *p, int slot, uint64_t offset) {
                                               .total = s->total,
                                               .checksum = s->checksum,
                                               .offset = offset}};
-    if (size) m.as.multi_snapshot.data = bytes_of(peer->blob->data + offset, (size_t)size);
+    if (size)
+        m.as.multi_snapshot.data =
+            bytes_of(offset < head ? peer->head->data + offset : peer->blob->data + (offset - head), (size_t)size);
     outbox_send(p->out, p->members.ids[slot], &m, FX_BEFORE_DURABLE, p->promised, s->index);
 }
 
@@ -145,8 +179,10 @@ void multi_send_snapshot(struct multi *p, int slot, uint64_t place) {
     struct multi_peer *peer = &p->peers[slot];
     if (!p->snapshot.index) return;
     if (peer->sent.index <= place) {
+        blob_unref(&peer->head);
         blob_unref(&peer->blob);
         peer->sent = p->snapshot;
+        peer->head = blob_ref(p->head);
         peer->blob = blob_ref(p->blob);
     }
     send_part(p, slot, 0);
@@ -154,6 +190,7 @@ void multi_send_snapshot(struct multi *p, int slot, uint64_t place) {
 
 void multi_drop_sent(struct multi *p) {
     for (uint16_t i = 0; i < p->members.count; i++) {
+        blob_unref(&p->peers[i].head);
         blob_unref(&p->peers[i].blob);
         p->peers[i].sent = (struct multi_snapshot){0};
     }
@@ -163,6 +200,7 @@ void multi_on_fetch(struct multi *p, const struct message *m, int slot) {
     const struct wire_multi_fetch *q = &m->as.multi_fetch;
     const struct multi_snapshot *s = &p->peers[slot].sent;
     if (q->ballot != p->promised || p->learns) return;
+    p->peers[slot].fetched = q->offset;
     if (s->index && q->index == s->index && q->checksum == s->checksum && q->offset <= s->total)
         send_part(p, slot, q->offset);
     else
@@ -190,13 +228,18 @@ static void drop_incoming(struct multi *p) {
 static void try_install(struct multi *p) {
     struct multi_snapshot s = p->incoming;
     if (!s.index || p->stream.size < s.total || p->snapshotting || p->restoring) return;
-    if (s.index <= p->commit) { /* overtaken while it came */
+    bool own = multi_leads(p) || (p->role == QRT_ROLE_CANDIDATE && !p->taking); /* a ballot of ours rests on our log */
+    if (s.index <= p->commit || own) {                                          /* overtaken while it came, or waited */
         drop_incoming(p);
         return;
     }
-    struct blob *blob = blob_new(bytes_of(p->stream.data, p->stream.size));
+    struct configuration config = {0};
+    struct reader in = reader_of(bytes_of(p->stream.data, p->stream.size));
+    bool sound = !s.headed || (head_read(p, &in, &config) && config.index <= s.index);
+    struct blob *blob = blob_new(bytes_of(in.at, reader_left(&in)));
+    sound = sound && checksum_of(bytes_of(p->stream.data, p->stream.size - blob->size), blob) == s.checksum;
     drop_incoming(p);
-    if (blob->hash != s.checksum) {
+    if (!sound) {
         blob_unref(&blob);
         outbox_note(p->out, QRT_KIND_REJECT, QRT_DROP_CORRUPT, p->leader, 0, 0, 0, 0);
         return;
@@ -204,7 +247,7 @@ static void try_install(struct multi *p) {
     if (log_has(&p->log, s.index)) multi_truncate(p, s.index);
     multi_save(p);
     p->restoring = s.index;
-    add_checkpoint(p, FX_RESTORE, s.index, s.ballot, s.hash, blob);
+    add_checkpoint(p, FX_RESTORE, (struct multi_place){s.ballot, s.index}, s.hash, &config, blob);
 }
 
 static bool is_sound(const struct wire_multi_snapshot *q) {
@@ -231,7 +274,8 @@ void multi_on_snapshot(struct multi *p, const struct message *m) {
     silence_begin(&p->silence, p->now);
     if (!is_same(&p->incoming, q)) {
         drop_incoming(p);
-        p->incoming = (struct multi_snapshot){q->index, q->index_ballot, q->hash, q->total, q->checksum};
+        p->incoming = (struct multi_snapshot){q->index, q->index_ballot, q->hash,
+                                              q->total, q->checksum,     m->kind == WIRE_MULTI_SNAPSHOT_MEMBERS};
     }
     p->fetching = true;
     if (q->offset == p->stream.size && q->data.size)

@@ -7,7 +7,8 @@
 void multi_status(const void *state, struct protocol_status *s) {
     const struct multi *p = state;
     s->role = p->role;
-    s->changing = multi_leads(p) && p->commit < p->start;
+    s->changing = multi_leads(p) && (p->commit < p->start || multi_is_changing(p));
+    configuration_status(&p->config, &p->members, s);
     s->leader = p->leader;
     s->term = p->promised;
     s->first = log_first(&p->log);
@@ -68,8 +69,10 @@ void multi_inspect(const void *state, inspect_fn *field, void *context) {
     view_number(field, context, "last", p->log.last);
     view_number(field, context, "snapshot", p->snapshot.index);
     view_number(field, context, "pending_reads", p->reads.count);
+    if (p->members.count > p->quorum.nodes) configuration_inspect(&p->config, &p->members, field, context);
     for (uint16_t i = 0; multi_leads(p) && i < p->members.count; i++)
-        if (i != p->slot) view_peer(field, context, p->members.ids[i], "accepted", p->peers[i].match);
+        if (i != p->slot && set_has(&p->present, i))
+            view_peer(field, context, p->members.ids[i], "accepted", p->peers[i].match);
 }
 
 static uint64_t fold_peer(uint64_t f, const struct multi *p, int slot) {
@@ -100,6 +103,15 @@ static uint64_t fold_snapshots(uint64_t f, const struct multi *p) {
     return hash_fold(hash_fold(f, p->stream.size), p->restoring);
 }
 
+/* The configuration follows from the log. */
+static uint64_t fold_changes(uint64_t f, const struct multi *p) {
+    const struct waiting_change *w = &p->wish;
+    for (int i = 0; i < p->members.count && p->config.index; i++) f = hash_fold(f, p->peers[i].fetched);
+    if (p->yields) f = hash_fold(hash_fold(f, p->successor), p->yields_round);
+    if (!w->what) return f;
+    return set_fold(hash_fold(hash_fold(hash_fold(hash_fold(f, w->what), w->round), w->target), w->progress), &w->who);
+}
+
 uint64_t multi_fingerprint(const void *state) {
     const struct multi *p = state;
     uint64_t f = hash_fold(hash_fold(p->node, p->promised), p->seen);
@@ -115,7 +127,7 @@ uint64_t multi_fingerprint(const void *state) {
     f = hash_fold(hash_fold(hash_fold(f, p->best.ballot), p->best.index), p->taken);
     f = hash_fold(hash_fold(hash_fold(f, p->agreed), p->settled), p->start);
     f = hash_fold(hash_fold(f, p->round), p->round_confirmed);
-    f = reads_fold(f, &p->reads);
+    f = fold_changes(reads_fold(f, &p->reads), p);
     return hash_fold(f, (uint64_t)p->silence.limit);
 }
 
@@ -151,6 +163,9 @@ bool multi_invariants(const void *state, struct error *e) {
     HOLDS(multi_leads(p) || p->leader != p->node);
     HOLDS(multi_leads(p) || p->reads.count == 0);
     HOLDS(!p->taking || p->role == QRT_ROLE_CANDIDATE);
+    HOLDS(multi_leads(p) || (!p->yields && !p->wish.what));
+    HOLDS(p->config.index <= p->log.last);
+    HOLDS(p->configs.list[0].index <= p->log.base);
     HOLDS(!p->unsaved);
     return !multi_leads(p) || leader_invariants(p, e);
 }
