@@ -1,9 +1,10 @@
 """What the loss of one node costs a sharded cluster.
 
-python bench/takeover.py [KEYS] [live]: nine nodes of Raft hold four shards, with 20,000 values of 1,000
-bytes. Clients begin 1,000 operations a second. n3 dies for good, and is replaced after a second. Simulated
-nodes have network cards of 1 Gbit/s. Prints which replicas were built, and the latency of each shard before
-and after the crash. Ends with 1 if other replicas than those of n3 were built, or a property is violated.
+python bench/takeover.py [KEYS] [live] [multi-paxos]: nine nodes of Raft or Multi-Paxos hold four shards, with
+20,000 values of 1,000 bytes. Clients begin 1,000 operations a second. n3 dies for good, and is replaced after
+a second. Simulated nodes have network cards of 1 Gbit/s. Prints which replicas were built, and the latency of
+each shard before and after the crash. Ends with 1 if other replicas than those of n3 were built, or a
+property is violated.
 """
 
 from __future__ import annotations
@@ -41,8 +42,8 @@ def latencies(c: q.Cluster, since: float) -> list[tuple[float, int, float]]:
     return ended
 
 
-def measure(keys: int, **options: Any) -> dict[str, Any]:
-    with q.Cluster("raft", nodes=9, shards=4, replace_after="1s", seed=1, record="all", **options) as c:
+def measure(protocol: str, keys: int, **options: Any) -> dict[str, Any]:
+    with q.Cluster(protocol, nodes=9, shards=4, replace_after="1s", seed=1, record="all", **options) as c:
         c.wait_leader()
         client = c.client()
         for i in range(keys):
@@ -77,9 +78,12 @@ def summary(times: list[float]) -> str:
 
 
 def main() -> int:
-    keys = int(next((a for a in sys.argv[1:] if a != "live"), 20_000))
+    keys = int(next((a for a in sys.argv[1:] if a.isdigit()), 20_000))
+    protocol = "multi-paxos" if "multi-paxos" in sys.argv else "raft"
     m = measure(
-        keys, **({"runtime": "live", "log": "error"} if "live" in sys.argv else {"card": 125_000_000})
+        protocol,
+        keys,
+        **({"runtime": "live", "log": "error"} if "live" in sys.argv else {"card": 125_000_000}),
     )
     print(f"every shard had three replicas again {m['took']:.2f} s after the crash")
     print("built:", ", ".join(f"shard {shard} on n{node}" for shard, node in m["built"]))

@@ -213,6 +213,67 @@ static void test_multi_states_are_consistent(void **unused) {
     cluster_free(c);
 }
 
+static void change(struct cluster *c, const char *directive) {
+    scenario_fault(c, "%s", directive);
+    scenario_step_soundly(c, 1000);
+    cluster_look(c);
+}
+
+/* n1 has missed that three voters became five. It and one other node are a majority of those that it knows. */
+static struct cluster *with_a_laggard(const char *options) {
+    struct cluster *c = multi_paxos(options);
+    struct error e;
+    scenario_fault(c, "{\"do\": \"crash\", \"node\": 1}");
+    uint16_t leader = scenario_leader(c), other = (uint16_t)(5 - leader);
+    assert_int_equal(scenario_propose(c, "among three", &e), QRT_OK);
+    change(c, "{\"do\": \"add\"}");
+    change(c, "{\"do\": \"add\"}");
+    change(c, "{\"do\": \"promote\", \"node\": [4, 5]}");
+    for (int i = 0; i < 12; i++) assert_int_equal(scenario_propose(c, "among five", &e), QRT_OK);
+    scenario_fault(c, "{\"do\": \"partition\", \"groups\": [[1, %u], [%u, 4, 5]]}", other, leader);
+    assert_int_equal(scenario_propose(c, "without these two", &e), QRT_OK);
+    scenario_fault(c, "{\"do\": \"restart\", \"node\": 1}");
+    scenario_run(c, SECOND);
+    return c;
+}
+
+/* Phase 1 tells it of the new voters, by entries or by a snapshot. It does not lead without their promises. */
+static void test_multi_a_candidate_asks_the_voters_that_it_learns_of(void **unused) {
+    (void)unused;
+    for (int snapshots = 0; snapshots < 2; snapshots++) {
+        struct cluster *c =
+            with_a_laggard(snapshots ? "nodes=3 spares=2 seed=1 snapshot_threshold=5 snapshot_keep=0 chunk_size=64"
+                                     : "nodes=3 spares=2 seed=1");
+        assert_int_equal(scenario_node(c, 1).status.voters, 5);
+        assert_int_equal(scenario_events(c, 1, QRT_KIND_RESTORE, 0), snapshots);
+        assert_int_equal(scenario_events(c, 1, QRT_KIND_ROLE, QRT_ROLE_LEADER), 0);
+        scenario_expect_sound(c, "a laggard");
+        cluster_free(c);
+    }
+    struct cluster *c = with_a_laggard("nodes=3 spares=2 seed=1 bug=promises-of-old-members");
+    assert_int_not_equal(scenario_events(c, 1, QRT_KIND_ROLE, QRT_ROLE_LEADER), 0);
+    cluster_free(c);
+}
+
+/* A node that was down when it was removed begins no ballot, learns of its removal, and is silent from then on. */
+static void test_multi_a_removed_node_does_not_disturb(void **unused) {
+    (void)unused;
+    struct cluster *c = multi_paxos("nodes=4 spares=1 seed=2");
+    struct error e;
+    scenario_fault(c, "{\"do\": \"crash\", \"node\": 1}");
+    uint16_t leader = scenario_leader(c);
+    assert_int_equal(scenario_propose(c, "among four", &e), QRT_OK);
+    uint64_t ballot = scenario_node(c, leader).status.term;
+    change(c, "{\"do\": \"remove\", \"node\": 1}");
+    change(c, "{\"do\": \"restart\", \"node\": 1}");
+    assert_int_equal(scenario_node(c, 1).status.voters, 3);
+    uint64_t beats = scenario_events(c, 1, QRT_KIND_SEND, WIRE_MULTI_HEARTBEAT);
+    scenario_run(c, SECOND);
+    assert_int_equal(scenario_events(c, 1, QRT_KIND_SEND, WIRE_MULTI_HEARTBEAT), beats);
+    assert_int_equal(scenario_node(c, scenario_leader(c)).status.term, ballot);
+    cluster_free(c);
+}
+
 /* A hundredth of the campaign that must be clean. */
 static void test_multi_campaigns(void **unused) {
     (void)unused;
@@ -278,6 +339,8 @@ int main(void) {
         cmocka_unit_test(test_multi_a_wiped_member_catches_up),
         cmocka_unit_test(test_multi_flexible_quorums),
         cmocka_unit_test(test_multi_states_are_consistent),
+        cmocka_unit_test(test_multi_a_candidate_asks_the_voters_that_it_learns_of),
+        cmocka_unit_test(test_multi_a_removed_node_does_not_disturb),
         cmocka_unit_test(test_multi_campaigns),
         cmocka_unit_test(test_multi_takes_over_what_comes_in_many_parts),
         cmocka_unit_test(test_multi_campaign_catches_every_mistake),

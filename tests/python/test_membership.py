@@ -7,9 +7,12 @@ import asyncio
 import pytest
 import quorate as q
 
+BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 
-def test_three_grow_to_five_and_shrink_to_three_others_under_load() -> None:
-    with q.Cluster("raft", nodes=3, spares=4, seed=7, snapshot_threshold=200, snapshot_keep=10) as c:
+
+@BOTH
+def test_three_grow_to_five_and_shrink_to_three_others_under_load(protocol: str) -> None:
+    with q.Cluster(protocol, nodes=3, spares=4, seed=7, snapshot_threshold=200, snapshot_keep=10) as c:
         c.wait_leader()
         c.load(q.Workload(clients=6, operations=6000), wait=False)
         c.run(0.2)
@@ -29,8 +32,9 @@ def test_three_grow_to_five_and_shrink_to_three_others_under_load() -> None:
         assert c.check().ok
 
 
-def test_a_new_majority_decides_without_the_old_one() -> None:
-    with q.Cluster("raft", nodes=1, spares=2, seed=3) as c:
+@BOTH
+def test_a_new_majority_decides_without_the_old_one(protocol: str) -> None:
+    with q.Cluster(protocol, nodes=1, spares=2, seed=3) as c:
         c.wait_leader()
         c.propose("x")
         c.add()
@@ -46,9 +50,10 @@ def test_a_new_majority_decides_without_the_old_one() -> None:
 
 
 @pytest.mark.parametrize("runtime", ["sim", "live"])
-def test_what_is_refused(runtime: str) -> None:
+@BOTH
+def test_what_is_refused(protocol: str, runtime: str) -> None:
     try:
-        c = q.Cluster("raft", nodes=3, spares=1, seed=1, runtime=runtime)
+        c = q.Cluster(protocol, nodes=3, spares=1, seed=1, runtime=runtime)
     except q.UnsupportedError as error:
         pytest.skip(str(error))
     with c:
@@ -75,7 +80,7 @@ def test_what_is_refused(runtime: str) -> None:
         assert len(c.members) == 3
         c.propose("x")
         assert c.check().ok
-    with q.Cluster("raft", nodes=3, runtime=runtime) as c:
+    with q.Cluster(protocol, nodes=3, runtime=runtime) as c:
         c.wait_leader()
         with pytest.raises(q.UnsupportedError, match="spares=4"):
             c.remove(1)
@@ -107,10 +112,11 @@ def test_one_change_at_a_time_also_awaited() -> None:
         assert c.members.keys() == {2, 3, 4}
 
 
-def test_a_plan_and_a_fork_know_of_it() -> None:
+@BOTH
+def test_a_plan_and_a_fork_know_of_it(protocol: str) -> None:
     plan = q.Plan().at(0.5, "add").after(0.3, "promote", node=4).after(0.5, "remove", node=[1, 2])
     assert q.Plan(list(plan)).to_json() == plan.to_json()
-    with q.Cluster("raft", nodes=3, spares=2, seed=2) as c:
+    with q.Cluster(protocol, nodes=3, spares=2, seed=2) as c:
         c.apply(plan)
         c.run(0.9)
         with c.fork() as other:
@@ -120,10 +126,11 @@ def test_a_plan_and_a_fork_know_of_it() -> None:
             assert c.hash == other.hash and c.check().ok
 
 
-def test_a_campaign_draws_changes() -> None:
-    result = q.campaign("raft", 40, changes=True)
+@BOTH
+def test_a_campaign_draws_changes(protocol: str) -> None:
+    result = q.campaign(protocol, 40, changes=True)
     assert result.ok
-    assert result.report["hash"] != q.campaign("raft", 40).report["hash"]
+    assert result.report["hash"] != q.campaign(protocol, 40).report["hash"]
 
 
 def test_a_leader_that_was_just_elected_is_waited_for():

@@ -13,10 +13,11 @@ pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
 
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/takeover.py"))
 KEYS = {f"mine{i}": str(i) for i in range(24)}
+BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 
 
-def cluster(**options):
-    c = q.Cluster("raft", **{"nodes": 6, "shards": 2, "seed": 3, "replace_after": "500ms", **options})
+def cluster(protocol="raft", **options):
+    c = q.Cluster(protocol, **{"nodes": 6, "shards": 2, "seed": 3, "replace_after": "500ms", **options})
     c.wait_leader()
     return c
 
@@ -38,8 +39,9 @@ def read(client, **how):
     return {key: client.get(key, **how) for key in KEYS}
 
 
-def test_one_of_nine_nodes_dies_under_load():
-    m = BENCH["measure"](200)
+@BOTH
+def test_one_of_nine_nodes_dies_under_load(protocol):
+    m = BENCH["measure"](protocol, 200)
     assert m["ok"] and 1 < m["took"] < 2
     assert sorted(shard for shard, _ in m["built"]) == [1, 2]
     assert all(len(nodes) == 3 and 3 not in nodes for nodes in m["after"].values())
@@ -48,8 +50,9 @@ def test_one_of_nine_nodes_dies_under_load():
         assert max(m["times"][shard, True]) < 1.5 * max(m["times"][shard, False])
 
 
-def test_the_new_member_learns_and_votes_before_the_old_one_goes():
-    with cluster() as c:
+@BOTH
+def test_the_new_member_learns_and_votes_before_the_old_one_goes(protocol):
+    with cluster(protocol) as c:
         c.crash(2)
         steps = []
         for _ in range(1500):
@@ -71,8 +74,9 @@ def test_a_node_that_is_back_in_time_stays():
         assert not any(e.kind == "members" for e in c.trace)
 
 
-def test_a_shard_without_its_majority_is_not_rebuilt():
-    with cluster() as c:
+@BOTH
+def test_a_shard_without_its_majority_is_not_rebuilt(protocol):
+    with cluster(protocol) as c:
         write(c.client())
         c.crash(1)
         c.crash(2)
@@ -85,8 +89,9 @@ def test_a_shard_without_its_majority_is_not_rebuilt():
 
 
 @pytest.mark.parametrize("fault", ["crash", "fill"])
-def test_a_learner_that_fails_is_replaced_too(fault):
-    with cluster() as c:
+@BOTH
+def test_a_learner_that_fails_is_replaced_too(protocol, fault):
+    with cluster(protocol) as c:
         c.crash(2)
         while not c.status().shards[0]["learners"]:
             c.run("1ms")
@@ -97,8 +102,9 @@ def test_a_learner_that_fails_is_replaced_too(fault):
 
 
 @pytest.mark.parametrize("how", [{}, {"read": "stale"}])
-def test_clients_find_a_shard_whose_first_nodes_are_all_gone(how):
-    with cluster(nodes=9, shards=3) as c:
+@BOTH
+def test_clients_find_a_shard_whose_first_nodes_are_all_gone(protocol, how):
+    with cluster(protocol, nodes=9, shards=3) as c:
         old = c.client()
         write(old)
         for node in (1, 2, 3):
@@ -110,8 +116,9 @@ def test_clients_find_a_shard_whose_first_nodes_are_all_gone(how):
         assert c.now - before < 0.1, "it has kept the new members"
 
 
-def test_a_new_node_takes_its_share():
-    with cluster(nodes=4, shards=8, spares=2) as c:
+@BOTH
+def test_a_new_node_takes_its_share(protocol):
+    with cluster(protocol, nodes=4, shards=8, spares=2) as c:
         write(c.client())
         c.load(clients=4, operations=400, rate=200, wait=False)
         assert c.add() == 5 and held(c)[5] == 4
@@ -123,8 +130,9 @@ def test_a_new_node_takes_its_share():
 
 
 @pytest.mark.parametrize("disk", ["kept", "wiped"])
-def test_a_replaced_node_returns_and_takes_a_share_again(disk):
-    with cluster(nodes=4, shards=4, snapshot_threshold=5, snapshot_keep=0) as c:
+@BOTH
+def test_a_replaced_node_returns_and_takes_a_share_again(protocol, disk):
+    with cluster(protocol, nodes=4, shards=4, snapshot_threshold=5, snapshot_keep=0) as c:
         write(c.client())
         c.crash(1, disk=disk)
         c.run_until("replicated")
@@ -139,8 +147,9 @@ def test_a_replaced_node_returns_and_takes_a_share_again(disk):
         assert set(held(c).values()) == {3} and read(c.client()) == KEYS and c.check().ok
 
 
-def test_a_replacement_continues_after_a_restart_of_all_nodes():
-    with cluster() as c:
+@BOTH
+def test_a_replacement_continues_after_a_restart_of_all_nodes(protocol):
+    with cluster(protocol) as c:
         c.crash(2, disk="gone")
         while len(members(c)[0]) < 4:
             c.run("1ms")
@@ -148,6 +157,24 @@ def test_a_replacement_continues_after_a_restart_of_all_nodes():
         c.restart("all")
         c.run_until("replicated")
         assert members(c)[0] == [1, 3, 4] and c.check().ok
+
+
+@BOTH
+@pytest.mark.parametrize(("replace_after", "most"), [("1s", 1), (0, 2)])
+def test_leaders_are_spread_again(protocol, replace_after, most):
+    with cluster(
+        protocol, nodes=3, shards=3, spares=int(replace_after != 0), replace_after=replace_after
+    ) as c:
+        c.load(clients=4, operations=400, rate=200, wait=False)
+        c.crash(1)
+        c.run("600ms")
+        c.restart(1)
+        c.run_until("idle")
+        assert max(Counter(shard["leader"] for shard in c.status().shards).values()) == most
+        terms = [shard["term"] for shard in c.status().shards]
+        c.run("3s")
+        assert [shard["term"] for shard in c.status().shards] == terms, "then leaders stay"
+        assert c.check().ok and c.load_report().ok == c.load_report().operations
 
 
 def test_reports_follow_the_new_members():
@@ -166,15 +193,18 @@ def test_reports_follow_the_new_members():
         c.run_until("replicated", timeout=1)
 
 
-def test_random_faults():
-    result = q.campaign("raft", seeds=30, nodes=5, shards=3, replace_after="100ms", save=None)
+@BOTH
+def test_random_faults(protocol):
+    result = q.campaign(protocol, seeds=30, nodes=5, shards=3, replace_after="100ms", save=None)
     assert result.ok, str(result)
 
 
-@pytest.mark.parametrize("transport", ["inproc", "ipc"])
-def test_live(transport, tmp_path):
+@pytest.mark.parametrize(
+    ("protocol", "transport"), [("raft", "inproc"), ("raft", "ipc"), ("multi-paxos", "ipc")]
+)
+def test_live(protocol, transport, tmp_path):
     options = {"nodes": 4, "spares": 1, "placement": "ring", "runtime": "live", "transport": transport}
-    options |= {"disk": "folder", "data": tmp_path, "timeout": 60, "log": "error"}
+    options |= {"disk": "folder", "data": tmp_path, "timeout": 60, "log": "error", "protocol": protocol}
     with cluster(**options) as c:
         write(c.client())
         c.crash(3)
@@ -192,7 +222,7 @@ def test_live(transport, tmp_path):
             cluster(**options | other)
 
 
-@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+@BOTH
 def test_idle_shards_do_not_keep_the_log_files_of_a_busy_one(protocol):
     with q.Cluster(protocol, nodes=3, shards=3, seed=3, snapshot_threshold=30) as c:
         c.wait_leader()
@@ -234,10 +264,6 @@ def test_a_detector_sees_the_nodes_of_other_shards():
 @pytest.mark.parametrize(
     ("options", "says"),
     [
-        (
-            {"protocol": "multi-paxos"},
-            "multi-paxos cannot change its members: replace_after= works with raft",
-        ),
         ({"replicas": 2}, "needs at least 3 replicas"),
         ({"nodes": 3}, "no node could take over"),
         ({"nodes": 65, "shards": 30}, "at most 64 nodes"),

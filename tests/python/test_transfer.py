@@ -13,9 +13,12 @@ import quorate as q
 from quorate.remote import node_command
 from test_by_hand import PATIENCE, ByHand
 
+BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 
-def test_a_named_node_or_any_other_takes_over() -> None:
-    with q.Cluster("raft", nodes=5, seed=7) as c:
+
+@BOTH
+def test_a_named_node_or_any_other_takes_over(protocol: str) -> None:
+    with q.Cluster(protocol, nodes=5, seed=7) as c:
         old = c.wait_leader()
         wanted = old % 5 + 1
         c.propose("x")
@@ -28,8 +31,9 @@ def test_a_named_node_or_any_other_takes_over() -> None:
         assert c.check().ok
 
 
-def test_a_load_loses_nothing_by_it() -> None:
-    with q.Cluster("raft", nodes=3, seed=3) as c:
+@BOTH
+def test_a_load_loses_nothing_by_it(protocol: str) -> None:
+    with q.Cluster(protocol, nodes=3, seed=3) as c:
         c.wait_leader()
         c.load(q.Workload(clients=8, operations=2000), wait=False)
         for _ in range(20):
@@ -41,8 +45,9 @@ def test_a_load_loses_nothing_by_it() -> None:
         assert c.check().ok
 
 
-def test_what_cannot_be_is_refused_with_the_reason() -> None:
-    with q.Cluster("raft", nodes=3, seed=1) as c:
+@BOTH
+def test_what_cannot_be_is_refused_with_the_reason(protocol: str) -> None:
+    with q.Cluster(protocol, nodes=3, seed=1) as c:
         old = c.wait_leader()
         down, other = (n for n in c.nodes if n != old)
         c.crash(down)

@@ -330,6 +330,30 @@ static struct directive directive_at(uint8_t verb, int64_t at, int64_t hold) {
     return (struct directive){.verb = verb, .timing = FAULT_AT, .at = at, .hold = hold, .effect = -1};
 }
 
+/* n1 is cut off while all spares come and get their votes. Then it meets a majority of the first members, who may be a minority now. */
+static void draw_laggard(struct run_spec *spec) {
+    struct random r = random_stream(spec->seed, 26, RANDOM_CONFIG);
+    if (!random_chance(&r, 0.3)) return;
+    int64_t t = spec->election_timeout, begin = random_between(&r, 0, 3 * t), end = begin + 10 * t;
+    struct directive away = directive_at(FAULT_PARTITION, begin, end - begin);
+    struct directive back = directive_at(FAULT_PARTITION, end, 6 * t), promote = directive_at(FAULT_PROMOTE, 0, 0);
+    away.group_count = back.group_count = 2;
+    promote.group_count = 1;
+    for (uint16_t i = 1; i <= spec->nodes + spec->spares; i++) {
+        away.group_of[i] = i == 1 ? 1 : 2;
+        back.group_of[i] = i <= spec->nodes / 2 + 1 ? 1 : 2;
+        promote.group_of[i] = i > spec->nodes;
+    }
+    plan_add(&spec->plan, &away);
+    plan_add(&spec->plan, &back);
+    for (int64_t at = begin + 2 * t; at < end; at += t / 2) { /* again and again: there may be no leader */
+        struct directive add = directive_at(FAULT_ADD, at, 0);
+        promote.at = at + t / 4;
+        plan_add(&spec->plan, &add);
+        plan_add(&spec->plan, &promote);
+    }
+}
+
 /* Of a sharded cluster: slots with keys of the load move, the same ones again and again. In some seeds they never rest, and
  * answers are lost, so that retries meet moves. */
 static void draw_moves(struct run_spec *spec, int64_t duration) {
@@ -641,8 +665,10 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     if (!request->plan && number_of(spec, "shards", 0)) draw_takeovers(spec, request->protocol, duration);
     bool changes = request->changes || bug_wanted(request).changes;
     if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum") &&
-        !number_of(spec, "shards", 0))
+        !number_of(spec, "shards", 0)) {
         draw_changes(spec, duration);
+        if (request->protocol->campaign->laggards_lead) draw_laggard(spec);
+    }
     if (changes && !request->protocol->values && !request->protocol->versioned)
         draw_ways_to_read(spec, request->protocol, duration);
     if (caches && !reads_given) draw_cache_reads(&spec->workload);

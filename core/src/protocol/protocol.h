@@ -395,6 +395,7 @@ struct protocol_campaign {
     void (*draw)(struct draw *d);
     void (*finish)(struct draw *d, struct draw_wishes *w);
     const struct bug *bugs; /* published mistakes that may be switched on; ends with a NULL name */
+    bool laggards_lead;     /* a node may lead although its log lags behind: plans with changes of members try that */
 };
 
 /* Needed when diagrams are to have words for its states, or to tell elections from work. */

@@ -418,6 +418,7 @@ static const struct protocol_campaign campaign = {
                  "sent-to-dead leader-crashed leader-deposed outcome-unknown operation-failed read-served",
     .draw = multi_paxos_draw,
     .bugs = bugs,
+    .laggards_lead = true,
 };
 
 const struct protocol protocol_multi_paxos = {
