@@ -241,7 +241,8 @@ def test_fields_of_plans(verb):
     values |= {name: f["choices"].split("|") for name, f in fields.items() if f["type"] == "choice"}
     least = {name: values[name][0] for name, field in fields.items() if field["required"]}
     silent = [] if directed(verb, least) != directed(verb, None) else [verb]
-    for name in fields.keys() - ({"offset"} if verb == "skew" else set()):
+    elsewhere = {"offset", "draw"}  # below, and with Ben-Or's coins in test_explore_runs.py
+    for name in fields.keys() - elsewhere:
         beside = BESIDE_FIELDS.get((verb, name), {**least, **({"link": (1, 2)} if name == "both" else {})})
         runs = [directed(verb, {**beside, name: value}) for value in values[name]]
         assert not all(isinstance(seen, str) for seen in runs), runs

@@ -42,6 +42,26 @@ def test_the_simulator_finds_the_same_violation(bug: str | None):
             assert c.check().ok
 
 
+@pytest.mark.parametrize(
+    "search",
+    [
+        {"protocol": "2pc", "proposals": ["a"], "crashes": 1},
+        {"protocol": "benor", "proposals": ["a", "b"], "fixed_coins": True},
+    ],
+    ids=["blocked", "coins"],
+)
+def test_a_run_that_never_decides(search: dict[str, object]):
+    [violation] = q.explore(eventually="decided", **search).violations
+    with q.replay(violation.run) as c:
+        assert [p.name for p in c.check().violations] == ["eventually-decided"]
+    with pytest.raises(q.UnsupportedError, match="it would not be fair"):
+        q.shrink(violation.run)
+    if "fixed_coins" in search:
+        same = [{**d, "draw": 0} if "draw" in d else d for d in violation.run["plan"]["directives"]]
+        with q.replay({**violation.run, "plan": {"directives": same}, "hash": None}) as c:
+            assert c.hash != violation.run["hash"]
+
+
 def test_no_violation_is_no_run():
     result = q.explore("paxos", proposals=["a"])
     assert result.violations == () and result.confirmed is None

@@ -188,7 +188,7 @@ static void begin_drain(struct runner *r) {
 }
 
 static bool violated(struct runner *r) {
-    return r->cluster->checkers && checkers_violated(r->cluster->checkers);
+    return r->result.violated || (r->cluster->checkers && checkers_violated(r->cluster->checkers));
 }
 
 /* Without clients there may be no more events, so the run does not wait for any after its plan. */
@@ -200,7 +200,39 @@ static bool has_events(const struct runner *r, uint64_t count) {
     return trace_of(r)->count >= count || !r->spec.workload.clients;
 }
 
+static void judge(struct runner *r, const char *name, enum verdict v, int64_t time, const char *text) {
+    struct run_result *result = &r->result;
+    if (result->property_count == RUN_PROPERTIES_MAX) return;
+    size_t i = result->property_count++;
+    result->properties[i] = name;
+    if (v == VERDICT_UNKNOWN && result->verdict == RUN_OK) result->verdict = RUN_UNKNOWN;
+    if (v != VERDICT_VIOLATED) return;
+    result->times[i] = time;
+    if (!result->violated || time < result->violated_at) {
+        result->first = name;
+        result->violated_at = time;
+        snprintf(result->text, sizeof result->text, "%.*s", (int)sizeof result->text - 1, text);
+    }
+    result->violated |= 1u << i;
+    result->verdict = RUN_VIOLATED;
+}
+
+/* Runs to the time by which all must have decided. */
+static void await_decisions(struct runner *r) {
+    struct buffer text = {0};
+    advance(r, r->spec.decided_by);
+    if (now_of(r) < r->spec.decided_by) return;
+    for (uint16_t i = 1; i <= r->result.nodes; i++)
+        if (cluster_view(r->cluster, i).waits)
+            buffer_printf(&text, "%sn%u", text.size ? ", " : "no decision has reached ", i);
+    if (text.size) buffer_printf(&text, " by %.4g s", (double)now_of(r) / 1e9);
+    judge(r, RUN_DECIDED, text.size ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), buffer_text(&text));
+    cluster_judged(r->cluster, RUN_DECIDED, text.size ? buffer_text(&text) : NULL);
+    buffer_free(&text);
+}
+
 static void in_faults(struct runner *r) {
+    if (now_of(r) < r->spec.decided_by && r->spec.decided_by < r->end) return await_decisions(r);
     advance(r, now_of(r) < r->end ? r->end : horizon(r));
     if (violated(r)) {
         r->phase = RUN_AFTERMATH;
@@ -312,23 +344,6 @@ static void in_drain(struct runner *r) {
     snprintf(r->result.text, sizeof r->result.text,
              "%llu votes still wait for a decision, long after all failures were healed",
              (unsigned long long)n.undecided);
-}
-
-static void judge(struct runner *r, const char *name, enum verdict v, int64_t time, const char *text) {
-    struct run_result *result = &r->result;
-    if (result->property_count == RUN_PROPERTIES_MAX) return;
-    size_t i = result->property_count++;
-    result->properties[i] = name;
-    if (v == VERDICT_UNKNOWN && result->verdict == RUN_OK) result->verdict = RUN_UNKNOWN;
-    if (v != VERDICT_VIOLATED) return;
-    result->times[i] = time;
-    if (!result->violated || time < result->violated_at) {
-        result->first = name;
-        result->violated_at = time;
-        snprintf(result->text, sizeof result->text, "%.*s", (int)sizeof result->text - 1, text);
-    }
-    result->violated |= 1u << i;
-    result->verdict = RUN_VIOLATED;
 }
 
 static void judge_history(struct runner *r) {

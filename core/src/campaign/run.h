@@ -22,6 +22,7 @@
 #define RUN_PATIENCE 10                      /* election timeouts within which a healed core must commit */
 /* Where chance decides elections: of cores that all have to agree, one in 50,000 needs more than ten. */
 #define RUN_PATIENCE_ELECTING 40
+#define RUN_DECIDED "eventually-decided"
 
 struct run_spec {
     char protocol[64];
@@ -36,6 +37,7 @@ struct run_spec {
     int64_t patience; /* RUN_PATIENCE, or RUN_PATIENCE_ELECTING */
     uint16_t nodes, spares;
     int64_t election_timeout; /* ns; what progress is measured in */
+    int64_t decided_by;       /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
     uint64_t hash;            /* of the recorded run; 0 unknown */
     char code[RUN_CODE_MAX];  /* JSON of whoever runs code of the user's own, kept as it is; "": there is none */
 };

@@ -62,6 +62,10 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
                   "the run violates nothing and is not stuck, so there is no failure to keep while it is shrunk");
         return NULL;
     }
+    if (of->spec.decided_by) {
+        error_set(e, QRT_EUNSUPPORTED, "this run of a search cannot be shrunk: with fewer steps it would not be fair");
+        return NULL;
+    }
     const char *kept = choose(of, keep, e);
     if (!kept) return NULL;
     struct shrinker *s = mem_zero(1, sizeof *s);

@@ -17,7 +17,10 @@ void cluster_judged(struct cluster *c, const char *name, const char *text) {
     if (i == c->judged_count) c->judged = mem_resize(c->judged, ++c->judged_count * sizeof *c->judged);
     struct property *p = &c->judged[i];
     *p = (struct property){.name = name,
-                           .says = strcmp(name, "no-exception") ? "a property of your own" : "no handler raises",
+                           .says = !strcmp(name, "no-exception") ? "no handler raises"
+                                   : !strcmp(name, "eventually-decided")
+                                       ? "no running node waits for a decision for ever"
+                                       : "a property of your own",
                            .verdict = text ? VERDICT_VIOLATED : VERDICT_OK,
                            .event = t->count ? t->count - 1 : EXPLAIN_NONE,
                            .time = cluster_now(c)};

@@ -146,7 +146,8 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
                   (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision", seen_collision(s->count), "seconds",
                   seconds, "properties", properties, "steps", steps, "repeats_after",
                   stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "violations", "confirmed");
-    if (s->end == SEARCH_VIOLATED && !w->eventually) simulated_report(w, &s->system.nodes, path, count, root, &text);
+    if (s->end == SEARCH_VIOLATED)
+        simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, root, &text);
     json_object_set_new(root, "text", words_value(buffer_text(&text)));
     print_value(root, JSON_INDENT(1), report);
     free(path);

@@ -252,13 +252,17 @@ static struct step follow(struct progress *p, const struct edge *e) {
 }
 
 static void unroll(struct progress *p, const struct lasso *l, struct stall *found) {
-    *found = (struct stall){.path = mem_zero(l->count + 1, sizeof *found->path), .count = l->count, .stem = l->stem};
+    size_t lap = l->count - l->stem, all = l->stem + STALL_LAPS * lap;
+    *found = (struct stall){
+        .path = mem_zero(all + 1, sizeof *found->path), .count = l->count, .unrolled = all, .stem = l->stem};
     p->now.count = 0;
     system_begin(p->system, &p->now);
     for (size_t i = 0; i < l->stem; i++) found->path[i] = follow(p, &p->graph.edges[l->edges[i]]);
     uint64_t base = lowest_round(p, &p->now);
     for (size_t i = l->stem; i < l->count; i++) found->path[i] = follow(p, &p->graph.edges[l->edges[i]]);
     found->rounds = lowest_round(p, &p->now) - base;
+    for (size_t i = l->count; i < all; i++)
+        found->path[i] = follow(p, &p->graph.edges[l->edges[l->stem + (i - l->stem) % lap]]);
     found->waiting = waiting_in(p, &p->now);
     for (uint16_t node = 1; node <= p->system->node_count; node++)
         found->down |= (uint32_t)place_in(p, &p->now, node)->down << (node - 1);

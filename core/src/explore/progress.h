@@ -11,9 +11,11 @@
 
 #include "explore/search.h"
 
-struct stall {         /* a fair run that never decides */
-    struct step *path; /* free() it */
-    size_t count;
+#define STALL_LAPS 3 /* how often the steps that repeat are in the path */
+
+struct stall {              /* a fair run that never decides */
+    struct step *path;      /* free() it */
+    size_t count, unrolled; /* steps up to the end of the first lap, and of all */
     size_t stem;     /* so many steps come before those that repeat for ever. All of them: nothing is owed then */
     uint64_t rounds; /* by how many the rounds are higher in each repetition */
     uint32_t waiting, down; /* the nodes that are so for ever; bit i - 1: node i */

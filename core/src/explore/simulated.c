@@ -19,6 +19,7 @@ struct follower {
     struct nodes *nodes;
     const struct step *path;
     size_t count, taken;
+    int32_t draw; /* of the step under way, as in a directive */
     struct run_spec spec;
     struct cluster *cluster;
     struct error error; /* why the simulator does not confirm the search */
@@ -33,6 +34,7 @@ static void direct(struct follower *f, struct directive d) {
     d.timing = FAULT_AT;
     d.target = d.node ? FAULT_NODE : 0;
     d.effect = -1;
+    d.draw = f->draw;
     cluster_direct(f->cluster, &d, &f->error);
     d.at = cluster_now(f->cluster);
     plan_add(&f->spec.plan, &d);
@@ -99,7 +101,7 @@ static void await_writes(struct follower *f, unsigned writes) {
 static void crash(struct follower *f, uint16_t node) {
     wait_for(f, 1000);
     direct(f, (struct directive){.verb = FAULT_CRASH, .node = node, .disk = QRT_DISK_LOST});
-    if (nodes_synchronous(f->nodes)) return;
+    if (nodes_tracked(f->nodes)) return;
     wait_for(f, STEP_NS);
     direct(f, (struct directive){.verb = FAULT_RESTART, .node = node});
 }
@@ -107,6 +109,8 @@ static void crash(struct follower *f, uint16_t node) {
 static void take(struct follower *f, const struct step *step) {
     uint16_t node = f->nodes->places[step->place].node;
     struct input input = step->input;
+    struct draws draws = nodes_step(f->nodes, step->place, input)->draws;
+    f->draw = draws.count ? (int32_t)draws.drawn : -1;
     wait_for(f, input.kind == INPUT_TIMER ? TIMEOUT_NS : STEP_NS - cluster_now(f->cluster) % STEP_NS);
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE:
@@ -160,12 +164,14 @@ static struct runner *start(struct follower *f) {
     return runner_new_with(&copy, NULL, true, NULL, &f->error);
 }
 
-static void write_plan(struct follower *f) {
+static void write_plan(struct follower *f, bool eventually) {
     struct runner *r = start(f);
     if (!r) return;
     f->cluster = r->cluster;
     direct(f, (struct directive){.verb = FAULT_HOLD});
     for (; f->taken < f->count && !f->error.status; f->taken++) take(f, &f->path[f->taken]);
+    wait_for(f, STEP_NS);
+    if (eventually) f->spec.decided_by = cluster_now(f->cluster);
     wait_for(f, STEP_NS);
     direct(f, (struct directive){.verb = FAULT_HEAL});
     runner_free(r);
@@ -211,10 +217,10 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
 
 void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count, json_t *report,
                       struct buffer *text) {
-    struct follower f = {.nodes = n, .path = path, .count = count};
+    struct follower f = {.nodes = n, .path = path, .count = count, .draw = -1};
     describe(w, &f.spec);
     describe_options(w, &f.spec);
-    write_plan(&f);
+    write_plan(&f, w->eventually);
     struct runner *r = f.error.status ? NULL : start(&f);
     if (r) {
         runner_step(r, 0);

@@ -865,7 +865,9 @@ static uint64_t directive_hash(const struct directive *d, uint16_t nodes) {
     size_t named = (nodes > FAULT_NODES_MAX ? nodes : FAULT_NODES_MAX) + 1u;
     uint64_t hash = hash_bytes(d->group_of, named, hash_bytes(fields, sizeof fields, 0));
     if (d->message) hash = hash_fold(hash, d->message);
-    if (fault_orders(d->verb)) hash = hash_bytes(d->value, strlen(d->value), hash + 2 * (uint64_t)d->timer + d->copy);
+    if (fault_orders(d->verb))
+        hash =
+            hash_bytes(d->value, strlen(d->value), hash + ((uint64_t)d->timer << 10) + 2 * (uint64_t)d->draw + d->copy);
     return d->gap.kind ? hash_distribution(&d->length, hash_distribution(&d->gap, hash)) : hash;
 }
 

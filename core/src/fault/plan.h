@@ -150,7 +150,8 @@ struct directive {
     int64_t rate;     /* bytes a second */
     uint64_t message; /* its id; 0: none */
     int64_t slot, shard, timer;
-    bool copy; /* of the message stays under way */
+    int32_t draw; /* the outcomes of the step's random draws (protocol/untimed.h); -1: chance decides */
+    bool copy;    /* of the message stays under way */
     char value[FAULT_VALUE_MAX + 1];
     /* FAULT_EVERY whose times are drawn (kind 0: they are not): from the end of a firing to the next, and how long it lasts
      * (kind 0: hold). `at` is from when on the first is waited for, `period` 0. */

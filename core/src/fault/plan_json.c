@@ -230,7 +230,7 @@ static qrt_status check_sense(const struct reading *r, const json_t *object, con
 
 static qrt_status directive_read(const struct reading *r, json_t *object, bool now, struct directive *d) {
     const struct verb *verb;
-    *d = (struct directive){.effect = -1};
+    *d = (struct directive){.effect = -1, .draw = -1};
     if (!json_is_object(object)) return refuse(r, QRT_ETYPE, "it must be an object: {\"at\": 1.5, \"do\": \"heal\"}");
     qrt_status status = read_verb(r, object, &verb);
     if (!status) status = name_given(r, object, verb);

@@ -202,6 +202,7 @@ struct outbox {
     struct buffer arena;
     uint16_t node, group; /* the sender of what is sent */
     uint32_t large;       /* bytes from which on a frame has memory of its own; 0: none has */
+    struct draws *draws;  /* as of struct protocol_config, while a plan dictates the steps */
 };
 
 static inline void outbox_clear(struct outbox *o) {

@@ -219,9 +219,10 @@ static uint16_t toss(struct benor *b) {
     uint16_t chosen = NOTHING;
     set_add(&b->reported, b->said[b->step - 3]);
     size_t count = set_count(&b->reported);
-    uint64_t pick = draws_below(b->draws, &b->base.random, count);
+    struct draws *draws = b->draws ? b->draws : b->base.out->draws;
+    uint64_t pick = draws_below(draws, &b->base.random, count);
     for (uint16_t i = 0; i < b->pool_count; i++)
-        if (set_has(&b->reported, i) && (b->draws ? rank_of(b, i) == pick : pick-- == 0)) chosen = i;
+        if (set_has(&b->reported, i) && (draws ? rank_of(b, i) == pick : pick-- == 0)) chosen = i;
     b->tosses++;
     outbox_note(b->base.out, QRT_KIND_NOTE, NOTE_COIN, 0, round_of(b->step), b->instance, count, 0);
     return chosen;

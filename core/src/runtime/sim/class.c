@@ -41,8 +41,12 @@ static uint16_t size(void *runtime) {
 }
 
 static void view(void *runtime, uint16_t node, struct node_view *v) {
+    const struct sim *s = runtime;
+    const struct protocol_untimed *untimed = s->config.protocol->untimed;
+    const struct host *h = &s->nodes[node].host;
     *v = (struct node_view){0};
-    life_view(&((struct sim *)runtime)->nodes[node].life, v);
+    life_view(&s->nodes[node].life, v);
+    v->waits = untimed && untimed->waits && h->up && h->instance_count && untimed->waits(h->instances->state);
     v->busy = sim_busy(runtime, node);
 }
 

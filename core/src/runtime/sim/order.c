@@ -2,7 +2,6 @@
  * through a crash. `deliver` and `expire` let one of them through. A heal ends the hold. Disks work as always.
  *
  * A call from outside takes the run over. The steps that remain belong to a run that will not happen, so they are cancelled. */
-#include "protocol/untimed.h"
 #include "runtime/sim/sim.h"
 
 static void deliver(struct sim *s, const struct directive *d) {
@@ -43,17 +42,27 @@ static void propose(struct sim *s, const struct directive *d) {
     buffer_free(&transaction);
 }
 
+/* Until the next step, because a node may draw when a write has become durable. Less than 0: chance decides. */
+static void steer_draws(struct sim *s, int32_t outcome) {
+    s->draws = (struct draws){.wanted = (uint32_t)outcome};
+    for (uint16_t i = 1; i <= s->config.options.nodes; i++)
+        s->nodes[i].host.instances->out.draws = outcome < 0 ? NULL : &s->draws;
+}
+
 void sim_order(struct sim *s, const struct directive *d) {
     struct sim_node *n = &s->nodes[d->node];
     bool runs = n->host.up && !n->life.paused;
     if (d->verb == FAULT_HOLD) s->held = true;
+    steer_draws(s, d->draw);
     if (d->verb == FAULT_DELIVER) deliver(s, d);
     if (d->verb == FAULT_EXPIRE && runs) expire(s, n, (uint32_t)d->timer);
     if (d->verb == FAULT_PROPOSE && runs) propose(s, d);
+    if (!s->held) steer_draws(s, -1);
 }
 
 void sim_release(struct sim *s) {
     s->held = false;
+    steer_draws(s, -1);
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) sim_node_wake(s, &s->nodes[i]);
 }
 

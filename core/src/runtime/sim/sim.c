@@ -256,6 +256,7 @@ static void node_clone(struct sim *to, struct sim_node *n, const struct sim_node
     *n = *from;
     host_clone(&n->host, &from->host, to, &to->trace);
     sim_node_attach(to, n);
+    if (from->host.instances->out.draws) n->host.instances->out.draws = &to->draws;
     if (from->life.disk) n->life.disk = from->life.disk->class->clone(from->life.disk);
     alarms_clone(&n->alarms, &from->alarms);
     n->waiting = mem_copy_array(from->waiting, from->waiting_count, &n->waiting_capacity, sizeof *from->waiting);

@@ -19,6 +19,7 @@
 #include "base/lookup.h"
 #include "fault/faults.h"
 #include "node/clock.h"
+#include "protocol/untimed.h"
 #include "runtime/condition.h"
 #include "runtime/life.h"
 #include "runtime/link.h"
@@ -91,9 +92,10 @@ struct sim {
     struct runtime_config config;
     uint16_t *members, room; /* room: how many there may ever be */
     int64_t now;
-    bool costly;   /* messages cost the nodes time (work.c) */
-    bool held;     /* messages and timers wait for the steps of an order (order.c) */
-    int64_t until; /* of the run under way: a message that is served later comes again */
+    bool costly;        /* messages cost the nodes time (work.c) */
+    bool held;          /* messages and timers wait for the steps of an order (order.c) */
+    struct draws draws; /* of the latest step, if it names their outcome */
+    int64_t until;      /* of the run under way: a message that is served later comes again */
     struct heap heap;
     struct slot **chunks; /* of SLOT_CHUNK slots each, which never move: a frame is read where it lies */
     size_t chunk_count, chunk_capacity;
