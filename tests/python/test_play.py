@@ -334,6 +334,10 @@ def recorded(protocol: str) -> tuple[q.Trace, str]:
         if protocol == "2pc":
             c.transaction({1: "debit", 2: "credit"}, refuse=[3])
             c.transaction_later([1, 2])
+        elif protocol == "versions":
+            client = c.client()
+            client.put("k", "v2", context=client.put("k", "v1").context)
+            client.delete("k", context=client.get("k").context)
         else:
             c.propose("pay the rent", node=c.wait_leader() if protocol == "raft" else 2)
         c.isolate(3)
@@ -362,7 +366,7 @@ def test_take_over_a_failing_run(browser: Browser, tmp_path: Path) -> None:
     assert printed(browser.run("pythonNow()")).startswith(settled(browser))
 
 
-@pytest.mark.parametrize("protocol", ["raft", "paxos", "2pc"])
+@pytest.mark.parametrize("protocol", ["raft", "paxos", "2pc", "versions"])
 def test_take_over(browser: Browser, tmp_path: Path, protocol: str) -> None:
     """At a step of a recorded run the simulator goes on: to the same end, or with what somebody does."""
     trace, whole = recorded(protocol)

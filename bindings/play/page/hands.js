@@ -78,7 +78,7 @@ function openClient(id) {
       raft && options.lease && ['l', 'read x from a leader with a lease', {is: 'read', node, value: 'leased'}],
       options.cache_lease && ['k', 'read x through its cache', {is: 'read', node, value: 'cached'}],
       raft && ['f', 'read x at a follower', {is: 'read', node, value: 'follower'}],
-      ['s', 'read x at any node, perhaps stale', {is: 'read', node, value: 'stale'}],
+      protocol !== 'versions' && ['s', 'read x at any node, perhaps stale', {is: 'read', node, value: 'stale'}],
     ],
     x + 26,
     y - 16,

@@ -6,7 +6,7 @@
 
 const EVENTS_MAX = 200000; /* of a run: more than a browser's memory wants */
 const CLIENTS = [0x8001, 0x8002]; /* their ids */
-const STORES = ['raft', 'multi-paxos', 'primary-backup', 'chain-replication']; /* protocols that clients read and write */
+const STORES = ['raft', 'multi-paxos', 'primary-backup', 'chain-replication', 'versions']; /* clients read and write them */
 const isDrawn = id => id <= CLIENTS[1]; /* a recorded load may have more clients */
 const nameOf = id => (id < CLIENTS[0] ? `n${id}` : `c${id - CLIENTS[0] + 1}`);
 
@@ -193,7 +193,7 @@ function readTime(text) {
 function readTouch(text) {
   try {
     const [what, at] = text.split('@');
-    const [is, node, to, message, by, value] = what.split('~');
+    const [is, node = '', to, message, by, value] = what.split('~');
     const [time, steps] = at.split('~');
     const whose = ['plan', 'client', 'load', 'stop'].includes(is) ? /^$/ : /^[1-9]\d?$/;
     if (!Object.hasOwn(TOUCHES, is) || !whose.test(node) || !/^([1-9]\d?)?$/.test(to || '') || !/^\w*$/.test(message || ''))

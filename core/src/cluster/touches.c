@@ -13,6 +13,7 @@
 #include "cluster/cluster.h"
 #include "fault/verbs.h"
 #include "protocol/shared/transaction.h"
+#include "protocol/version_request.h"
 
 struct touches {
     const struct runtime_config *setup;
@@ -136,11 +137,12 @@ static void put_client(struct touches *t, const struct call *call, struct bytes 
 /* [number, name, key, value, expected, how it reads] */
 static qrt_status put_operation(struct touches *t, const struct call *call, struct bytes data) {
     struct command c;
+    struct version_request r;
     json_t *list = NULL;
-    if (t->setup->protocol->versioned)
-        return error_set(t->e, QRT_EUNSUPPORTED, "the page cannot repeat operations with contexts");
-    if (command_decode(data, &c)) {
-        const char *how = command_is_read(c.operation) ? reading_name(call->operation) : NULL;
+    bool versioned = t->setup->protocol->versioned && version_request_read(data, &r);
+    if (versioned) c = (struct command){r.operation, r.operation != VERSION_GET, r.key, r.value, r.context};
+    if (versioned || command_decode(data, &c)) {
+        const char *how = !versioned && command_is_read(c.operation) ? reading_name(call->operation) : NULL;
         list = json_pack("[i, s, s%, s%, o, s]", c.operation, command_name(c.operation), text_at(c.key), c.key.size,
                          text_at(c.value), c.value.size,
                          c.has_expected ? json_stringn(text_at(c.expected), c.expected.size) : json_null(),

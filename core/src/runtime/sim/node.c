@@ -1,4 +1,5 @@
 /* The simulator's nodes: what a life (runtime/life.h) has of its own where time is virtual. */
+#include "runtime/sim/retell.h"
 #include "runtime/sim/sim.h"
 #include "runtime/vitals.h"
 
@@ -133,7 +134,8 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
         qrt_status status = store_open(&store, fresh_disk(s, node), identity_of(s, node), true, &(bool){false}, e);
         if (status) return status;
     }
-    host_init(&n->host, &config, store, s->heard ? &sim_heard_port : &sim_port, s, &s->trace);
+    const struct host_port *port = s->retelling ? &s->retelling->port : s->heard ? &sim_heard_port : &sim_port;
+    host_init(&n->host, &config, store, port, s, &s->trace);
     n->host.capture = sim_capture_of(s, node);
     sim_clock(s, n);
     qrt_status status = life_begin(&n->life, QRT_START_FORMAT);

@@ -145,7 +145,8 @@ void retelling_calls(const struct retelling *r, call_fn *each, void *context) {
 
 static void on_event(void *retelling, const qrt_event *e, uint64_t number) {
     struct retelling *r = retelling;
-    if (e->node && e->node <= r->config.options.nodes && !r->first[e->node]) r->first[e->node] = number + 1;
+    if (e->node && e->node <= r->config.options.nodes + r->config.options.spares && !r->first[e->node])
+        r->first[e->node] = number + 1;
     if (!r->parted) r->parted = !r->onlooker->event(r->onlooker->context, e, number);
 }
 
@@ -163,7 +164,7 @@ static void told_send(void *runtime, struct host *h, uint16_t to, const uint8_t 
 /* What a step has left behind in its node; at the beginning, how all nodes stand. */
 static void look(struct retelling *r, struct sim *s) {
     if (!listens(r, s)) return;
-    for (uint16_t i = 1; i <= r->config.options.nodes; i++) {
+    for (uint16_t i = 1; i <= s->config.options.nodes; i++) {
         const struct host *h = &s->nodes[i].host;
         uint64_t first = r->first[i];
         r->first[i] = 0;
@@ -222,7 +223,7 @@ bool retelling_run(struct retelling *r, const struct onlooker *onlooker) {
     r->onlooker = onlooker;
     r->begun = r->parted = false;
     r->config.acts = onlooker->acts;
-    r->first = mem_zero((size_t)r->config.options.nodes + 1, sizeof *r->first);
+    r->first = mem_zero((size_t)(r->config.options.nodes + r->config.options.spares) + 1, sizeof *r->first);
     struct sim *s = sim_new(&r->config, (struct trace_sink){UINT64_MAX, on_event, r}, &e);
     CHECK(s); /* it began once */
     s->retelling = r;
