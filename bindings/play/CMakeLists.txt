@@ -11,7 +11,7 @@ set_property(TARGET quorate_flags PROPERTY INTERFACE_LINK_OPTIONS "") # lld for 
 include(QuorateSources) # core_sources
 
 # The simulator, its protocols and checkers: not what runs many clusters, or live ones.
-list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|campaign|replay|deploy|bench)/")
+list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|campaign|explore|replay|deploy|bench)/")
 list(FILTER core_sources EXCLUDE REGEX "/(interrupt|mapping|apart)\\.c$") # signals and processes
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.

@@ -10,15 +10,16 @@ import sys
 import tempfile
 from pathlib import Path
 
+DRAWING = Path(__file__).parents[2] / "core/src/view/drawing"  # shared with the page of a recorded run
 SIMULATOR = ["touches", "core", "simulator"]  # what runs in a thread of its own
 PAGE = ["touches", "dom", "run", "address", "stage", "diagram", "branches", "verdict", "challenges"]
 PAGE += ["page", "hands", "start"]
 
 
-def script(names: list[str]) -> str:
-    """Those files of the folder page as one script."""
+def script(names: list[str], first: str = "") -> str:
+    """That text and those files of the folder page as one script."""
     texts = [Path(__file__).with_name("page").joinpath(f"{name}.js").read_text() for name in names]
-    return "'use strict';\n" + "\n".join(text.replace("'use strict';\n", "") for text in texts)
+    return "'use strict';\n" + first + "\n".join(text.replace("'use strict';\n", "") for text in texts)
 
 
 def source(text: str) -> str:
@@ -36,7 +37,8 @@ def packed(data: bytes) -> str:
 def main(wasm: str, out: str) -> None:
     """Puts it together."""
     folder = Path(__file__).with_name("page")
-    style, page, unpack = folder.joinpath("style.css").read_text(), script(PAGE), script(["unpack"])
+    style = DRAWING.with_suffix(".css").read_text() + folder.joinpath("style.css").read_text()
+    page, unpack = script(PAGE, DRAWING.with_suffix(".js").read_text()), script(["unpack"])
     policy = [
         "default-src 'none'",
         f"script-src {source(unpack)} {source(page)} 'wasm-unsafe-eval'",

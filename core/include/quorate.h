@@ -564,8 +564,8 @@ QRT_API const char *qrt_play_page(const char *protocol, const qrt_option *option
 /* The cluster's events from number `first` on in words, to follow a run while it goes on; the cost is that of what is new:
  *   [{"number","time" (seconds),"node","kind" ("send"),"peer","detail","term","index" (as of qrt_event),"message" (of
  *   messages: "#10000000005", as qrt_trace_line names them),"says","all" (in short, and with every field that a message
- *   carries),"look" ("good"|"bad"|""),"life" (of the node from then on: "up"|"stands"|"leads"|"down"|""; "": as before),
- *   "topic","fields" (of the node that change: {"term": "3"})}]
+ *   carries),"look" ("good"|"bad"|""),"life" (from then on: "up"|"stands"|"leads"|"down"|"guest"|"asks"; "": as before),
+ *   "topic","fields" (of the node that change: {"term": "3"}),"step","part","side" (its place in a diagram: docs/view.md)}]
  * What messages carry is kept from the first call on. Of earlier ones it is known as well, but the run runs again for it. */
 QRT_API const char *qrt_cluster_tell(qrt_cluster *c, uint64_t first);
 /* The messages of a simulated cluster that are under way, in the order in which they arrive:

@@ -137,7 +137,7 @@ static void test_diagram_shows_what_happened(void **state) {
     assert_int_equal(occurrences(svg, "class=\"qrt-tip\""), 4); /* three heartbeats and what led to the truncation */
     assert_int_equal(occurrences(svg, "class=\"qrt-cross\""), 1);
     assert_int_equal(occurrences(svg, "class=\"qrt-band\""), 1);
-    assert_int_equal(occurrences(svg, "class=\"qrt-lead\""), 1);
+    assert_int_equal(occurrences(svg, "class=\"qrt-leads\""), 1);
     assert_int_equal(occurrences(svg, "class=\"qrt-down\""), 1);
     assert_int_equal(occurrences(svg, "stroke-dasharray=\"2 3\""), 0); /* no message came from or went nowhere */
     assert_non_null(strstr(svg, "leads term 3"));

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import re
+from itertools import groupby
+
 import pytest
 import quorate as q
+from test_view import model_of
 
 
 def test_a_run_is_followed():
@@ -66,3 +70,27 @@ def test_a_live_run_is_followed():
         assert any(r["says"].startswith("leads term") for r in c.tell())
         with pytest.raises(q.UnsupportedError, match='use runtime="sim"'):
             c.under_way()
+
+
+def test_one_scene():
+    """Followed piece by piece, a run has the steps, arrows and lifelines of its page and its picture."""
+    with q.Cluster("raft", nodes=3, spares=1, seed=2) as c:
+        rows = []
+        client = c.client()
+        acts = [c.wait_leader, lambda: client.put("x", "a"), lambda: c.crash(c.leader), c.wait_leader, c.add]
+        for act in [*acts, lambda: c.run("100ms")]:
+            act()
+            rows += c.tell(len(rows))
+        assert rows == list(c.tell())
+        model, picture = model_of(c.trace.html()), c.trace.svg(between=(0, 60))
+    events = model["events"]
+    assert [len(list(step)) for _, step in groupby(rows, lambda r: r["step"])] == model["steps"]
+    assert [r["part"] for r in rows] == [model["parts"][part] for part in events["part"]]
+    assert [r["life"] for r in rows] == [model["lives"][life] for life in events["life"]]
+    assert [r["side"] for r in rows] == events["side"]
+    assert {r["life"] for r in rows} == set(model["lives"])
+    assert all(r["side"] == (-1 if r["peer"] < r["node"] else 1) for r in rows if r["part"] == "hears")
+    early = rows[:61]
+    tips = re.findall(r'class="qrt-tip" d="M\d+ \d+l(-?)8', picture)
+    assert tips == ["-" * (r["side"] < 0) for r in early if r["part"] == "hears"]
+    assert all(f'class="qrt-{r["life"]}"' in picture for r in early if r["life"])

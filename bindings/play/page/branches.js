@@ -57,6 +57,5 @@ function drawBranch(pen, run, {x, y, leaves, end, above, present}) {
     pen.fill();
   }
   if (!run.bad || run.end > end + 1e-6) return;
-  pen.strokeStyle = colorOf('bad');
-  drawCross(pen, x(run.end), y, 5);
+  paint(pen, {kind: 'cross', d: crossAt(x(run.end), y, 5)});
 }

@@ -1,24 +1,14 @@
-/* Elements. Text enters the document as text only. */
+/* Canvases, and the shapes of drawing.js on them. */
 'use strict';
 
 const $ = id => document.getElementById(id);
-const html = (tag, given, ...kids) => fill(document.createElement(tag), given, kids);
-const svg = (tag, given, ...kids) => fill(document.createElementNS('http://www.w3.org/2000/svg', tag), given, kids);
-function fill(element, given, kids) {
-  for (const [name, value] of Object.entries(given || {})) {
-    if (value === undefined || value === null || value === false) continue;
-    if (name.startsWith('on')) element.addEventListener(name.slice(2), value);
-    else element.setAttribute(name, value === true ? '' : value);
-  }
-  element.append(...kids.flat(2).filter(kid => kid || kid === 0));
-  return element;
-}
 
 /* Sizes and colours are looked up once: asking the browser in each frame makes it lay out the page each time. */
-const looks = {sizes: new Map(), colors: new Map()};
+const looks = {sizes: new Map(), colors: new Map(), styles: new Map()};
 function forgetLooks() {
   looks.sizes.clear();
   looks.colors.clear();
+  looks.styles.clear();
 }
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', forgetLooks);
 function colorOf(name) {
@@ -42,15 +32,31 @@ function canvasOf(id) {
   return {canvas, pen, width, height};
 }
 
-/* How much room words take, and whether a box has it. */
-const fontOf = bold => `${bold ? '600 ' : ''}14px system-ui, sans-serif`;
-const ruler = document.createElement('canvas').getContext('2d');
-const widths = new Map();
-function widthOf(words, bold = false) {
-  const key = `${bold} ${words}`;
-  if (widths.size > 1000) widths.clear();
-  if (!widths.has(key)) widths.set(key, Object.assign(ruler, {font: fontOf(bold)}).measureText(words).width);
-  return widths.get(key);
+/* What drawing.css says of a kind of shape. */
+function styleOf(kind) {
+  if (!looks.styles.has(kind)) {
+    $('sample').setAttribute('class', kind);
+    const {fill, stroke, strokeWidth, strokeDasharray, opacity} = getComputedStyle($('sample'));
+    const dashes = (strokeDasharray.match(/[\d.]+/g) || []).map(Number);
+    looks.styles.set(kind, {fill, stroke, dashes, lineWidth: parseFloat(strokeWidth), globalAlpha: Number(opacity)});
+  }
+  return looks.styles.get(kind);
 }
-const isFree = (box, taken) =>
-  taken.every(other => other.right <= box.left || other.left >= box.right || other.bottom <= box.top || other.top >= box.bottom);
+function paint(pen, {kind, d, x, y, r, text, bold}) {
+  const {fill, stroke, dashes, lineWidth, globalAlpha} = styleOf(kind);
+  const path = text === undefined && new Path2D(d);
+  if (r) path.arc(x, y, r, 0, 7);
+  if (!path) pen.font = fontOf(bold);
+  Object.assign(pen, {lineWidth, globalAlpha, lineJoin: 'round'}).setLineDash(dashes);
+  if (stroke !== 'none') {
+    pen.strokeStyle = stroke;
+    if (path) pen.stroke(path);
+    else pen.strokeText(text, x, y + 5);
+  }
+  if (fill !== 'none') {
+    pen.fillStyle = fill;
+    if (path) pen.fill(path);
+    else pen.fillText(text, x, y + 5);
+  }
+  Object.assign(pen, {globalAlpha: 1}).setLineDash([]);
+}

@@ -99,7 +99,6 @@ class Run {
     this.underWay = new Map(); /* messages by name */
     this.said = new Map(); /* what a node said last to another */
     this.paused = new Set(); /* nodes */
-    this.guests = new Set(); /* nodes without a vote */
     this.present = allNodes(this.nodes); /* ids of all nodes that there ever are, and of the clients that do something */
     this.standing = new Standing(this.nodes); /* after the last event */
     this.marks = [this.copyState()]; /* between two instants */
@@ -118,8 +117,8 @@ class Run {
   /* ---- the past ---- */
 
   /* What the next event builds on, as this run or one of its marks has it. */
-  copyState({standing, said, paused, guests, present} = this) {
-    return {standing: standing.clone(), said: new Map(said), paused: new Set(paused), guests: new Set(guests), present};
+  copyState({standing, said, paused, present} = this) {
+    return {standing: standing.clone(), said: new Map(said), paused: new Set(paused), present};
   }
   /* A run with other touches, which has the first `shared` events of this one. */
   branch(touches, shared) {
@@ -170,10 +169,8 @@ class Run {
     const number = this.count;
     if (e.t > last.t && number >= this.marks.at(-1).standing.count + MARK_EVERY) this.marks.push(this.copyState());
     this.events.push(e);
-    const news =
-      e.kind === 'receive' || e.kind === 'drop'
-        ? this.underWay.get(e.message)?.fresh
-        : e.kind !== 'send' && e.says && e.topic !== DISK;
+    const arrives = e.part === 'hears' || e.part === 'misses';
+    const news = arrives ? this.underWay.get(e.message)?.fresh : e.part && e.part !== 'sends' && e.topic !== DISK;
     let moment = last;
     if (e.t > last.t) {
       moment = {t: e.t, s: last.s + Math.max(0.03, secondsOf((e.t - last.t) / 1e6, last.pace)), tells: false};
@@ -185,17 +182,11 @@ class Run {
       moment.tells = true;
       if (moment.least !== undefined) moment.s = Math.max(moment.s, moment.least + 0.24);
     }
-    e.life ||= {invoke: 'asks', return: 'up'}[e.kind]; /* a client's */
-    if (e.kind === 'members') {
-      const guest = Boolean(e.fields.state); /* it may not vote */
-      if (guest !== this.guests.has(e.node)) e.life = guest ? 'guest' : 'up';
-      this.guests[guest ? 'add' : 'delete'](e.node);
-    }
     if (e.life === 'leads') this.leaders.push(moment);
     if (e.node && e.kind !== 'fault' && isDrawn(e.node) && !this.present.includes(e.node))
       this.present = [...this.present, e.node].sort((a, b) => a - b);
     if (e.kind === 'send' && isDrawn(e.node) && isDrawn(e.peer)) this.send(e, number, moment);
-    if (e.kind === 'receive' || e.kind === 'drop') this.arrive(e, number, moment);
+    if (arrives) this.arrive(e, number, moment);
     moment.end = number + 1;
     if (e.kind === 'pause') this.paused.add(e.node);
     if (['resume', 'crash', 'start'].includes(e.kind)) this.paused.delete(e.node);

@@ -228,7 +228,10 @@ static size_t columns_of(const qrt_trace *t, const uint64_t *numbers, size_t cou
         uint16_t node = trace_at(&t->trace, numbers[i])->node;
         bool known = node < QRT_CLIENT;
         for (size_t k = 0; k < n && !known; k++) known = columns[k] == node;
-        if (!known && n < room) columns[n++] = node;
+        if (known || n == room) continue;
+        size_t at = n++;
+        for (; at && columns[at - 1] > node; at--) columns[at] = columns[at - 1];
+        columns[at] = node;
     }
     return n;
 }

@@ -137,9 +137,9 @@ static void draw_arrow(struct diagram *d, const char *class, const struct arrow 
     buffer_printf(d->out, "\"/>");
 }
 
-static void draw_lifeline_part(struct diagram *d, const char *class, int x, int from, int to) {
+static void draw_lifeline_part(struct diagram *d, uint8_t life, int x, int from, int to) {
     if (to <= from) return;
-    buffer_printf(d->out, "<path class=\"qrt-%s\" d=\"", class);
+    buffer_printf(d->out, "<path class=\"qrt-%s\" d=\"", scene_lives[life]);
     for (size_t i = 0; i < d->text_count; i++) {
         const struct box *b = &d->texts[i];
         if (x <= b->left || x >= b->right || b->bottom <= from || b->top >= to) continue;
@@ -150,27 +150,18 @@ static void draw_lifeline_part(struct diagram *d, const char *class, int x, int 
     buffer_printf(d->out, "\"/>\n");
 }
 
-static const char *life_of(uint8_t role) {
-    return role == QRT_ROLE_LEADER ? "lead" : role == ROLE_DOWN ? "down" : "life";
-}
-
-/* A lifeline changes its look at crashes, starts and changes of role. */
 static void draw_lifeline(struct diagram *d, int column) {
     const struct layout *l = &d->l;
-    uint8_t *roles = l->roles;
-    uint16_t node = l->of.nodes[column];
-    const char *class = life_of(roles[node]);
+    uint8_t life = l->lives[column];
     int x = LAYOUT_FIRST + column * l->gap, from = LAYOUT_TOP;
     for (size_t i = 0; i < l->count; i++) {
-        if (l->events[i].node != node || l->step[i] == LAYOUT_NONE) continue;
-        words_role(&l->events[i], roles);
-        const char *next = life_of(roles[node]);
-        if (next == class) continue;
-        draw_lifeline_part(d, class, x, from, l->steps[l->step[i]].y);
-        class = next;
+        if (l->events[i].node != l->of.nodes[column] || l->step[i] == LAYOUT_NONE || l->labels[i].life == life)
+            continue;
+        draw_lifeline_part(d, life, x, from, l->steps[l->step[i]].y);
+        life = l->labels[i].life;
         from = l->steps[l->step[i]].y;
     }
-    draw_lifeline_part(d, class, x, from, l->height - 20);
+    draw_lifeline_part(d, life, x, from, l->height - 20);
 }
 
 /* ---- steps ---- */
@@ -180,11 +171,10 @@ static void draw_title(struct diagram *d, size_t step, bool arrivals) {
     const char *gap = "";
     buffer_printf(d->out, "<title>");
     for (size_t i = d->l.steps[step].event; i < d->l.count; i++) {
-        const qrt_event *e = &d->l.events[i];
+        uint8_t part = d->l.labels[i].part;
         char line[256];
-        if (d->l.step[i] != (int)step || e->kind == QRT_KIND_SEND) continue;
-        if ((e->kind == QRT_KIND_RECEIVE || e->kind == QRT_KIND_DROP) != arrivals) continue;
-        trace_print(e, line, sizeof line);
+        if (d->l.step[i] != (int)step || part == PART_SENDS || scene_arrives(part) != arrivals) continue;
+        trace_print(&d->l.events[i], line, sizeof line);
         buffer_printf(d->out, "%s", gap);
         unicode_show_xml(d->out, line);
         gap = "\n";
@@ -195,6 +185,7 @@ static void draw_title(struct diagram *d, size_t step, bool arrivals) {
 /* From the step that sent it, or, if that is not in the picture, from its side, to its name, behind which it ends. */
 static void draw_message(struct diagram *d, size_t step) {
     const struct layout_step *s = &d->l.steps[step];
+    bool lost = s->part == PART_MISSES;
     int tip = s->x + s->side * 4, end = s->side < 0 ? s->name_x - 3 : s->own_x - 9;
     if (!*s->name) end = tip + s->side * 8;
     struct arrow a = {end + s->side * 24, s->y - 6, end, s->y, 0};
@@ -205,14 +196,14 @@ static void draw_message(struct diagram *d, size_t step) {
         a.y1 = d->l.steps[s->sent].y;
         arrow_bend(d, &a);
     }
-    draw_arrow(d, s->lost ? "lost" : "send", &a);
-    if (s->lost)
+    draw_arrow(d, lost ? "lost" : "send", &a);
+    if (lost)
         buffer_printf(d->out, "<path class=\"qrt-miss\" d=\"M%d %dl8 8m0 -8l-8 8\"/>", tip + (s->side < 0 ? -8 : 0),
                       s->y - 4);
     else
         buffer_printf(d->out, "<path class=\"qrt-tip\" d=\"M%d %dl%d -4v8z\"/>", tip, s->y, s->side * 8);
     int x = s->x + s->side * LAYOUT_TIP;
-    if (*s->name) draw_text(d, s->lost ? "name qrt-bad" : "name", x, s->y + 3, s->side < 0, s->name);
+    if (*s->name) draw_text(d, lost ? "name qrt-bad" : "name", x, s->y + 3, s->side < 0, s->name);
     buffer_printf(d->out, "</g>\n");
 }
 
@@ -222,14 +213,12 @@ static void draw_stub(struct diagram *d, size_t i) {
     for (size_t k = 0; k < l->step_count; k++)
         if (l->steps[k].sent == l->step[i] && l->events[l->steps[k].event].link == l->events[i].link) return;
     const struct layout_step *s = &l->steps[l->step[i]];
-    int receiver = layout_column(l, l->events[i].peer), way = receiver != LAYOUT_NONE && receiver < s->column ? -1 : 1;
-    draw_arrow(d, "send qrt-open", &(struct arrow){s->x, s->y, s->x + way * 28, s->y + 10, 0});
+    draw_arrow(d, "send qrt-open", &(struct arrow){s->x, s->y, s->x + l->labels[i].side * 28, s->y + 10, 0});
 }
 
 static void draw_own(struct diagram *d, size_t step) {
     static const char *const looks[] = {"dot", "good", "bad"};
     const struct layout_step *s = &d->l.steps[step];
-    uint8_t kind = d->l.events[s->event].kind;
     bool leads = false;
     for (size_t i = s->event; i < d->l.count; i++)
         leads |= d->l.step[i] == (int)step && d->l.events[i].kind == QRT_KIND_ROLE &&
@@ -237,9 +226,9 @@ static void draw_own(struct diagram *d, size_t step) {
     const char *class = leads ? "role" : looks[s->look];
     buffer_printf(d->out, "<g>");
     draw_title(d, step, false);
-    if (kind == QRT_KIND_CRASH)
+    if (s->part == PART_CRASHES)
         buffer_printf(d->out, "<path class=\"qrt-cross\" d=\"M%d %dl10 10m0 -10l-10 10\"/>", s->x - 5, s->y - 5);
-    else if (kind == QRT_KIND_START)
+    else if (s->part == PART_STARTS)
         buffer_printf(d->out, "<path class=\"qrt-good\" d=\"M%d %dh10l-5 8z\"/>", s->x - 5, s->y - 4);
     else
         buffer_printf(d->out, "<circle class=\"qrt-%s\" cx=\"%d\" cy=\"%d\" r=\"%s\"/>", class, s->x, s->y,
@@ -258,8 +247,11 @@ static void draw_frame(struct diagram *d) {
                   "font-family=\"ui-monospace,Menlo,Consolas,monospace\" font-size=\"10\">\n",
                   width, height, l->width, l->height);
     buffer_printf(d->out,
-                  "<style>.qrt-life,.qrt-down,.qrt-lead{stroke:#8b949e;stroke-width:1.5;fill:none}"
-                  ".qrt-down{stroke:#d1524f;stroke-dasharray:2 5}.qrt-lead{stroke:#d98a1f;stroke-width:5}"
+                  "<style>.qrt-up,.qrt-down,.qrt-leads,.qrt-stands,.qrt-guest,.qrt-asks{stroke:#8b949e;stroke-width:1."
+                  "5;fill:none}"
+                  ".qrt-stands{stroke:#d98a1f;stroke-dasharray:5 3}.qrt-guest{stroke-dasharray:2 "
+                  "4}.qrt-asks{stroke:#b06aa0;stroke-width:4}"
+                  ".qrt-down{stroke:#d1524f;stroke-dasharray:2 5}.qrt-leads{stroke:#d98a1f;stroke-width:5}"
                   ".qrt-text{fill:#737c87}.qrt-head{fill:#737c87;font-size:13px;font-weight:bold}"
                   ".qrt-send,.qrt-lost{stroke:#4f86d6;stroke-width:1;opacity:.75;fill:none}"
                   ".qrt-lost,.qrt-miss{stroke:#d1524f}.qrt-open{stroke-dasharray:2 3}"

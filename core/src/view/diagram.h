@@ -2,7 +2,7 @@
  * receipt, a cross where it was lost. Its words are those of the page (words.c, tale.c). Self-contained SVG, in colours that read
  * on light and dark; for a slide on white, 1280 by 720, with text of at least 14 pixels.
  *
- *   events --layout.c--> steps with their texts, and where they stand --diagram.c--> SVG
+ *   the scene (scene.h) --layout.c--> where its steps and texts stand --diagram.c--> SVG
  *
  * Invariants
  *  1. No two texts overlap: each row has room for all texts of its steps.
@@ -18,7 +18,7 @@ struct diagram_of { /* what is drawn */
     const struct view_run *run;
     const uint64_t *numbers; /* of events, in order */
     size_t count;
-    const uint16_t *nodes; /* the columns, from left to right; events of other nodes are left out */
+    const uint16_t *nodes; /* the columns, ascending; events of other nodes are left out */
     size_t node_count;
     uint64_t highlight; /* the number of the event that matters, or EXPLAIN_NONE */
     const char *note;   /* stands below; "": nothing does */

@@ -6,8 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "view/tale.h"
-
 enum {
     GAP_MIN = 130,
     GAP_MAX = 280,
@@ -21,12 +19,6 @@ enum {
     SLIDE_ROWS = 30, /* of a linear scale: steps are close if they would share one */
     SCALE_MAX = 20,  /* tenths */
     SCALE_MIN = 14,  /* a font of 10 has 14 pixels then */
-};
-
-struct layout_label { /* of an event */
-    char says[MESSAGE_SAYS_MAX + VIEW_SAYS_MAX];
-    size_t message; /* of one that was lost: bytes before the reason */
-    uint8_t look;
 };
 
 int layout_column(const struct layout *l, uint16_t node) {
@@ -54,79 +46,62 @@ static void cut(char *text, int room) {
 
 /* ---- words ---- */
 
-static bool is_arrival(const qrt_event *e) {
-    return e->kind == QRT_KIND_RECEIVE || e->kind == QRT_KIND_DROP;
-}
-
-/* The position of the send before it; count: it is not among them. */
-static size_t send_of(const struct layout *l, size_t i) {
-    for (size_t k = i; k-- > 0;)
-        if (l->events[k].kind == QRT_KIND_SEND && l->events[k].link == l->events[i].link) return k;
-    return l->count;
-}
-
 /* Entries that one step appends are one mark: that of the first of them that is drawn has the words of all. */
-static void join_appends(const struct layout *l, uint64_t number, uint64_t before, const struct node_words *node,
-                         struct event_words *w) {
+static void join_appends(const struct layout *l, uint64_t number, uint64_t before, struct event_words *w) {
     const struct trace *t = l->of.trace;
     while (!*w->says && number > trace_first(t) && trace_at(t, number - 1)->kind == QRT_KIND_APPEND) {
         if (--number == before) return;
-        words_of(l->of.run, t, number, node, w);
+        words_of(l->of.run, t, number, QRT_ROLE_NONE, w);
     }
 }
 
 /* A message in its own words, where they are known; of a lost one, also why. */
-static void label_message(struct layout *l, size_t i, const char *says) {
-    const qrt_event *e = &l->events[i];
-    char *out = l->labels[i].says;
-    size_t size = sizeof l->labels[i].says, send = is_arrival(e) ? send_of(l, i) : l->count;
-    const struct tale *tale = l->of.run->tale;
-    const struct tale_message *told = tale ? tale_message(tale, e->link) : NULL;
-    if (told)
-        texts_copy(&tale->texts, told->says, out, MESSAGE_SAYS_MAX);
+static void label_message(struct layout *l, struct layout_label *label, const struct scene_event *s) {
+    char *out = label->says;
+    size_t size = sizeof label->says;
+    bool lost = s->part == PART_MISSES;
+    while (label->sent < l->count && l->of.numbers[label->sent] != s->sent) label->sent++;
+    if (s->told)
+        texts_copy(&l->of.run->tale->texts, s->told->says, out, MESSAGE_SAYS_MAX);
     else
-        text_format(out, size, "%s", send < l->count ? l->labels[send].says : e->kind == QRT_KIND_DROP ? "" : says);
-    size_t used = strlen(out);
-    if (e->kind != QRT_KIND_DROP) return;
-    l->labels[i].message = used;
-    text_format(out + used, size - used, used ? ": %s" : "%s", says);
+        text_format(out, size, "%s", label->sent < l->count ? l->labels[label->sent].says : lost ? "" : s->words.says);
+    if (!lost) return;
+    label->message = strlen(out);
+    text_format(out + label->message, size - label->message, label->message ? ": %s" : "%s", s->words.says);
 }
 
-static void label_event(struct layout *l, size_t i, const struct node_words *node) {
+static void label_event(struct layout *l, size_t i, struct scene_event *s) {
     const qrt_event *e = &l->events[i];
     const uint64_t *numbers = l->of.numbers;
-    struct event_words w;
+    struct layout_label *label = &l->labels[i];
+    struct event_words *w = &s->words;
     if (!diagram_draws(e) && i != l->highlight) return;
-    words_of(l->of.run, l->of.trace, numbers[i], node, &w);
-    if (e->kind == QRT_KIND_APPEND) join_appends(l, numbers[i], i ? numbers[i - 1] : UINT64_MAX, node, &w);
-    if (i == l->highlight && !*w.says) text_format(w.says, sizeof w.says, "%s %s", trace_kind_name(e->kind), w.all);
-    l->labels[i].look = w.look;
-    if (e->kind == QRT_KIND_SEND || is_arrival(e))
-        label_message(l, i, w.says);
+    if (e->kind == QRT_KIND_APPEND) join_appends(l, numbers[i], i ? numbers[i - 1] : UINT64_MAX, w);
+    if (i == l->highlight && !*w->says) text_format(w->says, sizeof w->says, "%s %s", trace_kind_name(e->kind), w->all);
+    *label = (struct layout_label){.step = s->step, .part = s->part, .look = w->look, .side = s->side};
+    if (!s->part && *w->says) label->part = PART_DOES;
+    if (scene_is_message(s->part))
+        label_message(l, label, s);
     else
-        text_format(l->labels[i].says, sizeof w.says, "%s", w.says);
+        text_format(label->says, sizeof label->says, "%s", w->says);
 }
 
-/* Also how the nodes stood before the first event. */
 static void label_events(struct layout *l) {
-    const struct trace *t = l->of.trace;
-    uint8_t *roles = mem_zero(VIEW_NODES, 1);
-    uint64_t next = trace_first(t);
+    struct scene scene;
+    struct scene_event s;
+    scene_init(&scene, l->of.trace, l->of.run);
+    for (size_t i = 0; i < l->of.node_count; i++)
+        l->lives[i] = l->count ? scene_life(&scene, l->of.nodes[i], l->of.numbers[0]) : LIFE_UP;
     for (size_t i = 0; i < l->count; i++) {
-        for (; next < l->of.numbers[i]; next++) words_role(trace_at(t, next), roles);
-        if (!i) memcpy(l->roles, roles, VIEW_NODES);
-        l->events[i] = *trace_at(t, l->of.numbers[i]);
-        struct node_words node = words_node(&l->events[i], roles);
-        label_event(l, i, &node);
+        l->events[i] = *trace_at(l->of.trace, l->of.numbers[i]);
+        scene_event(&scene, l->of.numbers[i], &s);
+        label_event(l, i, &s);
+        l->labels[i].life = scene_life(&scene, l->events[i].node, l->of.numbers[i] + 1);
     }
-    free(roles);
+    scene_free(&scene);
 }
 
 /* ---- steps ---- */
-
-static bool stands_alone(const qrt_event *e) {
-    return e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_FAULT;
-}
 
 /* How much room what the node did has beside its mark, or beside the message that arrived there. */
 static int room_of(const struct layout *l, const struct layout_step *s) {
@@ -134,25 +109,21 @@ static int room_of(const struct layout *l, const struct layout_step *s) {
     return end - s->own_x - BORDER;
 }
 
-static bool joins(const struct layout *l, const struct layout_step *s, const qrt_event *e, const char *says) {
-    const qrt_event *first = &l->events[s->event];
-    if (first->time != e->time || is_arrival(e) || s->lost) return false;
-    if (e->kind == QRT_KIND_SEND) return true;
-    return !stands_alone(e) && !stands_alone(first) &&
-           (*s->own ? layout_text(s->own) + BETWEEN : 0) + layout_text(says) <= room_of(l, s);
+static bool joins(const struct layout *l, const struct layout_step *s, const struct layout_label *label) {
+    if (l->labels[s->event].step != label->step || s->part == PART_MISSES) return false;
+    return label->part == PART_SENDS ||
+           (*s->own ? layout_text(s->own) + BETWEEN : 0) + layout_text(label->says) <= room_of(l, s);
 }
 
 static void begin_step(struct layout *l, size_t i, int column) {
-    const qrt_event *e = &l->events[i];
+    const struct layout_label *label = &l->labels[i];
     struct layout_step *s = &l->steps[l->step_count++];
-    int peer = layout_column(l, e->peer);
-    *s = (struct layout_step){.event = i, .column = column, .sent = LAYOUT_NONE, .lost = e->kind == QRT_KIND_DROP};
+    *s = (struct layout_step){.event = i, .column = column, .sent = LAYOUT_NONE, .part = label->part};
     s->x = LAYOUT_FIRST + column * l->gap;
     s->own_x = s->x + LAYOUT_OWN;
-    if (!is_arrival(e)) return;
-    size_t send = send_of(l, i);
-    if (send < l->count) s->sent = l->step[send];
-    s->side = peer == LAYOUT_NONE || peer == column ? (column ? -1 : 1) : peer < column ? -1 : 1;
+    if (!scene_arrives(label->part)) return;
+    if (label->sent < i) s->sent = l->step[label->sent];
+    s->side = !column ? 1 : column + 1 == (int)l->of.node_count ? -1 : label->side; /* within the picture */
     text_format(s->name, sizeof s->name, "%s", l->labels[i].says);
     int room = l->gap - LAYOUT_TIP - ARROW_MIN;
     if (l->labels[i].message && layout_text(s->name) > room)
@@ -172,24 +143,16 @@ static void add_words(struct layout *l, struct layout_step *s, const struct layo
 }
 
 static void make_steps(struct layout *l) {
-    int *latest = mem_alloc((l->of.node_count + 1) * sizeof *latest); /* step of each column */
-    for (size_t i = 0; i < l->of.node_count; i++) latest[i] = LAYOUT_NONE;
     l->step_count = 0;
     for (size_t i = 0; i < l->count; i++) {
-        const qrt_event *e = &l->events[i];
         const struct layout_label *label = &l->labels[i];
-        bool message = e->kind == QRT_KIND_SEND || is_arrival(e);
-        int column = message || *label->says ? layout_column(l, e->node) : LAYOUT_NONE;
+        int column = label->part ? layout_column(l, l->events[i].node) : LAYOUT_NONE;
         l->step[i] = LAYOUT_NONE;
         if (column == LAYOUT_NONE) continue;
-        if (latest[column] == LAYOUT_NONE || !joins(l, &l->steps[latest[column]], e, label->says)) {
-            latest[column] = (int)l->step_count;
-            begin_step(l, i, column);
-        }
-        l->step[i] = latest[column];
-        if (!message) add_words(l, &l->steps[latest[column]], label);
+        if (!l->step_count || !joins(l, &l->steps[l->step_count - 1], label)) begin_step(l, i, column);
+        l->step[i] = (int)l->step_count - 1;
+        if (!scene_is_message(label->part)) add_words(l, &l->steps[l->step[i]], label);
     }
-    free(latest);
     for (size_t i = 0; i < l->step_count; i++) {
         struct layout_step *s = &l->steps[i];
         s->left = s->side < 0 ? s->name_x : s->x - 5;
@@ -236,11 +199,12 @@ static void measure(const struct layout *l, int *gap, int *end) {
     *end = 3 * BORDER;
     for (size_t i = 0; i < l->count; i++) {
         const qrt_event *e = &l->events[i];
-        int wide = layout_text(l->labels[i].says) + (is_arrival(e) ? LAYOUT_TIP + ARROW : LAYOUT_OWN + BETWEEN);
+        bool arrives = scene_arrives(l->labels[i].part);
+        int wide = layout_text(l->labels[i].says) + (arrives ? LAYOUT_TIP + ARROW : LAYOUT_OWN + BETWEEN);
         if (e->kind == QRT_KIND_SEND) continue;
         if (wide > *gap) *gap = wide;
         int over = wide - (last - layout_column(l, e->node)) * GAP_MIN;
-        if (!is_arrival(e) && over > *end) *end = over;
+        if (!arrives && over > *end) *end = over;
     }
     if (*gap > GAP_MAX) *gap = GAP_MAX;
     if (*end > GAP_MAX) *end = GAP_MAX;
@@ -291,7 +255,7 @@ size_t layout_init(struct layout *l, const struct diagram_of *of) {
     l->labels = mem_zero(l->count + 1, sizeof *l->labels);
     l->steps = mem_zero(l->count + 1, sizeof *l->steps);
     l->step = mem_zero(l->count + 1, sizeof *l->step);
-    l->roles = mem_zero(VIEW_NODES, 1);
+    l->lives = mem_zero(of->node_count + 1, 1);
     label_events(l);
     measure(l, &gap, &end);
     l->gap = gap;
@@ -305,5 +269,5 @@ void layout_free(struct layout *l) {
     free(l->labels);
     free(l->steps);
     free(l->step);
-    free(l->roles);
+    free(l->lives);
 }

@@ -1,10 +1,10 @@
 /* The model of a page: JSON in columns, which gzip makes a tenth of. See view.h; viewer.js reads it.
  *
  *   run, hash, total   what ran, how many events it had; origin: what times count from, if not from its start
- *   nodes, kinds, topics, fields   ids and names
+ *   nodes, kinds, topics, fields, parts, lives, looks   ids and names
  *   whole              events in each of PARTS parts of the time; marks: [part, node, 1 a crash | 2 a leader]
  *   first, events      the number of the first one here, and columns with an entry each; `from`: how far back its sending is
- *   steps              how many events each has: one input of one node and what came of it
+ *   steps              how many events each has (scene.h)
  *   states             columns: at (since the last), field, value; before: [node, field, value] at the first event
  *   own                columns: at, node, field, value: what a node's own fields are from there on, where the run was told again
  *   log                columns: at, cut (entries that go first; -1: all), term (of the one that comes; 0: none)
@@ -21,10 +21,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "base/unicode.h"
-#include "view/tale.h"
-#include "view/view.h"
+#include "view/scene.h"
 
 #define PARTS 240
 /* Beyond it times count from the first event: numbers of scripts are exact to 2^53. */
@@ -41,6 +39,8 @@ enum column {
     ALL,
     LOOK,
     LIFE,
+    PART,
+    SIDE,
     SHARD,
     STEPS,
     AT,
@@ -64,10 +64,7 @@ struct model {
     int64_t origin;
     struct texts *texts, own;
     struct buffer columns[COLUMNS];
-    uint64_t *links; /* by hash: positions of sends, + 1 */
-    size_t link_mask;
     uint8_t *topics;                 /* of the page's events */
-    uint8_t *roles;                  /* by node */
     uint64_t *lasts;                 /* by node: the last index of its log */
     uint32_t (*fields)[VIEW_FIELDS]; /* by node: texts */
     uint64_t state_at, log_at;
@@ -120,23 +117,6 @@ static void write_column(struct model *m, const char *name, enum column column) 
     buffer_append(m->out, "]", 1);
 }
 
-/* ---- messages ---- */
-
-static size_t link_slot(const struct model *m, uint64_t link) {
-    size_t slot = hash_fold(0, link) & m->link_mask;
-    while (m->links[slot] && trace_at(m->trace, m->first + m->links[slot] - 1)->link != link)
-        slot = (slot + 1) & m->link_mask;
-    return slot;
-}
-
-/* How far back a message was sent; 0: before the page begins. */
-static uint64_t sent_back(struct model *m, const qrt_event *e, uint64_t position) {
-    if (e->kind == QRT_KIND_SEND) m->links[link_slot(m, e->link)] = position + 1;
-    if (e->kind != QRT_KIND_RECEIVE && e->kind != QRT_KIND_DROP) return 0;
-    uint64_t sent = m->links[link_slot(m, e->link)];
-    return sent ? position + 1 - sent : 0;
-}
-
 /* ---- how nodes stand ---- */
 
 static void follow_log(struct model *m, const qrt_event *e, bool tell) {
@@ -186,20 +166,15 @@ static void follow(struct model *m, const qrt_event *e, const char *says, bool t
         m->state_at = 0;
     }
     if (e->kind == QRT_KIND_CRASH) follow_crash(m, e->node);
-    words_role(e, m->roles);
     if (e->node && e->node < QRT_CLIENT) follow_log(m, e, tell);
 }
 
 /* ---- events ---- */
 
-static bool is_input(const qrt_event *e) {
-    return kind_in(e->kind, KIND(RECEIVE) | KIND(DROP) | KIND(TIMER) | KIND(PROPOSE) | KIND(START) | KIND(CRASH) |
-                                KIND(PAUSE) | KIND(RESUME) | KIND(FAULT));
-}
-
-static void add_event(struct model *m, uint64_t number, int64_t *time, const struct event_words *w) {
+static void add_event(struct model *m, uint64_t number, int64_t *time, const struct scene_event *s) {
     const qrt_event *e = trace_at(m->trace, number);
-    uint64_t position = number - m->first, back = sent_back(m, e, position);
+    const struct event_words *w = &s->words;
+    uint64_t position = number - m->first, back = s->sent == EXPLAIN_NONE ? 0 : number - s->sent;
     m->topics[position] = topic_of(m->run, e);
     if (e->kind == QRT_KIND_DROP) m->topics[position] = back ? m->topics[position - back] : TOPIC_PROTOCOL;
     if (losses_begin(&m->losses, e)) m->topics[position] = TOPIC_LOST;
@@ -210,22 +185,22 @@ static void add_event(struct model *m, uint64_t number, int64_t *time, const str
     add(m, PEER, e->peer);
     add(m, FROM, (int64_t)back);
     add(m, TOPIC, m->topics[position]);
-    bool message = e->kind == QRT_KIND_SEND || e->kind == QRT_KIND_RECEIVE;
-    const struct tale_message *told = message && m->run->tale ? tale_message(m->run->tale, e->link) : NULL;
+    const struct tale_message *told = s->part == PART_MISSES ? NULL : s->told; /* there it is said why */
     add(m, SAYS, told ? told->says : texts_number(m->texts, w->says));
     add(m, ALL, told ? told->all : texts_number(m->texts, w->all));
     add(m, LOOK, w->look);
-    add(m, LIFE, w->life);
+    add(m, LIFE, s->life);
+    add(m, PART, s->part);
+    add(m, SIDE, s->side);
     add(m, SHARD, view_replica(e) == e->node ? 0 : e->group);
 }
 
 /* What came before the page decides how it begins. */
 static void follow_earlier(struct model *m) {
-    struct node_words node = {0};
     struct event_words w = {0};
     for (uint64_t i = trace_first(m->trace); i < m->first; i++) {
         const qrt_event *e = trace_at(m->trace, i);
-        if (e->kind == QRT_KIND_STATE) words_of(m->run, m->trace, i, &node, &w);
+        if (e->kind == QRT_KIND_STATE) words_of(m->run, m->trace, i, QRT_ROLE_NONE, &w);
         follow(m, e, w.says, false);
         losses_begin(&m->losses, e);
     }
@@ -237,26 +212,25 @@ static void end_step(struct model *m, uint64_t end, int64_t step, struct trace_s
 }
 
 static void add_events(struct model *m) {
-    struct event_words w;
+    struct scene scene;
+    struct scene_event s;
     struct trace_so_far so = {0};
-    const qrt_event *before = NULL;
     int64_t time = m->origin, step = 0;
+    scene_init(&scene, m->trace, m->run);
     for (uint64_t i = m->first; i < m->end; i++) {
-        const qrt_event *e = trace_at(m->trace, i);
-        struct node_words node = words_node(e, m->roles);
-        words_of(m->run, m->trace, i, &node, &w);
-        if (before && (before->node != e->node || before->time != e->time || is_input(e))) {
+        scene_event(&scene, i, &s);
+        if (step && s.step == i) {
             end_step(m, i, step, &so);
             step = 0;
         }
         step++;
-        before = e;
-        add_event(m, i, &time, &w);
-        follow(m, e, w.says, true);
+        add_event(m, i, &time, &s);
+        follow(m, trace_at(m->trace, i), s.words.says, true);
         m->state_at++;
         m->log_at++;
     }
     if (step) end_step(m, m->end, step, &so);
+    scene_free(&scene);
 }
 
 /* The nodes' own fields, if the run was told again. */
@@ -378,24 +352,34 @@ static void write_verdict(struct model *m) {
     buffer_printf(m->out, "],");
 }
 
+static void write_list(struct buffer *out, const char *name, const char *const *texts, size_t count) {
+    buffer_printf(out, "\"%s\":[", name);
+    for (size_t i = 0; i < count; i++) buffer_printf(out, "%s\"%s\"", i ? "," : "", texts[i]);
+    buffer_printf(out, "],");
+}
+
 static void write_names(struct model *m) {
-    buffer_printf(m->out, "\"nodes\":%u,\"kinds\":[", m->run->nodes);
-    for (uint8_t i = 0; i <= QRT_KIND_VERSION; i++)
-        buffer_printf(m->out, "%s\"%s\"", i ? "," : "", i ? trace_kind_name(i) : "");
-    buffer_printf(m->out, "],\"topics\":[");
-    for (size_t i = 0; i < VIEW_TOPICS; i++) buffer_printf(m->out, "%s\"%s\"", i ? "," : "", view_topics[i]);
-    buffer_printf(m->out, "],\"fields\":[");
-    for (size_t i = 0; i < VIEW_FIELDS; i++) buffer_printf(m->out, "%s\"%s\"", i ? "," : "", view_field_names[i]);
-    buffer_printf(m->out, "],");
+    const char *kinds[QRT_KIND_VERSION + 1] = {""};
+    for (uint8_t i = 1; i <= QRT_KIND_VERSION; i++) kinds[i] = trace_kind_name(i);
+    buffer_printf(m->out, "\"nodes\":%u,", m->run->nodes);
+    write_list(m->out, "kinds", kinds, QRT_KIND_VERSION + 1);
+    write_list(m->out, "topics", view_topics, VIEW_TOPICS);
+    write_list(m->out, "fields", view_field_names, VIEW_FIELDS);
+    write_list(m->out, "parts", scene_parts, SCENE_PARTS);
+    write_list(m->out, "lives", scene_lives, SCENE_LIVES);
+    write_list(m->out, "looks", scene_looks, VIEW_LOOKS);
 }
 
 static void write_columns(struct model *m) {
     static const struct {
-        const char *group, *names[11];
+        const char *group, *names[13];
         enum column first;
         size_t count;
     } groups[] = {
-        {"events", {"time", "node", "kind", "peer", "from", "topic", "says", "all", "look", "life", "shard"}, TIME, 11},
+        {"events",
+         {"time", "node", "kind", "peer", "from", "topic", "says", "all", "look", "life", "part", "side", "shard"},
+         TIME,
+         13},
         {"states", {"at", "field", "value"}, AT, 3},
         {"log", {"at", "cut", "term"}, LOG_AT, 3},
         {"own", {"at", "node", "field", "value"}, OWN_AT, 4},
@@ -452,12 +436,7 @@ void view_range(const struct trace *t, const struct view_run *run, uint64_t most
 }
 
 static void prepare(struct model *m) {
-    size_t count = (size_t)(m->end - m->first), slots = 1024;
-    while (slots < 2 * count) slots *= 2;
-    m->links = mem_zero(slots, sizeof *m->links);
-    m->link_mask = slots - 1;
-    m->topics = mem_zero(count + 1, 1);
-    m->roles = mem_zero(VIEW_NODES, 1);
+    m->topics = mem_zero((size_t)(m->end - m->first) + 1, 1);
     m->lasts = mem_zero(VIEW_NODES, sizeof *m->lasts);
     m->fields = mem_zero(VIEW_NODES, sizeof *m->fields);
     texts_number(m->texts, "");
@@ -466,9 +445,7 @@ static void prepare(struct model *m) {
 }
 
 static void finish(struct model *m) {
-    free(m->links);
     free(m->topics);
-    free(m->roles);
     free(m->lasts);
     free(m->fields);
     texts_free(&m->own);

@@ -6,7 +6,7 @@
 #include "base/unicode.h"
 #include "view/view.h"
 
-/* viewer.css and viewer.js, as cmake/embed.cmake has written them down. */
+/* The styles and scripts of this folder, as cmake/embed.cmake has written them down. */
 extern const unsigned char view_style[], view_script[];
 extern const size_t view_style_size, view_script_size;
 

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "check/atomic.h"
-#include "view/view.h"
+#include "view/scene.h"
 
 #define NAMED_MAX 4
 #define LONG_NS 500000000 /* longer than what is only on its way, and than most elections */
@@ -42,22 +42,23 @@ static bool say_blocked(const struct checkers *checkers, int64_t end, char *out,
 
 void view_standstill(const struct checkers *checkers, const struct trace *t, bool decides, char *out, size_t size) {
     uint64_t first = trace_first(t);
-    uint8_t *roles = mem_zero(VIEW_NODES, 1);
+    struct scene scene;
     int64_t asked = -1, led = first < t->count ? trace_at(t, first)->time : 0, end = led;
     unsigned leaders = 0;
     bool stands = false; /* somebody for election: it has leaders */
+    scene_init(&scene, t, NULL);
     for (uint64_t i = first; i < t->count; i++) {
         const qrt_event *e = trace_at(t, i);
-        leaders -= roles[e->node] == QRT_ROLE_LEADER;
-        words_role(e, roles);
-        leaders += roles[e->node] == QRT_ROLE_LEADER;
-        stands |= roles[e->node] >= QRT_ROLE_PRE_CANDIDATE && roles[e->node] <= QRT_ROLE_LEADER;
+        leaders -= scene_life(&scene, e->node, i) == LIFE_LEADS;
+        uint8_t life = scene_life(&scene, e->node, i + 1);
+        leaders += life == LIFE_LEADS;
+        stands |= life == LIFE_STANDS || life == LIFE_LEADS;
         end = e->time;
         if (leaders) led = end;
         if (e->kind == QRT_KIND_PROPOSE && asked < 0) asked = end;
         if (e->kind == QRT_KIND_DECIDE) asked = -1;
     }
-    free(roles);
+    scene_free(&scene);
     if (say_blocked(checkers, end, out, size)) return;
     *out = 0;
     if (stands && end - led >= LONG_NS)

@@ -3,8 +3,7 @@
 #include <string.h>
 
 #include "protocol/message.h"
-#include "view/tale.h"
-#include "view/view.h"
+#include "view/scene.h"
 
 static void put_text(struct buffer *out, const char *name, const char *text) {
     buffer_printf(out, ",\"%s\":", name);
@@ -21,9 +20,8 @@ static void put_message(struct buffer *out, uint64_t id) {
 }
 
 /* A message in its own words, where it was heard; else in these. */
-static void put_words(struct buffer *out, const struct tale *tale, uint64_t message, const char *says,
+static void put_words(struct buffer *out, const struct tale *tale, const struct tale_message *told, const char *says,
                       const char *all) {
-    const struct tale_message *told = message ? tale_message(tale, message) : NULL;
     char text[2][MESSAGE_TEXT_MAX];
     if (told) texts_copy(&tale->texts, told->says, text[0], sizeof text[0]);
     if (told) texts_copy(&tale->texts, told->all, text[1], sizeof text[1]);
@@ -31,33 +29,22 @@ static void put_words(struct buffer *out, const struct tale *tale, uint64_t mess
     put_text(out, "all", told ? text[1] : all);
 }
 
-static uint8_t role_before(const struct trace *t, uint64_t number, uint16_t node, uint16_t group) {
-    for (uint64_t i = number, first = trace_first(t); i-- > first;) {
-        const qrt_event *e = trace_at(t, i);
-        if (e->node != node) continue;
-        if (e->kind == QRT_KIND_ROLE && e->group == group) return e->detail;
-        if (e->kind == QRT_KIND_CRASH) break;
-    }
-    return QRT_ROLE_NONE;
-}
-
-static void tell_event(const struct trace *t, const struct view_run *run, uint64_t number, struct buffer *out) {
-    static const char *const looks[] = {"", "good", "bad"}, *const lives[] = {"", "up", "stands", "leads", "down"};
-    const qrt_event *e = trace_at(t, number);
-    struct node_words node = {0};
-    struct event_words w;
+static void tell_event(struct scene *scene, uint64_t number, struct buffer *out) {
+    const struct view_run *run = scene->run;
+    const qrt_event *e = trace_at(scene->trace, number);
+    struct scene_event s;
     struct field_change changes[VIEW_FIELDS];
-    if (e->kind == QRT_KIND_ROLE) node.role = role_before(t, number, e->node, e->group);
-    words_of(run, t, number, &node, &w);
+    scene_event(scene, number, &s);
     put_time(out, "time", e->time);
     buffer_printf(out,
                   ",\"number\":%" PRIu64 ",\"node\":%u,\"kind\":\"%s\",\"peer\":%u,\"detail\":%u,\"term\":%" PRIu64
                   ",\"index\":%" PRIu64 ",\"topic\":\"%s\",\"look\":\"%s\",\"life\":\"%s\"",
                   number, e->node, trace_kind_name(e->kind), e->peer, e->detail, e->term, e->index,
-                  view_topics[topic_of(run, e)], looks[w.look], lives[w.life]);
+                  view_topics[topic_of(run, e)], scene_looks[s.words.look], scene_lives[s.life]);
+    buffer_printf(out, ",\"step\":%" PRIu64 ",\"part\":\"%s\",\"side\":%d", s.step, scene_parts[s.part], s.side);
     if (kind_in(e->kind, KIND(SEND) | KIND(RECEIVE) | KIND(DROP) | KIND(LIE))) put_message(out, e->link);
-    put_words(out, run->tale, e->kind == QRT_KIND_SEND ? e->link : 0, w.says, w.all);
-    size_t count = states_of(run, e, w.says, changes);
+    put_words(out, run->tale, s.part == PART_SENDS ? s.told : NULL, s.words.says, s.words.all);
+    size_t count = states_of(run, e, s.words.says, changes);
     buffer_printf(out, ",\"fields\":{");
     for (size_t i = 0; i < count; i++) {
         buffer_printf(out, "%s\"%s\":", i ? "," : "", view_field_names[changes[i].field]);
@@ -67,13 +54,16 @@ static void tell_event(const struct trace *t, const struct view_run *run, uint64
 }
 
 void view_tell(const struct trace *t, const struct view_run *run, uint64_t first, struct buffer *out) {
+    struct scene scene;
+    scene_init(&scene, t, run);
     buffer_printf(out, "[");
     for (uint64_t i = first; i < t->count; i++) {
         buffer_printf(out, i > first ? ",\n{" : "{");
-        tell_event(t, run, i, out);
+        tell_event(&scene, i, out);
         buffer_printf(out, "}");
     }
     buffer_printf(out, "]");
+    scene_free(&scene);
 }
 
 /* Its sending is not far back. */
@@ -101,6 +91,7 @@ void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t
     else
         buffer_printf(out, "\"arrives\":null");
     put_message(out, wire_id(frame.data));
-    put_words(out, u->tale, wire_id(frame.data), wire_kind_label(frame.data[9]), wire_kind_name(frame.data[9]));
+    put_words(out, u->tale, tale_message(u->tale, wire_id(frame.data)), wire_kind_label(frame.data[9]),
+              wire_kind_name(frame.data[9]));
     buffer_printf(out, "}");
 }

@@ -1,8 +1,7 @@
 /* The view of a run: one HTML page that opens without a network, and needs no library.
  *
- *   events --words.c--> what a row and a tooltip say --.
- *          --states.c-> how each node stood ------------+--> model.c: JSON in columns --> page.c: gzip, base64, HTML
- *                                                       '--> diagram.c: SVG
+ *   events --words.c, scene.c--> the diagram --.
+ *          --states.c---> how each node stood --+--> model.c: JSON in columns --> page.c: gzip, base64, HTML
  *
  * A run of the simulator is also told again (runtime/sim/retell.c): tale.c hears each message field by field, and what its
  * protocol says of each node after each step.
@@ -133,34 +132,23 @@ void view_write_history(const struct view_history *h, int64_t origin, struct buf
 #define VIEW_ALL_MAX 160
 #define MESSAGE_SAYS_MAX 160 /* a message's words, with the value that it carries */
 
-enum view_look { LOOK_PLAIN = 0, LOOK_GOOD = 1, LOOK_BAD = 2 };
-enum view_life { LIFE_SAME = 0, LIFE_UP = 1, LIFE_STANDS = 2, LIFE_LEADS = 3, LIFE_DOWN = 4 };
-
-struct node_words { /* what the words of an event rest on */
-    uint8_t role;   /* before it */
-    bool leads;     /* another shard than that of the event */
-};
+enum view_look { LOOK_PLAIN = 0, LOOK_GOOD = 1, LOOK_BAD = 2, VIEW_LOOKS };
 
 struct event_words {
     char says[VIEW_SAYS_MAX]; /* in the diagram; "": nothing that its message or state does not say */
     char all[VIEW_ALL_MAX];   /* beside it */
-    uint8_t look, life;
+    uint8_t look;
 };
 
 /* A value between quotation marks; of a long one, its beginning. */
 void words_quote(struct bytes value, char *out, size_t size);
-#define ROLE_DOWN 0xff
 /* A node has a role, a term and a log in each of its shards. Arrays by node have them at node + shard * VIEW_SHARD. */
 #define VIEW_SHARD 256
 static inline uint16_t view_replica(const qrt_event *e) {
     return e->node < VIEW_SHARD && e->group <= SHARDS_MAX ? (uint16_t)(e->node + e->group * VIEW_SHARD) : e->node;
 }
-/* What a node's role is after an event; roles: by node. It leads while it leads any shard. */
-void words_role(const qrt_event *e, uint8_t *roles);
-struct node_words words_node(const qrt_event *e, const uint8_t *roles); /* before that event */
-/* Entries that one step appends are one phrase, which is its first one's. */
-void words_of(const struct view_run *run, const struct trace *t, uint64_t number, const struct node_words *node,
-              struct event_words *w);
+/* role: of its node, before it. Entries that one step appends are one phrase, which is its first one's. */
+void words_of(const struct view_run *run, const struct trace *t, uint64_t number, uint8_t role, struct event_words *w);
 
 enum view_topic {
     TOPIC_ALWAYS = 0, /* crashes, starts, faults: no switch hides them */

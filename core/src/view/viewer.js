@@ -1,23 +1,10 @@
 /* The view of a run, in the page that page.c writes. It knows no protocol: words, topics and fields are the model's (model.c).
- * Text enters the document as text nodes only; nothing is loaded. */
-const SVG = 'http://www.w3.org/2000/svg';
+ * drawing.js comes before it. Nothing is loaded. */
 const ROW = 19, GAP = 18, TOP = 34, LEFT = 84, LANE = 92, DRAWN = 400; /* rows in the document at a time */
 const QUIET = 20e6; /* a silence that is said, ns */
 const SOON = 5e6; /* what two runs do so close to each other is the same, ns */
 const SHARD = 256; /* how a node stands in a shard is kept at node + shard * SHARD */
-const LIVES = ['', 'up', 'stands', 'leads', 'down'], LOOKS = ['', 'good', 'bad'];
 
-const html = (tag, given, ...kids) => fill(document.createElement(tag), given, kids);
-const svg = (tag, given, ...kids) => fill(document.createElementNS(SVG, tag), given, kids);
-function fill(element, given, kids) {
-  for (const [name, value] of Object.entries(given || {})) {
-    if (value === undefined || value === null || value === false) continue;
-    if (name.startsWith('on')) element.addEventListener(name.slice(2), value);
-    else element.setAttribute(name, value === true ? '' : value);
-  }
-  element.append(...kids.flat(2).filter(kid => kid || kid === 0));
-  return element;
-}
 const number = n => n.toLocaleString('en-US');
 const ms = ns => (ns / 1e6).toFixed(3);
 const when = ns => ns < 1e9 ? `${ms(ns)} ms` : `${(ns / 1e9).toFixed(3)} s`;
@@ -40,10 +27,10 @@ export class Run {
       this.stepOf.fill(step, this.starts[step], this.starts[step + 1]);
     });
     this.arrival = new Int32Array(this.count).fill(-1);
-    this.lives = new Map();
+    this.lifelines = new Map();
     for (let i = 0; i < this.count; i++) {
       if (e.from[i] && this.arrival[i - e.from[i]] < 0) this.arrival[i - e.from[i]] = i;
-      if (e.life[i]) this.lives.set(e.node[i], [...(this.lives.get(e.node[i]) || []), [i, e.life[i]]]);
+      if (e.life[i]) (this.lifelines.get(e.node[i]) || this.lifelines.set(e.node[i], []).get(e.node[i])).push(i);
     }
     this.told = new Set(model.story);
     let at = 0;
@@ -55,8 +42,10 @@ export class Run {
   }
   kind(i) { return this.kinds[this.events.kind[i]]; }
   replica(i) { return this.events.node[i] + SHARD * this.events.shard[i]; }
-  isMessage(i) { return ['send', 'receive', 'drop'].includes(this.kind(i)); }
-  arrives(i) { return ['receive', 'drop'].includes(this.kind(i)); }
+  part(i) { return this.parts[this.events.part[i]]; }
+  life(i) { return this.lives[this.events.life[i]]; }
+  isMessage(i) { return this.part(i) === 'sends' || this.arrives(i); }
+  arrives(i) { return ['hears', 'misses'].includes(this.part(i)); }
   says(i) { return this.texts[this.events.says[i]]; }
   /* What a message says, and, where it was lost, how. */
   message(i) {
@@ -110,7 +99,7 @@ function saw(history, jump) {
     x.set(time, wide);
     wide += 14;
   }
-  const high = 20 + clients.length * LANE, boxes = svg('svg', {width: wide + 10, height: high + 6, role: 'img', 'aria-label': 'operations of clients'});
+  const high = 20 + clients.length * LANE, boxes = svg('svg', {class: 'scene', width: wide + 10, height: high + 6, role: 'img', 'aria-label': 'operations of clients'});
   for (const client of clients) boxes.append(svg('text', {class: 'head', x: 4, y: 36 + clients.indexOf(client) * LANE}, 'c' + client));
   for (const op of ops) boxes.append(svg('g', {onclick: () => jump(Number.isFinite(op.to) ? op.to : op.from)},
     svg('rect', {class: 'box' + (op.bad ? ' off' : '') + (op.place === null && !op.bad ? ' open' : ''), x: x.get(op.from), y: point(op) - BOX, width: x.get(op.to) - x.get(op.from), height: BOX, rx: 4}),
@@ -184,7 +173,7 @@ export function view(element, model, from, back) {
   const points = violated.flatMap(p => p.points.length ? p.points : [['2', p.event, '']]), marks = new Map(); /* by event */
   for (const [mark, at] of points) if (at !== null && !marks.has(at)) marks.set(at, mark);
   const bad = points.filter(([mark, at]) => mark === '2' && at !== null).map(([, at]) => at).sort((a, b) => a - b);
-  const elected = run.focus !== null && e.life[run.focus] === 3;
+  const elected = run.focus !== null && run.life(run.focus) === 'leads';
   const topics = new Set(), counts = run.topics.map(() => 0);
   let story = violated.length > 0 && run.told.size > 0, rows = [], selected = 0, shown = [0, 0], idle = 0;
   for (let i = 0; i < run.count; i++) if (run.tells(i)) counts[e.topic[i]]++;
@@ -246,12 +235,12 @@ export function view(element, model, from, back) {
 
   /* What lines and marks mean; of those that a run of its kind has. */
   function legend() {
-    const lives = new Set([...run.lives.values()].flat().map(([, life]) => LIVES[life])), lost = run.events.kind.some((_, i) => run.kind(i) === 'drop');
-    const sign = (text, ...shapes) => html('span', {}, svg('svg', {width: 30, height: 12, 'aria-hidden': 'true'}, shapes), text);
+    const lives = new Set([...run.lifelines.values()].flat().map(i => run.life(i))), lost = run.events.kind.some((_, i) => run.kind(i) === 'drop');
+    const sign = (text, ...shapes) => html('span', {}, svg('svg', {class: 'scene', width: 30, height: 12, 'aria-hidden': 'true'}, shapes), text);
     const line = (kind, text) => lives.has(kind) && sign(text, svg('line', {class: kind, x1: 2, x2: 28, y1: 6, y2: 6}));
     return html('p', {class: 'legend'}, sign('message', svg('path', {class: 'line', d: 'M2 6H22'}), svg('path', {class: 'tip', d: 'M28 6l-8-4v8z'})),
       lost && sign('lost', svg('path', {class: 'line lost', d: 'M2 6H22'}), svg('path', {class: 'cross', d: 'M20 2l8 8m0-8l-8 8'})),
-      line('leads', 'leads'), line('stands', 'stands for election'), line('down', 'down'));
+      line('leads', 'leads'), line('stands', 'stands for election'), line('down', 'down'), line('guest', 'may not vote'), line('asks', 'waits for an answer'));
   }
   function drawChips() {
     const flip = topic => () => { topics.has(topic) ? topics.delete(topic) : topics.add(topic); redraw(); };
@@ -294,25 +283,19 @@ export function view(element, model, from, back) {
       before = time;
     }
     const high = low + 20, heads = svg('svg', {class: 'heads', width: wide, height: TOP - 6, 'aria-hidden': 'true'});
-    const picture = svg('svg', {width: wide, height: high - TOP + 6, viewBox: `0 ${TOP - 6} ${wide} ${high - TOP + 6}`, role: 'img',
-      'aria-label': 'messages between the nodes; the text next to the diagram describes each step'});
-    const bands = svg('g'), lines = svg('g'), arrows = svg('g'), marks = svg('g'), words = svg('g');
-    picture.append(bands, lines, arrows, marks, words);
+    const drawing = new Drawing({x, left: LEFT, right: wide, top: 0, size: 11.5, rows: 1});
     for (const node of lanes) {
       heads.append(svg('text', {class: 'head', x: x(node), y: 20, 'text-anchor': 'middle'}, name(node)));
-      lifeline(lines, node, x(node), part, y, high - 8);
+      drawing.lifeline(node, changesOf(node, part, y), high - 8);
     }
-    for (const [top, silence] of quiet) words.append(svg('text', {class: 'time', x: 6, y: top}, `${number(Math.round(silence / 1e6))} ms later`));
-    let clock = '';
-    const points = new Map(); /* of each node: where its steps stand */
-    for (const step of part) points.set(e.node[run.starts[step]], [...(points.get(e.node[run.starts[step]]) || []), y.get(step)]);
-    for (const step of part) {
-      const time = ms(e.time[run.starts[step]]);
-      bands.append(svg('rect', {class: 'band' + (step === selected ? ' selected' : ''), 'data-step': step, x: 0, y: y.get(step) - ROW / 2, width: wide, height: ROW, onclick: () => select(step)}));
-      if (time !== clock) words.append(svg('text', {class: 'time', x: LEFT - 14, y: y.get(step) + 4, 'text-anchor': 'end'}, time));
-      clock = time;
-      drawStep(step, {x, y, wide, lanes, points, arrows, marks, words});
-    }
+    for (const [top, silence] of quiet) drawing.write(`${number(Math.round(silence / 1e6))} ms later`, 'time', false, [[6, top - 4]]);
+    drawing.steps(stepsOf(part.flatMap(step => eventsOf(step, y, drawing))));
+    const band = step => svg('rect', {class: 'band' + (step === selected ? ' selected' : ''), 'data-step': step, x: 0, y: y.get(step) - ROW / 2, width: wide, height: ROW, onclick: () => select(step)});
+    const shape = ({kind, d, x, y, r, text, title}) => d ? svg('path', {class: kind, d}, title && svg('title', {}, title))
+      : r ? svg('circle', {class: kind, cx: x, cy: y, r}) : svg('text', {class: kind, x, y: y + 4}, text);
+    const picture = svg('svg', {class: 'scene', width: wide, height: high - TOP + 6, viewBox: `0 ${TOP - 6} ${wide} ${high - TOP + 6}`, role: 'img',
+      'aria-label': 'messages between the nodes; the text next to the diagram describes each step'}, part.map(band));
+    for (const one of drawing.shapes) picture.append(shape(one));
     const more = (count, text, to) => count > 0 && html('button', {class: 'more', onclick: () => select(rows[to])}, `${number(count)} ${text}`);
     diagram.replaceChildren(...[heads, more(shown[0], 'earlier steps', Math.max(0, shown[0] - DRAWN / 2)), picture,
       more(rows.length - shown[1], 'later steps', Math.min(rows.length - 1, shown[1] + DRAWN / 2))].filter(Boolean));
@@ -321,77 +304,30 @@ export function view(element, model, from, back) {
     drawStrip();
   }
 
-  /* It changes its look where the node comes up, stands, leads or dies. */
-  function lifeline(lines, node, x, part, y, end) {
-    const first = part.length ? run.starts[part[0]] : 0;
-    let life = 1, from = TOP - 6;
-    const row = at => { for (const step of part) if (step >= run.stepOf[at]) return y.get(step); return end; };
-    for (const [at, next] of run.lives.get(node) || []) {
-      if (at >= first && next !== life) {
-        const to = row(at);
-        if (to > from) lines.append(svg('line', {class: LIVES[life], x1: x, x2: x, y1: from, y2: to}));
-        from = to;
-      }
-      life = next;
+  /* Where a lifeline changes its look: at that step, or at the next one that is drawn. */
+  function changesOf(node, part, y) {
+    const changes = [[TOP - 6, 'up']];
+    let row = 0;
+    for (const i of run.lifelines.get(node) || []) {
+      while (row < part.length && part[row] < run.stepOf[i]) row++;
+      if (row === part.length) break;
+      if (run.stepOf[i] < part[0]) changes[0][1] = run.life(i);
+      else if (run.life(i) !== changes.at(-1)[1]) changes.push([y.get(part[row]), run.life(i)]);
     }
-    if (end > from) lines.append(svg('line', {class: LIVES[life], x1: x, x2: x, y1: from, y2: end}));
+    return changes;
   }
-
-  /* The message that came stands on its arrow's side, what the node did on the other; where there is no room, beside it. */
-  function drawStep(step, d) {
-    const start = run.starts[step], end = run.starts[step + 1], node = e.node[start], x = d.x(node), y = d.y.get(step);
-    let own = [], look = 0, heard = '', side = 0, mark = '';
-    for (let i = start; i < end; i++) {
-      const wanted = drawn(i) || marks.has(i);
-      mark ||= marks.get(i);
-      if (run.arrives(i) && (wanted || !own.length)) {
-        if (!wanted && !run.told.has(i) && !(story && run.told.size)) continue;
-        if (!wanted) continue;
-        side = arrow(i, x, y, d);
-        heard = run.message(i);
-      } else if (run.kind(i) === 'send') {
-        if (wanted && run.arrival[i] < 0) stub(i, x, y, d);
-      } else if (wanted && (run.says(i) || marks.has(i))) {
-        own.push(marks.has(i) ? wrong(i) : run.says(i));
-        look = Math.max(look, e.look[i]);
-      }
+  /* Those of a step that are shown, as drawing.js takes them. A message that does not arrive within the page is only seen leaving. */
+  function eventsOf(step, y, drawing) {
+    const start = run.starts[step], here = {step, node: e.node[start], y: y.get(step), clock: ms(e.time[start])};
+    const events = [{...here, part: 'sends'}]; /* every row has its point */
+    for (let i = start; i < run.starts[step + 1]; i++) {
+      if (!drawn(i) && !marks.has(i)) continue;
+      const sent = e.from[i] ? run.stepOf[i - e.from[i]] : -1, from = y.has(sent) && {node: e.node[i - e.from[i]], y: y.get(sent)};
+      const says = run.arrives(i) ? run.message(i) : marks.has(i) ? wrong(i) : run.says(i), side = e.side[i];
+      events.push({...here, part: run.part(i) || (marks.has(i) && 'does'), side, says, from, look: run.looks[e.look[i]], sign: marks.get(i)});
+      if (run.part(i) === 'sends' && run.arrival[i] < 0) drawing.underWay({from: here, side, title: `${says} to ${name(e.peer[i])}, in transit`});
     }
-    own = [...new Set(own)].join(', ');
-    if (!(run.kind(start) === 'drop')) d.marks.append(...mark ? [svg('circle', {class: mark === '*' ? 'act' : 'wrong', cx: x, cy: y, r: 8}), svg('text', {class: 'sign', x, y: y + 4, 'text-anchor': 'middle'}, mark)]
-      : [run.kind(start) === 'crash' ? svg('path', {class: 'cross', d: `M${x - 5} ${y - 5}l10 10m0-10l-10 10`})
-        : svg('circle', {class: 'dot', cx: x, cy: y, r: own ? 3.5 : 2})]);
-    const mine = own && svg('tspan', {class: 'own ' + LOOKS[look]}, own), lost = run.kind(start) === 'drop';
-    const theirs = heard && svg('tspan', {class: lost ? 'bad' : 'said'}, heard);
-    const right = x + 16 + (own.length + (side > 0 ? heard.length : 0)) * 7 < d.wide ? 1 : -1; /* the side of its own words */
-    const put = (way, gap, ...parts) => parts.some(Boolean) && d.words.append(svg('text', {x: x + way * gap, y: y + 4, 'text-anchor': way > 0 ? 'start' : 'end'}, ...parts.filter(Boolean)));
-    if (side && own && side === right) put(side, 15, ...(side > 0 ? [theirs, '  ', mine] : [mine, '  ', theirs]));
-    else { put(side || 1, 15, theirs); put(right, mark ? 12 : 9, mine); }
-  }
-  /* How far an arrow swerves, so that it passes no point of a node between its ends, which would look like a relay. */
-  function swerve(x1, y1, x2, y2, d) {
-    const between = d.lanes.map(d.x).flatMap((x, lane) => (x - x1) * (x - x2) < 0 ? [[(x - x1) / (x2 - x1), d.points.get(d.lanes[lane]) || []]] : []);
-    const room = by => Math.min(9, ...between.flatMap(([part, points]) => { /* to the nearest point */
-      const at = y1 + (y2 - y1) * part + 2 * part * (1 - part) * by;
-      return points.map(y => Math.abs(y - at));
-    }));
-    let best = 0;
-    for (const by of [8, -8, 16, -16, 24, -24, 36, -36]) if (room(best) < 7 && room(by) > room(best)) best = by;
-    return best;
-  }
-  /* From where it was sent, or from the edge if that is not drawn. Returns the side from which it comes. */
-  function arrow(i, x, y, d) {
-    const from = e.from[i], sent = from ? run.stepOf[i - from] : -1, peer = from ? e.node[i - from] : e.peer[i], lost = run.kind(i) === 'drop';
-    const there = d.lanes.includes(peer), way = there && d.x(peer) > x ? 1 : there && d.x(peer) < x ? -1 : 1;
-    const x1 = d.y.has(sent) && there ? d.x(peer) : x + way * 46, y1 = d.y.get(sent) ?? y - 8, tip = x + way * (lost ? 8 : 4);
-    const bend = (y1 + y) / 2 + swerve(x1, y1, x, y, d);
-    d.arrows.append(svg('path', {class: 'arrow' + (lost ? ' lost' : '') + (d.y.has(sent) ? '' : ' far'), d: `M${x1} ${y1}Q${(x1 + tip) / 2} ${bend} ${tip + way * 4} ${y}`}));
-    d.arrows.append(lost ? svg('path', {class: 'cross', d: `M${tip - 4} ${y - 4}l8 8m0-8l-8 8`}) : svg('path', {class: 'tip', d: `M${tip} ${y}l${way * 8}-4v8z`}));
-    return way;
-  }
-  /* Sent, and not arrived within the page. */
-  function stub(i, x, y, d) {
-    const way = d.lanes.includes(e.peer[i]) && d.x(e.peer[i]) < x ? -1 : 1;
-    d.arrows.append(svg('line', {class: 'arrow far', x1: x, y1: y, x2: x + way * 30, y2: y + 8}, svg('title', {}, `${run.says(i)} to ${name(e.peer[i])}, in transit`)));
+    return events;
   }
 
   /* ---- beside it ---- */

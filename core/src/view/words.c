@@ -14,22 +14,6 @@ static void say(struct event_words *w, uint8_t look, const char *verb, const cha
     text_format(w->says, sizeof w->says, *what ? "%s %s" : "%s", verb, what);
 }
 
-struct node_words words_node(const qrt_event *e, const uint8_t *roles) {
-    struct node_words node = {.role = roles[view_replica(e)]};
-    for (int g = 1; view_replica(e) != e->node && g <= SHARDS_MAX; g++)
-        node.leads = node.leads || (g != e->group && roles[e->node + g * VIEW_SHARD] == QRT_ROLE_LEADER);
-    return node;
-}
-
-void words_role(const qrt_event *e, uint8_t *roles) {
-    if (e->kind == QRT_KIND_CRASH && e->node < VIEW_SHARD)
-        for (int g = 1; g <= SHARDS_MAX; g++) roles[e->node + g * VIEW_SHARD] = QRT_ROLE_NONE;
-    if (e->kind == QRT_KIND_CRASH) roles[e->node] = ROLE_DOWN;
-    if (e->kind != QRT_KIND_ROLE && e->kind != QRT_KIND_START) return;
-    roles[view_replica(e)] = e->kind == QRT_KIND_ROLE ? e->detail : QRT_ROLE_NONE;
-    roles[e->node] = words_node(e, roles).leads ? QRT_ROLE_LEADER : roles[view_replica(e)];
-}
-
 void words_quote(struct bytes value, char *out, size_t size) {
     struct buffer shown = {0};
     bool cut = unicode_show(&shown, value, VALUE_MAX, '"') < value.size;
@@ -39,16 +23,14 @@ void words_quote(struct bytes value, char *out, size_t size) {
 
 /* ---- what a step did ---- */
 
-static void say_role(const qrt_event *e, const struct node_words *node, const char *term, struct event_words *w) {
-    static const uint8_t lives[] = {LIFE_UP, LIFE_UP, LIFE_STANDS, LIFE_STANDS, LIFE_LEADS, LIFE_UP};
-    if (e->detail < sizeof lives) w->life = lives[e->detail];
+static void say_role(const qrt_event *e, uint8_t role, const char *term, struct event_words *w) {
     switch (e->detail) {
     case QRT_ROLE_LEADER: say(w, LOOK_GOOD, e->term ? "leads term" : "leads", e->term ? term : ""); break;
     case QRT_ROLE_CANDIDATE: say(w, LOOK_PLAIN, e->term ? "stands for term" : "stands", e->term ? term : ""); break;
     case QRT_ROLE_PRE_CANDIDATE: say(w, LOOK_PLAIN, "hears no leader", ""); break;
     case QRT_ROLE_RECOVERING: say(w, LOOK_BAD, "recovers, without a vote", ""); break;
     default:
-        if (node->role > QRT_ROLE_FOLLOWER && node->role != QRT_ROLE_RECOVERING) say(w, LOOK_PLAIN, "steps down", "");
+        if (role > QRT_ROLE_FOLLOWER && role < QRT_ROLE_RECOVERING) say(w, LOOK_PLAIN, "steps down", "");
     }
 }
 
@@ -72,12 +54,10 @@ static void say_life(const qrt_event *e, struct event_words *w) {
     static const char *const fates[] = {
         "", ", unsynced writes lost", ", disk wiped", ", disk damaged", ", host gone", ", all unsynced writes lost"};
     if (e->kind == QRT_KIND_CRASH) {
-        w->life = LIFE_DOWN;
         w->look = LOOK_BAD;
         text_format(w->says, sizeof w->says, "crashes%s", e->detail < 6 ? fates[e->detail] : "");
-    } else {
-        w->life = LIFE_UP;
-        if (e->time) text_format(w->says, sizeof w->says, "starts%s", e->detail < 5 ? starts[e->detail] : "");
+    } else if (e->time) {
+        text_format(w->says, sizeof w->says, "starts%s", e->detail < 5 ? starts[e->detail] : "");
     }
 }
 
@@ -207,8 +187,7 @@ static void say_all(const qrt_event *e, const char *term, const char *index, str
     if (e->index) text_format(w->all + used, sizeof w->all - used, used ? ", index %s" : "index %s", index);
 }
 
-void words_of(const struct view_run *run, const struct trace *t, uint64_t number, const struct node_words *node,
-              struct event_words *w) {
+void words_of(const struct view_run *run, const struct trace *t, uint64_t number, uint8_t role, struct event_words *w) {
     const qrt_event *e = trace_at(t, number);
     char term[40], index[40], peer[16] = "";
     *w = (struct event_words){0};
@@ -221,12 +200,11 @@ void words_of(const struct view_run *run, const struct trace *t, uint64_t number
     else if (e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_START)
         say_life(e, w);
     else if (e->kind == QRT_KIND_ROLE)
-        say_role(e, node, term, w);
+        say_role(e, role, term, w);
     else if (e->kind == QRT_KIND_APPEND)
         say_append(t, number, e, w);
     else if (!say_own(run->words, e, peer, w))
         say_other(run, e, peer, index, w);
-    if (node->leads && w->life) w->life = LIFE_LEADS;
     size_t used = strlen(w->says);
     if (e->group && used) text_format(w->says + used, sizeof w->says - used, ", shard %u", e->group);
 }

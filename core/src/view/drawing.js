@@ -1,0 +1,172 @@
+/* What the page of a recorded run and the page of `quorate play` share: elements, and the drawing of the scene (scene.h).
+ * Text enters the document as text only. */
+
+const html = (tag, given, ...kids) => fill(document.createElement(tag), given, kids);
+const svg = (tag, given, ...kids) => fill(document.createElementNS('http://www.w3.org/2000/svg', tag), given, kids);
+function fill(element, given, kids) {
+  for (const [name, value] of Object.entries(given || {})) {
+    if (value === undefined || value === null || value === false) continue;
+    if (name.startsWith('on')) element.addEventListener(name.slice(2), value);
+    else element.setAttribute(name, value === true ? '' : value);
+  }
+  element.append(...kids.flat(2).filter(kid => kid || kid === 0));
+  return element;
+}
+
+/* How much room words take, and whether a box has it. */
+const fontOf = (bold, size = 14) => `${bold ? '600 ' : ''}${size}px system-ui, sans-serif`;
+const ruler = document.createElement('canvas').getContext('2d');
+const widths = new Map();
+function widthOf(words, bold = false, size = 14) {
+  const key = `${bold} ${size} ${words}`;
+  if (widths.size > 1000) widths.clear();
+  if (!widths.has(key)) widths.set(key, Object.assign(ruler, {font: fontOf(bold, size)}).measureText(words).width);
+  return widths.get(key);
+}
+const isFree = (box, taken) =>
+  taken.every(other => other.right <= box.left || other.left >= box.right || other.bottom <= box.top || other.top >= box.bottom);
+
+/* The text, then with one phrase less each time, at last only its beginning. */
+function phrasesOf(text) {
+  const ends = [...text.matchAll(/[,:] /g)].map(comma => comma.index).reverse();
+  const letters = [...text];
+  const beginnings = [24, 12].filter(size => letters.length > size + 1).map(size => `${letters.slice(0, size).join('')}…`);
+  return [text, ...ends.map(end => text.slice(0, end)), ...beginnings];
+}
+const crossAt = (x, y, size) => `M${x - size} ${y - size}l${2 * size} ${2 * size}m0 ${-2 * size}l${-2 * size} ${2 * size}`;
+
+/* The steps of events that are shown. An event has `step`, `node`, `part`, `side`, `says` and `look` from the scene, and from
+ * its page `y`, `clock`, perhaps a `sign`, and, of a message, `faint` and the point that it comes `from`. */
+function stepsOf(events) {
+  const steps = new Map();
+  for (const e of events) {
+    if (!steps.has(e.step)) steps.set(e.step, {node: e.node, y: e.y, clock: e.clock, does: [], look: ''});
+    const step = steps.get(e.step);
+    step.sign ||= e.sign;
+    if (e.part === 'hears' || e.part === 'misses') step.message = e;
+    else if (e.part === 'sends') step.sends ||= !e.faint;
+    else if (e.part) {
+      step.part ||= e.part;
+      if (!step.does.includes(e.says)) step.does.push(e.says);
+      step.look = e.look === 'bad' ? 'bad' : step.look || e.look;
+    }
+  }
+  return [...steps.values()];
+}
+
+/* Shapes of classes in drawing.css, from the bottom layer up: paths {kind, d}, discs {kind, x, y, r}, and words
+ * {kind, x, y, text, bold}, whose point is the middle of their left edge. No words cover others.
+ *
+ * frame: x(node); left, right, top: of the room for words; size: of the font; rows: how many the words of a step may use. */
+class Drawing {
+  constructor(frame) {
+    Object.assign(this, frame, {lines: [], points: [], words: [], taken: [], dots: new Map()});
+  }
+  get shapes() {
+    return [...this.lines, ...this.points, ...this.words];
+  }
+
+  /* changes: [y, life], downwards; the first is where it begins. */
+  lifeline(node, changes, end) {
+    changes.forEach(([from, life], i) => {
+      const to = changes[i + 1]?.[0] ?? end;
+      if (life && to > from) this.lines.push({kind: life, d: `M${this.x(node)} ${from}V${to}`});
+    });
+  }
+  /* A message that has not arrived: that far along its way, or only leaving. */
+  underWay({from, side, to, way, y, faint, title}) {
+    const x = this.x(from.node);
+    const end = to ? `${x + (this.x(to) - x) * way} ${y}` : `${x + side * 30} ${from.y + 8}`;
+    this.lines.push({kind: `arrow${to ? '' : ' far'}${faint ? ' faint' : ''}`, d: `M${x} ${from.y}L${end}`, title});
+  }
+  steps(steps) {
+    const loud = steps.filter(step => step.part || step.sign || step.sends || (step.message && !step.message.faint));
+    for (const step of loud) this.point(step);
+    for (const step of steps) if (step.message) this.arrow(step);
+    for (const step of loud) if (step.part) this.deeds(step);
+    for (const step of loud) if (step.message && !step.message.faint) this.heard(step);
+    loud.forEach(({clock, y}, i) => {
+      const left = Math.max(0, this.left - 10 - widthOf(clock, false, this.size));
+      if (clock !== loud[i - 1]?.clock) this.write(clock, 'time', false, [[left, y]]);
+    });
+  }
+
+  point({node, y, part, sign, message}) {
+    const x = this.x(node);
+    const r = sign ? this.size * 0.7 : part ? 3.5 : 2;
+    if (message?.part === 'misses' && !sign) return;
+    if (sign) {
+      this.points.push({kind: sign === '*' ? 'act' : 'wrong', x, y, r});
+      this.points.push({kind: 'sign', x: x - widthOf(sign, true, this.size) / 2, y, text: sign, bold: true});
+    } else if (part === 'crashes') this.points.push({kind: 'cross', d: crossAt(x, y, 5)});
+    else if (part === 'starts') this.points.push({kind: 'start', d: `M${x - 5} ${y - 4}h10l-5 8z`});
+    else this.points.push({kind: 'dot', x, y, r});
+    if (part || sign) this.taken.push({left: x - r, top: y - 1, right: x + r, bottom: y + 1});
+    (this.dots.get(x) || this.dots.set(x, []).get(x)).push(y);
+  }
+  /* From where it was sent, or from its side if that is not shown. */
+  arrow({node, y, message: {part, side, from, faint}}) {
+    const x = this.x(node);
+    const lost = part === 'misses';
+    const more = `${lost ? ' lost' : ''}${faint ? ' faint' : ''}`;
+    const [x1, y1] = from ? [this.x(from.node), from.y] : [x + side * 46, y - 8];
+    const tip = x + side * (lost ? 8 : 4);
+    const sags = y1 === y && 2 * this.size; /* lost at once: it passes below the words of that instant */
+    const bend = (y1 + y) / 2 + (sags || (faint ? 0 : this.swerve(x1, y1, x, y)));
+    if (lost && !faint) this.taken.push({left: tip - 4, top: y - 1, right: tip + 4, bottom: y + 1});
+    this.lines.push({kind: `arrow${from ? '' : ' far'}${more}`, d: `M${x1} ${y1}Q${(x1 + tip) / 2} ${bend} ${tip + side * 4} ${y}`});
+    this.lines.push({kind: `${lost ? 'cross' : 'tip'}${more}`, d: lost ? crossAt(tip, y, 4) : `M${tip} ${y}l${side * 8}-4v8z`});
+  }
+  /* How far an arrow swerves, so that it passes no point of a node between its ends, which would look like a relay. */
+  swerve(x1, y1, x2, y2) {
+    const between = [...this.dots].filter(([x]) => (x - x1) * (x - x2) < 0);
+    const room = by => {
+      let least = 9;
+      for (const [x, dots] of between) {
+        const part = (x - x1) / (x2 - x1);
+        for (const y of dots) least = Math.min(least, Math.abs(y1 + (y2 - y1) * part + 2 * part * (1 - part) * by - y));
+      }
+      return least;
+    };
+    let best = 0;
+    for (const by of [8, -8, 16, -16, 24, -24, 36, -36]) if (room(best) < 7 && room(by) > room(best)) best = by;
+    return best;
+  }
+
+  /* Writes at the first of some places, [left, middle], where the words cover no others. Returns their box, if there was one. */
+  write(text, kind, bold, places) {
+    const wide = widthOf(text, bold, this.size);
+    const half = this.size / 2 + 1;
+    const box = places
+      .map(([left, y]) => ({left, top: y - half, right: left + wide, bottom: y + half}))
+      .find(one => one.left >= 0 && one.right <= this.right && one.top >= this.top && isFree(one, this.taken));
+    if (!box) return undefined;
+    this.taken.push(box);
+    this.words.push({kind, x: box.left, y: box.top + half, text, bold});
+    return box;
+  }
+  /* As many phrases as have room beside a lifeline. ways: [side, distance] in the order of their merit. */
+  beside(words, kind, bold, x, y, ways) {
+    for (const text of phrasesOf(words)) {
+      const lefts = ways.map(([side, far]) => (side > 0 ? x + far : x - far - widthOf(text, bold, this.size)));
+      const box = this.write(text, kind, bold, lefts.filter(left => left >= this.left).map(left => [left, y]));
+      if (box) return box;
+    }
+    return undefined;
+  }
+  /* What the node did stands on its right, else on its left; behind the words of a message, if there is room for both. */
+  deeds(step) {
+    const {message, sign} = step;
+    const near = sign ? this.size : 9;
+    const behind = message && !message.faint && 15 + widthOf(message.says, false, this.size) + 8;
+    const ways = [1, -1].map(side => [side, (side === message?.side && behind) || near]);
+    if (behind) ways.push([message.side, near]);
+    for (let row = 0; row < this.rows && !step.box; row++)
+      step.box = this.beside(step.does.join(', '), `own ${step.look}`, true, this.x(step.node), step.y + row * (this.size + 2), ways);
+  }
+  heard({node, y, box, message: {part, side, says}}) {
+    const x = this.x(node);
+    const ways = [[side, 15], [side, box ? 8 + (side > 0 ? box.right - x : x - box.left) : 15], [-side, 9]];
+    this.beside(says, part === 'misses' ? 'bad' : 'said', false, x, y, ways.filter(([, far]) => far >= 9));
+  }
+}
