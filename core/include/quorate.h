@@ -267,9 +267,10 @@ QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const ch
                                        size_t size, uint64_t *ticket);
 /* A transaction: it compares, and then it writes, all at one moment or not at all (docs/shards.md). Steps are QRT_GET (the
  * key must have the value `expected`; NULL: it must be absent), QRT_PUT and QRT_DELETE. QRT_ECONFLICT: a key has another
- * value, and nothing was written. The answer has, for each step QRT_READ: u8 1 (0: absent), u32 size, the value. */
+ * value, and nothing was written. The answer has, for each step QRT_READ: u8 1 (0: absent), u32 size, the value.
+ * again: it is the next try of the client's last transaction that met a conflict, and has the same id. */
 QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
-                                       uint64_t *ticket);
+                                       bool again, uint64_t *ticket);
 
 /* Starts the clients of a workload (docs/workloads.md). They run while the cluster runs; the condition "idle" means
  * that they are done. */
@@ -403,11 +404,11 @@ typedef enum qrt_kind {
     QRT_KIND_RESTORE = 22,    /* a peer's snapshot up to index replaced the machine; value: prefix hash */
     QRT_KIND_CAUGHT_UP = 23,  /* a wiped or damaged member has caught up to index and votes again. detail 1: all nodes
                                  have answered, and it votes for logs that reach the best one: peer's, up to link */
-    QRT_KIND_INVOKE = 24,     /* node: client; link: operation number */
-    QRT_KIND_RETURN = 25,     /* node: client; link: operation number; detail: 0 ok, 1 failed, 2 unknown */
-    QRT_KIND_REJECT = 26,     /* the node rejected bytes from peer; detail: why (qrt_drop) */
-    QRT_KIND_NOTE = 27,       /* a remark of the protocol; detail: its number; see the protocol's page */
-    QRT_KIND_RAISE = 28,      /* a state machine or script of the user raised an error; the node crashes */
+    QRT_KIND_INVOKE = 24, /* node: client; link: operation number. Of a transaction, index: its number; term: the try */
+    QRT_KIND_RETURN = 25, /* the same; detail: 0 ok, 1 failed, 2 unknown */
+    QRT_KIND_REJECT = 26, /* the node rejected bytes from peer; detail: why (qrt_drop) */
+    QRT_KIND_NOTE = 27,   /* a remark of the protocol; detail: its number; see the protocol's page */
+    QRT_KIND_RAISE = 28,  /* a state machine or script of the user raised an error; the node crashes */
     QRT_KIND_BALLOT = 29, /* the node sends a message of a ballot; detail: qrt_ballot; term: ballot; index: instance;
                                  peer: to; value: hash of the value that the message carries, 0: none */
     QRT_KIND_DECIDE = 30, /* the node decides; index: instance or transaction; term: ballot, round or epoch; value: hash

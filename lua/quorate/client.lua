@@ -120,9 +120,9 @@ local function step(operation, key, value, expected)
    return { operation = core.operation[operation], key = key, value = value or "", expected = expected }
 end
 
-local function commit(client, steps, timeout)
+local function commit(client, steps, again, timeout)
    local cluster = client.cluster
-   return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(client.id, steps)))
+   return pending.wait(timeout, pending.new(cluster, values_of, cluster:_client_transact(client.id, steps, again)))
 end
 
 function Client:get_many(keys, named)
@@ -131,11 +131,11 @@ function Client:get_many(keys, named)
    for i, key in ipairs(keys) do
       steps[i] = step("read", key)
    end
-   return commit(self, steps, arguments.named(named, "get_many", "timeout").timeout)
+   return commit(self, steps, false, arguments.named(named, "get_many", "timeout").timeout)
 end
 
 --- One try of a transaction: what `work` returns; or nil, message, name.
-local function attempt(client, work)
+local function attempt(client, work, again)
    local steps, writes, known, failed = {}, {}, {}, nil
    local keys = setmetatable({}, {
       __index = function(_, key)
@@ -158,7 +158,7 @@ local function attempt(client, work)
    table.move(writes, 1, worked and #writes or 0, #steps + 1, steps)
    local sent, message, name = true, nil, nil
    if #steps > (worked and 0 or 1) then -- reads of different moments may have caused an error: then it is a conflict
-      sent, message, name = commit(client, steps)
+      sent, message, name = commit(client, steps, again)
    end
    if not sent then
       return nil, message, name
@@ -173,7 +173,7 @@ function Client:transact(work)
    arguments.is(work, "function", "transact takes a function of keys, not a")
    local value, message, name
    repeat
-      value, message, name = attempt(self, work)
+      value, message, name = attempt(self, work, name ~= nil)
    until name ~= "conflict"
    return value, message, name
 end

@@ -19,7 +19,8 @@ _Step = tuple[int, bytes, bytes | None, bytes | None]  # operation, key, value, 
 class _Keys:
     """What a transaction has read, and what it is to write."""
 
-    def __init__(self, client: Client, timeout: Seconds | None) -> None:
+    def __init__(self, client: Client, timeout: Seconds | None, again: bool = False) -> None:
+        self._again = again
         self._client = client
         self._timeout = timeout
         self._seen: dict[bytes, bytes | None] = {}
@@ -43,7 +44,7 @@ class _Keys:
             (lib.QRT_DELETE if value is None else lib.QRT_PUT, key, value, None)
             for key, value in self._written.items()
         ]
-        return _start(self._client, steps)
+        return _start(self._client, steps, self._again)
 
     def _ends_with_commit(self, error: BaseException | None) -> bool:
         """Reads are compared only at the end, so values of different moments may have caused an exception.
@@ -109,33 +110,35 @@ def start_reads(client: Client, keys: Iterable[Value]) -> Pending[list[str | Non
 
 def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Seconds | None) -> T:
     """As `Client.transact`."""
-    deadline = client.cluster._deadline(timeout)
+    deadline, again = client.cluster._deadline(timeout), False
     while True:
         try:
-            with KeyTransaction(client, timeout) as t:
+            with KeyTransaction(client, timeout, again) as t:
                 result = work(t)
             return result
         except Conflict:
             if client.cluster._now_ns() >= deadline:
                 raise
+            again = True
 
 
 async def transact_later(
     client: Client, work: Callable[[AwaitableKeyTransaction], Awaitable[T]], timeout: Seconds | None
 ) -> T:
     """As `AwaitableClient.transact`."""
-    deadline = client.cluster._deadline(timeout)
+    deadline, again = client.cluster._deadline(timeout), False
     while True:
         try:
-            async with AwaitableKeyTransaction(client, timeout) as t:
+            async with AwaitableKeyTransaction(client, timeout, again) as t:
                 result = await work(t)
             return result
         except Conflict:
             if client.cluster._now_ns() >= deadline:
                 raise
+            again = True
 
 
-def _start(client: Client, steps: list[_Step]) -> Pending[list[str | None]]:
+def _start(client: Client, steps: list[_Step], again: bool = False) -> Pending[list[str | None]]:
     array, held = ffi.new("qrt_command[]", len(steps)), []
     for command, (operation, *parts) in zip(array, steps, strict=True):
         held += [ffi.NULL if part is None else ffi.from_buffer("uint8_t[]", part) for part in parts]
@@ -143,7 +146,7 @@ def _start(client: Client, steps: list[_Step]) -> Pending[list[str | None]]:
         command.key, command.value, command.expected = held[-3:]
         command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
     ticket = ffi.new("uint64_t *")
-    client.cluster._call(lib.qrt_client_transact, client.id, array, len(steps), ticket)
+    client.cluster._call(lib.qrt_client_transact, client.id, array, len(steps), again, ticket)
     return Pending(client.cluster, int(ticket[0]), _found)
 
 

@@ -132,20 +132,21 @@ static void test_abi_transaction_of_keys(void **unused) {
                 read = {QRT_GET, b, NULL, NULL, 1, 0, 0}, add = {QRT_ADD, a, x, NULL, 1, 1, 0};
     assert_int_equal(qrt_cluster_new(&c, "raft", options, 3, NULL), QRT_OK);
     assert_int_equal(qrt_client_new(c, &client), QRT_OK);
-    expect(c, qrt_client_transact(c, client, steps, 3, &ticket), QRT_OK, "");
+    expect(c, qrt_client_transact(c, client, steps, 3, false, &ticket), QRT_OK, "");
     assert_int_equal(settle(c, ticket), QRT_OK);
-    expect(c, qrt_client_transact(c, client, steps, 3, &ticket), QRT_OK, "");
+    expect(c, qrt_client_transact(c, client, steps, 3, false, &ticket), QRT_OK, "");
     assert_int_equal(settle(c, ticket), QRT_ECONFLICT); /* "a" is no longer absent */
     steps[0].expected = x;
     steps[0].expected_size = 1;
     steps[2].operation = QRT_DELETE;
-    expect(c, qrt_client_transact(c, client, steps, 3, &ticket), QRT_OK, "");
+    expect(c, qrt_client_transact(c, client, steps, 3, false, &ticket), QRT_OK, "");
     assert_int_equal(settle(c, ticket), QRT_OK);
     expect(c, qrt_client_submit(c, client, &read, &ticket), QRT_OK, "");
     assert_int_equal(settle(c, ticket), QRT_ENOTFOUND);
-    expect(c, qrt_client_transact(c, client, NULL, 0, &ticket), QRT_EINVAL, "needs a key");
-    expect(c, qrt_client_transact(c, client, &add, 1, &ticket), QRT_EINVAL, "is get, read, put or delete, not add");
-    expect(c, qrt_client_transact(c, client, steps, 3, NULL), QRT_EINVAL, "ticket");
+    expect(c, qrt_client_transact(c, client, NULL, 0, false, &ticket), QRT_EINVAL, "needs a key");
+    expect(c, qrt_client_transact(c, client, &add, 1, false, &ticket), QRT_EINVAL,
+           "is get, read, put or delete, not add");
+    expect(c, qrt_client_transact(c, client, steps, 3, false, NULL), QRT_EINVAL, "ticket");
     qrt_cluster_free(&c);
 }
 

@@ -391,7 +391,8 @@ static qrt_status submit(qrt_cluster *c, uint16_t client, const char *read, cons
     return s;
 }
 
-static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count, uint64_t *ticket) {
+static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count, bool again,
+                           uint64_t *ticket) {
     struct error *e = &c->handle.error;
     struct buffer all = {0}, encoded = {0};
     qrt_status s = count ? cluster_transacts(c->cluster, c->cluster->config.options.client_retry, e)
@@ -416,7 +417,8 @@ static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *s
                           TRANSACTION_SIZE_MAX);
         if (!s) transaction_step_write(&step, &all);
     }
-    struct transaction_order order = {.kind = TRANSACTION_ALONE, .steps = bytes_of(all.data, all.size)};
+    struct transaction_order order = {
+        .kind = TRANSACTION_ALONE, .number = again, .steps = bytes_of(all.data, all.size)};
     transaction_order_write(&order, &encoded);
     if (!s) s = cluster_submit(c->cluster, client, CLIENT_WRITE, bytes_of(encoded.data, encoded.size), ticket, e);
     buffer_free(&all);
@@ -425,11 +427,11 @@ static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *s
 }
 
 QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
-                                       uint64_t *ticket) {
+                                       bool again, uint64_t *ticket) {
     ENTER(c);
     if ((count && !steps) || !ticket) return missing(c, "steps and ticket");
     cluster_check_reset(c->cluster);
-    LEAVE(c, transact(c, client, steps, count, ticket));
+    LEAVE(c, transact(c, client, steps, count, again, ticket));
 }
 
 QRT_API qrt_status qrt_client_submit(qrt_cluster *c, uint16_t client, const qrt_command *m, uint64_t *ticket) {
@@ -546,8 +548,8 @@ QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *json) {
     const struct plan_names names = {NODE_LAST, place_named, c->cluster};
     qrt_status s = directive_parse_named(&d, bytes_text(json), nodes_ever(c->cluster),
                                          c->cluster->remote ? &names : NULL, &c->handle.error);
+    if (!s) s = cluster_moves(c->cluster, &d, &c->handle.error);
     if (s) LEAVE(c, s);
-    cluster_doubt_move(c->cluster, &d);
     plan_add(&plan, &d);
     return apply_plan(c, &plan);
 }

@@ -12,7 +12,8 @@
  *
  * Invariants
  *  1. At most one operation is under way, and at most one exchange.
- *  2. A write is sent with the same session and sequence every time, so that it is applied at most once.
+ *  2. A write is sent with the same session and sequence every time, so that it is applied at most once. With shards
+ *     that holds for all groups together (node/slot_sessions.h): there, opening only shows that the group answers.
  *  3. A write that was ever sent and was not answered ends unknown: it may take effect at any later time,
  *     also after a refusal, because the network may have duplicated it. The client then gives its session up,
  *     and goes on in the history as a new process, since one whose operation is open can begin no other.
@@ -80,9 +81,9 @@ struct client {
     uint16_t *nodes; /* in a sharded cluster those of the group that it works with */
     struct routes routes;
     uint16_t group;
-    struct seat seat, *seats; /* seats: of the other groups, by number */
-    bool elsewhere;           /* the group of the slot takes nothing: another one may know that the slot has moved */
-    uint64_t left;            /* nodes that have left: as of client_grow */
+    struct seat seat, *seats;   /* seats: of the other groups, by number */
+    uint64_t session, sequence; /* of its last write */
+    uint64_t left;              /* nodes that have left: as of client_grow */
     bool manual, stopped, retry, once, versioned;
     bool apart;    /* reads go to another node than writes */
     bool proposes; /* its workload proposes values, and needs no session */
@@ -107,6 +108,7 @@ struct client {
     uint64_t ok, failed, unknown; /* outcomes so far */
     struct mover *mover;          /* NULL: it works for itself */
     struct errand *errand;        /* NULL: no transaction has to do with the operation under way */
+    struct tries tries;
     struct cache *cache;
     struct answered answered;
     bool retired;
@@ -130,10 +132,6 @@ static bool anybody_answers(uint8_t operation) {
 /* Who is believed to take such operations. */
 static uint16_t *taker_of(struct client *c, uint8_t operation) {
     return c->apart && operation == CLIENT_READ ? &c->seat.reader : &c->seat.leader;
-}
-
-static bool client_reads(uint8_t operation) {
-    return operation == CLIENT_READ || operation == CLIENT_STALE || operation > CLIENT_RAW;
 }
 
 /* The request under way is not the operation's own. */
@@ -163,22 +161,12 @@ static struct bytes request_of(const struct client *c) {
     return bytes_of(c->operation.request.data, c->operation.request.size);
 }
 
-/* The slot of the operation under way. */
-static uint16_t slot_wanted(const struct client *c) {
-    struct command command = {0};
-    command_decode(request_of(c), &command);
-    return slot_of_key(command.key);
+static struct bytes request_under_way(const struct client *c) {
+    return runs_errand(c) ? bytes_of(c->errand->request.data, c->errand->request.size) : request_of(c);
 }
 
-static uint16_t group_wanted(struct client *c) {
-    if (runs_errand(c)) return c->errand->group;
-    if (c->mover) return c->mover->group;
-    if (c->workload.sweeps) return (uint16_t)(1 + (c->begun - 1) % c->routes.shards.count);
-    uint16_t group = routes_find(&c->routes, slot_wanted(c)), count = c->routes.shards.count;
-    uint16_t other = (uint16_t)(c->group % count + 1);
-    c->elsewhere = !c->elsewhere && count > 1 && c->seats[group].unheard >= c->asked;
-    if (!c->elsewhere) return group;
-    return (uint16_t)(other == group ? other % count + 1 : other);
+static uint16_t slot_wanted(const struct client *c) {
+    return slot_of_command(request_under_way(c));
 }
 
 static void group_meet(struct client *c) {
@@ -189,9 +177,9 @@ static void group_meet(struct client *c) {
 /* Turns to the group that the operation is for. */
 static void group_enter(struct client *c) {
     c->seats[c->group] = c->seat;
-    uint16_t group = group_wanted(c);
-    c->seat = c->seats[group];
-    c->group = group;
+    uint16_t slot = slot_wanted(c), swept = (uint16_t)(1 + (c->begun - 1) % c->routes.shards.count);
+    c->group = slot < KEY_SLOTS ? routes_find(&c->routes, slot) : c->mover ? c->mover->group : swept;
+    c->seat = c->seats[c->group];
     group_meet(c);
 }
 
@@ -202,20 +190,22 @@ static void exchange_send(struct client *c, struct client_io *io) {
     r->number = x->number;
     r->operation = x->operation;
     if (x->operation != CLIENT_OPEN) {
-        const struct buffer *request = runs_errand(c) ? &c->errand->request : &c->operation.request;
-        r->data = bytes_of(request->data, request->size);
+        r->data = request_under_way(c);
         c->operation.copies++;
     }
     if (x->operation == CLIENT_WRITE) {
-        r->session = c->seat.session;
-        r->sequence = c->seat.sequence;
+        r->session = c->session;
+        r->sequence = c->sequence;
     } else if (reading_how(x->operation)) {
         r->operation = CLIENT_READ;
         r->sequence = reading_how(x->operation);
     }
     if (c->versioned) r->operation = CLIENT_RAW;
     x->pausing = false;
-    c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
+    if (c->group && c->seat.unheard < c->asked)
+        c->seat.unheard++;
+    else if (c->group) /* it takes nothing: another group may know that the slot has moved */
+        routes_ask(&c->routes, &c->timing, c->group, slot_wanted(c), x->number, io->out);
     io->out->group = c->group;
     outbox_send(io->out, x->target, &m, 0, 0, 0);
     bool again = c->retry && !(c->once && x->operation == CLIENT_WRITE);
@@ -237,17 +227,10 @@ static void exchange_end(struct client *c, struct client_io *io) {
 /* Some time between an eighth and a quarter of the patience, so that refused clients do not march in step. A transaction mostly takes
  * less: the first pauses for it are shorter. */
 static void exchange_pause(struct client *c, struct client_io *io) {
-    int64_t least = c->retry_ns / (c->errand ? 128 >> c->errand->waits : 8) + 1;
+    int64_t least = c->retry_ns / (c->errand && !c->operation.copies ? 128 >> c->errand->waits : 8) + 1;
     c->exchange.pausing = true;
     c->exchange.redirects = 0;
     outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, least, 2 * least));
-}
-
-/* Nothing of the operation can have been executed by a group that took none of its requests. */
-static bool may_ask_elsewhere(const struct client *c) {
-    bool harmless = !c->operation.copies || client_reads(c->operation.kind);
-    return c->routes.shards.count && !c->mover && !c->errand && c->operation.busy && harmless &&
-           c->seat.unheard >= c->asked;
 }
 
 /* Whoever was asked leads no more, or cannot be heard. */
@@ -283,6 +266,11 @@ static uint32_t process_of(const struct client *c) {
     return (uint32_t)(c->id - QRT_CLIENT) + c->generation * PROCESS_STEP;
 }
 
+static void history_note(const struct client *c, struct client_io *io, uint8_t kind, uint8_t detail) {
+    struct transaction_id id = c->errand ? c->errand->id : (struct transaction_id){0};
+    outbox_note(io->out, kind, detail, 0, id.attempt, id.number, c->operation.number, 0);
+}
+
 static void history_begin(struct client *c, struct client_io *io, const struct command *command) {
     struct operation *op = &c->operation;
     op->function = command->operation;
@@ -303,7 +291,7 @@ static void history_begin(struct client *c, struct client_io *io, const struct c
         .expected = command->has_expected ? command->expected : (struct bytes){0},
     };
     op->number = history_invoke(io->history, &h);
-    outbox_note(io->out, QRT_KIND_INVOKE, 0, 0, 0, 0, op->number, 0);
+    history_note(c, io, QRT_KIND_INVOKE, 0);
 }
 
 static void history_end(struct client *c, struct client_io *io, enum history_outcome outcome, qrt_status status,
@@ -312,11 +300,11 @@ static void history_end(struct client *c, struct client_io *io, enum history_out
     if (!op->recorded) return;
     struct bytes result = outcome == HISTORY_OK ? reply_told(op->function, status, data) : (struct bytes){0};
     if (errand_transacts(c->errand)) result = errand_tell(c->errand, request_of(c));
-    if (errand_transacts(c->errand) && outcome == HISTORY_OK) io->history->restarted += c->errand->again;
+    if (errand_transacts(c->errand) && outcome == HISTORY_OK) io->history->restarted += c->errand->id.attempt > 1;
     if (c->versioned && result.data) result = contexts_latest(data, &status);
     history_return(io->history, op->number, outcome, status, result, io->now);
     uint8_t detail = outcome == HISTORY_OK ? 0 : outcome == HISTORY_FAILED ? 1 : 2;
-    outbox_note(io->out, QRT_KIND_RETURN, detail, 0, 0, 0, op->number, 0);
+    history_note(c, io, QRT_KIND_RETURN, detail);
 }
 
 /* ---- operations ---- */
@@ -346,6 +334,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
                           const struct wire_client_reply *reply) {
     struct bytes data = reply ? reply->data : (struct bytes){0};
     if (errand_transacts(c->errand)) data = errand_answer(c->errand, request_of(c));
+    if (errand_transacts(c->errand) && status == QRT_ECONFLICT) c->tries.refused = c->errand->id;
     exchange_end(c, io);
     outbox_timer(io->out, TIMER_DEADLINE, INT64_MAX);
     history_end(c, io, outcome, status, data);
@@ -361,7 +350,7 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     c->result.term = reply ? reply->term : 0;
     c->result.index = reply ? reply->index : 0;
     c->result.latency_ns = io->now - c->operation.invoked;
-    if (c->mover) mover_pace(c->mover, &c->result, &c->workload.think_ns, &c->retry_ns, &c->timeout_ns);
+    if (c->mover) mover_pace(c->mover, &c->result, &c->retry_ns, &c->timeout_ns);
     if (c->mover && mover_told(c->mover, reply != NULL, status, c->result.data)) c->stopped = true;
     c->result.unsent = !reply && !c->operation.copies;
     c->operation.busy = false;
@@ -399,19 +388,20 @@ static bool operation_looks_up(struct client *c, struct client_io *io) {
     return true;
 }
 
-/* Sends the operation's request for the first time, after opening a session where it needs one. */
+/* Sends the next request, after opening a session where it needs one. A write of which copies have left goes to its slot's new group
+ * as it is. */
 static void operation_send(struct client *c, struct client_io *io) {
     if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
-    if (c->errand) errand_next(c->errand, &c->routes, request_of(c));
+    if (c->errand && !c->operation.copies) errand_next(c->errand, &c->routes, request_of(c));
     if (c->routes.shards.count) group_enter(c);
     uint8_t kind = runs_errand(c) ? CLIENT_WRITE : c->operation.kind;
-    if (kind == CLIENT_WRITE && !c->seat.session) {
+    if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies) {
         c->phase = PHASE_OPENING;
         exchange_begin(c, io, CLIENT_OPEN);
         return;
     }
     c->phase = PHASE_WORKING;
-    if (kind == CLIENT_WRITE) c->seat.sequence++;
+    if (kind == CLIENT_WRITE && !c->operation.copies) c->sequence++;
     exchange_begin(c, io, kind);
 }
 
@@ -422,6 +412,7 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
     struct command whole = {.operation = HISTORY_TRANSACTION};
     if (c->routes.shards.count && transaction_is_whole(request_of(c))) {
         c->errand = errand_new(c->workload.transactions == WORKLOAD_LISTS ? ERRAND_LISTS : ERRAND_TRANSACTION);
+        errand_name(c->errand, &c->tries, c->session, request_of(c));
         whole.value = errand_tell(c->errand, request_of(c));
         command = &whole;
     }
@@ -525,7 +516,7 @@ static void work_next(struct client *c, struct client_io *io) {
 static bool reply_is_sound(const struct client *c, const struct wire_client_reply *r) {
     int32_t status = (int32_t)r->status;
     struct shard_slot where;
-    struct transaction_id holder;
+    struct transaction_holder holder;
     if (status > 0 || status < -127) return false;
     if (reply_refuses(r)) return true;
     uint64_t session = 0;
@@ -536,7 +527,7 @@ static bool reply_is_sound(const struct client *c, const struct wire_client_repl
         return session != 0;
     }
     if (slot_moved(status, r->data, &where)) return c->routes.shards.count;
-    if (transaction_holds(status, r->data, &holder)) return holder.group <= c->routes.shards.count;
+    if (transaction_holds(status, r->data, &holder)) return c->routes.shards.count;
     if (status == QRT_EUNSUPPORTED) return r->data.size == 0;
     if (status == QRT_EDENIED) return true;
     return c->manual || c->versioned || c->mover || runs_errand(c) || status == QRT_ESESSION ||
@@ -552,7 +543,10 @@ static void on_open_reply(struct client *c, struct client_io *io, const struct w
         return;
     }
     memcpy(&c->seat.session, r->data.data, sizeof c->seat.session);
-    c->seat.sequence = 0;
+    if (!c->group) {
+        c->session = c->seat.session;
+        c->sequence = 0;
+    }
     exchange_end(c, io);
     c->phase = PHASE_REST;
     if (c->operation.busy)
@@ -573,9 +567,8 @@ static bool scan_goes_on(struct client *c, struct client_io *io, struct bytes da
     return true;
 }
 
-/* The group does not have the slot, and so has not executed the operation. It never will: its session knows of the refusal. */
+/* The group does not have the slot. It may have executed the request before; the slot's group knows. */
 static void operation_moves(struct client *c, struct client_io *io, struct shard_slot where) {
-    c->operation.copies = 0;
     exchange_end(c, io);
     if (routes_learn(&c->routes, slot_wanted(c), where)) {
         operation_send(c, io);
@@ -587,12 +580,10 @@ static void operation_moves(struct client *c, struct client_io *io, struct shard
 
 /* Whether a transaction has to do with this answer, so that another request follows. Else *status is the operation's. */
 static bool errand_goes_on(struct client *c, struct client_io *io, qrt_status *status, struct bytes data) {
-    struct transaction_id holder;
+    struct transaction_holder holder;
     if (!c->errand && c->routes.shards.count && transaction_holds(*status, data, &holder))
         c->errand = errand_new(c->workload.sweeps ? ERRAND_SWEEP : ERRAND_OTHER);
-    if (!c->errand || (c->mover && *status == QRT_ESESSION)) return false;
-    c->errand->group = c->group;
-    if (*status == QRT_ESESSION) c->seat.session = 0;
+    if (!c->errand) return false;
     enum errand_turn turn = errand_told(c->errand, &c->routes, status, data);
     if (turn == ERRAND_OVER) return false;
     c->operation.copies = 0;
@@ -606,11 +597,11 @@ static bool errand_goes_on(struct client *c, struct client_io *io, qrt_status *s
 static void on_operation_reply(struct client *c, struct client_io *io, const struct wire_client_reply *r) {
     qrt_status status = (qrt_status)(int32_t)r->status;
     struct shard_slot where;
-    if (errand_goes_on(c, io, &status, r->data)) return;
-    if (!c->mover && slot_moved(status, r->data, &where)) {
+    if (slot_moved(status, r->data, &where) && slot_wanted(c) < KEY_SLOTS) {
         operation_moves(c, io, where);
         return;
     }
+    if (errand_goes_on(c, io, &status, r->data)) return;
     struct wire_client_reply whole = *r;
     if (c->manual && c->operation.function == COMMAND_SCAN && status == QRT_OK) {
         if (scan_goes_on(c, io, r->data)) return;
@@ -665,6 +656,7 @@ struct client *client_new(const struct client_config *config) {
     if (config->shards.count) {
         c->seats = mem_zero(config->shards.count + 1u, sizeof *c->seats);
         c->group = shards_first(&config->shards);
+        c->session = session_of(config->first, c->id);
         c->routes.there = c->asked;
         group_meet(c);
     }
@@ -759,7 +751,7 @@ uint64_t client_fingerprint(const struct client *c) {
         c->seat.leader,
         c->cursor,
         c->seat.session,
-        c->seat.sequence,
+        c->sequence,
         c->generation,
         c->ok,
         c->failed,
@@ -788,7 +780,8 @@ uint64_t client_fingerprint(const struct client *c) {
         hash = hash_fold(hash, (uint64_t)c->mover->step << 32 | (uint64_t)c->mover->slot << 16 | c->mover->to);
     if (c->errand) hash = hash_fold(hash, errand_fingerprint(c->errand));
     for (uint16_t i = 1; i <= c->routes.shards.count; i++)
-        hash = hash_fold(hash_fold(hash, c->seats[i].session), c->seats[i].sequence << 16 | c->seats[i].leader);
+        hash = hash_fold(hash_fold(hash, c->seats[i].session), c->seats[i].leader);
+    if (c->tries.count) hash = hash_bytes(&c->tries.refused, sizeof c->tries.refused, hash_fold(hash, c->tries.count));
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) hash = hash_fold(hash, fields[i]);
     hash = hash_fold_all(hash_fold_all(hash, c->draws.s, 4), c->timing.s, 4);
     if (op->busy) hash = hash_fold(hash, hash_bytes(op->request.data, op->request.size, op->request.size));
@@ -808,6 +801,11 @@ void client_message(struct client *c, struct client_io *io, const struct message
     }
     if (m->kind != WIRE_CLIENT_REPLY || !node_is_known(c, m->from)) {
         outbox_note(io->out, QRT_KIND_REJECT, QRT_DROP_FOREIGN, m->from, 0, 0, 0, 0);
+        return;
+    }
+    if (c->group && m->group != c->group) { /* late, or to routes_ask */
+        bool current = c->exchange.operation && r->number == c->exchange.number;
+        if (current && routes_hear(&c->routes, slot_wanted(c), m)) operation_send(c, io);
         return;
     }
     if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->answers += reply_is_new(&c->answered, m);
@@ -840,7 +838,7 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id) {
             break;
         }
         if (c->exchange.operation && !c->exchange.pausing && !c->exchange.anew) exchange_silent(c, io);
-        if (c->exchange.anew || may_ask_elsewhere(c))
+        if (c->exchange.anew)
             operation_send(c, io);
         else if (c->exchange.operation)
             exchange_send(c, io);

@@ -21,8 +21,9 @@ struct client_config {
     bool apart;                      /* reads are taken by another node than writes (protocol_reads.apart) */
     bool once;                       /* a write is sent again only after a refusal: the nodes would execute it twice */
     bool versioned;                  /* it asks a versioned store (client/contexts.h) */
-    uint64_t first;                  /* requests are numbered from here: others may have had its id before */
-    struct shards shards;            /* count 0: all keys are in one group, of all nodes */
+    uint64_t
+        first; /* requests are numbered from here: others may have had its id before. With shards it names the run */
+    struct shards shards; /* count 0: all keys are in one group, of all nodes */
     struct cache_config cache;
 };
 

@@ -23,6 +23,15 @@ struct errand *errand_new(enum errand_kind kind) {
     return e;
 }
 
+void errand_name(struct errand *e, struct tries *t, uint64_t session, struct bytes operation) {
+    struct transaction_order o = {0};
+    transaction_order_read(operation, &o);
+    bool again = o.number && t->refused.session;
+    e->id = again ? t->refused : (struct transaction_id){.session = session, .number = ++t->count};
+    e->id.attempt++;
+    if (again) t->refused = (struct transaction_id){0};
+}
+
 void errand_free(struct errand *e) {
     if (!e) return;
     buffer_free(&e->request);
@@ -43,24 +52,24 @@ struct errand *errand_clone(const struct errand *e) {
 }
 
 uint64_t errand_fingerprint(const struct errand *e) {
-    const uint64_t fields[] = {
-        e->group, e->holder.index, e->holder.group, e->where,    e->waits,    e->frees, e->written,
-        e->kind,  e->step,         e->id.index,     e->id.group, e->prepared, e->left,  (uint64_t)e->result};
+    const uint64_t fields[] = {e->waits, e->frees, e->written, e->kind, e->step, (uint64_t)e->result};
     uint64_t hash = hash_bytes(e->request.data, e->request.size, tree_fingerprint(&e->done));
+    hash = hash_bytes(&e->id, sizeof e->id, hash_bytes(&e->holder, sizeof e->holder, hash));
+    hash = hash_bytes(&e->locked, sizeof e->locked, hash_bytes(&e->unfinished, sizeof e->unfinished, hash));
     return hash_fold_all(hash, fields, sizeof fields / sizeof *fields);
 }
 
 /* ---- requests ---- */
 
-static uint16_t first_group(uint64_t groups) {
-    return (uint16_t)(__builtin_ctzll(groups) + 1);
+static void write_freeing(struct errand *e) {
+    struct transaction_order o = {.kind = e->frees, .id = e->holder.id, .number = e->written, .slots = e->unfinished};
+    o.slot = e->frees == TRANSACTION_FINISH ? (uint16_t)e->holder.slot : o.id.slot;
+    transaction_order_write(&o, &e->request);
 }
 
-static void write_freeing(struct errand *e) {
-    struct transaction_order o = {.kind = e->frees, .id = e->holder};
-    if (e->frees == TRANSACTION_FINISH) o.groups = e->written;
-    if (e->frees == TRANSACTION_FORGET) o.groups = group_bit(e->where);
-    e->group = e->frees == TRANSACTION_FINISH ? e->where : (uint16_t)e->holder.group;
+static void write_ending(struct errand *e) {
+    struct transaction_order o = {.kind = e->step, .id = e->id, .number = e->result == QRT_OK, .slots = e->locked};
+    o.slot = e->step == TRANSACTION_FINISH ? slot_set_first(&e->locked) : o.id.slot;
     transaction_order_write(&o, &e->request);
 }
 
@@ -74,45 +83,41 @@ static uint64_t groups_missing(const struct errand *e, const struct routes *r, s
     struct bytes found;
     uint64_t groups = 0;
     for (uint32_t i = 0; transaction_step_next(&steps, &s); i++)
-        if (!is_done(e, i, &found)) groups |= group_bit(routes_find(r, slot_of_key(s.key)));
+        if (!is_done(e, i, &found)) groups |= shards_bit(routes_find(r, slot_of_key(s.key)));
     return groups;
 }
 
 /* To the next group that has keys of it; when all have prepared, the decision. Groups are asked in ascending order, so transactions do
- * not wait for each other in a circle. */
+ * not wait for each other in a circle. If a move makes them, one is aborted after a while, like one that was left alone. */
 static void write_preparing(struct errand *e, const struct routes *r, struct reader steps) {
-    struct transaction_order o = {.kind = e->step, .id = e->id};
+    struct transaction_order o = {0};
     uint64_t missing = groups_missing(e, r, steps);
     struct buffer theirs = {0};
     struct transaction_step s;
     struct bytes found;
     if (!missing) {
-        e->step = o.kind = TRANSACTION_COMMIT;
-        e->group = (uint16_t)e->id.group;
-        o.groups = e->prepared & ~group_bit(e->id.group);
-        transaction_order_write(&o, &e->request);
+        e->step = TRANSACTION_COMMIT;
+        write_ending(e);
         return;
     }
-    e->group = first_group(missing);
-    e->step = o.kind = !e->id.index && missing == group_bit(e->group) ? TRANSACTION_ALONE : TRANSACTION_PREPARE;
+    uint16_t group = (uint16_t)(__builtin_ctzll(missing) + 1);
+    bool first = !slot_set_any(&e->locked);
+    e->step = o.kind = first && missing == shards_bit(group) ? TRANSACTION_ALONE : TRANSACTION_PREPARE;
     buffer_clear(&e->asked);
     for (uint32_t i = 0; transaction_step_next(&steps, &s); i++) {
-        if (is_done(e, i, &found) || routes_find(r, slot_of_key(s.key)) != e->group) continue;
+        uint16_t slot = slot_of_key(s.key);
+        if (is_done(e, i, &found) || routes_find(r, slot) != group) continue;
+        if (!theirs.size) o.slot = slot;
         transaction_step_write(&s, &theirs);
         buffer_append(&e->asked, &i, sizeof i);
         buffer_append(&e->asked, &s.kind, 1);
+        buffer_append(&e->asked, &slot, sizeof slot);
     }
+    if (first) e->id.slot = o.slot;
+    o.id = e->id;
     o.steps = bytes_of(theirs.data, theirs.size);
     transaction_order_write(&o, &e->request);
     buffer_free(&theirs);
-}
-
-static void write_ending(struct errand *e) {
-    struct transaction_order o = {.kind = e->step, .id = e->id};
-    if (e->step == TRANSACTION_FINISH) o.groups = e->result == QRT_OK;
-    if (e->step == TRANSACTION_FORGET) o.groups = e->prepared;
-    e->group = e->step == TRANSACTION_FINISH ? first_group(e->left) : (uint16_t)e->id.group;
-    transaction_order_write(&o, &e->request);
 }
 
 void errand_next(struct errand *e, const struct routes *r, struct bytes operation) {
@@ -127,69 +132,65 @@ void errand_next(struct errand *e, const struct routes *r, struct bytes operatio
 
 /* ---- answers ---- */
 
+/* The slots that are still to finish. False: the answer has none. */
+static bool read_rest(struct bytes data, struct slot_set *rest) {
+    *rest = (struct slot_set){0};
+    if (data.size == sizeof *rest) memcpy(rest, data.data, sizeof *rest);
+    return data.size == sizeof *rest;
+}
+
 /* Of a step that ends another transaction; each can be repeated. */
 static enum errand_turn freed(struct errand *e, qrt_status status, struct bytes data) {
-    uint64_t groups = 0;
-    if (status == QRT_ESESSION) return ERRAND_WAITS;
-    if (data.size == sizeof groups) memcpy(&groups, data.data, sizeof groups);
-    if (e->frees == TRANSACTION_ABORT) e->written = groups;
-    if (groups && e->where == e->holder.group && e->kind == ERRAND_SWEEP) e->where = first_group(groups);
-    if (e->frees == TRANSACTION_ABORT && e->where != e->holder.group)
+    bool told = read_rest(data, &e->unfinished), here = slot_set_has(&e->unfinished, (uint16_t)e->holder.slot);
+    if (e->frees == TRANSACTION_ABORT && (here || (e->kind == ERRAND_SWEEP && slot_set_any(&e->unfinished)))) {
+        if (!here) e->holder.slot = slot_set_first(&e->unfinished);
+        e->written = status == QRT_OK;
         e->frees = TRANSACTION_FINISH;
-    else if (e->frees == TRANSACTION_FINISH && e->written)
-        e->frees = TRANSACTION_FORGET;
-    else
-        e->frees = 0;
-    if (!e->frees) e->holder = (struct transaction_id){0};
+    } else {
+        e->frees = e->frees == TRANSACTION_FINISH && e->written && told ? TRANSACTION_FORGET : 0;
+    }
+    if (!e->frees) e->holder = (struct transaction_holder){0};
     return ERRAND_SENDS;
 }
 
-static enum errand_turn blocked(struct errand *e, const struct transaction_id *holder) {
-    if (e->frees || e->holder.index != holder->index || e->holder.group != holder->group) e->waits = 0;
+static enum errand_turn blocked(struct errand *e, const struct transaction_holder *holder) {
+    if (e->frees || !transaction_same(&e->holder.id, &holder->id)) e->waits = 0;
     e->frees = 0;
     e->holder = *holder;
-    e->where = e->group;
     if (e->waits++ < PATIENCE) return ERRAND_WAITS;
     e->frees = TRANSACTION_ABORT;
+    e->unfinished = (struct slot_set){0};
+    slot_set_add(&e->unfinished, (uint16_t)holder->slot);
     return ERRAND_SENDS;
 }
 
-/* Whatever was prepared is given up: in the end the transaction has this result, or begins again. */
-static enum errand_turn give_up(struct errand *e, qrt_status result) {
-    e->result = result;
-    e->again = e->again || result == QRT_MORE;
-    if (result == QRT_MORE && e->waits < PATIENCE) e->waits++;
-    if (e->id.index) {
-        e->step = TRANSACTION_ABORT;
-        return ERRAND_SENDS;
-    }
-    e->step = TRANSACTION_PREPARE;
-    tree_free(&e->done);
-    return result == QRT_MORE ? ERRAND_WAITS : ERRAND_OVER;
+static enum errand_turn wait_longer(struct errand *e) {
+    if (e->waits < PATIENCE) e->waits++;
+    return ERRAND_WAITS;
 }
 
-/* The next group that is to finish. */
+/* The try is decided. When all its slots have finished, the transaction has its result, or the next try begins. */
 static enum errand_turn finish_next(struct errand *e) {
-    e->step = e->left ? TRANSACTION_FINISH : TRANSACTION_FORGET;
-    if (e->left || e->result == QRT_OK) return ERRAND_SENDS;
-    e->id = (struct transaction_id){0};
-    e->prepared = 0;
-    return give_up(e, e->result);
+    bool told = e->step != TRANSACTION_FINISH; /* the coordinator knows what has finished */
+    e->step = slot_set_any(&e->locked) ? TRANSACTION_FINISH : TRANSACTION_FORGET;
+    if (e->step == TRANSACTION_FINISH || (e->result == QRT_OK && !told)) return ERRAND_SENDS;
+    if (e->result != QRT_MORE) return ERRAND_OVER;
+    e->step = TRANSACTION_PREPARE;
+    e->id.attempt++;
+    tree_free(&e->done);
+    return wait_longer(e);
 }
 
-/* The group has taken the steps that it was asked for. Its answer is the id, and what each read has found. */
-static struct transaction_id take_steps(struct errand *e, struct bytes data) {
+/* The group has taken the steps that it was asked for. Its answer is what each read has found. */
+static void take_steps(struct errand *e, struct bytes data) {
     struct reader answer = reader_of(data), asked = reader_of(bytes_of(e->asked.data, e->asked.size));
-    struct transaction_id id = {0};
-    id.index = read_u64(&answer);
-    id.group = read_u64(&answer);
     while (reader_left(&asked)) {
         uint32_t number = read_u32(&asked);
         const uint8_t *begin = answer.at;
         if (read_u8(&asked) == STEP_READ) transaction_found_next(&answer);
+        slot_set_add(&e->locked, read_u16(&asked));
         tree_put(&e->done, bytes_of(&number, sizeof number), bytes_of(begin, (size_t)(answer.at - begin)));
     }
-    return id;
 }
 
 static enum errand_turn prepared(struct errand *e, struct routes *r, qrt_status status, struct bytes data) {
@@ -198,41 +199,26 @@ static enum errand_turn prepared(struct errand *e, struct routes *r, qrt_status 
     if (status == QRT_ENOTLEADER && data.size == sizeof where + sizeof slot) {
         memcpy(&where, data.data, sizeof where);
         memcpy(&slot, data.data + sizeof where, sizeof slot);
-        bool learned = slot < KEY_SLOTS && routes_learn(r, slot, where);
-        return learned && !e->id.index ? ERRAND_SENDS : give_up(e, QRT_MORE);
+        return slot < KEY_SLOTS && routes_learn(r, slot, where) ? ERRAND_SENDS : wait_longer(e);
     }
-    if (status == QRT_ESESSION) return give_up(e, QRT_MORE); /* if it was executed, others free its keys */
-    if (status != QRT_OK) return give_up(e, status);
-    struct transaction_id id = take_steps(e, data);
-    if (!e->prepared) e->id = (struct transaction_id){id.index, e->group};
-    e->prepared |= group_bit(e->group);
+    if (status == QRT_OK) take_steps(e, data);
+    if (status == QRT_OK && e->step == TRANSACTION_PREPARE) return ERRAND_SENDS;
+    e->result = status;
+    if (e->step == TRANSACTION_ALONE || !slot_set_any(&e->locked)) return ERRAND_OVER;
+    e->step = TRANSACTION_ABORT;
     return ERRAND_SENDS;
 }
 
 static enum errand_turn own_told(struct errand *e, struct routes *r, qrt_status status, struct bytes data) {
-    if (status == QRT_ESESSION && e->step > TRANSACTION_COMMIT) return ERRAND_WAITS; /* again, in another session */
-    switch ((enum transaction_order_kind)e->step) {
-    case TRANSACTION_ALONE:
-        if (status == QRT_ENOTLEADER) return prepared(e, r, status, data);
-        if (status == QRT_OK) take_steps(e, data);
-        e->result = status;
-        return ERRAND_OVER;
-    case TRANSACTION_PREPARE: return prepared(e, r, status, data);
-    case TRANSACTION_COMMIT:
-        e->result = status == QRT_ECONFLICT ? QRT_MORE : status; /* others took it for left alone: it begins again */
-        if (status == QRT_ESESSION) return ERRAND_OVER;
-        e->left = e->prepared & ~group_bit(e->id.group);
-        return finish_next(e);
-    case TRANSACTION_ABORT: e->left = e->prepared & ~group_bit(e->id.group); return finish_next(e);
-    case TRANSACTION_FINISH: e->left &= ~group_bit(e->group); return finish_next(e);
-    case TRANSACTION_FORGET:
-    case TRANSACTION_OVERDUE: break;
-    }
-    return ERRAND_OVER;
+    if (e->step <= TRANSACTION_PREPARE) return prepared(e, r, status, data);
+    if (e->step == TRANSACTION_FORGET) return ERRAND_OVER;
+    if (e->step == TRANSACTION_COMMIT) e->result = status == QRT_ECONFLICT ? QRT_MORE : status; /* others aborted it */
+    read_rest(data, &e->locked);
+    return finish_next(e);
 }
 
 enum errand_turn errand_told(struct errand *e, struct routes *r, qrt_status *status, struct bytes data) {
-    struct transaction_id holder;
+    struct transaction_holder holder;
     if (transaction_holds(*status, data, &holder)) return blocked(e, &holder);
     if (e->frees) return freed(e, *status, data);
     if (!errand_transacts(e)) return ERRAND_OVER;

@@ -1,5 +1,5 @@
 /* What a client does, beside an operation's own request, so that transactions end (protocol/transaction_order.h): the steps of its own
- * transaction, and those that free a key which another one has locked. One request after another, each to one group. */
+ * transaction, and those that free a key which another one has locked. One request after another, each for one slot. */
 #pragma once
 
 #include "client/routes.h"
@@ -9,30 +9,33 @@
 
 enum errand_kind {
     ERRAND_OTHER = 0,       /* the operation is no transaction, and has met a lock */
-    ERRAND_SWEEP = 1,       /* the same, of client/sweeper.h: it ends a committed transaction in all groups */
+    ERRAND_SWEEP = 1,       /* the same, of client/sweeper.h: it ends a committed transaction in all slots */
     ERRAND_TRANSACTION = 2, /* the operation is one */
     ERRAND_LISTS = 3,       /* the same, and its values are lists */
 };
 
+struct tries { /* what a client remembers of its transactions */
+    uint32_t count;
+    struct transaction_id refused; /* the last try that met a conflict; session 0: none, or the next try has begun */
+};
+
 struct errand {
     struct buffer request; /* the one under way; empty: that of the operation itself */
-    uint16_t group;        /* to which it goes */
 
-    struct transaction_id holder; /* has locked what is wanted; index 0: nobody */
-    uint16_t where;               /* in that group */
-    uint8_t waits;                /* how often it was given time to end */
-    uint8_t frees;                /* enum transaction_order_kind: the step that ends it; 0: none yet */
-    bool written;                 /* it was committed */
+    struct transaction_holder holder; /* has locked what is wanted; session 0: nobody */
+    uint8_t waits;                    /* how often it was given time to end */
+    uint8_t frees;                    /* enum transaction_order_kind: the step that ends it; 0: none yet */
+    bool written;                     /* it was committed */
+    struct slot_set unfinished;       /* of its slots */
 
-    uint8_t kind;             /* enum errand_kind */
-    uint8_t step;             /* enum transaction_order_kind */
-    struct transaction_id id; /* index 0: nothing is locked */
-    uint64_t prepared, left;  /* groups; left: those that are still to finish */
-    qrt_status result;        /* QRT_MORE: not decided, or to be begun again */
-    bool again;               /* its first try has failed */
-    struct buffer asked;      /* of the steps in the request under way: u32 number, u8 kind */
-    struct tree done;         /* number of each step that is prepared -> what it has read */
-    struct buffer text;       /* for errand_tell */
+    uint8_t kind; /* enum errand_kind */
+    uint8_t step; /* enum transaction_order_kind */
+    struct transaction_id id;
+    struct slot_set locked; /* slots that have prepared, and are still to finish */
+    qrt_status result;      /* QRT_MORE: not decided, or to be begun again */
+    struct buffer asked;    /* of the steps in the request under way: u32 number, u8 kind, u16 slot */
+    struct tree done;       /* number of each step that is prepared -> what it has read */
+    struct buffer text;     /* for errand_tell */
 };
 
 enum errand_turn {
@@ -45,6 +48,8 @@ static inline bool errand_transacts(const struct errand *e) {
     return e && e->kind >= ERRAND_TRANSACTION;
 }
 struct errand *errand_new(enum errand_kind kind);
+/* Gives a transaction its id: a new one, or that of the try before, if the operation says that it is another try. */
+void errand_name(struct errand *e, struct tries *t, uint64_t session, struct bytes operation);
 void errand_free(struct errand *e); /* NULL is allowed, also below */
 struct errand *errand_clone(const struct errand *e);
 uint64_t errand_fingerprint(const struct errand *e);

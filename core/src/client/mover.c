@@ -5,8 +5,6 @@
 #include "client/client.h"
 
 #define SLOWED_MAX 4
-#define PAUSE_FIRST_NS 20000000 /* after its session has expired */
-#define PAUSE_ENOUGH_NS 2000000000
 
 struct mover *mover_new(const struct shards *s, uint16_t slot, uint16_t to) {
     struct mover *m = mem_zero(1, sizeof *m);
@@ -23,7 +21,7 @@ void mover_next(struct mover *m, struct buffer *request) {
     if (m->step == SLOT_GIVE) o.group = m->to;
     if (m->step == SLOT_TELL) o.group = m->now.group;
     if (m->step == SLOT_EXPORT) o.data = bytes_of(m->last.data, m->last.size);
-    if (m->step == SLOT_TAKE) o.data = bytes_of(m->pairs.data, m->pairs.size);
+    if (m->step == SLOT_TAKE) o.data = bytes_of(m->items.data, m->items.size);
     if (m->step == SLOT_OWN) o.counter = m->counter;
     slot_order_write(&o, request);
     bool arrives = m->step == SLOT_TAKE || m->step == SLOT_OWN;
@@ -53,13 +51,15 @@ static void exported(struct mover *m, qrt_status status, struct bytes data) {
         return;
     }
     m->counter = read_u64(&r);
-    buffer_clear(&m->pairs);
-    buffer_append(&m->pairs, r.at, reader_left(&r));
+    buffer_clear(&m->items);
+    buffer_append(&m->items, r.at, reader_left(&r));
     m->step = reader_left(&r) ? SLOT_TAKE : SLOT_OWN;
     while (reader_left(&r)) {
+        uint8_t part = read_u8(&r);
         struct bytes key = read_bytes(&r);
         read_bytes(&r);
         buffer_clear(&m->last);
+        buffer_append(&m->last, &part, sizeof part);
         buffer_append(&m->last, key.data, key.size);
     }
 }
@@ -86,15 +86,15 @@ bool mover_told(struct mover *m, bool answered, qrt_status status, struct bytes 
         tell_next(m);
         break;
     case SLOT_TELL: tell_next(m); break;
+    case SLOT_FIND: break;
     }
     /* It was there once. To look again would bring it back after a later move, and two movers would never end. */
     return m->step == SLOT_GIVE && m->now.group == m->to;
 }
 
-/* Many movers would otherwise keep a group overloaded with their resends, or push each other's sessions out, for ever. */
-void mover_pace(struct mover *m, const struct client_result *r, int64_t *think_ns, int64_t *retry_ns,
-                int64_t *timeout_ns) {
-    bool silent = (r->status == QRT_EUNKNOWN || r->status == QRT_EFAILED) && !r->expired && m->step != SLOT_TELL;
+/* Many movers would otherwise keep a group overloaded with their resends for ever. */
+void mover_pace(struct mover *m, const struct client_result *r, int64_t *retry_ns, int64_t *timeout_ns) {
+    bool silent = (r->status == QRT_EUNKNOWN || r->status == QRT_EFAILED) && m->step != SLOT_TELL;
     if (silent && m->slowed < SLOWED_MAX) {
         m->slowed++;
         *retry_ns *= 2;
@@ -104,15 +104,11 @@ void mover_pace(struct mover *m, const struct client_result *r, int64_t *think_n
         *retry_ns /= 2;
         *timeout_ns /= 2;
     }
-    if (!r->expired)
-        *think_ns = 0;
-    else if (*think_ns < PAUSE_ENOUGH_NS)
-        *think_ns = *think_ns ? 2 * *think_ns : PAUSE_FIRST_NS;
 }
 
 void mover_free(struct mover *m) {
     if (!m) return;
-    buffer_free(&m->pairs);
+    buffer_free(&m->items);
     buffer_free(&m->last);
     free(m);
 }
@@ -120,7 +116,7 @@ void mover_free(struct mover *m) {
 struct mover *mover_clone(const struct mover *m) {
     if (!m) return NULL;
     struct mover *to = mem_copy(m, sizeof *m);
-    to->pairs = buffer_copy(&m->pairs);
+    to->items = buffer_copy(&m->items);
     to->last = buffer_copy(&m->last);
     return to;
 }

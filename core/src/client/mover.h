@@ -13,8 +13,8 @@ struct mover {
     uint8_t slowed;        /* how often its client's times are doubled now */
     struct shard_slot now; /* as it was given away */
     uint64_t counter;
-    struct buffer pairs; /* on their way */
-    struct buffer last;  /* key of the pairs before */
+    struct buffer items; /* on their way */
+    struct buffer last;  /* part and key of the last of them */
 };
 
 struct mover *mover_new(const struct shards *s, uint16_t slot, uint16_t to);
@@ -26,7 +26,6 @@ static inline bool mover_reads(const struct mover *m) {
 bool mover_told(struct mover *m, bool answered, qrt_status status, struct bytes data);
 /* Before mover_told: changes its client's times by how the request has ended. */
 struct client_result;
-void mover_pace(struct mover *m, const struct client_result *r, int64_t *think_ns, int64_t *retry_ns,
-                int64_t *timeout_ns);
+void mover_pace(struct mover *m, const struct client_result *r, int64_t *retry_ns, int64_t *timeout_ns);
 void mover_free(struct mover *m);
 struct mover *mover_clone(const struct mover *m); /* NULL is allowed */

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/memory.h"
+#include "protocol/slot_order.h"
 
 #define TABLE_BYTES (KEY_SLOTS * sizeof(struct shard_slot))
 
@@ -38,6 +39,32 @@ bool routes_meet(struct routes *r, uint16_t group, struct bytes told) {
     if (!r->members) r->members = mem_zero(1, members_bytes(r));
     r->members[group] = now;
     return true;
+}
+
+void routes_ask(const struct routes *r, struct random *random, uint16_t silent, uint16_t slot, uint64_t number,
+                struct outbox *out) {
+    uint16_t nodes[SHARD_NODES_MAX];
+    struct buffer question = {0};
+    struct message m = {.kind = WIRE_CLIENT_REQUEST};
+    if (r->shards.count < 2 || slot == KEY_SLOTS) return;
+    slot_order_write(&(struct slot_order){.kind = SLOT_FIND, .slot = slot}, &question);
+    m.as.client_request.number = number;
+    m.as.client_request.operation = CLIENT_STALE;
+    m.as.client_request.data = bytes_of(question.data, question.size);
+    out->group = (uint16_t)((silent + random_below(random, r->shards.count - 1u)) % r->shards.count + 1);
+    uint16_t count = routes_members(r, out->group, nodes);
+    outbox_send(out, nodes[random_below(random, count)], &m, 0, 0, 0);
+    out->group = silent;
+    buffer_free(&question);
+}
+
+bool routes_hear(struct routes *r, uint16_t slot, const struct message *m) {
+    const struct wire_client_reply *reply = &m->as.client_reply;
+    struct shard_slot where;
+    if (slot == KEY_SLOTS || !m->group || m->group > r->shards.count) return false;
+    if (slot_moved((qrt_status)(int32_t)reply->status, reply->data, &where)) return routes_learn(r, slot, where);
+    routes_meet(r, m->group, reply->data);
+    return false;
 }
 
 void routes_free(struct routes *r) {

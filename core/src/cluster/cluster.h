@@ -255,8 +255,8 @@ bool cluster_unfinished(struct cluster *c, char *out, size_t size);
 
 /* balance.c: what a shard holds, by its leader or else the member that has applied most. NULL: none of them answers. To be freed. */
 struct shard_held *cluster_shard_held(struct cluster *c, uint16_t group);
-/* Leaves a warning if the directive moves a slot to the shard that has it. */
-void cluster_doubt_move(struct cluster *c, const struct directive *d);
+/* Refuses a directive that is to move a slot, now, to the shard that has it. */
+qrt_status cluster_moves(struct cluster *c, const struct directive *d, struct error *e);
 /* by: what the proposed moves even out, "load", "keys" or "bytes". */
 const char *report_balance(struct cluster *c, const char *by, struct error *e);
 

@@ -71,19 +71,21 @@ qrt_status cluster_spread(struct cluster *c, struct error *e) {
     return QRT_OK;
 }
 
-void cluster_doubt_move(struct cluster *c, const struct directive *d) {
+qrt_status cluster_moves(struct cluster *c, const struct directive *d, struct error *e) {
     uint16_t asked[] = {(uint16_t)d->shard, (uint16_t)d->slot};
     uint8_t question[1 + sizeof asked] = {HOLD_SLOT};
     struct cluster_seen seen;
     struct buffer answer = {0};
-    if (d->verb != FAULT_MOVE || d->shard > c->config.shards.count) return;
+    if (d->verb != FAULT_MOVE || d->at || d->shard > c->config.shards.count) return QRT_OK;
     memcpy(question + 1, asked, sizeof asked);
     c->class->look(c->runtime, asked[0], &seen);
     uint16_t leader = seen_leader(&seen);
-    if (leader && !c->class->holds(c->runtime, leader, bytes_of(question, sizeof question), &answer))
-        warning_set("shard %u has slot %u already, so this move does nothing, unless the slot is about to leave it",
-                    asked[0], asked[1]);
+    bool there = leader && !c->class->holds(c->runtime, leader, bytes_of(question, sizeof question), &answer);
     buffer_free(&answer);
+    if (!there) return QRT_OK;
+    return error_set(e, QRT_EINVAL,
+                     "shard %u has slot %u already: name another shard, or wait until an earlier move has ended",
+                     asked[0], asked[1]);
 }
 
 qrt_status cluster_unsharded(const struct cluster *c, const char *lacks, struct error *e) {

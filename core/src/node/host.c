@@ -114,6 +114,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     blob_ref(to->book);
     blob_ref(to->slots);
     to->locks = key_locks_clone(&from->locks);
+    tree_clone(&to->slot_sessions, &from->slot_sessions);
     to->leases = leases_clone(&from->leases);
     to->checkpoint_meta = buffer_clone(&from->checkpoint_meta);
     to->checkpoint.meta = bytes_of(to->checkpoint_meta.data, to->checkpoint_meta.size);
@@ -146,6 +147,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         if (in->book) f = hash_bytes(in->book->data, in->book->size, f);
         if (in->slots)
             f = hash_fold(hash_bytes(in->slots->data, in->slots->size, f), key_locks_fingerprint(&in->locks));
+        if (in->slots) f = hash_fold(f, tree_fingerprint(&in->slot_sessions));
         if (in->leases.term) f = hash_fold(f, leases_fingerprint(&in->leases));
         f = hash_fold(f, in->applied);
         f = hash_fold(f, in->issued - in->durable);

@@ -106,6 +106,7 @@ struct instance {
     struct blob *slots; /* slots.h; NULL: there are no shards */
     uint16_t served;    /* slots that are here */
     struct key_locks locks;
+    struct tree slot_sessions; /* slot_sessions.h; then `sessions` stays empty */
     struct leases leases;
     uint64_t bugs; /* of protocol/shard_bugs.h */
     struct acts *acts;

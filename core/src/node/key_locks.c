@@ -4,14 +4,19 @@
 #include "machine/command.h"
 #include "node/slots.h"
 
-#define LOCK_HEAD (8 + 8 + 8 + 1)
-#define DECISION_LOST UINT64_MAX /* no set of groups, since the coordinator is not among them */
+#define LOCK_HEAD (8 + sizeof(struct transaction_id) + 1)
 
 struct lock {
     struct transaction_id holder;
     uint64_t since;
     uint8_t kind; /* an append is kept as the put of the whole value */
     struct bytes value;
+};
+
+struct decision {
+    uint64_t since;
+    uint64_t lost;        /* only by a mistake */
+    struct slot_set left; /* to finish, since it was committed; empty: it is not decided */
 };
 
 void key_locks_free(struct key_locks *l) {
@@ -36,31 +41,31 @@ void key_locks_write(const struct key_locks *l, struct buffer *out) {
 }
 
 static struct lock lock_read(struct bytes record) {
-    struct reader r = reader_of(record);
-    struct lock lock;
-    lock.holder.index = read_u64(&r);
-    lock.holder.group = read_u64(&r);
-    lock.since = read_u64(&r);
-    lock.kind = read_u8(&r);
-    lock.value = bytes_of(r.at, reader_left(&r));
+    struct lock lock = {.kind = record.data[LOCK_HEAD - 1]};
+    memcpy(&lock.since, record.data, sizeof lock.since);
+    memcpy(&lock.holder, record.data + sizeof lock.since, sizeof lock.holder);
+    lock.value = bytes_of(record.data + LOCK_HEAD, record.size - LOCK_HEAD);
     return lock;
 }
 
-static bool are_sound(const struct key_locks *l) {
+static bool is_sound(bool begun, struct bytes key, struct bytes record) {
+    if (!begun) return record.size >= LOCK_HEAD;
+    return key_locks_decider(key) < KEY_SLOTS && record.size == sizeof(struct decision);
+}
+
+static bool tree_restore(struct tree *t, bool begun, struct reader *r) {
     struct tree_cursor c;
-    struct bytes key, value;
-    for (tree_seek(&l->locked, (struct bytes){0}, &c); tree_next(&c, &key, &value);)
-        if (value.size < LOCK_HEAD) return false;
-    for (tree_seek(&l->begun, (struct bytes){0}, &c); tree_next(&c, &key, &value);)
-        if (key.size != 8 || value.size != 8) return false;
+    struct bytes key, record;
+    if (!tree_read(t, r, COMMAND_KEY_MAX, LOCK_HEAD + COMMAND_VALUE_MAX)) return false;
+    for (tree_seek(t, (struct bytes){0}, &c); tree_next(&c, &key, &record);)
+        if (!is_sound(begun, key, record)) return false;
     return true;
 }
 
 bool key_locks_restore(struct key_locks *l, struct bytes *snapshot) {
     struct key_locks fresh = {0};
     struct reader r = reader_of(*snapshot);
-    bool sound = tree_read(&fresh.locked, &r, COMMAND_KEY_MAX, LOCK_HEAD + COMMAND_VALUE_MAX) &&
-                 tree_read(&fresh.begun, &r, 8, 8) && are_sound(&fresh);
+    bool sound = tree_restore(&fresh.locked, false, &r) && tree_restore(&fresh.begun, true, &r);
     key_locks_free(sound ? l : &fresh);
     if (!sound) return false;
     *l = fresh;
@@ -68,11 +73,34 @@ bool key_locks_restore(struct key_locks *l, struct bytes *snapshot) {
     return true;
 }
 
+uint16_t key_locks_decider(struct bytes key) {
+    struct transaction_id id = {.slot = KEY_SLOTS};
+    if (key.size == sizeof id) memcpy(&id, key.data, sizeof id);
+    return id.slot;
+}
+
+/* Its age is counted in the log of this group. */
+bool key_locks_take(struct instance *in, uint64_t index, bool begun, struct bytes key, struct bytes record) {
+    struct tree *t = begun ? &in->locks.begun : &in->locks.locked;
+    if (!is_sound(begun, key, record)) return false;
+    if (!begun && errs(in->bugs, SHARD_FORGETS_LOCKS, in->acts)) return true;
+    tree_put(t, key, bytes_of(&index, sizeof index));
+    tree_append(t, key, bytes_of(record.data + sizeof index, record.size - sizeof index));
+    return true;
+}
+
 /* ---- keys ---- */
 
-static qrt_status refuse(struct buffer *reply, const struct transaction_id *holder) {
-    buffer_append(reply, holder, sizeof *holder);
+static qrt_status refuse(struct buffer *reply, const struct transaction_id *id, uint16_t slot) {
+    struct transaction_holder holder = {*id, slot};
+    buffer_append(reply, &holder, sizeof holder);
     return QRT_EBUSY;
+}
+
+/* What is locked or decided in a slot on its way stays as it is: it is being copied. */
+static bool is_served(const struct instance *in, uint16_t slot) {
+    struct shard_slot where;
+    return slots_have(in, slot, &where);
 }
 
 /* Whether another transaction keeps the key from being read, or written. One that only reads it lets others read. */
@@ -80,7 +108,7 @@ static bool is_locked(const struct instance *in, struct bytes key, bool writes, 
     struct bytes record;
     if (!tree_get(&in->locks.locked, key, &record)) return false;
     struct lock lock = lock_read(record);
-    if (lock.holder.index == holder->index && lock.holder.group == holder->group) return false;
+    if (transaction_same(&lock.holder, holder)) return false;
     if (!writes && !step_writes(lock.kind)) return false;
     *holder = lock.holder;
     return true;
@@ -90,9 +118,8 @@ static void lock_key(struct instance *in, struct bytes key, const struct lock *l
     struct buffer record = {0};
     struct bytes before;
     if (!step_writes(lock->kind) && tree_get(&in->locks.locked, key, &before)) return; /* it is locked already */
-    buffer_append(&record, &lock->holder.index, 8);
-    buffer_append(&record, &lock->holder.group, 8);
-    buffer_append(&record, &lock->since, 8);
+    buffer_append(&record, &lock->since, sizeof lock->since);
+    buffer_append(&record, &lock->holder, sizeof lock->holder);
     buffer_append(&record, &lock->kind, 1);
     if (lock->kind == STEP_PUT) buffer_append(&record, lock->value.data, lock->value.size);
     tree_put(&in->locks.locked, key, bytes_of(record.data, record.size));
@@ -172,13 +199,13 @@ static qrt_status examine(struct instance *in, const struct transaction_order *o
     if (r.failed) return QRT_EINVAL;
     for (r = reader_of(o->steps); transaction_step_next(&r, &s);)
         if (is_locked(in, s.key, o->kind == TRANSACTION_PREPARE || step_writes(s.kind), &holder))
-            return refuse(reply, &holder);
+            return refuse(reply, &holder, slot_of_key(s.key));
     for (r = reader_of(o->steps); !status && transaction_step_next(&r, &s);) status = compare(in, &s);
     return status;
 }
 
-static void decide(struct instance *in, uint64_t index, uint64_t groups) {
-    tree_put(&in->locks.begun, bytes_of(&index, sizeof index), bytes_of(&groups, sizeof groups));
+static void decide(struct instance *in, const struct transaction_id *id, const struct decision *d) {
+    tree_put(&in->locks.begun, bytes_of(id, sizeof *id), bytes_of(d, sizeof *d));
 }
 
 /* Frees the keys that a transaction holds here; committed: after it has written them. */
@@ -189,7 +216,7 @@ static void finish(struct instance *in, uint64_t index, const struct transaction
     struct tree_cursor c;
     for (tree_seek(locked, (struct bytes){0}, &c); tree_next(&c, &next, &record);) {
         struct lock lock = lock_read(record);
-        if (lock.holder.index != id->index || lock.holder.group != id->group) continue;
+        if (!transaction_same(&lock.holder, id) || !is_served(in, slot_of_key(next))) continue;
         if (committed) write_key(in, index, lock.kind, next, lock.value);
         buffer_clear(&key);
         buffer_append(&key, next.data, next.size);
@@ -202,74 +229,81 @@ static void finish(struct instance *in, uint64_t index, const struct transaction
 static qrt_status prepare(struct instance *in, uint64_t index, const struct transaction_order *o,
                           struct buffer *reply) {
     struct transaction_step s;
-    struct lock lock = {.holder = o->id.index ? o->id : (struct transaction_id){index, in->group}, .since = index};
+    struct lock lock = {.holder = o->id, .since = index};
     struct reader r = reader_of(o->steps);
     qrt_status status = examine(in, o, reply);
     if (status) return status;
-    buffer_append(reply, &lock.holder, sizeof lock.holder);
     while (!status && transaction_step_next(&r, &s)) status = take_step(in, lock, &s, reply);
     if (status) buffer_clear(reply);
     if (status || o->kind == TRANSACTION_ALONE)
         finish(in, index, &lock.holder, !status);
-    else if (!o->id.index)
-        decide(in, index, 0);
+    else if (o->slot == o->id.slot)
+        decide(in, &o->id, &(struct decision){.since = index});
     return status;
 }
 
-/* As the coordinator: how it stands with a transaction. False: it is not known. */
-static bool is_begun(const struct instance *in, const struct transaction_id *id, uint64_t *groups) {
-    struct bytes record;
-    if (!tree_get(&in->locks.begun, bytes_of(&id->index, sizeof id->index), &record)) return false;
-    memcpy(groups, record.data, sizeof *groups);
-    return true;
+/* Finishes it here, takes the slots of this group out of `left`, and answers with the others. */
+static qrt_status finish_slots(struct instance *in, uint64_t index, const struct transaction_id *id, bool committed,
+                               struct slot_set *left, struct buffer *reply) {
+    finish(in, index, id, committed);
+    for (int i = 0; i < KEY_SLOTS / 64; i++)
+        for (uint64_t rest = left->bits[i]; rest; rest &= rest - 1)
+            if (is_served(in, (uint16_t)(64 * i + __builtin_ctzll(rest)))) left->bits[i] &= ~(rest & -rest);
+    buffer_append(reply, left, sizeof *left);
+    return committed ? QRT_OK : QRT_ECONFLICT;
 }
 
-static void forget(struct instance *in, const struct transaction_id *id) {
-    tree_delete(&in->locks.begun, bytes_of(&id->index, sizeof id->index));
+/* Commit, abort and forget. */
+static qrt_status coordinate(struct instance *in, uint64_t index, const struct transaction_order *o,
+                             struct buffer *reply) {
+    struct decision d = {0};
+    struct bytes id = bytes_of(&o->id, sizeof o->id), record;
+    qrt_status status = QRT_OK;
+    bool begun = tree_get(&in->locks.begun, id, &record);
+    if (begun) memcpy(&d, record.data, sizeof d);
+    bool before = slot_set_any(&d.left), committed = before || (begun && o->kind == TRANSACTION_COMMIT);
+    if (d.lost) return refuse(reply, &o->id, o->id.slot);
+    if (o->kind == TRANSACTION_FORGET) {
+        if (!before) return QRT_OK;
+        for (int i = 0; i < KEY_SLOTS / 64; i++) d.left.bits[i] &= o->slots.bits[i];
+    } else {
+        if (!before) d.left = o->slots;
+        status = finish_slots(in, index, &o->id, committed, &d.left, reply);
+    }
+    if (committed && slot_set_any(&d.left))
+        decide(in, &o->id, &d);
+    else
+        tree_delete(&in->locks.begun, id);
+    return status;
 }
 
-static qrt_status obey(struct instance *in, uint64_t index, const struct transaction_order *o, struct buffer *reply) {
-    uint64_t groups = 0;
-    bool begun = o->id.group == in->group && is_begun(in, &o->id, &groups);
-    if (groups == DECISION_LOST && o->kind > TRANSACTION_PREPARE) return refuse(reply, &o->id);
+static qrt_status obey(struct instance *in, uint64_t index, struct transaction_order *o, struct buffer *reply) {
     switch ((enum transaction_order_kind)o->kind) {
     case TRANSACTION_OVERDUE: break;
     case TRANSACTION_ALONE:
     case TRANSACTION_PREPARE: return prepare(in, index, o, reply);
     case TRANSACTION_COMMIT:
-        if (!begun) return QRT_ECONFLICT;
-        if (groups) return QRT_OK;
-        decide(in, o->id.index, o->groups);
-        if (!o->groups) forget(in, &o->id);
-        finish(in, index, &o->id, true);
-        return QRT_OK;
     case TRANSACTION_ABORT:
-        buffer_append(reply, &groups, sizeof groups);
-        if (groups) return QRT_OK;
-        forget(in, &o->id);
-        finish(in, index, &o->id, false);
-        return QRT_OK;
-    case TRANSACTION_FINISH: finish(in, index, &o->id, o->groups); return QRT_OK;
-    case TRANSACTION_FORGET:
-        if (!groups) return QRT_OK;
-        decide(in, o->id.index, groups & ~o->groups);
-        if (!(groups & ~o->groups)) forget(in, &o->id);
-        return QRT_OK;
+    case TRANSACTION_FORGET: return coordinate(in, index, o, reply);
+    case TRANSACTION_FINISH: return finish_slots(in, index, &o->id, o->number, &o->slots, reply);
     }
     return QRT_EINVAL;
 }
 
 static qrt_status find_overdue(const struct instance *in, uint64_t since, struct buffer *reply) {
-    struct transaction_id begun = {.group = in->group};
+    struct transaction_id id;
+    struct decision d;
     struct tree_cursor c;
     struct bytes key, record;
     for (tree_seek(&in->locks.locked, (struct bytes){0}, &c); tree_next(&c, &key, &record);) {
         struct lock lock = lock_read(record);
-        if (lock.since <= since) return refuse(reply, &lock.holder);
+        if (lock.since <= since && is_served(in, slot_of_key(key)))
+            return refuse(reply, &lock.holder, slot_of_key(key));
     }
     for (tree_seek(&in->locks.begun, (struct bytes){0}, &c); tree_next(&c, &key, &record);) {
-        memcpy(&begun.index, key.data, sizeof begun.index);
-        if (begun.index <= since) return refuse(reply, &begun);
+        memcpy(&id, key.data, sizeof id);
+        memcpy(&d, record.data, sizeof d);
+        if (d.since <= since && is_served(in, id.slot)) return refuse(reply, &id, id.slot);
     }
     return QRT_OK;
 }
@@ -278,13 +312,13 @@ void key_locks_succeed(struct instance *in) {
     struct tree before;
     struct tree_cursor c;
     struct bytes key, record;
-    uint64_t index, groups;
+    struct decision d;
     if (!in->locks.begun.count || !errs(in->bugs, SHARD_COORDINATOR_ALONE, in->acts)) return;
     tree_clone(&before, &in->locks.begun);
     for (tree_seek(&before, (struct bytes){0}, &c); tree_next(&c, &key, &record);) {
-        memcpy(&index, key.data, sizeof index);
-        memcpy(&groups, record.data, sizeof groups);
-        if (!groups) decide(in, index, DECISION_LOST);
+        memcpy(&d, record.data, sizeof d);
+        d.lost = !slot_set_any(&d.left);
+        tree_put(&in->locks.begun, key, bytes_of(&d, sizeof d));
     }
     tree_free(&before);
 }
@@ -296,24 +330,12 @@ bool key_locks_answer(struct instance *in, uint64_t index, struct bytes command,
     struct command c;
     if (transaction_order_read(command, &o)) {
         *status = !read                           ? obey(in, index, &o, reply)
-                  : o.kind == TRANSACTION_OVERDUE ? find_overdue(in, o.id.index, reply)
+                  : o.kind == TRANSACTION_OVERDUE ? find_overdue(in, o.number, reply)
                                                   : QRT_EINVAL;
         return true;
     }
     if (!in->locks.locked.count || !command_decode(command, &c)) return false;
     if (!is_locked(in, c.key, !command_is_read(c.operation), &holder)) return false;
-    *status = refuse(reply, &holder);
+    *status = refuse(reply, &holder, slot_of_key(c.key));
     return true;
-}
-
-bool key_locks_hold(const struct instance *in, uint16_t slot, struct buffer *reply) {
-    struct tree_cursor c;
-    struct bytes key, record;
-    for (tree_seek(&in->locks.locked, (struct bytes){0}, &c); tree_next(&c, &key, &record);) {
-        struct transaction_id holder = lock_read(record).holder;
-        if (slot_of_key(key) != slot) continue;
-        refuse(reply, &holder);
-        return true;
-    }
-    return false;
 }

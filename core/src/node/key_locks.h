@@ -10,8 +10,8 @@ struct instance;
 
 struct key_locks {
     struct tree
-        locked; /* key -> its holder's id, u64 index of the entry, u8 enum transaction_step_kind, the value that is to be written */
-    struct tree begun; /* index of an id -> u64 groups that are still to finish; 0: not decided */
+        locked; /* key -> u64 index of the entry, its holder's id, u8 enum transaction_step_kind, the value to be written */
+    struct tree begun; /* id -> u64 index of the entry, and the decision */
 };
 
 void key_locks_free(struct key_locks *l);
@@ -26,5 +26,7 @@ bool key_locks_answer(struct instance *in, uint64_t index, struct bytes command,
                       qrt_status *status);
 /* Another node leads from this entry on. Only a mistake cares. */
 void key_locks_succeed(struct instance *in);
-/* Whether a key of the slot is locked, and by whom. */
-bool key_locks_hold(const struct instance *in, uint16_t slot, struct buffer *reply);
+/* The slot with which a record of `begun` moves. */
+uint16_t key_locks_decider(struct bytes id);
+/* A record of `locked`, or of `begun`, arrives with its slot at that index. False: it is malformed. */
+bool key_locks_take(struct instance *in, uint64_t index, bool begun, struct bytes key, struct bytes record);

@@ -16,6 +16,7 @@
 #include "node/lineage.h"
 #include "node/operations.h"
 #include "node/replicas.h"
+#include "node/slot_sessions.h"
 #include "node/slots.h"
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
@@ -171,7 +172,7 @@ static qrt_status query(struct instance *in, struct bytes command, bool stale) {
     struct error e = {0};
     qrt_status status;
     if (__builtin_expect(in->slots != NULL, 0) &&
-        (slots_answer(in, command, true, &in->reply, &status) ||
+        (slots_query(in, command, &in->reply, &status) ||
          (!stale && key_locks_answer(in, 0, command, true, &in->reply, &status))))
         return status;
     return in->machine->query(in->machine_state, command, &in->reply, &e);
@@ -285,12 +286,8 @@ static bool execute(struct host *h, struct instance *in, const struct entry *ent
     struct error e;
     error_clear(&e);
     bool skipped = __builtin_expect(in->skipping != NULL, 0) && skipping_skips(in, entry->index, &in->reply);
-    bool answered = __builtin_expect(in->slots != NULL, 0) &&
-                    (slots_answer(in, entry->data, false, &in->reply, &a->status) ||
-                     key_locks_answer(in, entry->index, entry->data, false, &in->reply, &a->status));
-    if (!answered)
-        a->status =
-            skipped ? QRT_ESCRIPT : in->machine->apply(in->machine_state, entry->index, entry->data, &in->reply, &e);
+    a->status =
+        skipped ? QRT_ESCRIPT : in->machine->apply(in->machine_state, entry->index, entry->data, &in->reply, &e);
     a->data = bytes_of(in->reply.data, in->reply.size);
     if (a->status != QRT_ESCRIPT || skipped) return true;
     if (in->skipping)
@@ -302,12 +299,16 @@ static bool execute(struct host *h, struct instance *in, const struct entry *ent
 
 /* A session's command: applied once, answered as often as it is asked. */
 static bool apply_command(struct host *h, struct instance *in, const struct entry *entry, struct answer *a) {
+    if (__builtin_expect(in->slots != NULL, 0)) {
+        slot_sessions_apply(in, entry, a);
+        return true;
+    }
     switch (sessions_check(in->sessions, entry->session, entry->sequence, &a->status, &a->data)) {
     case SESSION_FRESH:
         if (!execute(h, in, entry, a)) return false;
         sessions_record(in->sessions, entry->session, entry->sequence, a->status, a->data);
         break;
-    case SESSION_REPEATED: slots_repeat(in, entry->data, a); break;
+    case SESSION_REPEATED: break;
     case SESSION_STALE:
     case SESSION_UNKNOWN: a->status = QRT_ESESSION; break;
     }
@@ -358,7 +359,7 @@ bool service_execute(struct host *h, struct instance *in, const struct entry *en
     case ENTRY_REPAIR:
     case ENTRY_CONFIG: break;
     case ENTRY_OPEN:
-        sessions_open(in->sessions, entry->index);
+        if (!in->slots) sessions_open(in->sessions, entry->index);
         buffer_append(&in->reply, &entry->index, sizeof entry->index);
         a->data = bytes_of(in->reply.data, in->reply.size);
         break;
@@ -412,11 +413,13 @@ struct image {
     struct sessions *sessions;
     struct blob *book, *slots;
     struct key_locks locks;
+    struct tree slot_sessions;
 };
 
 /* The instance itself, for as long as it does not change. */
 static struct image image_of(const struct instance *in) {
-    return (struct image){in->machine, in->machine_state, in->sessions, in->book, in->slots, in->locks};
+    return (struct image){in->machine, in->machine_state, in->sessions,     in->book,
+                          in->slots,   in->locks,         in->slot_sessions};
 }
 
 /* NULL: the user's own machine has failed, which the error says. */
@@ -431,6 +434,7 @@ static struct blob *write_snapshot(const struct image *i, struct error *e) {
     if (i->slots) {
         buffer_append(&b, i->slots->data, i->slots->size);
         key_locks_write(&i->locks, &b);
+        tree_write(&i->slot_sessions, &b);
     }
     if (i->machine->snapshot(i->state, &b, e) == QRT_OK) return blob_take(&b);
     buffer_free(&b);
@@ -464,7 +468,9 @@ static struct image *image_new(struct host *h, const struct instance *in) {
                           sessions_clone(in->sessions),
                           blob_ref(in->book),
                           blob_ref(in->slots),
-                          key_locks_clone(&in->locks)};
+                          key_locks_clone(&in->locks),
+                          {0}};
+    tree_clone(&image.slot_sessions, &in->slot_sessions);
     return mem_copy(&image, sizeof image);
 }
 
@@ -478,6 +484,7 @@ static struct blob *image_take(void *taking) {
     blob_unref(&image->book);
     blob_unref(&image->slots);
     key_locks_free(&image->locks);
+    tree_free(&image->slot_sessions);
     free(image);
     return blob;
 }
@@ -504,8 +511,9 @@ bool service_load(struct instance *in, struct bytes snapshot, struct error *e) {
         error_set(e, QRT_ECORRUPT, "the snapshot's list of members is malformed");
         return false;
     }
-    if (in->slots && !(slots_restore(in, &machine) && key_locks_restore(&in->locks, &machine))) {
-        error_set(e, QRT_ECORRUPT, "the snapshot's table of slots, or of locked keys, is malformed");
+    if (in->slots && !(slots_restore(in, &machine) && key_locks_restore(&in->locks, &machine) &&
+                       slot_sessions_restore(in, &machine))) {
+        error_set(e, QRT_ECORRUPT, "the snapshot's table of slots, locked keys or sessions is malformed");
         return false;
     }
     return fits_machine(in, e) && in->machine->restore(in->machine_state, machine, e) == QRT_OK;
@@ -625,6 +633,7 @@ void service_end(struct instance *in) {
     blob_unref(&in->book);
     blob_unref(&in->slots);
     key_locks_free(&in->locks);
+    tree_free(&in->slot_sessions);
 }
 
 void service_clear(struct instance *in) {

@@ -5,8 +5,9 @@
 
 #include "machine/command.h"
 #include "machine/tree.h"
+#include "node/slot_sessions.h"
 
-#define EXPORT_BYTES 262144 /* pairs in one answer, or one large pair */
+#define EXPORT_BYTES 262144 /* items in one answer, or one large item */
 
 static const struct shard_slot *table_of(const struct instance *in) {
     return (const struct shard_slot *)(const void *)in->slots->data;
@@ -51,27 +52,42 @@ static void change(struct instance *in, uint16_t slot, struct shard_slot to) {
     in->slots = changed;
 }
 
-static struct tree *pairs_of(struct instance *in, uint64_t **counter) {
-    return in->machine->pairs(in->machine_state, counter);
+/* NULL: the machine has none. */
+static uint64_t *counter_of(struct instance *in) {
+    uint64_t *counter = NULL;
+    in->machine->pairs(in->machine_state, &counter);
+    return counter;
 }
 
-static bool next_pair(struct tree_cursor *c, uint16_t slot, struct bytes *key, struct bytes *value) {
+static struct tree *tree_of(struct instance *in, uint8_t part) {
+    uint64_t *counter;
+    if (part == PART_PAIRS) return in->machine->pairs(in->machine_state, &counter);
+    return part == PART_LOCKS ? &in->locks.locked : part == PART_DECISIONS ? &in->locks.begun : &in->slot_sessions;
+}
+
+/* Every slot takes all sessions along. */
+static bool belongs(uint8_t part, struct bytes key, uint16_t slot) {
+    return part == PART_SESSIONS || slot == (part == PART_DECISIONS ? key_locks_decider(key) : slot_of_key(key));
+}
+
+static bool next_item(struct tree_cursor *c, uint8_t part, uint16_t slot, struct bytes *key, struct bytes *value) {
     while (tree_next(c, key, value))
-        if (slot_of_key(*key) == slot) return true;
+        if (belongs(part, *key, slot)) return true;
     return false;
 }
 
 static void erase(struct instance *in, uint16_t slot) {
-    uint64_t *counter;
-    struct tree *t = pairs_of(in, &counter);
     struct buffer key = {0};
     struct tree_cursor c;
     struct bytes next, value;
-    for (tree_seek(t, (struct bytes){0}, &c); next_pair(&c, slot, &next, &value);) {
-        buffer_clear(&key);
-        buffer_append(&key, next.data, next.size);
-        tree_delete(t, bytes_of(key.data, key.size));
-        tree_seek(t, bytes_of(key.data, key.size), &c);
+    for (uint8_t part = PART_PAIRS; part < PART_SESSIONS; part++) {
+        struct tree *t = tree_of(in, part);
+        for (tree_seek(t, (struct bytes){0}, &c); next_item(&c, part, slot, &next, &value);) {
+            buffer_clear(&key);
+            buffer_append(&key, next.data, next.size);
+            tree_delete(t, bytes_of(key.data, key.size));
+            tree_seek(t, bytes_of(key.data, key.size), &c);
+        }
     }
     buffer_free(&key);
 }
@@ -80,8 +96,6 @@ static qrt_status give(struct instance *in, const struct slot_order *o, struct b
     struct shard_slot now = table_of(in)[o->slot];
     bool here = is_here(in, now);
     if (here && o->group != in->group) {
-        if (key_locks_hold(in, o->slot, reply) && !errs(in->bugs, SHARD_MOVES_LOCKED_KEYS, in->acts)) return QRT_EBUSY;
-        buffer_clear(reply);
         now = (struct shard_slot){.version = now.version + 1, .group = o->group, .state = SLOT_LEAVES};
         change(in, o->slot, now);
     }
@@ -91,20 +105,21 @@ static qrt_status give(struct instance *in, const struct slot_order *o, struct b
 
 static qrt_status export(struct instance *in, const struct slot_order *o, struct buffer *reply) {
     struct shard_slot now = table_of(in)[o->slot];
-    uint64_t *counter = NULL;
-    struct tree *t = pairs_of(in, &counter);
-    uint64_t count = counter ? *counter : 0;
+    uint64_t *counter = counter_of(in), count = counter ? *counter : 0;
     struct tree_cursor c;
-    struct bytes key, value;
-    size_t begin = reply->size;
+    struct bytes key, value, last = o->data.size ? bytes_of(o->data.data + 1, o->data.size - 1) : (struct bytes){0};
     if (now.state != SLOT_LEAVES || now.version != o->version) return QRT_ENOTFOUND;
     buffer_append(reply, &count, sizeof count);
-    tree_seek(t, o->data, &c);
-    while (reply->size - begin < EXPORT_BYTES && next_pair(&c, o->slot, &key, &value)) {
-        if (bytes_equal(key, o->data)) continue; /* the last one of the answer before */
-        append_string(reply, key);
-        append_string(reply, value);
-    }
+    size_t begin = reply->size;
+    for (uint8_t part = o->data.size ? *o->data.data : PART_PAIRS; part < PART_COUNT; part++, last = (struct bytes){0})
+        for (tree_seek(tree_of(in, part), last, &c); next_item(&c, part, o->slot, &key, &value);) {
+            if (last.data && bytes_equal(key, last)) continue; /* the last one of the answer before */
+            if (part == PART_SESSIONS) value = slot_sessions_export(value, o->slot);
+            if (reply->size > begin && reply->size + value.size > EXPORT_BYTES) return QRT_OK;
+            buffer_append(reply, &part, sizeof part);
+            append_string(reply, key);
+            append_string(reply, value);
+        }
     return QRT_OK;
 }
 
@@ -118,22 +133,24 @@ static bool arrive(struct instance *in, const struct slot_order *o) {
     return true;
 }
 
-static qrt_status take(struct instance *in, const struct slot_order *o) {
+static qrt_status take(struct instance *in, const struct entry *entry, const struct slot_order *o) {
     struct reader r = reader_of(o->data);
-    uint64_t *counter;
-    struct tree *t = pairs_of(in, &counter);
     if (!arrive(in, o)) return QRT_OK;
     while (reader_left(&r)) {
+        uint8_t part = read_u8(&r);
         struct bytes key = read_bytes(&r), value = read_bytes(&r);
-        if (r.failed || slot_of_key(key) != o->slot) return QRT_EINVAL;
-        tree_put(t, key, value);
+        if (r.failed || part >= PART_COUNT || !belongs(part, key, o->slot)) return QRT_EINVAL;
+        if (part == PART_PAIRS)
+            tree_put(tree_of(in, part), key, value);
+        else if (part == PART_SESSIONS ? !slot_sessions_take(in, value, o->slot, entry->session)
+                                       : !key_locks_take(in, entry->index, part == PART_DECISIONS, key, value))
+            return QRT_EINVAL;
     }
     return QRT_OK;
 }
 
 static qrt_status own(struct instance *in, const struct slot_order *o) {
-    uint64_t *counter = NULL;
-    pairs_of(in, &counter);
+    uint64_t *counter = counter_of(in);
     if (!arrive(in, o)) return QRT_OK;
     if (counter && *counter < o->counter) *counter = o->counter;
     change(in, o->slot, (struct shard_slot){.version = o->version, .group = in->group});
@@ -156,40 +173,35 @@ static qrt_status tell(struct instance *in, const struct slot_order *o) {
     return QRT_OK;
 }
 
-static qrt_status obey(struct instance *in, const struct slot_order *o, struct buffer *reply) {
+qrt_status slots_obey(struct instance *in, const struct entry *entry, const struct slot_order *o,
+                      struct buffer *reply) {
     switch ((enum slot_order_kind)o->kind) {
     case SLOT_GIVE: return give(in, o, reply);
-    case SLOT_TAKE: return take(in, o);
+    case SLOT_TAKE: return take(in, entry, o);
     case SLOT_OWN: return own(in, o);
     case SLOT_DROP: return drop(in, o);
     case SLOT_TELL: return tell(in, o);
-    case SLOT_EXPORT: break;
+    case SLOT_EXPORT:
+    case SLOT_FIND: break;
     }
     return QRT_EINVAL;
 }
 
-bool slots_answer(struct instance *in, struct bytes command, bool read, struct buffer *reply, qrt_status *status) {
-    struct slot_order o;
-    struct command c;
-    if (slot_order_read(command, &o)) {
-        *status = !read ? obey(in, &o, reply) : o.kind == SLOT_EXPORT ? export(in, &o, reply) : QRT_EINVAL;
-        return true;
-    }
-    if (!command_decode(command, &c)) return false;
+bool slots_refuse(struct instance *in, uint16_t slot, struct buffer *reply) {
     struct shard_slot now;
-    if (slots_have(in, slot_of_key(c.key), &now)) return false;
+    if (slot == KEY_SLOTS || slots_have(in, slot, &now)) return false;
     if (now.state == SLOT_LEAVES && errs(in->bugs, SHARD_KEEPS_SERVING, in->acts)) return false;
     buffer_append(reply, &now, sizeof now);
-    *status = QRT_ENOTLEADER;
     return true;
 }
 
-void slots_repeat(struct instance *in, struct bytes command, struct answer *a) {
-    struct command c;
-    struct shard_slot now;
-    if (!(in->bugs >> SHARD_FORGETS_SESSIONS & 1) || !command_decode(command, &c)) return;
-    if (slots_have(in, slot_of_key(c.key), &now) || !errs(in->bugs, SHARD_FORGETS_SESSIONS, in->acts)) return;
-    buffer_append(&in->reply, &now, sizeof now);
-    a->status = QRT_ENOTLEADER;
-    a->data = bytes_of(in->reply.data, in->reply.size);
+bool slots_query(struct instance *in, struct bytes command, struct buffer *reply, qrt_status *status) {
+    struct slot_order o;
+    *status = QRT_ENOTLEADER;
+    if (!slot_order_read(command, &o)) return slots_refuse(in, slot_of_command(command), reply);
+    if (o.kind == SLOT_FIND)
+        buffer_append(reply, &table_of(in)[o.slot], sizeof(struct shard_slot));
+    else
+        *status = o.kind == SLOT_EXPORT ? export(in, &o, reply) : QRT_EINVAL;
+    return true;
 }

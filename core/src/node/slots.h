@@ -8,8 +8,8 @@ void slots_begin(struct instance *in, const struct shards *s); /* before any mov
 /* Takes them from the beginning of a snapshot; false: these are none. */
 bool slots_restore(struct instance *in, struct bytes *snapshot);
 bool slots_have(const struct instance *in, uint16_t slot, struct shard_slot *where); /* does it serve the slot? */
-/* Answers in the machine's place what is about slots: an order, or a command on a key that is not here. False: the machine is to execute
- * it. A read changes nothing. */
-bool slots_answer(struct instance *in, struct bytes command, bool read, struct buffer *reply, qrt_status *status);
-/* A command comes again, and gets its session's answer, also where its slot has moved since. Only a mistake changes that answer. */
-void slots_repeat(struct instance *in, struct bytes command, struct answer *a);
+/* Whether another group has to serve that slot. Then the reply says which, for the status QRT_ENOTLEADER. */
+bool slots_refuse(struct instance *in, uint16_t slot, struct buffer *reply);
+qrt_status slots_obey(struct instance *in, const struct entry *entry, const struct slot_order *o, struct buffer *reply);
+/* Answers in the machine's place a read that is an order, or is for a key that is not here. False: the machine is to answer it. */
+bool slots_query(struct instance *in, struct bytes command, struct buffer *reply, qrt_status *status);

@@ -52,6 +52,17 @@ enum slot_state {
     SLOT_ARRIVES = 2, /* from that group; its data is not complete */
 };
 
+/* The session of a client, in all groups (node/slot_sessions.h). run: tells the runs of a live cluster on one folder apart. */
+static inline uint64_t session_of(uint64_t run, uint16_t client) {
+    return run << 16 | client;
+}
+static inline uint64_t session_run(uint64_t session) {
+    return session >> 16;
+}
+static inline uint16_t session_client(uint64_t session) {
+    return (uint16_t)session;
+}
+
 static inline uint16_t shards_of_slot(const struct shards *s, uint16_t slot) { /* its group, before it ever moves */
     return s->owners ? s->owners[slot] : (uint16_t)(1 + slot % s->count);
 }

@@ -1,5 +1,8 @@
 #include "protocol/slot_order.h"
 
+#include "machine/command.h"
+#include "protocol/transaction_order.h"
+
 #define HEAD (1 + 2 + 2 + 4 + 8)
 
 void slot_order_write(const struct slot_order *o, struct buffer *out) {
@@ -14,7 +17,7 @@ void slot_order_write(const struct slot_order *o, struct buffer *out) {
 
 bool slot_order_read(struct bytes command, struct slot_order *o) {
     struct reader r = reader_of(command);
-    if (command.size < HEAD || *command.data < SLOT_GIVE || *command.data > SLOT_TELL) return false;
+    if (command.size < HEAD || *command.data < SLOT_GIVE || *command.data > SLOT_FIND) return false;
     o->kind = read_u8(&r);
     o->slot = read_u16(&r);
     o->group = read_u16(&r);
@@ -22,4 +25,11 @@ bool slot_order_read(struct bytes command, struct slot_order *o) {
     o->counter = read_u64(&r);
     o->data = bytes_of(r.at, reader_left(&r));
     return o->slot < KEY_SLOTS;
+}
+
+uint16_t slot_of_command(struct bytes command) {
+    struct transaction_order o;
+    struct command c;
+    if (command_decode(command, &c)) return slot_of_key(c.key);
+    return transaction_order_read(command, &o) && o.kind != TRANSACTION_OVERDUE ? o.slot : KEY_SLOTS;
 }

@@ -1,25 +1,32 @@
 #include "protocol/transaction_order.h"
 
-#define HEAD (1 + 8 + 8 + 8)
+#define HEAD (1 + 2 + 8 + sizeof(struct transaction_id))
 
 void transaction_order_write(const struct transaction_order *o, struct buffer *out) {
-    struct writer w = writer_of(buffer_extend(out, HEAD), HEAD);
+    struct writer w = writer_of(buffer_extend(out, HEAD - sizeof o->id), HEAD - sizeof o->id);
     write_u8(&w, o->kind);
-    write_u64(&w, o->id.index);
-    write_u64(&w, o->id.group);
-    write_u64(&w, o->groups);
-    buffer_append(out, o->steps.data, o->steps.size);
+    write_u16(&w, o->slot);
+    write_u64(&w, o->number);
+    buffer_append(out, &o->id, sizeof o->id);
+    if (o->kind >= TRANSACTION_COMMIT)
+        buffer_append(out, &o->slots, sizeof o->slots);
+    else
+        buffer_append(out, o->steps.data, o->steps.size);
 }
 
 bool transaction_order_read(struct bytes command, struct transaction_order *o) {
     struct reader r = reader_of(command);
     if (command.size < HEAD || *command.data < TRANSACTION_ALONE || *command.data > TRANSACTION_OVERDUE) return false;
     o->kind = read_u8(&r);
-    o->id.index = read_u64(&r);
-    o->id.group = read_u64(&r);
-    o->groups = read_u64(&r);
-    o->steps = bytes_of(r.at, reader_left(&r));
-    return true;
+    o->slot = read_u16(&r);
+    o->number = read_u64(&r);
+    memcpy(&o->id, r.at, sizeof o->id);
+    o->steps = bytes_of(command.data + HEAD, command.size - HEAD);
+    if (o->kind >= TRANSACTION_COMMIT) {
+        if (o->steps.size != sizeof o->slots) return false;
+        memcpy(&o->slots, o->steps.data, sizeof o->slots);
+    }
+    return o->slot < KEY_SLOTS && o->id.slot < KEY_SLOTS;
 }
 
 void transaction_step_write(const struct transaction_step *s, struct buffer *out) {

@@ -89,12 +89,12 @@ static void say_script(struct sentence *s, struct bytes data) {
 
 /* What a request to a shard orders. NULL: it is a command of a state machine. */
 static const char *order_word(struct bytes command) {
-    static const char *const moves[] = {"give slot", "export slot", "take keys",
-                                        "own slot",  "drop slot",   "slot has moved"};
+    static const char *const moves[] = {"give slot", "export slot",    "take keys", "own slot",
+                                        "drop slot", "slot has moved", "find slot"};
     static const char *const steps[] = {"transaction", "prepare", "commit", "abort", "finish", "forget", "sweep"};
     struct slot_order slot;
     struct transaction_order transaction;
-    if (slot_order_read(command, &slot) && slot.kind <= SLOT_TELL) return moves[slot.kind - SLOT_GIVE];
+    if (slot_order_read(command, &slot)) return moves[slot.kind - SLOT_GIVE];
     return transaction_order_read(command, &transaction) ? steps[transaction.kind - TRANSACTION_ALONE] : NULL;
 }
 
@@ -103,8 +103,9 @@ static void say_client(struct sentence *s, const struct message *m) {
     const struct wire_client_reply *reply = &m->as.client_reply;
     uint8_t operation = m->as.client_request.operation;
     const char *asks = operation == CLIENT_OPEN ? "opens a session" : operation == CLIENT_WRITE ? "write" : "read";
-    if (m->group && m->kind == WIRE_CLIENT_REQUEST && order_word(m->as.client_request.data))
-        asks = order_word(m->as.client_request.data);
+    const char *order = m->group && m->kind == WIRE_CLIENT_REQUEST ? order_word(m->as.client_request.data) : NULL;
+    struct transaction_order o;
+    if (order) asks = order;
     s->said = 0;
     *s->says = 0;
     if (m->kind == WIRE_CLIENT_REQUEST)
@@ -113,6 +114,9 @@ static void say_client(struct sentence *s, const struct message *m) {
         text_format(s->name, sizeof s->name, "ask n%u", reply->leader);
     else
         text_format(s->name, sizeof s->name, "answer");
+    if (order && transaction_order_read(m->as.client_request.data, &o) && o.id.session)
+        text_format(s->says, sizeof s->says, " c%u.%u try %u", session_client(o.id.session) - QRT_CLIENT, o.id.number,
+                    o.id.attempt);
 }
 
 static void say_fields(struct sentence *s, const struct message *m) {

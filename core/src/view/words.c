@@ -113,6 +113,12 @@ static void say_client(const struct view_run *run, const qrt_event *e, struct ev
         say_operation(&run->clients->operations[e->link], told, w);
     else
         say(w, e->detail ? LOOK_BAD : LOOK_PLAIN, told ? outcomes[e->detail % 3] : "begins an operation", "");
+    if (!e->index) return;
+    char what[VIEW_SAYS_MAX];
+    text_format(what, sizeof what, "%s", w->says);
+    text_format(w->says, sizeof w->says, "c%u.%" PRIu64 " try %" PRIu64 ": %s", e->node - QRT_CLIENT, e->index, e->term,
+                what);
+    unicode_trim(w->says);
 }
 
 static void say_fault(const qrt_event *e, const char *peer, struct event_words *w) {

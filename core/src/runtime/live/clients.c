@@ -1,6 +1,7 @@
 /* All clients of a live cluster on one thread: the simulator's actors, in real time, with an order for what the handle
  * asks of them. Their clock is the trace's, so that a history's intervals and the trace agree. */
 #include <stdlib.h>
+#include <sys/random.h>
 
 #include "capture/history.h"
 #include "runtime/clients.h"
@@ -224,6 +225,8 @@ void clients_init(struct live_clients *c) {
 
 qrt_status clients_start(struct live_clients *all, struct error *e) {
     const struct cluster_options *o = &all->actor.live->config.options;
+    if (o->shards) /* the data may have the sessions of an earlier run */
+        while (getrandom(&all->first, 6, 0) != 6) {}
     if (*o->capture) all->capture = capture_history_open(o->capture, o->capture_size, &all->history);
     return thread_start(&all->actor.thread, &all->actor.running, clients_main, all, "qrt-clients", e);
 }
