@@ -6,16 +6,10 @@ from xml.etree import ElementTree
 
 import pytest
 import quorate as q
-
-# These tests put keys into certain shards, wherever they were.
-pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
+from sharded import place, unfinished
 
 OPTIONS = {"nodes": 6, "shards": 3}
 KINDS = ["bank", "list-append"]
-
-
-def unfinished(c):
-    return sum(shard["locked"] + shard["open"] for shard in c.balance().shards)
 
 
 @pytest.mark.parametrize(("protocol", "kind"), [("raft", "bank"), ("multi-paxos", "list-append")])
@@ -50,12 +44,11 @@ def test_each_mistake_is_caught(bug, first):
 
 
 def test_moves_of_one_slot_to_different_shards_all_end():
-    """Also where there are more of them than sessions, so that they push each other's out."""
-    with q.Cluster("raft", **OPTIONS, seed=1, sessions=4, record="none") as c:
+    with q.Cluster("raft", **OPTIONS, seed=1, record="none") as c:
         c.wait_leader()
         c.client().put("x", "1")
         for turn in range(100):
-            c.move("x", to=1 + turn % 3)
+            place(c, "x", 1 + turn % 3)
         c.run_until("idle", timeout=20)
         assert c.client().get("x") == "1"
 
@@ -93,7 +86,7 @@ def test_values_that_repeat_get_a_verdict(bug, verdict):
     with q.Cluster("raft", **OPTIONS, seed=3, bug=bug) as c:
         c.wait_leader()
         owner, reader = c.client(), c.client()
-        c.move("a", to=1), c.move("b", to=3)
+        place(c, "a", 1), place(c, "b", 3)
         owner.put("a", "1"), owner.put("b", "0")
         for turn in range(20):
             c.delay(delay=0.001 * turn, from_=reader, to=5)
@@ -144,7 +137,7 @@ def test_an_exception_after_reads_of_two_moments_is_a_conflict():
 def test_what_a_client_leaves_open_ends_although_nobody_wants_its_keys(bug, left):
     with q.Cluster("raft", nodes=9, shards=3, seed=3, timeout="300ms", bug=bug) as c:
         c.wait_leader()
-        c.move("a", to=1), c.move("b", to=3)
+        place(c, "a", 1), place(c, "b", 3)
         c.run_until("idle")
         c.crash(8), c.crash(9)
         why = "not executed; no leader: shard 3, on n7, n8 and n9: 1 of 3 nodes are up, 2 are needed"
@@ -176,7 +169,7 @@ def test_live_with_kill_9():
             c.load(transactions=kind, clients=3, operations=0, think="20ms", wait=False)
         for shard in (0, 1):
             c.run(0.3)
-            c.move("account1of5", to=shard + 2)
+            place(c, "account1of5", shard + 2)
             c.wait_leader(timeout=60)
             leader = c.status().shards[shard]["leader"] or 1
             os.kill(c.status().nodes[leader - 1].pid, signal.SIGKILL)
@@ -200,7 +193,7 @@ def test_the_proposed_moves_even_shards_out(by):
         c.wait_leader()
         client = c.client()
         for i in range(30):
-            c.move(f"k{i}", to=1 + (i > 25))
+            place(c, f"k{i}", 1 + (i > 25))
             client.put(f"k{i}", "x" * i)
         c.run_until("idle")
         before = c.balance(by)
@@ -247,4 +240,4 @@ def test_pictures_name_shards_and_steps():
         with client.transaction() as t:
             t["anna"] = t["ben"] = "2"
         picture = c.trace.svg(between=(begun, c.now))
-        assert all(f"{step}, shard " in picture for step in ("prepare", "commit", "finish", "forget"))
+        assert all(f"{step} c1.1 try 1, shard " in picture for step in ("prepare", "commit", "finish", "forget"))

@@ -5,9 +5,7 @@ import random
 
 import pytest
 import quorate as q
-
-# These tests put keys into certain shards, wherever they were.
-pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
+from sharded import place
 
 ACCOUNTS = [f"account{i}" for i in range(6)]
 OPTIONS = {"nodes": 6, "shards": 3}
@@ -142,7 +140,7 @@ def locked():
         client = c.client()
         for key, shard in (("a", 1), ("b", 3)):
             client.put(key, "1")
-            c.move(key, to=shard)
+            place(c, key, shard)
         c.run_until("idle")
         for node in (7, 8, 9):
             c.crash(node)
@@ -179,9 +177,10 @@ def test_locks_survive_forks_snapshots_and_crashes(locked):
         assert c.now - begun > 0.04  # the transaction is given time before it is aborted
 
 
-def test_a_slot_with_locked_keys_moves_when_they_are_free(locked):
+def test_a_slot_with_locked_keys_moves(locked):
     locked.move("a", to=2)
     locked.run_until("idle", timeout=5)
+    assert [shard["locked"] for shard in locked.balance().shards[:2]] == [0, 1]
     assert locked.client().get("a") == "1"
 
 
@@ -216,7 +215,7 @@ def test_live():
         for key in ACCOUNTS:
             first.put(key, "100 at first")
         bank = Bank(c, 1)
-        c.move(ACCOUNTS[0], to=2)
+        place(c, ACCOUNTS[0], 2)
         asyncio.run(bank.run([c.client() for _ in range(3)], 12))
         c.run_until("idle")
         bank.judge(first)

@@ -13,7 +13,7 @@ def cluster(**options):
     for key, shard in (("a", 1), ("b", 2)):
         place(c, key, shard)
         c.run_until("idle")
-        client.put(key, "100")
+        client.put(key, "0"), client.put(key, "100")  # it learns where the key is, and opens its session there
     return c, client
 
 
@@ -53,6 +53,13 @@ def test_the_new_shard_answers_a_retry(bug, value):
     assert c.check().ok == (not bug)
 
 
+def test_sessions_need_no_limit():
+    with pytest.warns(UserWarning, match="remember the sessions of all clients"):
+        c, client = cluster(sessions=1)
+    c.load(clients=4, operations=20)
+    assert client.append("a", "!") == 4 and c.load_report().unknown == 0
+
+
 def test_a_retry_gets_its_first_answer_after_several_moves_and_a_snapshot():
     c, client = cluster(snapshot_threshold=20)
     c.loss(1, to=client)
@@ -82,7 +89,7 @@ def test_a_transaction_goes_on_in_the_new_shards(answers):
     assert not transfer.done
     c.heal()
     transfer.result()
-    assert not unfinished(c) and client.get_many("a b".split()) == ["95", "105"] and c.check().ok
+    assert not unfinished(c) and client.get_many(["a", "b"]) == ["95", "105"] and c.check().ok
 
 
 @pytest.mark.parametrize("by", ["waiting client", "sweeper"])

@@ -1,12 +1,8 @@
 """Keys spread over groups of nodes, each with a log and a leader of its own."""
 
-import warnings
-
 import pytest
 import quorate as q
-
-# These tests put keys into certain shards, wherever they were.
-pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
+from sharded import place
 
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
@@ -41,8 +37,8 @@ def test_slots_move_under_load(runtime):
         assert [shard["slots"] for shard in c.status().shards] == [342, 341, 341]
         c.load(clients=4, operations=1000, keys=40, wait=False)
         for i in range(40):
-            c.move(f"mine{i}", to=2)
-            c.move(f"k{i}", to=1 + i % 3)
+            place(c, f"mine{i}", 2)
+            place(c, f"k{i}", 1 + i % 3)
         c.run_until("idle", timeout=30)
         slots = [shard["slots"] for shard in c.status().shards]
         assert slots[1] > 360 and sum(slots) == 1024
@@ -56,7 +52,7 @@ def test_locks_keep_their_owners_and_tokens():
         client = c.client()
         tokens = [client.acquire("door", "anna")]
         for shard in (1, 2, 1):
-            c.move("door", to=shard)
+            place(c, "door", shard)
             c.run_until("idle")
             assert client.acquire("door", "ben") is None
             assert client.release("door", "anna")
@@ -71,8 +67,8 @@ def test_a_slot_waits_for_the_majority_that_has_it():
         client.put("x", "1")
         for node in (1, 2, 4, 5):
             c.crash(node)
-        c.move("x", to=1)
-        c.move("x", to=2)
+        place(c, "x", 1)
+        place(c, "x", 2)
         c.run("2s")
         for node in (1, 2, 4, 5):
             c.restart(node)
@@ -196,13 +192,15 @@ def test_live(transport, tmp_path):
 
 
 @pytest.mark.parametrize("runtime", ["sim", "live"])
-def test_a_move_to_the_same_shard_warns(runtime):
+def test_a_move_to_the_same_shard_is_refused(runtime):
     with q.Cluster("raft", nodes=3, shards=2, runtime=runtime) as c:
         c.wait_leader()
-        with warnings.catch_warnings():
-            warnings.simplefilter("error")
-            c.move(0, to=2)
+        c.move(0, to=2)
         c.run_until("idle")
         c.wait_leader()
-        with pytest.warns(UserWarning, match="shard 2 has slot 0 already"):
+        with pytest.raises(q.ArgumentError, match="shard 2 has slot 0 already"):
             c.move(0, to=2)
+        place(c, 0, 2)  # a plan cannot know where the slot will be
+        c.run_until("idle")
+        c.wait_leader()
+        assert [shard["slots"] for shard in c.status().shards] == [511, 513]

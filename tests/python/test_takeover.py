@@ -7,9 +7,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-
-# These tests put keys into certain shards, wherever they were.
-pytestmark = pytest.mark.filterwarnings("ignore:shard . has slot")
+from sharded import place
 
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/takeover.py"))
 KEYS = {f"mine{i}": str(i) for i in range(24)}
@@ -248,8 +246,8 @@ def test_placements():
             spreads[placement] = slots = tuple(shard["slots"] for shard in c.status().shards)
             assert sum(slots) == 1024 and 190 < min(slots) <= max(slots) < 330
             write(c.client())
-            c.move("mine0", to=1)
-            c.move("mine1", to=2)
+            place(c, "mine0", 1)
+            place(c, "mine1", 2)
             c.run_until("idle")
             assert read(c.client()) == KEYS
     assert spreads["modulo"] == (256,) * 4 and len(set(spreads.values())) >= 4

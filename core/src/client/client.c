@@ -202,9 +202,8 @@ static void exchange_send(struct client *c, struct client_io *io) {
     }
     if (c->versioned) r->operation = CLIENT_RAW;
     x->pausing = false;
-    if (c->group && c->seat.unheard < c->asked)
-        c->seat.unheard++;
-    else if (c->group) /* it takes nothing: another group may know that the slot has moved */
+    c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
+    if (c->group && (c->seat.silent || c->seat.unheard > c->asked)) /* others may know that the slot has moved */
         routes_ask(&c->routes, &c->timing, c->group, slot_wanted(c), x->number, io->out);
     io->out->group = c->group;
     outbox_send(io->out, x->target, &m, 0, 0, 0);

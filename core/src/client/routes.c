@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "protocol/slot_order.h"
 
+#define ASKED_MAX 3 /* groups at a time */
 #define TABLE_BYTES (KEY_SLOTS * sizeof(struct shard_slot))
 
 uint16_t routes_find(const struct routes *r, uint16_t slot) {
@@ -51,9 +52,12 @@ void routes_ask(const struct routes *r, struct random *random, uint16_t silent, 
     m.as.client_request.number = number;
     m.as.client_request.operation = CLIENT_STALE;
     m.as.client_request.data = bytes_of(question.data, question.size);
-    out->group = (uint16_t)((silent + random_below(random, r->shards.count - 1u)) % r->shards.count + 1);
-    uint16_t count = routes_members(r, out->group, nodes);
-    outbox_send(out, nodes[random_below(random, count)], &m, 0, 0, 0);
+    uint64_t others = r->shards.count - 1u, first = random_below(random, others);
+    for (uint64_t i = 0; i < others && i < ASKED_MAX; i++) {
+        out->group = (uint16_t)((silent + (first + i) % others) % r->shards.count + 1);
+        uint16_t count = routes_members(r, out->group, nodes);
+        outbox_send(out, nodes[random_below(random, count)], &m, 0, 0, 0);
+    }
     out->group = silent;
     buffer_free(&question);
 }

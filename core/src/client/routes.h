@@ -28,10 +28,10 @@ bool routes_learn(struct routes *r, uint16_t slot, struct shard_slot where);
 uint16_t routes_members(const struct routes *r, uint16_t group, uint16_t *nodes);
 /* From the data of a refusal. False: it names no members, or no newer ones. */
 bool routes_meet(struct routes *r, uint16_t group, struct bytes told);
-/* Asks some node of another group than the silent one where the slot is. number: of the exchange under way. */
+/* Asks nodes of a few other groups than the silent one where the slot is. number: of the exchange under way. */
 void routes_ask(const struct routes *r, struct random *random, uint16_t silent, uint16_t slot, uint64_t number,
                 struct outbox *out);
-/* Its answer. False: it says nothing new about the slot. */
+/* An answer to that. False: it says nothing new about the slot. */
 bool routes_hear(struct routes *r, uint16_t slot, const struct message *m);
 void routes_free(struct routes *r);
 void routes_clone(struct routes *to, const struct routes *from);
