@@ -240,4 +240,6 @@ def test_pictures_name_shards_and_steps():
         with client.transaction() as t:
             t["anna"] = t["ben"] = "2"
         picture = c.trace.svg(between=(begun, c.now))
-        assert all(f"{step} c1.1 try 1, shard " in picture for step in ("prepare", "commit", "finish", "forget"))
+        assert all(
+            f"{step} c1.1 try 1, shard " in picture for step in ("prepare", "commit", "finish", "forget")
+        )

@@ -13,7 +13,8 @@ def cluster(**options):
     for key, shard in (("a", 1), ("b", 2)):
         place(c, key, shard)
         c.run_until("idle")
-        client.put(key, "0"), client.put(key, "100")  # it learns where the key is, and opens its session there
+        client.get(key)  # it learns where the key is
+        client.put(key, "100")
     return c, client
 
 

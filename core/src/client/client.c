@@ -166,7 +166,9 @@ static struct bytes request_under_way(const struct client *c) {
 }
 
 static uint16_t slot_wanted(const struct client *c) {
-    return slot_of_command(request_under_way(c));
+    struct command command;
+    struct bytes request = request_under_way(c);
+    return command_decode(request, &command) ? slot_of_key(command.key) : transaction_order_slot(request);
 }
 
 static void group_meet(struct client *c) {

@@ -43,7 +43,7 @@ static qrt_status execute(struct instance *in, const struct entry *entry) {
 }
 
 void slot_sessions_apply(struct instance *in, const struct entry *entry, struct answer *a) {
-    uint16_t slot = slot_of_command(entry->data);
+    uint16_t slot = slots_wanted(entry->data);
     struct bytes answer = {0};
     struct last last = last_of(in, entry->session, &answer);
     if (slots_refuse(in, slot, &in->reply)) {

@@ -187,6 +187,11 @@ qrt_status slots_obey(struct instance *in, const struct entry *entry, const stru
     return QRT_EINVAL;
 }
 
+uint16_t slots_wanted(struct bytes command) {
+    struct command c;
+    return command_decode(command, &c) ? slot_of_key(c.key) : transaction_order_slot(command);
+}
+
 bool slots_refuse(struct instance *in, uint16_t slot, struct buffer *reply) {
     struct shard_slot now;
     if (slot == KEY_SLOTS || slots_have(in, slot, &now)) return false;
@@ -198,7 +203,7 @@ bool slots_refuse(struct instance *in, uint16_t slot, struct buffer *reply) {
 bool slots_query(struct instance *in, struct bytes command, struct buffer *reply, qrt_status *status) {
     struct slot_order o;
     *status = QRT_ENOTLEADER;
-    if (!slot_order_read(command, &o)) return slots_refuse(in, slot_of_command(command), reply);
+    if (!slot_order_read(command, &o)) return slots_refuse(in, slots_wanted(command), reply);
     if (o.kind == SLOT_FIND)
         buffer_append(reply, &table_of(in)[o.slot], sizeof(struct shard_slot));
     else

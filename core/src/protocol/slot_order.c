@@ -1,8 +1,5 @@
 #include "protocol/slot_order.h"
 
-#include "machine/command.h"
-#include "protocol/transaction_order.h"
-
 #define HEAD (1 + 2 + 2 + 4 + 8)
 
 void slot_order_write(const struct slot_order *o, struct buffer *out) {
@@ -25,11 +22,4 @@ bool slot_order_read(struct bytes command, struct slot_order *o) {
     o->counter = read_u64(&r);
     o->data = bytes_of(r.at, reader_left(&r));
     return o->slot < KEY_SLOTS;
-}
-
-uint16_t slot_of_command(struct bytes command) {
-    struct transaction_order o;
-    struct command c;
-    if (command_decode(command, &c)) return slot_of_key(c.key);
-    return transaction_order_read(command, &o) && o.kind != TRANSACTION_OVERDUE ? o.slot : KEY_SLOTS;
 }

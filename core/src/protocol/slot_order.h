@@ -35,8 +35,6 @@ struct slot_order {
 
 void slot_order_write(const struct slot_order *o, struct buffer *out);
 bool slot_order_read(struct bytes command, struct slot_order *o); /* false: it is something else */
-/* The slot that a machine's command, or an order of a transaction, is for. KEY_SLOTS: it is for a certain group. */
-uint16_t slot_of_command(struct bytes command);
 /* A group's answer to whom it cannot serve, as it has no such slot: status QRT_ENOTLEADER, and where the slot is. */
 static inline bool slot_moved(qrt_status status, struct bytes data, struct shard_slot *where) {
     if (status != QRT_ENOTLEADER || data.size != sizeof *where) return false;

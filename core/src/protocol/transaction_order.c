@@ -29,6 +29,11 @@ bool transaction_order_read(struct bytes command, struct transaction_order *o) {
     return o->slot < KEY_SLOTS && o->id.slot < KEY_SLOTS;
 }
 
+uint16_t transaction_order_slot(struct bytes command) {
+    struct transaction_order o;
+    return transaction_order_read(command, &o) && o.kind != TRANSACTION_OVERDUE ? o.slot : KEY_SLOTS;
+}
+
 void transaction_step_write(const struct transaction_step *s, struct buffer *out) {
     size_t size = 1 + 4 + (size_t)s->key.size + 4 + s->value.size;
     struct writer w = writer_of(buffer_extend(out, size), size);

@@ -80,6 +80,8 @@ static inline bool transaction_same(const struct transaction_id *a, const struct
 }
 void transaction_order_write(const struct transaction_order *o, struct buffer *out);
 bool transaction_order_read(struct bytes command, struct transaction_order *o); /* false: it is something else */
+/* KEY_SLOTS: it is for a certain group, or is something else. */
+uint16_t transaction_order_slot(struct bytes command);
 void transaction_step_write(const struct transaction_step *s, struct buffer *out);
 bool transaction_step_next(struct reader *steps,
                            struct transaction_step *s); /* false: at the end, or malformed, as the reader says */
