@@ -24,8 +24,8 @@ def test_campaign(protocol, kind):
     ("bug", "first"),
     [
         ("old-shard-keeps-serving", 1),
-        ("move-forgets-sessions", 13),
-        ("move-ignores-locks", 1),
+        ("move-forgets-sessions", 92),
+        ("move-ignores-locks", 13),
         ("reads-take-no-locks", 3),
         ("coordinator-is-one-node", 1),
     ],
