@@ -45,6 +45,8 @@ def measure(bug: str, seeds: int = SEEDS, shrunk: int = SHRUNK) -> tuple[str, in
 
 
 if __name__ == "__main__":
-    print(f"| bug | property | search | campaign, shrunk | failing seeds of {SEEDS:,} |\n|---|---|---|---|---|")
+    print(
+        f"| bug | property | search | campaign, shrunk | failing seeds of {SEEDS:,} |\n|---|---|---|---|---|"
+    )
     for name in sys.argv[1:] or SEARCHES:
         print("| `{}` | `{}` | {} | {} | {} |".format(name, *measure(name)), flush=True)

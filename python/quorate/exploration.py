@@ -14,7 +14,7 @@ from quorate.searching import Watcher
 
 
 @dataclass(frozen=True)
-class Exploration(Report, kind="text"):
+class Exploration(Report, kind="exploration"):
     """What :func:`explore` found. ``print`` shows it in words.
 
     `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up.

@@ -40,6 +40,7 @@ static const struct {
     {"committed", write_committed},
     {"comparison", write_comparison},
     {"elected", write_elected},
+    {"exploration", write_exploration},
     {"grade", write_grade},
     {"history", write_history},
     {"ill", write_ill},
