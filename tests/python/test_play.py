@@ -18,7 +18,10 @@ from quorate.cli import main
 
 PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
 RUNS = int(os.environ.get("QUORATE_PLAY_RUNS", 1))  # of each protocol
-HASH = "document.getElementById('hash').textContent"
+SETTLED = """turn.then(() => play(false)).then(() => new Promise(done => {
+  const look = () => $('hash').textContent ? done($('hash').textContent) : setTimeout(look, 2);
+  look();
+}))"""
 
 try:
     q.play()
@@ -36,10 +39,7 @@ def browser() -> Iterator[Browser]:
 
 def settled(browser: Browser) -> str:
     """The hash that the page shows, once it has done what it was asked and stands still."""
-    browser.run("turn.then(() => play(false))")
-    while not (text := browser.run(HASH)):
-        time.sleep(0.002)
-    return text.split()[1].rstrip(",")
+    return browser.run(SETTLED).split()[1].rstrip(",")
 
 
 def press(browser: Browser, key: str) -> None:
@@ -82,20 +82,21 @@ def reload(browser: Browser) -> None:
     browser.wait("!window.old && document.documentElement?.dataset.ready")
 
 
-@pytest.mark.parametrize("number", range(RUNS))
 @pytest.mark.parametrize("protocol", PROTOCOLS)
-def test_one_hash_everywhere(browser: Browser, tmp_path: Path, protocol: str, number: int) -> None:
+def test_one_hash_everywhere(browser: Browser, tmp_path: Path, protocol: str) -> None:
     """Of the page, of the script that it gives, and of its address opened again."""
-    draw = random.Random(f"{protocol} {number}")
-    q.play(protocol, seed=draw.randrange(1000)).save(page := tmp_path / "play.html")
-    browser.open(page)
-    touch_at_random(browser, draw, 8)
-    here, script = settled(browser), browser.run("pythonNow()")
-    assert len(browser.run("state.run.touches")) > 2
-    assert printed(script).startswith(here), script
-    assert f"# {printed(script)}\n" in script
-    reload(browser)
-    assert settled(browser) == here
+    q.play(protocol).save(page := tmp_path / "play.html")
+    browser.open(page, 900, 600)
+    for number in range(RUNS):
+        draw = random.Random(f"{protocol} {number}")
+        browser.run(f"play(false); startFrom('#protocol={protocol}&seed={draw.randrange(1000)}')")
+        touch_at_random(browser, draw, 8)
+        here, script = settled(browser), browser.run("pythonNow()")
+        assert len(browser.run("state.run.touches")) > 2
+        output = printed(script)
+        assert output.startswith(here) and f"# {output}\n" in script, script
+        reload(browser)
+        assert settled(browser) == here, script
     assert browser.errors == [] and {r for r in browser.requests if r[:5] != "blob:"} == {page.as_uri()}
 
 

@@ -19,7 +19,7 @@ function drawDiagram() {
   const x = node => LEFT + 26 + run.present.indexOf(node) * gap;
   const y = at => HEAD + 8 + (at - top) * SECOND;
   const shown = {run, y, from: Math.max(0, top - 0.5), to: Math.min(seen, top + height / SECOND)};
-  const drawing = new Drawing({x, left: LEFT, right: width, top: HEAD, size: 14, rows: 3});
+  const drawing = new Drawing({x, gap, left: LEFT, right: width, top: HEAD, size: 14, rows: 3});
   addTouches(drawing, shown);
   addScene(drawing, shown, run.bad && seen >= run.end - 1e-6 ? violationOf(run).explained : null);
   pen.fillStyle = colorOf('fg');

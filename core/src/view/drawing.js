@@ -57,7 +57,7 @@ function stepsOf(events) {
 /* Shapes of classes in drawing.css, from the bottom layer up: paths {kind, d}, discs {kind, x, y, r}, and words
  * {kind, x, y, text, bold}, whose point is the middle of their left edge. No words cover others.
  *
- * frame: x(node); left, right, top: of the room for words; size: of the font; rows: how many the words of a step may use. */
+ * frame: x(node); gap: between two columns; left, right, top: of the room for words; size: of the font; rows: how many the words of a step may use. */
 class Drawing {
   constructor(frame) {
     Object.assign(this, frame, {lines: [], points: [], words: [], taken: [], dots: new Map()});
@@ -154,13 +154,16 @@ class Drawing {
     }
     return undefined;
   }
-  /* What the node did stands on its right, else on its left; behind the words of a message, if there is room for both. */
+  /* What the node did stands on its right, else on its left; behind the words of a message, unless it would seem to
+   * belong to the next node there. */
   deeds(step) {
     const {message, sign} = step;
     const near = sign ? this.size : 9;
-    const behind = message && !message.faint && 15 + widthOf(message.says, false, this.size) + 8;
+    const heard = message && !message.faint && 15 + widthOf(message.says, false, this.size) + 8;
+    const behind = heard < this.gap * 0.7 && heard;
     const ways = [1, -1].map(side => [side, (side === message?.side && behind) || near]);
     if (behind) ways.push([message.side, near]);
+    else if (heard && message.side > 0) ways.reverse();
     for (let row = 0; row < this.rows && !step.box; row++)
       step.box = this.beside(step.does.join(', '), `own ${step.look}`, true, this.x(step.node), step.y + row * (this.size + 2), ways);
   }

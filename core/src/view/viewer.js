@@ -283,7 +283,7 @@ export function view(element, model, from, back) {
       before = time;
     }
     const high = low + 20, heads = svg('svg', {class: 'heads', width: wide, height: TOP - 6, 'aria-hidden': 'true'});
-    const drawing = new Drawing({x, left: LEFT, right: wide, top: 0, size: 11.5, rows: 1});
+    const drawing = new Drawing({x, gap: lane, left: LEFT, right: wide, top: 0, size: 11.5, rows: 1});
     for (const node of lanes) {
       heads.append(svg('text', {class: 'head', x: x(node), y: 20, 'text-anchor': 'middle'}, name(node)));
       drawing.lifeline(node, changesOf(node, part, y), high - 8);
