@@ -58,6 +58,8 @@ def explore(
     nodes: int = 3,
     crashes: int = 0,
     timeouts: int = 0,
+    duplicates: int | None = None,
+    disk_loss: bool = False,
     early_timeouts: bool = False,
     symmetry: bool | None = None,
     partial_order: bool | None = None,
@@ -85,6 +87,8 @@ def explore(
     ``eventually="decided"`` checks progress instead of safety: no fair run leaves a running node waiting for
     ever. With `fixed_coins`, each node's coin then always has the same outcome.
 
+    `duplicates`: how many messages may arrive once more; None: any number. `disk_loss`: one of the crashes
+    may find its disk wiped or damaged. `symmetry` and `partial_order` leave fewer states and the same answer.
     `jobs`: threads, None: all cores; the result is the same for any number.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """
@@ -94,6 +98,8 @@ def explore(
         "nodes": nodes,
         "crashes": crashes,
         "timeouts": timeouts,
+        "duplicates": duplicates,
+        "disk_loss": disk_loss,
         "early_timeouts": early_timeouts,
         "symmetry": symmetry,
         "partial_order": partial_order,

@@ -126,6 +126,26 @@ static void test_raft(void **state) {
     violates(spec, "'proposals': ['a'], 'bug': 'late-heartbeat-truncates'", "committed-never-truncated", 9);
 }
 
+/* A node that has lost its disk abstains, in Raft until it has caught up. Otherwise it breaks a promise. */
+static void test_a_lost_disk(void **state) {
+    (void)state;
+    const char *spec = "'crashes': 1, 'disk_loss': true, ";
+    holds(spec, "'protocol': 'paxos', 'proposals': ['a']", 390);
+    holds(spec, "'protocol': 'raft', 'timeouts': 1", 19097);
+    violates(spec, "'protocol': 'raft', 'timeouts': 1, 'bug': 'amnesia-votes'", "durability", 4);
+}
+
+/* Without duplicates, the two nodes of Paxos exchange five messages, one after the other. */
+static void test_duplicates_have_a_bound(void **state) {
+    (void)state;
+    const char *spec = "'protocol': 'paxos', 'proposals': ['a'], 'nodes': 2, ";
+    holds(spec, "'duplicates': 0", 7);
+    holds(spec, "'duplicates': 1", 25);
+    holds("'protocol': '3pc', 'proposals': ['a'], 'timeouts': 3, ", "'duplicates': 0", 62);
+    violates("'protocol': 'paxos', 'proposals': ['a', 'b'], 'duplicates': 0, ", "'bug': 'one-ballot-variable'",
+             "agreement", 10);
+}
+
 /* What was not tried is not in order. */
 static void test_a_spent_budget_is_no_verdict(void **state) {
     (void)state;
@@ -374,6 +394,8 @@ int main(void) {
         cmocka_unit_test(test_two_phase_commit),
         cmocka_unit_test(test_three_phase_commit_needs_its_bound_on_delays),
         cmocka_unit_test(test_raft),
+        cmocka_unit_test(test_a_lost_disk),
+        cmocka_unit_test(test_duplicates_have_a_bound),
         cmocka_unit_test(test_states_that_are_written_alike_act_alike),
         cmocka_unit_test(test_reductions_change_no_answer),
         cmocka_unit_test(test_pools_miss_no_state_of_the_nodes),

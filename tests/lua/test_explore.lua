@@ -5,6 +5,10 @@ local whole = assert(q.explore { protocol = "paxos", proposals = { "a" }, crashe
 assert(whole.complete and whole.verdict == "ok" and whole.properties.agreement == "ok")
 assert(tostring(whole):find("complete: no order of events violates a property", 1, true))
 
+local plain = assert(q.explore { protocol = "paxos", proposals = { "a" }, crashes = 1,
+   symmetry = false, partial_order = false })
+assert(plain.verdict == "ok" and plain.distinct > whole.distinct)
+
 local broken = assert(q.explore { protocol = "paxos", proposals = { "a", "b" }, bug = "one-ballot-variable" })
 assert(broken.verdict == "violated" and #broken.steps == 10)
 assert(broken.steps[1].says == 'n1 receives the proposal "a"')

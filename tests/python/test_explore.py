@@ -30,6 +30,25 @@ def test_a_lost_write_is_a_step():
     assert "from n1; it crashes before its write is durable" in result.steps[1]["says"]
 
 
+def test_each_reduction_can_be_switched_off(capsys: pytest.CaptureFixture[str]):
+    both = q.explore("raft", proposals=RIVALS, timeouts=1)
+    assert "symmetry: on, of nodes and values; partial order: on" in str(both)
+    for name, says in (("symmetry", "symmetry: off"), ("partial_order", "partial order: off")):
+        more = q.explore("raft", proposals=RIVALS, timeouts=1, **{name: False})  # type: ignore[arg-type]
+        assert more.ok and more.distinct > both.distinct and says in str(more)
+    assert main(["explore", "paxos", "a", "--no-symmetry", "--no-partial-order"]) == 0
+    assert "symmetry: off; partial order: off" in capsys.readouterr().out
+
+
+def test_a_lost_disk_and_a_duplicate_are_steps(capsys: pytest.CaptureFixture[str]):
+    bounds = ["--timeouts", "1", "--crashes", "1", "--disk-loss", "--duplicates", "1"]
+    assert main(["explore", "raft", *bounds, "--bug", "amnesia-votes"]) == 1
+    text = capsys.readouterr().out
+    assert "one disk may be wiped or damaged; at most 1 duplicate" in text
+    assert "n2 crashes, and restarts with a wiped disk" in text
+    assert "the simulator has repeated this run" in text
+
+
 def test_options_of_a_protocol_change_the_search():
     both = [q.explore("2pc", proposals=["a"], timeouts=2, cooperative=asks) for asks in (False, True)]
     assert both[0].ok and both[1].ok and both[0].distinct < both[1].distinct
@@ -51,6 +70,11 @@ def test_only_proposers_receive_proposals():
         (q.OptionError, "has no option 'lease'", {"protocol": "raft", "timeouts": 1, "lease": "50ms"}),
         (q.OptionError, "early_timeouts changes nothing for paxos", {"early_timeouts": True}),
         (q.WrongTypeError, "must be true or false", {"protocol": "3pc", "early_timeouts": 1}),
+        (q.WrongTypeError, "symmetry of an exploration must be true or false", {"symmetry": "off"}),
+        (q.UnsupportedError, "assumes that synced writes survive", {"protocol": "2pc", "disk_loss": True}),
+        (q.RangeError, "a disk is lost only in a crash", {"disk_loss": True}),
+        (q.RangeError, "duplicates of an exploration must be a whole number from 0 to 9", {"duplicates": -1}),
+        (q.OptionError, "duplicates cannot be used with", {"duplicates": 0, "eventually": "decided"}),
         (q.NotFoundError, "did you mean 'paxos'", {"protocol": "paxoss"}),
         (q.NotFoundError, "has no bug 'x'", {"bug": "x"}),
         (q.OptionError, "has no option 'transport'", {"transport": "tcp"}),

@@ -86,9 +86,9 @@ static json_t *steps_of(struct search *s, const struct step *path, size_t count,
 static void say_reductions(const struct search *s, struct buffer *text) {
     const struct system *y = &s->system;
     bool nodes = y->symmetry.count > 1, values = y->values_alike;
-    bool forgets = y->bounds.partial_order && y->nodes.protocol->untimed->ignores;
     const char *symmetry = nodes && values ? "on, of nodes and values" : nodes ? "on, of nodes" : "on, of values";
-    const char *order = s->pooled ? "on" : forgets ? "on, only for ignored messages" : "not used";
+    const char *order = s->pooled ? "on" : system_forgets(y) ? "on, only for ignored messages" : "not used";
+    if (!s->pooled && system_pools(y)) order = "on at first, then the search began again without it";
     if (!nodes && !values) symmetry = y->bounds.symmetry ? "none found" : "off";
     buffer_printf(text, "\nsymmetry: %s%s; partial order: %s", symmetry,
                   y->symmetry.broken ? " (the nodes did not act alike)" : "", y->bounds.partial_order ? order : "off");
@@ -108,6 +108,10 @@ static void say_end(const struct wanted *w, const struct search *s, const char *
     else
         buffer_printf(text, " and %u timeout%s", s->system.bounds.timeouts, s->system.bounds.timeouts == 1 ? "" : "s");
     if (s->system.bounds.rounds) buffer_printf(text, ", up to round %u", s->system.bounds.rounds);
+    if (s->system.bounds.disk_loss) buffer_printf(text, "; one disk may be wiped or damaged");
+    if (s->system.bounds.copies)
+        buffer_printf(text, "; at most %u duplicate%s", s->system.bounds.copies - 1,
+                      s->system.bounds.copies == 2 ? "" : "s");
     if (nodes_synchronous(&s->system.nodes))
         buffer_printf(text, "; timers fire %s",
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");

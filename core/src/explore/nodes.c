@@ -87,6 +87,7 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     buffer_append(&n->scratch, &p->node, sizeof p->node);
     buffer_append(&n->scratch, &p->timers, sizeof p->timers);
     buffer_append(&n->scratch, &p->down, sizeof p->down);
+    buffer_append(&n->scratch, &p->damaged, sizeof p->damaged);
     n->protocol->untimed->save(p->live, &n->scratch);
     size_t before_disk = n->scratch.size;
     n->protocol->untimed->save(p->disk, &n->scratch);
@@ -161,7 +162,7 @@ static size_t carry_out(struct nodes *n, struct place *p) {
             n->now.armed |= p->timers & bit;
         } else if (e->kind == FX_PERSIST) {
             n->now.written++;
-            if (is_durable(n)) write_record(n, p, e);
+            if (is_durable(n) && !p->damaged) write_record(n, p, e);
             durable += is_durable(n);
         } else if (e->kind == FX_REPLY) {
             n->now.refused = n->now.refused || e->b != QRT_OK;
@@ -219,18 +220,27 @@ static void start(struct nodes *n, struct place *p, uint8_t how) {
     step(n, p, (struct event){.kind = EVENT_START, .as.start.how = how});
 }
 
-static void crash(struct nodes *n, struct place *p) {
+/* After the loss of a disk the clock begins anew, so that the node's state does not depend on the path to the crash. */
+static void crash(struct nodes *n, struct place *p, bool wipes) {
+    uint8_t how = wipes ? QRT_START_WIPED : p->damaged ? QRT_START_DAMAGED : QRT_START_RECOVERED;
+    if (wipes) {
+        n->protocol->destroy(p->disk);
+        p->disk = n->protocol->create(&n->config);
+    }
+    if (start_forgot(how)) p->clock = 0;
+    p->damaged = false;
     n->protocol->destroy(p->live);
     p->live = n->protocol->clone(p->disk);
     p->timers = 0;
     p->down = true;
     n->now.input.crash = 0; /* what it writes when it starts is durable */
     note(n, &(struct effect){.a = QRT_KIND_CRASH});
-    if (!nodes_tracked(n)) start(n, p, QRT_START_RECOVERED);
+    if (!nodes_tracked(n)) start(n, p, how);
 }
 
 static void take(struct nodes *n, struct place *p, struct input input) {
     if (p->down && input.kind != INPUT_RESTART) return;
+    if (input.loses_disk && input.kind != INPUT_CRASH) p->damaged = true;
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE: receive(n, p, input.what); break;
     case INPUT_TIMER: time_out(n, p, input.what); break;
@@ -239,7 +249,7 @@ static void take(struct nodes *n, struct place *p, struct input input) {
     case INPUT_CRASH:
     case INPUT_LOSS: break;
     }
-    if (input.kind == INPUT_CRASH || input.crash) crash(n, p);
+    if (input.kind == INPUT_CRASH || input.crash) crash(n, p, input.loses_disk && input.kind == INPUT_CRASH);
 }
 
 static void begin(struct nodes *n, uint16_t node) {
@@ -262,7 +272,7 @@ void nodes_init(struct nodes *n, const struct protocol *protocol, const struct p
 
 static uint64_t input_number(struct input i) {
     return (uint64_t)i.what << 32 | (uint64_t)i.draw << 24 | (uint64_t)i.refusers << 16 | (uint64_t)i.crash << 8 |
-           i.kind;
+           (uint64_t)i.loses_disk << 7 | i.kind;
 }
 
 /* The upper half, which depends on all bits. */
@@ -333,6 +343,8 @@ static void say_proposal(const struct nodes *n, struct input input, struct buffe
 void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out) {
     const struct place *p = &n->places[place];
     const char *restarts = nodes_tracked(n) ? "" : ", and restarts with its disk";
+    if (p->damaged) restarts = ", and restarts with what it wrote before the bad sector";
+    if (input.loses_disk) restarts = ", and restarts with a wiped disk";
     buffer_printf(out, "n%u ", p->node);
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE:
@@ -356,6 +368,7 @@ void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct
     case INPUT_CRASH: buffer_printf(out, "crashes%s", restarts); break;
     case INPUT_RESTART: buffer_printf(out, "restarts with its disk"); break;
     }
+    if (input.loses_disk && input.kind != INPUT_CRASH) buffer_printf(out, "; it writes to a bad sector");
     if (input.crash == 1) buffer_printf(out, "; it crashes before its write is durable%s", restarts);
     if (input.crash > 1)
         buffer_printf(out, "; it crashes before its write number %u is durable%s", input.crash, restarts);

@@ -28,6 +28,7 @@ struct input {
     uint8_t refusers; /* of a proposal: see protocol_untimed.refused_by */
     bool stays;       /* synchronous: a copy of the message stays under way */
     uint8_t draw;     /* the outcomes of the step's random draws: struct draws */
+    bool loses_disk;  /* a crash wipes the disk. Any other step writes to a bad sector: see place.damaged */
     uint32_t what;    /* the number of the message, timer or proposal */
 };
 
@@ -44,6 +45,7 @@ struct place { /* what a node may be like */
     bool shares_disk;           /* `disk` belongs to an earlier place */
     uint32_t disk_size;         /* the last so many of its bytes are those of the disk */
     struct lookup reactions_by; /* its own: the steps of a state ask few places, so these stay in the cache */
+    bool damaged; /* `disk` has stopped growing: the next start finds only what was written before the bad sector */
 };
 
 struct parcel { /* a message that was ever sent */

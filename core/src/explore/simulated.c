@@ -98,9 +98,9 @@ static void await_writes(struct follower *f, unsigned writes) {
     }
 }
 
-static void crash(struct follower *f, uint16_t node) {
+static void crash(struct follower *f, uint16_t node, uint8_t disk) {
     wait_for(f, 1000);
-    direct(f, (struct directive){.verb = FAULT_CRASH, .node = node, .disk = QRT_DISK_LOST});
+    direct(f, (struct directive){.verb = FAULT_CRASH, .node = node, .disk = disk});
     if (nodes_tracked(f->nodes)) return;
     wait_for(f, STEP_NS);
     direct(f, (struct directive){.verb = FAULT_RESTART, .node = node});
@@ -121,7 +121,8 @@ static void take(struct follower *f, const struct step *step) {
     case INPUT_CRASH: break;
     }
     if (input.crash) await_writes(f, input.crash - 1u);
-    if (input.crash || input.kind == INPUT_CRASH) crash(f, node);
+    uint8_t disk = f->nodes->places[step->place].damaged ? QRT_DISK_DAMAGED : QRT_DISK_LOST;
+    if (input.crash || input.kind == INPUT_CRASH) crash(f, node, input.loses_disk ? QRT_DISK_WIPED : disk);
 }
 
 /* ---- the run ---- */

@@ -63,7 +63,7 @@ static bool look_alike(const struct nodes *n, const struct reaction *a, const st
     const struct place *p = &n->places[a->to], *q = &n->places[b->to];
     return a->sent_count == b->sent_count && a->event_count == b->event_count && a->written == b->written &&
            a->early == b->early && a->refused == b->refused && a->ignored == b->ignored && p->timers == q->timers &&
-           p->decided == q->decided && p->down == q->down;
+           p->decided == q->decided && p->down == q->down && (!n->protocol->untimed->rounds || p->round == q->round);
 }
 
 /* Reactions are tested in their order, so the images of the place and the message are known: an earlier reaction made them. */

@@ -5,8 +5,8 @@
 
 #include "base/check.h"
 
-/* What is used up: a byte each, and the proposals that were made, a bit each. */
-enum { USED_CRASHES = 0, USED_TIMEOUTS = 8, USED_PROPOSALS = 16 };
+/* What is used up: a byte each, and the proposals that were made, a bit each. The highest bit is the loss of a disk. */
+enum { USED_CRASHES = 0, USED_TIMEOUTS = 8, USED_PROPOSALS = 16, USED_DUPLICATES = 24, USED_DISK = 31 };
 
 static uint32_t used(const struct system *s, const uint32_t *state, unsigned what) {
     return state[s->node_count + 1] >> what & 0xff;
@@ -44,12 +44,16 @@ static void list_proposals(const struct system *s, const uint32_t *state, uint16
 }
 
 static void list_messages(const struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    uint32_t duplicates = used(s, state, USED_DUPLICATES) & 0x7f;
+    bool stays =
+        s->bounds.copies ? duplicates + 1 < s->bounds.copies : nodes_tracked(&s->nodes) && !s->nodes.eventually;
     for (size_t i = system_header(s); i < count; i++) {
         const struct parcel *p = &s->nodes.parcels[state[i]];
+        if (i > system_header(s) && state[i] == state[i - 1]) continue;
         add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .what = state[i]});
-        if (!nodes_tracked(&s->nodes)) continue;
-        if (!s->nodes.eventually) add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
-        if (place_in(s, state, p->from)->down) add(a, p->to, (struct input){.kind = INPUT_LOSS, .what = state[i]});
+        if (stays) add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
+        if (nodes_tracked(&s->nodes) && place_in(s, state, p->from)->down)
+            add(a, p->to, (struct input){.kind = INPUT_LOSS, .what = state[i]});
     }
 }
 
@@ -61,6 +65,18 @@ static void list_lost_writes(struct system *s, const uint32_t *state, struct act
         const struct reaction *r = nodes_step(&s->nodes, state[torn.node - 1], torn.input);
         for (torn.input.crash = r->early ? 1 : 2; torn.input.crash <= r->written; torn.input.crash++)
             add(a, torn.node, torn.input);
+    }
+}
+
+/* Each crash between two steps once more with a wiped disk, and each step that writes once more with a bad sector. */
+static void list_lost_disks(struct system *s, const uint32_t *state, struct actions *a) {
+    for (size_t i = 0, count = a->count; i < count; i++) {
+        struct action lost = a->at[i];
+        if (lost.input.crash) continue;
+        if (lost.input.kind != INPUT_CRASH && !nodes_step(&s->nodes, state[lost.node - 1], lost.input)->written)
+            continue;
+        lost.input.loses_disk = true;
+        add(a, lost.node, lost.input);
     }
 }
 
@@ -93,6 +109,7 @@ void system_actions(struct system *s, const uint32_t *state, size_t count, struc
     for (uint16_t node = 1; crashes && node <= nodes; node++)
         if (!place_in(s, state, node)->down) add(a, node, (struct input){.kind = INPUT_CRASH});
     list_draws(s, state, whole, a); /* a node may draw when it restarts */
+    if (crashes && s->bounds.disk_loss && !used(s, state, USED_DISK)) list_lost_disks(s, state, a);
 }
 
 static uint32_t use(const struct system *s, const struct action *a) {
@@ -100,6 +117,8 @@ static uint32_t use(const struct system *s, const struct action *a) {
     if (a->input.kind == INPUT_CRASH || a->input.crash) more += 1u << USED_CRASHES;
     if (a->input.kind == INPUT_TIMER && s->bounds.timeouts != BOUND_NONE) more += 1u << USED_TIMEOUTS;
     if (a->input.kind == INPUT_PROPOSE) more += 1u << (USED_PROPOSALS + a->input.what);
+    if (a->input.stays && s->bounds.copies) more += 1u << USED_DUPLICATES;
+    if (a->input.loses_disk) more += 1u << USED_DISK;
     return more;
 }
 
@@ -110,20 +129,20 @@ static bool was_sent(const struct system *s, const uint32_t *state, size_t count
 }
 
 static bool is_ignored(struct system *s, const uint32_t *state, uint32_t message) {
-    if (!s->bounds.partial_order || !s->nodes.protocol->untimed->ignores) return false;
+    if (!system_forgets(s)) return false;
     uint32_t place = state[s->nodes.parcels[message].to - 1];
     return nodes_step(&s->nodes, place, (struct input){.kind = INPUT_MESSAGE, .what = message})->ignored;
 }
 
 /* Whether the step leaves the node and the messages as they were. */
 static bool is_idle(const struct system *s, const uint32_t *state, size_t count, const struct reaction *r) {
-    bool idle = r->from == r->to;
+    bool idle = r->from == r->to && !(s->bounds.copies && r->sent_count);
     for (uint32_t i = 0; idle && i < r->sent_count; i++) idle = was_sent(s, state, count, s->nodes.sent[r->sent + i]);
     return idle;
 }
 
 static void send(struct system *s, struct words *to, uint32_t message) {
-    if (was_sent(s, to->at, to->count, message) || is_ignored(s, to->at, message)) return;
+    if ((!s->bounds.copies && was_sent(s, to->at, to->count, message)) || is_ignored(s, to->at, message)) return;
     words_put(to, message);
     size_t i = to->count - 1;
     for (; i > system_header(s) && to->at[i - 1] > message; i--) to->at[i] = to->at[i - 1];
@@ -133,11 +152,13 @@ static void send(struct system *s, struct words *to, uint32_t message) {
 /* Forgets the message that has arrived or is lost, where that matters, and those that their receivers ignore for ever. */
 static void forget(struct system *s, const struct action *a, bool gone, struct words *to) {
     size_t kept = system_header(s);
-    if (!gone && !s->nodes.protocol->untimed->ignores) return;
+    if (!gone && !system_forgets(s)) return;
     for (size_t i = kept; i < to->count; i++) {
         uint32_t message = to->at[i];
-        bool ignored = !gone && s->nodes.parcels[message].to == a->node && is_ignored(s, to->at, message);
-        if (!ignored && !(gone && message == a->input.what)) to->at[kept++] = message;
+        if (gone && message == a->input.what)
+            gone = false;
+        else if (s->nodes.parcels[message].to != a->node || !is_ignored(s, to->at, message))
+            to->at[kept++] = message;
     }
     to->count = kept;
 }
@@ -148,14 +169,15 @@ uint32_t system_judge(struct system *s, uint32_t account, const struct reaction 
     return account;
 }
 
-/* A node whose crash changes nothing may as well not have crashed. */
+/* A node whose crash changes nothing may as well not have crashed. A message that changes nothing may as well not have arrived, unless
+ * it matters which messages are under way. */
 static bool take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
     const struct reaction *computed = nodes_step(&s->nodes, state[a->node - 1], a->input), r = *computed;
     if (s->nodes.missed) return false;
     uint32_t number = (uint32_t)(computed - s->nodes.reactions);
     bool arrives = a->input.kind == INPUT_MESSAGE || a->input.kind == INPUT_LOSS;
-    bool gone = arrives && nodes_tracked(&s->nodes) && !a->input.stays;
-    bool idle = !gone && is_idle(s, state, count, &r);
+    bool gone = arrives && (nodes_tracked(&s->nodes) || s->bounds.copies) && !a->input.stays;
+    bool idle = !(gone && nodes_tracked(&s->nodes)) && is_idle(s, state, count, &r);
     if (idle && (a->input.kind == INPUT_CRASH || r.refused)) return false;
     if (s->bounds.rounds && s->nodes.places[r.to].round > s->bounds.rounds) return false;
     uint32_t account = system_judge(s, state[s->node_count], &r);
@@ -199,7 +221,8 @@ static void begin_symmetry(struct system *s, uint32_t account) {
 }
 
 bool system_pools(const struct system *s) {
-    return s->bounds.partial_order && s->nodes.protocol->untimed->pools && !nodes_tracked(&s->nodes);
+    return s->bounds.partial_order && s->nodes.protocol->untimed->pools && !nodes_tracked(&s->nodes) &&
+           !s->bounds.copies;
 }
 
 void system_begin(struct system *s, struct words *first) {

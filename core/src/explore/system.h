@@ -7,7 +7,9 @@
  *
  * A message stays: it may arrive at any time, again, or never. So loss needs no step of its own, nor does a node that stays down.
  *
- * A synchronous protocol is the exception, as its timers wait until no message is under way. There a message leaves the state when it
+ * With a bound on duplicates, a message leaves the state when it arrives, unless a copy stays. It is there as often as it was sent.
+ *
+ * A synchronous protocol is another exception, as its timers wait until no message is under way. There a message leaves the state when it
  * arrives, unless a copy stays; it is lost only if its sender or its receiver is down. */
 #pragma once
 
@@ -24,9 +26,11 @@ struct bounds {
     uint64_t memory;                       /* bytes */
     int64_t time_ns;                       /* 0: as long as it takes */
     uint32_t jobs;                         /* threads; 0: one for each core */
-    bool early_timeouts;                   /* timers of a synchronous protocol do not wait for messages */
-    bool symmetry;                         /* states that differ only in the names of nodes or values are one */
-    bool partial_order; /* deliveries that commute are followed in one order. Both keep only safety */
+    uint32_t copies;     /* 0: a message may arrive any number of times; else 1 + how many duplicates there may be */
+    bool disk_loss;      /* one of the crashes may find its disk wiped or damaged */
+    bool early_timeouts; /* timers of a synchronous protocol do not wait for messages */
+    bool symmetry;       /* states that differ only in the names of nodes or values are one */
+    bool partial_order;  /* deliveries that commute are followed in one order. Both keep only safety */
 };
 
 struct action {
@@ -68,6 +72,11 @@ static inline void words_put(struct words *w, uint32_t word) {
 /* How many words of a state come before its messages. */
 static inline size_t system_header(const struct system *s) {
     return s->node_count + 2u;
+}
+
+/* Whether states forget the messages that their receivers ignore for ever. A node that loses its disk may heed them again. */
+static inline bool system_forgets(const struct system *s) {
+    return s->bounds.partial_order && s->nodes.protocol->untimed->ignores && !s->bounds.disk_loss;
 }
 
 /* Whether the search may begin with pools (pools.h). */

@@ -72,10 +72,11 @@ static const struct {
                {"crashes", 0, 0, BOUND_MAX},
                {"timeouts", 0, 0, BOUND_MAX},
                {"rounds", 0, 0, BOUND_MAX},
+               {"duplicates", BOUND_NONE, 0, BOUND_MAX},
                {"memory", MEMORY_DEFAULT, 1 << 20, UINT64_C(1) << 40},
                {"jobs", 0, 0, TEAM_MAX},
                {"seconds", 0, 0, 1000000}};
-enum { NODES, CRASHES, TIMEOUTS, ROUNDS, MEMORY, JOBS, SECONDS, NUMBERS };
+enum { NODES, CRASHES, TIMEOUTS, ROUNDS, DUPLICATES, MEMORY, JOBS, SECONDS, NUMBERS };
 
 static qrt_status read_bounds(struct wanted *w) {
     double got[NUMBERS];
@@ -97,6 +98,7 @@ static qrt_status read_bounds(struct wanted *w) {
         return error_set(w->e, QRT_EOPTION,
                          "rounds changes nothing for %s: its other bounds end every run; leave the option out",
                          w->protocol->name);
+    w->bounds.copies = got[DUPLICATES] < BOUND_NONE ? (uint32_t)got[DUPLICATES] + 1 : 0;
     w->bounds.memory = (uint64_t)got[MEMORY];
     w->bounds.jobs = (uint32_t)got[JOBS];
     w->bounds.time_ns = (int64_t)(got[SECONDS] * 1e9);
@@ -131,10 +133,30 @@ static qrt_status read_reduction(struct wanted *w, const char *name, bool *on) {
     return QRT_OK;
 }
 
+static qrt_status read_faults(struct wanted *w) {
+    const json_t *given = json_object_get(w->root, "disk_loss");
+    if (given && !json_is_boolean(given))
+        return error_set(w->e, QRT_ETYPE, "disk_loss of an exploration must be true or false");
+    w->bounds.disk_loss = json_is_true(given);
+    if (w->bounds.disk_loss && !w->protocol->untimed->disk_loss)
+        return error_set(w->e, QRT_EUNSUPPORTED,
+                         "%s cannot be explored with disk_loss: its untimed mode assumes that synced writes survive; "
+                         "leave the option out",
+                         w->protocol->name);
+    if (w->eventually && (w->bounds.disk_loss || w->bounds.copies))
+        return error_set(w->e, QRT_EOPTION,
+                         "%s cannot be used with eventually: it is a bound of the search for safety; leave it out",
+                         w->bounds.disk_loss ? "disk_loss" : "duplicates");
+    if (w->bounds.disk_loss && !w->bounds.crashes)
+        return error_set(w->e, QRT_ERANGE, "a disk is lost only in a crash; set crashes to 1 or more");
+    return QRT_OK;
+}
+
 static bool is_field(const char *name) {
     for (size_t i = 0; i < NUMBERS; i++)
         if (!strcmp(name, numbers[i].name)) return true;
-    return text_lists("protocol proposals bug save eventually fixed_coins early_timeouts symmetry partial_order", name);
+    return text_lists(
+        "protocol proposals bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss", name);
 }
 
 /* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks and sockets, or
@@ -149,13 +171,13 @@ static qrt_status read_options(struct wanted *w) {
     json_object_foreach(w->root, name, value) {
         if (is_field(name)) continue;
         if (!text_lists(taken, name) || count == OPTIONS_MAX)
-            return error_set(
-                w->e, QRT_EOPTION,
-                "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
-                "threads; it takes protocol, nodes, proposals, crashes, timeouts, rounds, early_timeouts, bug, "
-                "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
-                "of %s's options: %s",
-                name, w->protocol->name, *taken ? taken : "none");
+            return error_set(w->e, QRT_EOPTION,
+                             "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
+                             "threads; it takes protocol, nodes, proposals, crashes, disk_loss, timeouts, duplicates, "
+                             "rounds, early_timeouts, bug, "
+                             "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
+                             "of %s's options: %s",
+                             name, w->protocol->name, *taken ? taken : "none");
         if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
             return error_set(w->e, QRT_ETYPE, "%s of an exploration must be a whole number, a text, true or false",
                              name);
@@ -179,6 +201,7 @@ qrt_status wanted_read(struct wanted *w, struct bytes text) {
     if ((s = read_reduction(w, "symmetry", &w->bounds.symmetry))) return s;
     if ((s = read_reduction(w, "partial_order", &w->bounds.partial_order))) return s;
     if ((s = eventually_read(w)) || (s = read_timeouts(w))) return s;
+    if ((s = read_faults(w))) return s;
     w->options = mem_zero(1, w->protocol->options_size);
     return read_options(w);
 }

@@ -82,6 +82,8 @@ struct protocol_untimed {
     uint32_t state_bytes;
     bool decides_once; /* a node that knows a decision receives no proposal */
     bool symmetric;    /* any node may receive any proposal */
+    bool
+        disk_loss; /* a node may start with a wiped or damaged disk, and `save` covers what it does then. Not with `synchrony` */
     /* Symmetry of nodes. Nodes whose first states give the same number differ in their ids alone, unless one of them has a proposal of
      * its own. The search tests this on every step. */
     uint32_t (*role)(const void *state);

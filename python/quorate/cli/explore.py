@@ -17,6 +17,8 @@ def explore(arguments: argparse.Namespace) -> int:
         "nodes",
         "crashes",
         "timeouts",
+        "duplicates",
+        "disk_loss",
         "early_timeouts",
         "symmetry",
         "partial_order",
@@ -50,6 +52,8 @@ def _arguments(sub: Parser) -> None:
     sub.add_argument("--nodes", metavar="N", type=int, default=3, help="members (default: 3)")
     sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--timeouts", metavar="K", type=int, default=0, help="at most (default: 0)")
+    sub.add_argument("--duplicates", metavar="K", type=int, help="at most (default: no limit)")
+    sub.add_argument("--disk-loss", action="store_true", help="one crash may wipe or damage a disk")
     sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
     for name in ("symmetry", "partial-order"):
         sub.add_argument(

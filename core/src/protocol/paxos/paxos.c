@@ -263,6 +263,7 @@ static const struct protocol_untimed untimed = {
     .waits = paxos_waits,
     .normal = paxos_normal,
     .normal_message = paxos_normal_message,
+    .disk_loss = true,
 };
 
 const struct protocol protocol_paxos = {

@@ -1,7 +1,8 @@
 /* Raft in a search through every order (protocol/untimed.h): elections, replication and commitment among fixed members.
  *
  * Only the election timer fires, so each timeout begins one candidacy. Pre-vote and check-quorum are off: they prevent elections, and
- * a search wants all of them. The few entries of a search fill no window and cause no snapshot; nobody reads, and no disk is wiped. */
+ * a search wants all of them. The few entries of a search fill no window and cause no snapshot; nobody reads. One disk
+ * may be lost, so there is never a muster. */
 #include "protocol/untimed.h"
 
 #include "protocol/raft/raft.h"
@@ -10,14 +11,16 @@ static void save_leader(const struct raft *r, struct buffer *out) {
     buffer_append(out, &r->term_start, sizeof r->term_start);
     for (uint16_t i = 0; i < r->members.count; i++) {
         const struct raft_peer *p = &r->peers[i];
-        const uint64_t flow[] = {p->flow, p->probe_sent, p->match, p->next, p->counted};
+        const uint64_t flow[] = {p->flow,    p->probe_sent,    p->match,        p->next,
+                                 p->counted, p->recover_nonce, p->recover_index};
         buffer_append(out, flow, sizeof flow);
     }
 }
 
 static void raft_save_untimed(const void *state, struct buffer *out) {
     const struct raft *r = state;
-    const uint64_t facts[] = {r->term, r->vote, r->leader, r->role, r->commit, r->durable, r->log.last};
+    const uint64_t facts[] = {r->term,    r->vote,     r->leader,     r->role,       r->commit,
+                              r->durable, r->log.last, r->recovering, r->recall_ends};
     struct entry e;
     buffer_append(out, facts, sizeof facts);
     for (uint64_t i = 1; log_entry(&r->log, i, &e); i++) {
@@ -27,6 +30,10 @@ static void raft_save_untimed(const void *state, struct buffer *out) {
     if (r->role == QRT_ROLE_CANDIDATE) {
         buffer_append(out, &r->granted, sizeof r->granted);
         buffer_append(out, &r->refused, sizeof r->refused);
+    }
+    if (r->recovering) {
+        buffer_append(out, (const uint64_t[]){r->recover_nonce, r->recover_term, r->recover_target}, 24);
+        buffer_append(out, &r->recover_answered, sizeof r->recover_answered);
     }
     if (raft_leads(r)) save_leader(r, out);
 }
@@ -47,6 +54,7 @@ const struct protocol_untimed raft_untimed = {
     .symmetric = true,
     .role = untimed_one_role,
     .opaque_values = true,
+    .disk_loss = true,
     .pools = true,
     .unpooled = WIRE_VOTE_REPLY, /* in different runs a node votes for different candidates */
     .ignores = raft_ignores_for_ever,
