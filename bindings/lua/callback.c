@@ -153,6 +153,7 @@ static int push_values(lua_State *L, const char *types, va_list *values) {
         size_t size = va_arg(*values, size_t);
         if (*type == 'B') lua_pushlstring(L, data ? data : "", size);
         if (*type == 'N') face_push_list(L, data, FACE_UINT16, size);
+        if (*type == 'U') face_push_list(L, data, FACE_UINT64, size);
         if (*type != 'P') continue;
         lua_pushcfunction(L, data_plain_decode);
         lua_pushlightuserdata(L, (void *)(uintptr_t)data);
@@ -346,15 +347,14 @@ const qrt_watcher *watcher_of(lua_State *L, int driver) {
 
 /* As math.random: (): a float in [0, 1); (n): 1 to n; (m, n): m to n. One draw each, as Python's. */
 int callback_random(lua_State *L) {
-    uint64_t bits = qrt_ctx_random(callback_context(L));
+    qrt_ctx *x = callback_context(L);
     if (lua_isnoneornil(L, 2)) {
-        lua_pushnumber(L, (double)(bits >> 11) * 0x1p-53);
+        lua_pushnumber(L, (double)(qrt_ctx_random(x) >> 11) * 0x1p-53);
         return 1;
     }
     lua_Integer low = lua_isnoneornil(L, 3) ? 1 : luaL_checkinteger(L, 2);
     lua_Integer high = luaL_checkinteger(L, lua_isnoneornil(L, 3) ? 2 : 3);
     if (low > high) face_raise(L, "there is no whole number from %lld to %lld", (long long)low, (long long)high);
-    unsigned __int128 bound = (unsigned __int128)((uint64_t)high - (uint64_t)low) + 1;
-    lua_pushinteger(L, (lua_Integer)((uint64_t)low + (uint64_t)((bits * bound) >> 64)));
+    lua_pushinteger(L, (lua_Integer)((uint64_t)low + qrt_ctx_below(x, (uint64_t)high - (uint64_t)low + 1)));
     return 1;
 }

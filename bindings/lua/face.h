@@ -107,7 +107,7 @@ int data_plain_decode(lua_State *L); /* core.plain_decode(bytes); from C: a poin
 /* --- callback.c: code of the user's own --- */
 
 /* Calls the function of that name of the driver. x: of the step, if it is one. types: of the values: i lua_Integer, f flag, d double;
- * with their size B bytes, P plain data, N nodes. What the function answers goes to `reply` if it is text, and is returned if it is
+ * with their size B bytes, P plain data, N nodes, U numbers. What the function answers goes to `reply` if it is text, and is returned if it is
  * a number. */
 uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *reply, const char *types, ...);
 extern const qrt_machine machine_callbacks; /* in wrappers.c, as those of scripts */

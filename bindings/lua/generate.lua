@@ -23,7 +23,7 @@ local function set(names)
 end
 
 local BY_HAND = set [[
-   qrt_cluster_value qrt_ctx_random qrt_last_error qrt_last_status qrt_last_warning
+   qrt_cluster_value qrt_ctx_random qrt_ctx_below qrt_last_error qrt_last_status qrt_last_warning
    qrt_mixture_failed qrt_mixture_info_get qrt_mixture_set qrt_status_name qrt_strerror
    qrt_sweep_values qrt_trace_columns qrt_trace_line]] -- C files beside this one wrap them in another way
 
@@ -297,7 +297,7 @@ local function write_callbacks(struct_name)
          elseif p.type == "qrt_reply" then
             reply = p.name
          elseif p.type ~= "void" then
-            local sized = p.type == "uint16_t" and "N" or p.name == "data" and "P" or "B"
+            local sized = p.type == "uint16_t" and "N" or p.type == "uint64_t" and "U" or p.name == "data" and "P" or "B"
             types = types .. (p.stars == 1 and sized or p.type == "bool" and "f" or p.type == "double" and "d"
                or p.type ~= "size_t" and "i" or "")
             values = values .. (p.type:find "^u?int" and p.stars == 0 and ", (lua_Integer)" or ", ") .. p.name

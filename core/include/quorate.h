@@ -689,10 +689,9 @@ QRT_API int qrt_node_machine(const qrt_machine *machine);
 
 /* --- Protocols of your own -------------------------------------------------------------------- */
 
-/* A node of your protocol, while one of its callbacks runs. The functions say what the node wants done. A step may
- * ask for at most 10,000 effects and 4 MiB, a message may have 512 KiB; more than that, or a call that makes no
- * sense, crashes the node as qrt_ctx_raise does. Sends, answers and decisions wait until what the node persisted
- * before them is durable. */
+/* A node of your protocol, while one of its callbacks runs. The functions say what the node wants done. A step may ask for
+ * at most 10,000 effects and 4 MiB, a message may have 512 KiB; more than that, or a call that makes no sense, crashes the
+ * node as qrt_ctx_raise does. Sends, answers and decisions wait until what the node persisted before them is durable. */
 typedef struct qrt_ctx qrt_ctx;
 QRT_API void qrt_ctx_send(qrt_ctx *x, uint16_t to, const uint8_t *data, size_t size); /* to 0: all others */
 /* Sends without waiting for the disk: for messages that are right before the state is durable, or to show a mistake. */
@@ -720,6 +719,7 @@ QRT_API qrt_status qrt_ctx_command(const qrt_ctx *x, qrt_command *command);
 /* Within message: no correct node sends these bytes. The message counts as dropped. */
 QRT_API void qrt_ctx_reject(qrt_ctx *x);
 QRT_API uint64_t qrt_ctx_random(qrt_ctx *x);              /* 64 bits of the node's own random stream */
+QRT_API uint64_t qrt_ctx_below(qrt_ctx *x, uint64_t n);   /* one such draw, below n (0: 2^64); a search tries each */
 QRT_API int64_t qrt_ctx_mono(qrt_ctx *x);                 /* the node's monotonic clock, ns: it never jumps */
 QRT_API int64_t qrt_ctx_wall(qrt_ctx *x);                 /* the node's wall clock, ns */
 QRT_API void qrt_ctx_raise(qrt_ctx *x, const char *text); /* the node's code failed: it crashes and reports the text */
@@ -727,7 +727,6 @@ QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size); /* as events have i
 
 /* Your protocol. Nodes must be deterministic: the same calls give the same effects. The callbacks are called only on
  * the thread that runs the cluster; they cannot call the cluster. node: the number that create returned.
- *
  * This struct has no size field and never grows. New callbacks will come with a new struct and a new function. */
 typedef struct qrt_script {
     const char *name;
@@ -757,8 +756,7 @@ typedef struct qrt_script {
  * cluster. If the cluster is live, each node is a process (transport ipc or tcp), started as `launch` says. */
 QRT_API qrt_status qrt_cluster_new_script(qrt_cluster **out, const qrt_script *script, const qrt_option *options,
                                           size_t count);
-/* In a process that a live cluster has started: runs one node with that script, on this thread, until the cluster
- * ends it. Returns an exit code if it cannot. */
+/* The same as qrt_node_machine, for a node that runs that script. */
 QRT_API int qrt_node_main(const qrt_script *script);
 
 /* --- Nodes started by hand -------------------------------------------------------------------- */
@@ -1026,8 +1024,10 @@ QRT_API const char *qrt_explore(const char *spec_json);
 typedef struct qrt_watcher { /* Is called on the thread that began the search. A callback may be NULL. */
     void *context;
     bool (*progress)(void *context, uint64_t distinct, uint32_t depth); /* from time to time; false ends the search */
+    /* For each of the spec's "invariants" (names). nodes: by id, 0 if down or Byzantine. Any text in reply is a violation. */
+    void (*judge)(void *context, uint32_t invariant, const uint64_t *nodes, size_t count, qrt_reply *reply);
 } qrt_watcher;
-/* The same for your own protocol (NULL: the spec's), with a watcher (NULL: none). */
+/* The same for your own protocol (NULL: the spec's), with a watcher (or NULL). It compares what `save` gives, and never loads. */
 QRT_API const char *qrt_explore_script(const qrt_script *script, const char *spec_json, const qrt_watcher *watcher);
 
 typedef struct qrt_bench qrt_bench;

@@ -142,21 +142,4 @@ function campaign.compare(given)
    return results.as("comparison", result)
 end
 
---- If `progress(distinct, depth)` returns false, the search ends early.
-function campaign.explore(spec, progress)
-   arguments.is(progress, "function nil", "explore's progress is a function, not a")
-   local watcher, told, answer = {}, true, nil
-   function watcher.progress(...)
-      if progress then
-         told, answer = pcall(progress, ...)
-      end
-      return told and answer ~= false and 1 or 0
-   end
-   local report, message, name = core.explore_script(nil, spec, watcher)
-   if not told then
-      error(answer, 0)
-   end
-   return results.as("text", report, message, name)
-end
-
 return campaign

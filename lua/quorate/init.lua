@@ -25,7 +25,7 @@ local quorate = {
    connect = remote.connect, keygen = remote.keygen, read_backup = remote.read_backup, restore = remote.restore,
    serve = remote.serve,
    campaign = campaign.run, run_file = campaign.run_file, bench = campaign.bench, compare = campaign.compare,
-   sweep = sweep.run, curve = sweep.curve, topology = require "quorate.topology", explore = campaign.explore,
+   sweep = sweep.run, curve = sweep.curve, topology = require "quorate.topology", explore = require "quorate.explore",
    replay = replays.replay, shrink = replays.shrink,
    grade = grading.grade, twice = grading.twice, play = play,
    history = { parse = history.parse, load = history.load },

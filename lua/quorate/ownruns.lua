@@ -58,7 +58,7 @@ local function judge(property, run)
    return done and answer == false and "it does not hold" or tostring(answer)
 end
 
-local ownruns = {}
+local ownruns = { judge = judge }
 
 local Runs = {}
 Runs.__index = Runs

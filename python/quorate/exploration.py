@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from quorate.base import several
+from quorate.base import several, with_byzantine
 from quorate.display import Report
 from quorate.findings import Violation
 from quorate.searching import Watcher
+
+if TYPE_CHECKING:
+    from quorate.node import Node
 
 
 @dataclass(frozen=True)
@@ -23,6 +26,7 @@ class Exploration(Report, kind="exploration"):
     With ``eventually``, ``steps[repeats_after:]`` repeat for ever. If that list is empty, the run ends.
     `violations` has that run as a campaign would have it, for :func:`replay`.
     `confirmed`: whether the simulator has repeated it with the same violation; if not, there is no run.
+    `traceback`: of the exception that violates ``no-exception``.
     """
 
     verdict: str
@@ -45,6 +49,8 @@ class Exploration(Report, kind="exploration"):
         found = tuple(map(Violation.from_report, report["violations"]))
         return super().from_report({**report, "violations": found})
 
+    traceback: str = ""
+
     @property
     def ok(self) -> bool:
         """Every order within the bounds was tried, and none violates a property."""
@@ -52,7 +58,7 @@ class Exploration(Report, kind="exploration"):
 
 
 def explore(
-    protocol: str,
+    protocol: str | type[Node],
     *,
     proposals: Iterable[str] = (),
     nodes: int = 3,
@@ -71,6 +77,8 @@ def explore(
     seconds: float = 0,
     jobs: int | None = None,
     save: str | Path | None = None,
+    invariants: Iterable[Callable[[dict[int, Any]], object]] = (),
+    byzantine: Mapping[int, type[Node]] | None = None,
     **options: Any,
 ) -> Exploration:
     """Tries every order in which messages, proposals, crashes and timeouts can meet, with the protocol's real
@@ -90,6 +98,9 @@ def explore(
     `duplicates`: how many messages may arrive once more; None: any number. `disk_loss`: one of the crashes
     may find its disk wiped or damaged. `symmetry` and `partial_order` leave fewer states and the same answer.
     `jobs`: threads, None: all cores; the result is the same for any number.
+
+    `protocol` may be a class derived from Node, with `byzantine` as in a cluster; see docs/explore-own.md.
+    `invariants` are functions of its nodes, by id, that must hold in every state.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """
     spec = {
@@ -113,4 +124,17 @@ def explore(
         "save": save and str(save),
         **options,
     }
+    return _search(with_byzantine(protocol, byzantine), invariants, spec)
+
+
+def _search(protocol: str | type[Node], invariants: Iterable[Any], spec: dict[str, Any]) -> Exploration:
+    """Functions cannot cross to the core as JSON. Where none are allowed, it gets a flag, and says why."""
+    if "properties" in spec:
+        spec["properties"] = True
+    if not isinstance(protocol, str):
+        from quorate.ownsearch import OwnWatcher
+
+        return OwnWatcher(protocol, invariants).search(spec, Exploration.from_report)
+    if invariants:
+        spec["invariants"] = True
     return Watcher().search(spec, Exploration.from_report)

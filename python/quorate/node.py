@@ -243,6 +243,9 @@ class Node:
     def _bits(self) -> int:
         return int(lib.qrt_ctx_random(self._ctx("random")))
 
+    def _below(self, n: int) -> int:
+        return int(lib.qrt_ctx_below(self._ctx("random"), n))
+
     def __repr__(self) -> str:
         return f"<{type(self).__name__} n{self.id}: {self.__dict__.get('state')!r}>"
 

@@ -37,7 +37,7 @@ class NodeRandom(random.Random):
             raise ValueError(f"the limit of a random number must be above 0, not {n}")
         if n > 1 << 64:
             return int(super()._randbelow(n))  # type: ignore[misc]
-        return int(self._node._bits()) * n >> 64
+        return int(self._node._below(n % (1 << 64)))
 
     def gauss(self, mu: float = 0.0, sigma: float = 1.0) -> float:
         """As normalvariate: without the second number that random.Random keeps for the next call."""

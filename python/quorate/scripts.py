@@ -24,6 +24,11 @@ _nodes: dict[int, Node] = {}  # of all clusters of this process, by the number t
 _numbers = itertools.count(1)
 
 
+def node_of(number: int) -> Node:
+    """The node that C knows by that number."""
+    return _nodes[number]
+
+
 def is_script(protocol: object) -> bool:
     """Whether that is a protocol of the user's own."""
     return inspect.isclass(protocol) and issubclass(protocol, Node)
@@ -92,6 +97,14 @@ class Scripts(Callbacks):
         number = next(_numbers)
         _nodes[number] = self.nodes[node] = made
         return number
+
+    def save(self, node: Node) -> bytes:
+        """The node's whole state."""
+        return save(node)
+
+    def describe(self, node: Node) -> bytes:
+        """The same for people."""
+        return encode(repr(node.state))
 
     def raised(self, method: str, error: BaseException) -> bytes:
         """Keeps what a handler raised; in words."""
@@ -212,7 +225,7 @@ def script_destroy(context: Any, node: int) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_save(context: Any, node: int, reply: Any) -> None:
-    _give(_nodes[node], reply, save)
+    _give(_nodes[node], reply, _nodes[node]._scripts.save)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
@@ -222,7 +235,7 @@ def script_load(context: Any, node: int, state: Any, size: int, reply: Any) -> N
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_describe(context: Any, node: int, reply: Any) -> None:
-    _give(_nodes[node], reply, lambda n: encode(repr(n.state)))
+    _give(_nodes[node], reply, _nodes[node]._scripts.describe)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]

@@ -1,4 +1,4 @@
-"""The other side of the callbacks of a search: its progress, and Ctrl-C."""
+"""The other side of the callbacks of a search: its progress, Ctrl-C, and your invariants."""
 
 from __future__ import annotations
 
@@ -22,7 +22,15 @@ class Watcher:
         self.script = ffi.NULL
         self.progress = Progress("explore", unit=" states")
         self._handle = ffi.new_handle(self)
-        self.struct = ffi.new("qrt_watcher *", {"context": self._handle, "progress": lib.watcher_progress})
+        self.struct = ffi.new("qrt_watcher *", [self._handle, lib.watcher_progress, lib.watcher_judge])
+
+    def judge(self, invariant: int, numbers: list[int]) -> str:
+        """How those nodes violate it, or "". Only protocols of your own have invariants."""
+        raise NotImplementedError
+
+    def report(self, text: str) -> dict[str, Any]:
+        """What C has found."""
+        return dict(json.loads(text))
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
         """Searches. The KeyboardInterrupt of a Ctrl-C has what was found so far as its `result`."""
@@ -32,10 +40,10 @@ class Watcher:
                 report = library_text(lib.qrt_explore_script(self.script, given, self.struct))
         except KeyboardInterrupt as stop:
             if report:
-                vars(stop)["result"] = so_far = result_of(json.loads(report))
+                vars(stop)["result"] = so_far = result_of(self.report(report))
                 stop.args = (str(so_far),)
             raise
-        return result_of(json.loads(report))
+        return result_of(self.report(report))
 
 
 def _escaped(_: Any, error: BaseException, trace: Any) -> None:
@@ -49,3 +57,11 @@ def watcher_progress(context: Any, distinct: int, depth: int) -> bool:
     watcher = ffi.from_handle(context)
     watcher.progress.update(distinct)
     return watcher.callbacks.interrupted is None
+
+
+@ffi.def_extern(onerror=_escaped)  # type: ignore[untyped-decorator]
+def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: Any) -> None:
+    watcher = ffi.from_handle(context)
+    if watcher.callbacks.interrupted is None and (why := watcher.judge(invariant, ffi.unpack(nodes, count))):
+        data = why.encode("utf-8", "replace")
+        lib.qrt_reply_put(reply, data, len(data))

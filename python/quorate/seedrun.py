@@ -170,7 +170,7 @@ def names_of(properties: Iterable[PropertyFunction]) -> list[str]:
     return names
 
 
-def judge_one(function: PropertyFunction, run: SeedRun) -> str:
+def judge_one(function: Callable[[Any], object], run: object) -> str:
     """The violation that a property reports, or ""."""
     try:
         answer = function(run)

@@ -113,6 +113,11 @@ class _Search:
             self._add(f"a default of {function.__name__}()", function, "__defaults__")
 
 
+def places_of(kind: type[Node]) -> list[Place]:
+    """Every variable that the handlers of a class can reach by name."""
+    return list(_Search(kind).places.values())
+
+
 class Sharing:
     """The variables of a class as they are before its first run."""
 
@@ -120,7 +125,7 @@ class Sharing:
         self._kind = kind
         self._first: dict[Place, Any] = {}
         memo: dict[int, Any] = {}
-        for place in _Search(kind).places.values():
+        for place in places_of(kind):
             try:
                 value = place.get()
                 self._first[place] = value if value is ABSENT else copy.deepcopy(value, memo)

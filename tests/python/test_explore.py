@@ -65,7 +65,7 @@ def test_only_proposers_receive_proposals():
     ("error", "says", "fields"),
     [
         (q.ArgumentError, "without a bound on them it would never end", {"proposals": []}),
-        (q.UnsupportedError, "bully cannot be explored: it has no untimed mode", {"protocol": "bully"}),
+        (q.UnsupportedError, "null cannot be explored: it has no untimed mode", {"protocol": "null"}),
         (q.RangeError, "nothing happens in raft without a timeout", {"protocol": "raft"}),
         (q.OptionError, "has no option 'lease'", {"protocol": "raft", "timeouts": 1, "lease": "50ms"}),
         (q.OptionError, "early_timeouts changes nothing for paxos", {"early_timeouts": True}),

@@ -42,7 +42,7 @@ TABLE: dict[str, str] = {
     "runtime/live/process": "and runtime/live:",
     "cluster": "and runtime: check check/linear check/transactions explain protocol/shared",
     "campaign": "and cluster:",
-    "explore": "and campaign:",
+    "explore": "and campaign: protocol/script",
     "replay": "and cluster:",
     "deploy": "and cluster:",
     "deploy/live": "and deploy: and runtime/live:",

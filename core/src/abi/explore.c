@@ -9,6 +9,13 @@ static bool tell(void *context, uint64_t distinct, uint32_t depth) {
     return w->progress(w->context, distinct, depth);
 }
 
+static void judge(void *context, uint32_t invariant, const uint64_t *nodes, size_t count, struct buffer *why) {
+    const qrt_watcher *w = context;
+    struct qrt_reply r = {.out = why};
+    w->judge(w->context, invariant, nodes, count, &r);
+    if (r.raised) buffer_printf(why, "%s", *r.text ? r.text : "it raised an error");
+}
+
 QRT_API const char *qrt_explore(const char *spec_json) {
     return qrt_explore_script(NULL, spec_json, NULL);
 }
@@ -19,9 +26,15 @@ QRT_API const char *qrt_explore_script(const qrt_script *script, const char *spe
     struct own_script *s = script ? own_script_new(script, &e) : NULL;
     if (script && !s) return last_error_set(&e), NULL;
     qrt_watcher w = watcher ? *watcher : (qrt_watcher){0};
-    struct explore_caller caller = {.own = own_script_protocol(s), .context = &w, .progress = w.progress ? tell : NULL};
+    struct explore_caller caller = {.own = own_script_protocol(s),
+                                    .context = &w,
+                                    .progress = w.progress ? tell : NULL,
+                                    .judge = w.judge ? judge : NULL};
     struct buffer report = {0}; /* a callback may search, too */
     qrt_status status = explore_for(&caller, bytes_text(spec_json), &report, &e);
+    struct error unsaved = {0};
+    if (own_script_failed(s, &unsaved))
+        status = error_set(&e, unsaved.status, "%s cannot be explored: %s", caller.own->name, unsaved.text);
     own_script_unref(s);
     buffer_free(&text);
     text = report;

@@ -509,6 +509,10 @@ QRT_API uint64_t qrt_ctx_random(qrt_ctx *x) {
     return x ? script_random(node_of(x)) : 0;
 }
 
+QRT_API uint64_t qrt_ctx_below(qrt_ctx *x, uint64_t count) {
+    return x ? script_below(node_of(x), count) : 0;
+}
+
 QRT_API int64_t qrt_ctx_mono(qrt_ctx *x) {
     return x ? script_mono(node_of(x)) : 0;
 }

@@ -129,6 +129,18 @@ static void *election_clone(const void *state) {
     return c;
 }
 
+static void election_save(const void *state, struct buffer *out) {
+    const struct election *c = state;
+    for (size_t i = 0; i < c->group_count; i++) {
+        const struct group *g = &c->groups[i];
+        for (size_t k = 0; k < g->epoch_count; k++)
+            buffer_printf(out, "%zu %" PRIu64 " %" PRIu64 ",", i, g->epochs[k].epoch, g->epochs[k].leader);
+        for (size_t node = 0; node < g->leading_count; node++)
+            if (g->leading[node]) buffer_printf(out, "%zu %zu,", i, node);
+    }
+    buffer_printf(out, ";");
+}
+
 static const struct property_entry epochs_properties[] = {
     {"one-leader-an-epoch", "no two nodes accept different leaders for the same epoch"},
 };
@@ -146,6 +158,7 @@ const struct checker election_checker = {
     .destroy = election_destroy,
     .clone = election_clone,
     .event = epochs_event,
+    .save = election_save,
 };
 
 const struct checker leaders_checker = {
@@ -157,4 +170,5 @@ const struct checker leaders_checker = {
     .destroy = election_destroy,
     .clone = election_clone,
     .event = leaders_event,
+    .save = election_save,
 };

@@ -1,38 +1,55 @@
 /* See explore.h. */
 #include "explore/explore.h"
 
+#include <stdlib.h>
+
 #include "base/interrupt.h"
 #include "base/stopwatch.h"
 #include "explore/found.h"
+#include "explore/own.h"
 
 #define TELL_EVERY_NS (20 * QRT_MILLISECOND)
 
 struct watch {
     const struct explore_caller *caller;
-    int64_t due; /* by the stopwatch: when it is told next */
+    struct own *own;
+    uint64_t budget, *memory; /* of the search, and what a user's protocol leaves of it */
+    int64_t due;              /* by the stopwatch: when it is told next */
 };
 
 static bool goes_on(void *context, uint64_t distinct, uint32_t depth) {
     struct watch *w = context;
+    if (w->own && own_refused(w->own)->status) return false;
+    if (w->own) *w->memory = w->budget > own_memory(w->own) ? w->budget - own_memory(w->own) : 0;
     if (!w->caller->progress || stopwatch_ns() < w->due) return true;
     bool more = w->caller->progress(w->caller->context, distinct, depth);
     w->due = stopwatch_ns() + TELL_EVERY_NS;
     return more;
 }
 
-static void run(const struct wanted *w, const struct explore_caller *caller, struct buffer *report) {
-    struct watch watch = {.caller = caller};
+static bool violates(void *context, const struct nodes *n, const uint32_t *places) {
+    const struct watch *w = context;
+    return own_violates(w->own, n, places);
+}
+
+static void run(const struct wanted *w, struct buffer *report) {
+    struct watch watch = {.caller = w->caller, .own = w->own};
     struct search s = {.system = {.bounds = w->bounds, .node_count = (uint16_t)w->nodes}};
+    watch.budget = w->bounds.memory;
+    watch.memory = &s.system.bounds.memory;
     s.goes_on = goes_on;
+    s.violates = w->own ? violates : NULL;
     s.context = &watch;
     struct protocol_config config = {.members = w->members,
                                      .member_count = s.system.node_count,
                                      .options = w->options,
                                      .bugs = w->bugs,
-                                     .untimed = true};
+                                     .untimed = true,
+                                     .context = protocol_class(w->protocol)};
     struct check_config checks = {.members = w->members,
                                   .member_count = s.system.node_count,
-                                  .fixed_members = true,
+                                  .byzantine = protocol_byzantine(w->protocol).count,
+                                  .fixed_members = !protocol_byzantine(w->protocol).count,
                                   .judged_by = protocol_judged_by(w->protocol, w->options)};
     int64_t since = stopwatch_ns();
     nodes_init(&s.system.nodes, w->protocol, &config, w->proposals);
@@ -46,7 +63,10 @@ static void run(const struct wanted *w, const struct explore_caller *caller, str
     else
         search_run(&s);
     interrupt_leave();
-    found_print(w, &s, &stall, (double)(stopwatch_ns() - since) / 1e9, report);
+    if (!w->own || !own_refused(w->own)->status)
+        found_print(w, &s, &stall, (double)(stopwatch_ns() - since) / 1e9, report);
+    else
+        free(stall.path);
     search_free(&s);
 }
 
@@ -54,11 +74,16 @@ qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *
     return explore_for(&(struct explore_caller){0}, spec_json, report, e);
 }
 
+/* A user's protocol is searched again if the order of its dicts turns out to matter. */
 qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_json, struct buffer *report,
                        struct error *e) {
-    struct wanted w = {.e = e, .protocol = caller->own};
-    qrt_status status = wanted_read(&w, spec_json);
-    if (!status) run(&w, caller, report);
-    wanted_free(&w);
-    return status;
+    for (bool ordered = false;; ordered = true) {
+        struct wanted w = {.e = e, .caller = caller, .ordered = ordered};
+        qrt_status status = wanted_read(&w, spec_json);
+        if (!status) run(&w, report);
+        bool again = !status && w.own && own_needs_order(w.own);
+        if (!status && !again && w.own && own_refused(w.own)->status) status = (*e = *own_refused(w.own)).status;
+        wanted_free(&w);
+        if (!again) return status;
+    }
 }

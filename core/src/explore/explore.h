@@ -11,6 +11,8 @@ struct explore_caller {         /* what JSON cannot say; each may be NULL */
     const struct protocol *own; /* a user's own, instead of the one that the spec names */
     void *context;
     bool (*progress)(void *context, uint64_t distinct, uint32_t depth);
+    /* Appends why those nodes, by the user's numbers, violate that invariant; nothing if they do not. */
+    void (*judge)(void *context, uint32_t invariant, const uint64_t *nodes, size_t count, struct buffer *why);
 };
 
 /* JSON in, JSON out: see qrt_explore in quorate.h. */

@@ -9,6 +9,7 @@
 #include "cluster/values.h"
 #include "explain/explain.h"
 #include "explore/eventually.h"
+#include "explore/own.h"
 #include "explore/simulated.h"
 
 #define TOLD (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT))
@@ -48,7 +49,12 @@ static bool say_event(const struct search *s, const qrt_event *e, char *out, siz
         return true;
     }
     if (!kind_in(e->kind, TOLD)) return false;
-    if (e->kind == QRT_KIND_DECIDE && value) {
+    if (e->kind == QRT_KIND_DECIDE && value && s->system.nodes.protocol->user && !e->detail) {
+        text_format(out, size, "n%u decides \"%.*s\" in instance %llu", e->node, (int)value->size,
+                    (const char *)value->data, (unsigned long long)e->index);
+        return true;
+    }
+    if (e->kind == QRT_KIND_DECIDE && value && !s->system.nodes.protocol->user) {
         bool rounds = s->system.nodes.protocol->untimed->rounds;
         trace_print_term(ballot, sizeof ballot, e->term, !rounds);
         text_format(out, size, "n%u decides \"%.*s\" in instance %llu, %s %s", e->node, (int)value->size,
@@ -137,6 +143,7 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
                  struct buffer *report) {
     struct buffer violated = {0}, text = {0};
     json_t *properties = w->eventually ? eventually_properties(s, stall, &violated) : properties_of(s, &violated);
+    if (w->own && !w->eventually) own_properties(w->own, s->end == SEARCH_COMPLETE, properties, &violated);
     const char *verdict = s->end == SEARCH_COMPLETE ? "ok" : s->end == SEARCH_VIOLATED ? "violated" : "unknown";
     say_end(w, s, buffer_text(&violated), &text);
     size_t count = stall->count;
@@ -150,7 +157,9 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
                   (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision", seen_collision(s->count), "seconds",
                   seconds, "properties", properties, "steps", steps, "repeats_after",
                   stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "violations", "confirmed");
-    if (s->end == SEARCH_VIOLATED)
+    if (w->own && s->end == SEARCH_COMPLETE) own_say_idle(w->own, properties, &text);
+    bool unseen = w->own && (own_say(w->own, &text) || w->eventually); /* the simulator cannot judge these */
+    if (s->end == SEARCH_VIOLATED && !unseen)
         simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, root, &text);
     json_object_set_new(root, "text", words_value(buffer_text(&text)));
     print_value(root, JSON_INDENT(1), report);

@@ -4,24 +4,28 @@
  * a second one runs the finished file, as `quorate replay` does, and is judged. */
 #include "explore/simulated.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "campaign/run.h"
 #include "campaign/save.h"
 #include "cluster/values.h"
+#include "protocol/script/script.h"
 
 #define STEP_NS INT64_C(10000000)          /* between two steps; the writes of a step take far less */
 #define TIMEOUT_NS (2 * RUN_TIME_SCALE_NS) /* before a timer fires: the longest election timeout */
 #define FRAME_ID 16                        /* where a frame has its id; the checksum ends at WIRE_VERSION_AT */
 
 struct follower {
+    const struct protocol *own; /* a user's; NULL: a built-in one */
     struct nodes *nodes;
     const struct step *path;
     size_t count, taken;
     int32_t draw; /* of the step under way, as in a directive */
     struct run_spec spec;
     struct cluster *cluster;
+    bool raised;        /* a handler did, before the hold ended. A run's result does not say when */
     struct error error; /* why the simulator does not confirm the search */
 };
 
@@ -106,6 +110,27 @@ static void crash(struct follower *f, uint16_t node, uint8_t disk) {
     direct(f, (struct directive){.verb = FAULT_RESTART, .node = node});
 }
 
+struct named_timer {
+    const char *name;
+    uint32_t id;
+};
+
+static void compare_name(void *timer, const char *field, const char *value) {
+    struct named_timer *t = timer;
+    size_t length = strlen(SCRIPT_TIMER_FIELD);
+    if (!strncmp(field, SCRIPT_TIMER_FIELD, length) && !strcmp(value, t->name))
+        t->id = (uint32_t)strtoul(field + length, NULL, 10);
+}
+
+/* A user's node numbers its timers as it first uses them, and a search numbers those of all nodes. */
+static uint32_t timer_of(const struct follower *f, const struct step *step) {
+    const struct place *p = &f->nodes->places[step->place];
+    if (!f->own) return step->input.what;
+    struct named_timer t = {f->nodes->protocol->untimed->timer_name(p->live, step->input.what), 0};
+    f->cluster->class->inspect(f->cluster->runtime, p->node, compare_name, &t);
+    return t.id;
+}
+
 static void take(struct follower *f, const struct step *step) {
     uint16_t node = f->nodes->places[step->place].node;
     struct input input = step->input;
@@ -115,7 +140,9 @@ static void take(struct follower *f, const struct step *step) {
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE:
     case INPUT_LOSS: pass_message(f, input); break;
-    case INPUT_TIMER: direct(f, (struct directive){.verb = FAULT_EXPIRE, .node = node, .timer = input.what}); break;
+    case INPUT_TIMER:
+        direct(f, (struct directive){.verb = FAULT_EXPIRE, .node = node, .timer = timer_of(f, step)});
+        break;
     case INPUT_PROPOSE: propose(f, node, input); break;
     case INPUT_RESTART: direct(f, (struct directive){.verb = FAULT_RESTART, .node = node}); break;
     case INPUT_CRASH: break;
@@ -162,7 +189,7 @@ static void describe_options(const struct wanted *w, struct run_spec *spec) {
 static struct runner *start(struct follower *f) {
     struct run_spec copy;
     spec_clone(&copy, &f->spec);
-    return runner_new_with(&copy, NULL, true, NULL, &f->error);
+    return runner_new_with(&copy, f->own, true, NULL, &f->error);
 }
 
 static void write_plan(struct follower *f, bool eventually) {
@@ -174,6 +201,9 @@ static void write_plan(struct follower *f, bool eventually) {
     wait_for(f, STEP_NS);
     if (eventually) f->spec.decided_by = cluster_now(f->cluster);
     wait_for(f, STEP_NS);
+    const struct trace *t = cluster_trace(f->cluster);
+    for (uint64_t i = trace_first(t); i < t->count; i++)
+        f->raised = f->raised || trace_at(t, i)->kind == QRT_KIND_RAISE;
     direct(f, (struct directive){.verb = FAULT_HEAL});
     runner_free(r);
 }
@@ -184,7 +214,7 @@ static void judge(struct follower *f, const struct run_result *result, json_t *p
     const char *name;
     json_t *verdict;
     json_object_foreach(properties, name, verdict) {
-        bool met = strcmp(json_string_value(verdict), "violated") != 0;
+        bool met = strcmp(json_string_value(verdict), "violated") != 0 || (f->raised && !strcmp(name, "no-exception"));
         for (size_t i = 0; i < result->property_count; i++)
             met = met || (result->violated >> i & 1 && result->times[i] < end && !strcmp(result->properties[i], name));
         if (!met) error_set(&f->error, QRT_EFAILED, "%s is not violated there", name);
@@ -218,9 +248,10 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
 
 void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count, json_t *report,
                       struct buffer *text) {
-    struct follower f = {.nodes = n, .path = path, .count = count, .draw = -1};
+    struct follower f = {.own = w->own ? w->caller->own : NULL, .nodes = n, .path = path, .count = count, .draw = -1};
     describe(w, &f.spec);
     describe_options(w, &f.spec);
+    spec_parse_code(f.spec.code, json_object_get(w->root, "code"), &f.error);
     write_plan(&f, w->eventually);
     struct runner *r = f.error.status ? NULL : start(&f);
     if (r) {

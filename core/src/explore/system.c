@@ -178,7 +178,8 @@ static bool take(struct system *s, const uint32_t *state, size_t count, const st
     bool arrives = a->input.kind == INPUT_MESSAGE || a->input.kind == INPUT_LOSS;
     bool gone = arrives && (nodes_tracked(&s->nodes) || s->bounds.copies) && !a->input.stays;
     bool idle = !(gone && nodes_tracked(&s->nodes)) && is_idle(s, state, count, &r);
-    if (idle && (a->input.kind == INPUT_CRASH || r.refused)) return false;
+    bool quiet = a->input.kind == INPUT_CRASH && !s->nodes.protocol->user; /* a user's may decide when it restarts */
+    if (idle && (quiet || r.refused)) return false;
     if (s->bounds.rounds && s->nodes.places[r.to].round > s->bounds.rounds) return false;
     uint32_t account = system_judge(s, state[s->node_count], &r);
     if (idle && account == state[s->node_count]) return false;

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cluster/values.h"
 #include "explore/eventually.h"
+#include "explore/own.h"
 #include "explore/team.h"
 
 #define OPTIONS_MAX 16
@@ -20,7 +21,12 @@ static qrt_status refuse_protocol(struct wanted *w) {
     for (size_t i = 0; (p = protocol_at(i)); i++)
         if (p->untimed) buffer_printf(&names, "%s%s", names.size ? ", " : "", p->name);
     const char *known = buffer_text(&names);
-    if (w->protocol)
+    if (w->protocol && w->protocol->model->synchrony)
+        error_set(w->e, QRT_EUNSUPPORTED,
+                  "%s cannot be explored: its safety rests on clocks and a bound on delays, and a search has no time, "
+                  "only orders of events; run a campaign of it, or explore one of: %s",
+                  w->protocol->name, known);
+    else if (w->protocol)
         error_set(w->e, QRT_EUNSUPPORTED,
                   "%s cannot be explored: it has no untimed mode, which says what its state is without clocks and "
                   "random draws; run a campaign of it, or explore one of: %s",
@@ -34,6 +40,7 @@ static qrt_status refuse_protocol(struct wanted *w) {
 static qrt_status read_protocol(struct wanted *w) {
     const json_t *bug = json_object_get(w->root, "bug");
     const char *name = json_string_value(json_object_get(w->root, "protocol"));
+    if (w->caller && w->caller->own && own_read(w)) return w->e->status;
     if (!name && !w->protocol) return refuse_protocol(w);
     if (!w->protocol) w->protocol = protocol_named(name, w->e);
     if (!w->protocol) return w->e->status;
@@ -46,7 +53,7 @@ static qrt_status read_protocol(struct wanted *w) {
 static qrt_status read_proposals(struct wanted *w) {
     const json_t *list = json_object_get(w->root, "proposals");
     size_t count = json_array_size(list);
-    if (!count && !w->protocol->untimed->symmetric) /* there, timeouts alone make things happen */
+    if (!count && !w->protocol->untimed->symmetric && !w->own) /* there, timeouts alone make things happen */
         return error_set(w->e, QRT_EINVAL,
                          "an exploration needs a list of proposals, such as [\"a\", \"b\"]: without a bound on them it "
                          "would never end");
@@ -159,6 +166,25 @@ static bool is_field(const char *name) {
         "protocol proposals bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss", name);
 }
 
+/* Options that people try, and that no search can have. */
+static qrt_status refuse_known(struct wanted *w, const char *name) {
+    static const struct {
+        const char *names, *why;
+    } known[] = {{"lease cache_lease", "the safety of a lease rests on clocks, and a search has no time, only orders "
+                                       "of events; run a campaign to test leases"},
+                 {"runtime transport curve data log metrics",
+                  "it is about live clusters, but a search runs the protocol's code in this process, without sockets, "
+                  "files and clocks; leave it out"},
+                 {"properties", "a property judges a finished run, and a search has only states; for a protocol of "
+                                "your own, pass invariants, which must hold in every state"},
+                 {"invariants",
+                  "they judge the nodes of a protocol of your own; a built-in protocol is judged by its checkers"}};
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+        if (text_lists(known[i].names, name))
+            return error_set(w->e, QRT_EOPTION, "an exploration has no option '%s': %s", name, known[i].why);
+    return QRT_OK;
+}
+
 /* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks and sockets, or
  * prefers one order among many. */
 static qrt_status read_options(struct wanted *w) {
@@ -169,7 +195,8 @@ static qrt_status read_options(struct wanted *w) {
     size_t count = 0;
     for (const qrt_option *fixed = w->protocol->untimed->fixed; fixed && fixed->name; fixed++) given[count++] = *fixed;
     json_object_foreach(w->root, name, value) {
-        if (is_field(name)) continue;
+        if (is_field(name) || (w->own && text_lists("invariants code", name))) continue;
+        if (refuse_known(w, name)) return w->e->status;
         if (!text_lists(taken, name) || count == OPTIONS_MAX)
             return error_set(w->e, QRT_EOPTION,
                              "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
@@ -203,10 +230,12 @@ qrt_status wanted_read(struct wanted *w, struct bytes text) {
     if ((s = eventually_read(w)) || (s = read_timeouts(w))) return s;
     if ((s = read_faults(w))) return s;
     w->options = mem_zero(1, w->protocol->options_size);
-    return read_options(w);
+    if ((s = read_options(w))) return s;
+    return w->own ? own_fits(w) : QRT_OK;
 }
 
 void wanted_free(struct wanted *w) {
+    own_free(w->own);
     free(w->options);
     json_decref(w->root);
 }

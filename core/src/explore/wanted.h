@@ -3,10 +3,14 @@
 
 #include <jansson.h>
 
+#include "explore/explore.h"
 #include "explore/system.h"
 
 struct wanted {
     struct error *e;
+    const struct explore_caller *caller;
+    struct own *own; /* own.h; NULL: the protocol is a built-in one */
+    bool ordered;    /* the order of its dicts is part of a node's state */
     json_t *root;
     const struct protocol *protocol;
     void *options;

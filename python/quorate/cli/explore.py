@@ -31,8 +31,14 @@ def explore(arguments: argparse.Namespace) -> int:
         "jobs",
         "save",
     )
+    options = {name: getattr(arguments, name) for name in names}
+    protocol = arguments.protocol
+    if arguments.invariant or protocol.partition(":")[0].endswith((".py", ".lua")):
+        from quorate.cli.scripts import load_invariants
+
+        protocol, options["invariants"] = load_invariants(protocol, arguments.invariant)
     try:
-        result = run_explore(arguments.protocol, **{name: getattr(arguments, name) for name in names})
+        result = run_explore(protocol, **options)
     except KeyboardInterrupt as stop:
         if so_far := getattr(stop, "result", None):
             show(arguments, vars(so_far), so_far)
@@ -47,7 +53,7 @@ def explore(arguments: argparse.Namespace) -> int:
 
 
 def _arguments(sub: Parser) -> None:
-    sub.add_argument("protocol", metavar="P", help="docs/explore.md lists those that can be explored")
+    sub.add_argument("protocol", metavar="P", help="one that docs/explore.md lists, or FILE.py[:CLASS]")
     sub.add_argument("proposals", metavar="VALUE", nargs="*", help="what is proposed; raft needs none")
     sub.add_argument("--nodes", metavar="N", type=int, default=3, help="members (default: 3)")
     sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")
@@ -66,6 +72,9 @@ def _arguments(sub: Parser) -> None:
     sub.add_argument("--rounds", metavar="K", type=int, help="benor: at most (default: 2)")
     sub.add_argument("--eventually", metavar="GOAL", help="check progress instead of safety: decided")
     sub.add_argument("--fixed-coins", action="store_true", help="with --eventually: no coin changes")
+    sub.add_argument(
+        "--invariant", metavar="F", action="append", default=[], help="of your class: [FILE.py:]FUNCTION"
+    )
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
     sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+from typing import Any
 
 from quorate.campaigns import own_runs
 from quorate.catalogue import Table
@@ -46,11 +47,21 @@ def load_own(protocol: str, properties: list[str]) -> OwnRuns | None:
     return own_runs(class_of(protocol) if own else None, judges)
 
 
-def _load_function(where: str, file: str) -> PropertyFunction:
+def load_invariants(protocol: str, invariants: list[str]) -> tuple[Any, list[Any]]:
+    """The protocol and the invariants that a search's arguments name."""
+    file = protocol.partition(":")[0]
+    own = file.endswith(".py")
+    if file.endswith(".lua"):
+        raise ArgumentError(f"{file}: a protocol in Lua is searched by a script in Lua, with q.explore")
+    kind = class_of(protocol) if own else protocol
+    return kind, [_load_function(one, file if own else "", "--invariant") for one in invariants]
+
+
+def _load_function(where: str, file: str, flag: str = "--property") -> PropertyFunction:
     """FILE.py:FUNCTION, or FUNCTION of the given file."""
     path, _, name = where.rpartition(":")
     if not path and not file:
-        raise ArgumentError(f"--property takes FILE.py:FUNCTION where there is no other file, not {where!r}")
+        raise ArgumentError(f"{flag} takes FILE.py:FUNCTION where there is no other file, not {where!r}")
     judged: PropertyFunction | None = getattr(loaded(path or file), name, None)
     if not callable(judged):
         raise NotFoundError(f"{path or file} has no function {name}")

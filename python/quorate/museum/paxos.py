@@ -120,7 +120,7 @@ class Synod(Node):
 
     def on_promise(self, sender: int, ballot: int, accepted: int, value: Any) -> None:
         s = self.state
-        if ballot != s["mine"] or s["choice"] is not None:
+        if ballot != s["mine"] or s["choice"] is not None or s["decided"] is not None:
             return
         s["promises"][sender] = [accepted, value]
         if 2 * len(s["promises"]) <= len(self.peers) + 1:

@@ -17,8 +17,8 @@ struct script {
     uint16_t node, member_count; /* the members are 1 to member_count */
     bool byzantine;
     struct random random;
-    char (*timers)[SCRIPT_TIMER_NAME_MAX]; /* id is the place */
-    uint32_t timer_count;
+    struct timer_names timers;
+    struct script_search *search; /* NULL: it runs in a cluster */
     struct buffer stored;
     uint64_t persists; /* records so far, of which the last is stored */
     uint8_t role;
@@ -55,7 +55,7 @@ static void script_destroy(void *state) {
     struct script *s = state;
     if (s->own) s->class->destroy(s->class->context, s->own);
     buffer_free(&s->stored);
-    free(s->timers);
+    free(s->timers.names);
     free(s);
 }
 
@@ -72,7 +72,7 @@ static uint64_t clone_own(const struct script *s) {
 static void *script_clone(const void *state) {
     const struct script *from = state;
     struct script *s = mem_copy(from, sizeof *from);
-    s->timers = mem_copy(from->timers, from->timer_count * sizeof *from->timers);
+    s->timers.names = mem_copy(from->timers.names, from->timers.count * sizeof *from->timers.names);
     s->stored = buffer_copy(&from->stored);
     s->own = clone_own(from);
     return s;
@@ -88,6 +88,14 @@ static uint64_t script_fingerprint(const void *state) {
     f = hash_bytes(s->stored.data, s->stored.size, hash_fold(f, s->persists > 0));
     f = hash_fold(hash_fold(f, s->role), s->leader);
     return hash_fold(hash_fold(f, s->term), s->commit);
+}
+
+void script_searched(void *state, struct script_search *search) {
+    ((struct script *)state)->search = search;
+}
+
+uint64_t script_own(const void *state) {
+    return ((const struct script *)state)->own;
 }
 
 /* ---- what a callback may ask for ---- */
@@ -148,20 +156,25 @@ void script_send(struct script *x, uint16_t to, struct bytes data, bool before_d
         if (i != x->node) send_one(x, i, data, flags);
 }
 
+static struct timer_names *timers_of(struct script *x) {
+    return x->search ? &x->search->timers : &x->timers;
+}
+
 static uint32_t timer_id(struct script *x, const char *name) {
-    for (uint32_t i = 0; i < x->timer_count; i++)
-        if (!strcmp(x->timers[i], name)) return i;
+    struct timer_names *t = timers_of(x);
+    for (uint32_t i = 0; i < t->count; i++)
+        if (!strcmp(t->names[i], name)) return i;
     if (!*name || strlen(name) >= SCRIPT_TIMER_NAME_MAX) {
         raise_made(x, mem_format("a timer's name has 1 to %d bytes, not '%.40s'", SCRIPT_TIMER_NAME_MAX - 1, name));
         return UINT32_MAX;
     }
-    if (x->timer_count == SCRIPT_TIMERS_MAX) {
+    if (t->count == SCRIPT_TIMERS_MAX) {
         raise_made(x, mem_format("a node has at most %d timers; '%s' is one more", SCRIPT_TIMERS_MAX, name));
         return UINT32_MAX;
     }
-    x->timers = mem_resize(x->timers, (x->timer_count + 1) * sizeof *x->timers);
-    memcpy(x->timers[x->timer_count], name, strlen(name) + 1);
-    return x->timer_count++;
+    t->names = mem_resize(t->names, (t->count + 1) * sizeof *t->names);
+    memcpy(t->names[t->count], name, strlen(name) + 1);
+    return t->count++;
 }
 
 void script_timer(struct script *x, const char *name, int64_t delay_ns) {
@@ -236,15 +249,29 @@ void script_reject(struct script *x) {
     if (x->heard && !x->raised) outbox_reject(x->out, x->heard, QRT_DROP_CORRUPT);
 }
 
+/* Only the first few draws of a sample are extreme: code that draws until it likes the number must end. */
 uint64_t script_random(struct script *x) {
-    return random_u64(&x->random);
+    struct script_search *s = x->search;
+    if (!s) return random_u64(&x->random);
+    if (s->wide++ < 4 && s->sample < 2) return s->sample ? UINT64_MAX : 0;
+    struct random r = random_stream((uint64_t)s->sample << 32 | s->wide, x->node, RANDOM_SCRIPT);
+    return random_u64(&r);
+}
+
+uint64_t script_below(struct script *x, uint64_t count) {
+    struct draws *d = x->search ? &x->search->draws : x->out->draws; /* a plan may name the outcome */
+    if (!count) return script_random(x);
+    if (d && count <= DRAWS_MAX / (d->count ? d->count : 1)) return draws_below(d, NULL, count);
+    return (uint64_t)((unsigned __int128)script_random(x) * count >> 64);
 }
 
 int64_t script_mono(const struct script *x) {
+    if (x->search) x->search->clock = true;
     return x->mono;
 }
 
 int64_t script_wall(const struct script *x) {
+    if (x->search) x->search->clock = true;
     return x->wall;
 }
 
@@ -286,12 +313,12 @@ static void on_opinion(struct script *s, const struct event *e) {
 static void on_timer(struct script *s, uint32_t id) {
     s->rings = s->mono == s->rang ? s->rings + 1 : 0;
     s->rang = s->mono;
-    if (id >= s->timer_count) return;
+    if (id >= timers_of(s)->count) return;
     if (s->rings < SCRIPT_EFFECTS_MAX)
-        s->class->timer(s->class->context, s->own, s, s->timers[id]);
+        s->class->timer(s->class->context, s->own, s, timers_of(s)->names[id]);
     else
         raise_made(s, mem_format("timers rang %d times at one moment; is '%s' set to 0 whenever it rings?",
-                                 SCRIPT_EFFECTS_MAX, s->timers[id]));
+                                 SCRIPT_EFFECTS_MAX, timers_of(s)->names[id]));
 }
 
 static void script_step(void *state, const struct event *e, struct outbox *out) {
@@ -338,6 +365,11 @@ static void script_inspect(const void *state, inspect_fn *field, void *context) 
     struct buffer text = {0};
     if (s->own) s->class->describe(s->class->context, s->own, &text);
     field(context, "state", buffer_text(&text));
+    for (uint32_t id = 0; id < s->timers.count; id++) { /* a plan names a timer by its number */
+        buffer_clear(&text);
+        buffer_printf(&text, SCRIPT_TIMER_FIELD "%u", id);
+        field(context, buffer_text(&text), s->timers.names[id]);
+    }
     buffer_free(&text);
 }
 

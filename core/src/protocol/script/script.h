@@ -13,7 +13,7 @@
  *  3. `stored` is what the last persist gave, in this incarnation or before; every persist replaces the one before. */
 #pragma once
 
-#include "protocol/protocol.h"
+#include "protocol/untimed.h"
 
 #define SCRIPT_FORM 1                   /* of messages: the bytes of the script's own language */
 #define SCRIPT_TIMERS_MAX 64            /* names that a node may ever use */
@@ -21,6 +21,7 @@
 #define SCRIPT_EFFECTS_MAX 10000        /* of one step */
 #define SCRIPT_BYTES_MAX (4u << 20)     /* sent, persisted and answered in one step */
 #define SCRIPT_MESSAGE_MAX (512u << 10) /* of one message, record or answer */
+#define SCRIPT_TIMER_FIELD "timer_"     /* and its number: the field of `inspect` with a timer's name */
 
 struct script;
 
@@ -45,6 +46,23 @@ struct script_class {
 /* The protocol that runs a class: copy it, set name, summary, judged_by, and user with a struct script_class. */
 extern const struct protocol protocol_script;
 
+struct timer_names {
+    char (*names)[SCRIPT_TIMER_NAME_MAX]; /* id is the place */
+    uint32_t count;
+};
+
+/* What a search (explore/lives.h) sets before a step, and learns from it. */
+struct script_search {
+    struct timer_names timers; /* of all nodes */
+    struct draws draws;
+    uint32_t sample; /* decides draws with too many outcomes to try. 0 and 1: they begin with the least, the greatest */
+    uint32_t wide;   /* how many of these the step made */
+    bool clock;      /* it read a clock */
+};
+/* From now on that search decides the node's draws, and the ids of its timers. It outlives the node. */
+void script_searched(void *state, struct script_search *search);
+uint64_t script_own(const void *state); /* the user's node */
+
 /* ---- for callbacks, on the node whose step is under way ---- */
 
 /* The node's code failed, or asked for the impossible: it crashes here. The first reason stands. */
@@ -66,5 +84,6 @@ struct asker script_asker(const struct script *x);
 struct bytes script_command(const struct script *x);
 void script_reject(struct script *x); /* the message under way is none */
 uint64_t script_random(struct script *x);
+uint64_t script_below(struct script *x, uint64_t count); /* of one draw; count 0: 2^64 */
 int64_t script_mono(const struct script *x);
 int64_t script_wall(const struct script *x);

@@ -1,0 +1,92 @@
+/* What the nodes of a user's own protocol do, by the user's code. Its objects are never copied: a node is rebuilt by giving a new one
+ * the same inputs again. Such a list of inputs is a life.
+ *
+ *   state (as the class saves it) + input --lives_step--> one trial for each outcome of the draws: effects + state
+ *
+ * The search relies on one thing: lives that end in the same state go on alike. Code can break that in many ways, so it is tested.
+ *
+ * Invariants
+ *  1. Each trial ran at least twice, and came out alike. So does every step of a life, whenever it is rebuilt.
+ *  2. A state keeps one life for each way in which the class describes it (the order of a dict), up to ORDERS_MAX. Each trial of the
+ *     state came out alike after each of them.
+ *  3. No step read a clock. A draw with too many outcomes to try changed the delays of timers and nothing else, in SAMPLES runs.
+ *  4. If one of these fails, `refused` says why, and no more code of the user runs. */
+#pragma once
+
+#include "base/lookup.h"
+#include "explore/nodes.h"
+#include "protocol/script/script.h"
+
+#define ORDERS_MAX 8
+
+struct span { /* in lives.bytes */
+    uint32_t at, size;
+};
+
+struct own_state {
+    struct span saved; /* before the start: what is stored */
+    uint32_t lives[ORDERS_MAX], life_count;
+    uint32_t last_trial; /* its number + 1; 0: it has none */
+    void *shown;         /* a node in this state, which takes no more steps; NULL: none was needed */
+    uint16_t node;
+    enum own_phase { OWN_NEW, OWN_STORED, OWN_RUNS, OWN_RAISED } phase; /* raised: `saved` is the error */
+};
+
+struct life {
+    uint32_t state, length;
+    uint32_t before, trial; /* the life that it continues, and how; length 0: none */
+    uint64_t order;         /* a hash of its description */
+};
+
+struct own_input {
+    uint32_t kind;    /* enum event_kind */
+    uint32_t what;    /* how it starts, the sender, the timer or the ticket */
+    struct span data; /* of a message or a proposal */
+};
+
+struct trial {
+    struct own_input input;
+    uint32_t from, to;             /* states */
+    uint32_t earlier;              /* like own_state.last_trial */
+    uint32_t draw;                 /* struct draws: `wanted` */
+    uint32_t effect, effect_count; /* in lives.done */
+    uint64_t effects;              /* their hash, without the delays of timers and the order of sends */
+    /* Of the first trial of an input: how many trials the input has, and a number above the `draw` of each. 1: all come to the same. */
+    uint32_t count, outcomes;
+};
+
+struct lives {
+    const struct protocol *protocol;
+    uint16_t members[EXPLORE_NODES_MAX], member_count;
+    struct own_state *states;
+    struct life *lives;
+    struct trial *trials;
+    struct check {
+        uint32_t life, trial;
+    } * checks; /* what invariant 2 still asks for */
+    size_t state_count, state_capacity, life_count, life_capacity, trial_count, trial_capacity, check_count,
+        check_capacity;
+    struct lookup states_by, trials_by;
+    struct {
+        void *node;
+        uint32_t life;
+    } kept[EXPLORE_NODES_MAX]; /* the last node of each id, for a next step of the same life */
+    struct script_search search;
+    struct outbox out, done;
+    struct buffer bytes, scratch;
+    bool ordered; /* a node's description is part of its state */
+    bool unseen;  /* invariant 2 is what has failed */
+    struct error refused;
+};
+
+void lives_free(struct lives *l);
+/* The state of a node that has not started. stored NULL: its disk is empty. */
+uint32_t lives_begin(struct lives *l, uint16_t node, const struct bytes *stored);
+/* The number of the first trial of that event in that state. Not valid if l->refused is set afterwards. */
+uint32_t lives_step(struct lives *l, uint32_t state, const struct event *event);
+/* The user's number of a node in that state; 0: l->refused is set. */
+uint64_t lives_node(struct lives *l, uint32_t state);
+
+static inline struct bytes lives_bytes(const struct lives *l, struct span s) {
+    return bytes_of(s.size ? l->bytes.data + s.at : NULL, s.size);
+}

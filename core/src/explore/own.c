@@ -1,0 +1,363 @@
+/* See own.h. */
+#include "explore/own.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/unicode.h"
+#include "explore/lives.h"
+#include "protocol/script/plain.h"
+
+#define JUDGED_MAX (1u << 17) /* clusters whose invariants are remembered to hold */
+#define NO_EXCEPTION SIZE_MAX
+#define SHOWN_MAX 400 /* characters of a node's state */
+
+struct cluster_states {
+    uint32_t of[EXPLORE_NODES_MAX]; /* by id - 1: the number of the state + 1; 0: it is down, or Byzantine */
+};
+
+struct own {
+    struct protocol protocol;
+    struct protocol_user user;
+    struct lives lives;
+    const struct explore_caller *caller;
+    const json_t *invariants; /* their names */
+    struct cluster_states *judged, last;
+    bool eventually;
+    size_t violated;   /* which invariant, or NO_EXCEPTION */
+    struct buffer why; /* empty: nothing is violated */
+};
+
+/* ---- the protocol that stands in ---- */
+
+struct stand_in {
+    struct own *own;
+    struct draws *draws;
+    uint32_t state;
+    uint32_t open; /* with `eventually`; bit i: the proposal with ticket i has no answer yet */
+};
+
+static void *own_create(const struct protocol_config *c) {
+    struct own *o = (struct own *)(uintptr_t)c->context;
+    return mem_copy(&(struct stand_in){o, c->draws, lives_begin(&o->lives, c->node, NULL), 0}, sizeof(struct stand_in));
+}
+
+static void *own_clone(const void *state) {
+    return mem_copy(state, sizeof(struct stand_in));
+}
+
+static void own_save(const void *state, struct buffer *out) {
+    const struct stand_in *s = state;
+    buffer_append(out, &s->state, sizeof s->state);
+    buffer_append(out, &s->open, sizeof s->open);
+}
+
+/* The search takes an error for a refused proposal, after which nothing has happened. So it hears of none where something has. */
+static void hand_over(const struct lives *l, const struct trial *t, struct outbox *out) {
+    for (uint32_t i = 0; i < t->effect_count; i++) {
+        struct effect e = l->done.effects[t->effect + i];
+        if (e.kind == FX_RAISE || (e.kind == FX_REPLY && (t->effect_count > 1 || t->to != t->from))) continue;
+        struct effect *copy = outbox_add(out, e.kind);
+        *copy = e;
+        copy->offset = (uint32_t)out->arena.size;
+        buffer_append(&out->arena, l->bytes.data + e.offset, e.size);
+    }
+}
+
+/* All draws of a step are one draw for the search, and no draw if their outcomes come to the same. */
+static const struct trial *draw(struct stand_in *s, const struct trial *t) {
+    struct lives *l = &s->own->lives;
+    if (t->outcomes == 1) return t;
+    bool first = t->input.kind == EVENT_START && t->input.what == QRT_START_FORMAT;
+    uint64_t outcome = first ? 0 : draws_below(s->draws, NULL, t->outcomes);
+    if (first || s->draws->missed)
+        error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: n%u %s", l->protocol->name,
+                  l->states[t->from].node,
+                  first ? "draws a random number when it first starts, but a search has one first state; draw it when "
+                          "the first message, proposal or timeout comes"
+                        : "draws in a step and in the restart after it, with more than 256 combinations; draw fewer");
+    for (uint32_t i = 0; i < t->count; i++)
+        if (t[i].draw == outcome) return &t[i];
+    return t; /* after its first draw, the step drew less than another outcome does */
+}
+
+/* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does not. */
+static void follow_answers(struct stand_in *s, const struct trial *t) {
+    struct lives *l = &s->own->lives;
+    struct bytes error = lives_bytes(l, l->states[t->to].saved);
+    if (t->input.kind == EVENT_PROPOSE) s->open |= 1u << t->input.what;
+    for (uint32_t i = 0; i < t->effect_count; i++) {
+        const struct effect *e = &l->done.effects[t->effect + i];
+        if (e->kind == FX_REPLY && e->a <= EXPLORE_PROPOSALS_MAX) s->open &= ~(1u << e->a);
+    }
+    if (l->states[t->to].phase == OWN_RAISED)
+        error_set(&l->refused, QRT_EUNSUPPORTED,
+                  "eventually cannot be checked for %s: a handler fails; search with timeouts instead of eventually to "
+                  "see the steps. n%u: %.*s",
+                  l->protocol->name, l->states[t->to].node, (int)error.size, (const char *)error.data);
+}
+
+static bool own_waits(const void *state) {
+    return ((const struct stand_in *)state)->open;
+}
+
+static void own_step(void *state, const struct event *e, struct outbox *out) {
+    struct stand_in *s = state;
+    struct lives *l = &s->own->lives;
+    if (e->kind == EVENT_RECORD) s->state = lives_begin(l, l->states[s->state].node, &e->as.record.data);
+    if (e->kind == EVENT_RECORD || e->kind == EVENT_STORED) return;
+    if (l->refused.status || l->states[s->state].phase == OWN_RAISED) return;
+    uint32_t first = lives_step(l, s->state, e);
+    if (l->refused.status) return;
+    const struct trial *t = draw(s, &l->trials[first]);
+    hand_over(l, t, out);
+    if (s->own->eventually) follow_answers(s, t);
+    s->state = t->to;
+}
+
+static void own_status(const void *state, struct protocol_status *status) {
+    (void)state;
+    *status = (struct protocol_status){0};
+}
+
+static void own_say_message(struct bytes frame, struct buffer *out) {
+    struct message m;
+    if (wire_decode_unsealed(frame, &m)) plain_say(m.as.script.data, out);
+}
+
+static const char *own_timer_name(const void *state, uint32_t timer) {
+    const struct stand_in *s = state;
+    return s->own->lives.search.timers.names[timer];
+}
+
+static const struct protocol_untimed untimed = {.save = own_save,
+                                                .timers = UINT32_MAX,
+                                                .options = "",
+                                                .timer_name = own_timer_name,
+                                                .draws = true,
+                                                .say_message = own_say_message,
+                                                .waits = own_waits};
+
+/* ---- what cannot be searched ---- */
+
+static qrt_status refuse(const struct wanted *w, const char *why) {
+    return error_set(w->e, QRT_EUNSUPPORTED, "%s cannot be explored: %s", w->protocol->name, why);
+}
+
+/* A search must know when two runs are the same to the checkers. Of the checker of consensus it does by itself. */
+static bool can_judge(const struct wanted *w) {
+    const char *names = w->protocol->judged_by;
+    struct buffer saved = {0};
+    struct checkers *c = checkers_new(
+        &(struct check_config){.members = w->members, .member_count = (uint16_t)w->nodes, .judged_by = names});
+    bool can = checkers_save(c, &saved) || !strcmp(names, "consensus");
+    checkers_free(c);
+    buffer_free(&saved);
+    return can;
+}
+
+static qrt_status check_class(const struct wanted *w) {
+    const struct protocol *p = w->own->lives.protocol;
+    const struct script_class *class = protocol_class(p);
+    if (protocol_operations(p))
+        return refuse(w,
+                      "it is a register, whose linearizability is judged by the history of its clients, and a search "
+                      "has no clients; run a campaign of it");
+    if (class->opinion)
+        return refuse(w, "it has on_opinion, but a search has no clocks, and so no failure detector; suspect a peer "
+                         "when a timer rings, or run a campaign of it");
+    if (!p->model->tolerates_duplicates || !p->model->tolerates_reorder)
+        return refuse(w, "its fault_model rules out duplicated or reordered messages, but in a search any message may "
+                         "arrive late, and again; take that out of the fault_model to see what happens then");
+    if (w->bounds.crashes && !p->model->crash_recovers)
+        return refuse(w,
+                      "its fault_model says that a crashed node stays down, but in a search it restarts; set crashes "
+                      "to 0, which still tries every run in which nodes fall silent");
+    if (w->eventually && json_array_size(w->own->invariants))
+        return error_set(w->e, QRT_EOPTION,
+                         "eventually checks progress instead of safety; judge invariants in a search of their own");
+    if (w->eventually && !w->bounds.proposals)
+        return error_set(w->e, QRT_EINVAL,
+                         "eventually needs a list of proposals: it checks that %s answers each of them", p->name);
+    if (node_list_last(protocol_byzantine(p)) > w->nodes)
+        return error_set(w->e, QRT_ERANGE, "byzantine names n%u, but there are only %u nodes",
+                         node_list_last(protocol_byzantine(p)), (unsigned)w->nodes);
+    if (can_judge(w)) return QRT_OK;
+    return error_set(
+        w->e, QRT_EUNSUPPORTED,
+        "%s cannot be explored: a search cannot judge by '%s'; judged_by may be consensus alone, or any of "
+        "atomic-commit, election, leaders and replicated-log, or \"\" with invariants of your own",
+        p->name, p->judged_by);
+}
+
+/* Starts each node, and gives it the first proposal. */
+static qrt_status check_beginning(const struct wanted *w) {
+    struct lives *l = &w->own->lives;
+    bool acts = false, deaf = true;
+    for (uint16_t node = 1; node <= w->nodes && !l->refused.status; node++) {
+        struct event e = {.kind = EVENT_START, .as.start.how = QRT_START_FORMAT};
+        uint32_t first = lives_step(l, lives_begin(l, node, NULL), &e);
+        if (l->refused.status) break;
+        const struct trial *t = &l->trials[first];
+        if (l->states[t->to].phase == OWN_RAISED) return QRT_OK;
+        for (uint32_t i = 0; i < t->effect_count; i++) {
+            uint8_t kind = l->done.effects[t->effect + i].kind;
+            acts = acts || kind == FX_SEND || (kind == FX_TIMER && w->bounds.timeouts);
+        }
+        if (!w->bounds.proposals) continue;
+        e = (struct event){.kind = EVENT_PROPOSE, .as.propose = {.token = 1, .data = w->proposals[0]}};
+        first = lives_step(l, t->to, &e);
+        if (l->refused.status) break;
+        const struct effect *answer = l->trials[first].effect_count ? &l->done.effects[l->trials[first].effect] : NULL;
+        deaf = deaf && answer && answer->kind == FX_REPLY && (int64_t)answer->b == QRT_EUNSUPPORTED;
+    }
+    if (l->refused.status) return (*w->e = l->refused).status;
+    if (w->bounds.proposals && deaf) return refuse(w, "it has no on_propose; leave the proposals out");
+    if (w->bounds.proposals || acts) return QRT_OK;
+    return error_set(w->e, QRT_EINVAL,
+                     "nothing happens in %s: no node sends a message when it starts; give the exploration a list of "
+                     "proposals, such as [\"a\", \"b\"], or timeouts if its nodes set timers",
+                     w->protocol->name);
+}
+
+static qrt_status check_invariants(const struct wanted *w, const json_t *names) {
+    bool texts = json_is_array(names) || !names;
+    for (size_t i = 0; i < json_array_size(names); i++) texts = texts && json_is_string(json_array_get(names, i));
+    if (texts && (!json_array_size(names) || w->own->caller->judge)) return QRT_OK;
+    return error_set(w->e, QRT_ETYPE, "invariants are a list of names, which the watcher's `judge` judges");
+}
+
+qrt_status own_read(struct wanted *w) {
+    const struct explore_caller *caller = w->caller;
+    struct own *o = w->own = mem_zero(1, sizeof *o);
+    o->caller = caller;
+    o->lives.protocol = caller->own;
+    o->lives.ordered = w->ordered;
+    o->user = (struct protocol_user){.class = o, .byzantine = protocol_byzantine(caller->own)};
+    o->protocol = *caller->own;
+    o->protocol.create = own_create;
+    o->protocol.destroy = free;
+    o->protocol.clone = own_clone;
+    o->protocol.step = own_step;
+    o->protocol.status = own_status;
+    o->protocol.fingerprint = NULL;
+    o->protocol.inspect = NULL;
+    o->protocol.untimed = &untimed;
+    o->protocol.user = &o->user;
+    o->invariants = json_object_get(w->root, "invariants");
+    if (json_array_size(o->invariants)) o->judged = mem_zero(JUDGED_MAX, sizeof *o->judged);
+    w->protocol = &o->protocol;
+    return check_invariants(w, o->invariants);
+}
+
+qrt_status own_fits(struct wanted *w) {
+    struct lives *l = &w->own->lives;
+    w->own->eventually = w->eventually;
+    l->member_count = (uint16_t)w->nodes;
+    memcpy(l->members, w->members, sizeof l->members);
+    qrt_status s = check_class(w);
+    return s ? s : check_beginning(w);
+}
+
+void own_free(struct own *o) {
+    if (!o) return;
+    lives_free(&o->lives);
+    buffer_free(&o->why);
+    free(o->judged);
+    free(o);
+}
+
+const struct error *own_refused(const struct own *o) {
+    return &o->lives.refused;
+}
+
+bool own_needs_order(const struct own *o) {
+    return o->lives.unseen && !o->lives.ordered;
+}
+
+uint64_t own_memory(const struct own *o) {
+    const struct lives *l = &o->lives;
+    return l->bytes.capacity + l->state_capacity * sizeof *l->states + l->life_capacity * sizeof *l->lives +
+           l->trial_capacity * sizeof *l->trials + l->done.capacity * sizeof *l->done.effects +
+           (l->states_by.size + l->trials_by.size) * sizeof *l->trials_by.slots;
+}
+
+/* ---- properties ---- */
+
+static bool breaks_invariant(struct own *o) {
+    uint64_t nodes[EXPLORE_NODES_MAX] = {0};
+    struct cluster_states *known = &o->judged[hash_bytes(&o->last, sizeof o->last, 0) % JUDGED_MAX];
+    if (!memcmp(known, &o->last, sizeof o->last)) return false;
+    for (size_t i = 0; i < o->lives.member_count; i++)
+        if (o->last.of[i]) nodes[i] = lives_node(&o->lives, o->last.of[i] - 1);
+    for (size_t i = 0; i < json_array_size(o->invariants) && !o->lives.refused.status; i++) {
+        o->caller->judge(o->caller->context, (uint32_t)i, nodes, o->lives.member_count, &o->why);
+        o->violated = i;
+        if (o->why.size) return true;
+    }
+    *known = o->last;
+    return false;
+}
+
+bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) {
+    struct lives *l = &o->lives;
+    o->last = (struct cluster_states){0};
+    for (uint16_t i = 0; i < l->member_count; i++) {
+        uint32_t state = ((const struct stand_in *)n->places[places[i]].live)->state;
+        if (l->states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, i + 1u)) o->last.of[i] = state + 1;
+        if (l->states[state].phase != OWN_RAISED) continue;
+        struct bytes error = lives_bytes(l, l->states[state].saved);
+        buffer_printf(&o->why, "n%u: %.*s", i + 1u, (int)error.size, (const char *)error.data);
+        o->why.size = strcspn(buffer_text(&o->why), "\n");
+        o->violated = NO_EXCEPTION;
+        return true;
+    }
+    return l->refused.status || (o->judged && breaks_invariant(o));
+}
+
+static void add_verdict(const struct own *o, size_t property, bool complete, json_t *verdicts, struct buffer *text) {
+    const char *name =
+        property == NO_EXCEPTION ? "no-exception" : json_string_value(json_array_get(o->invariants, property));
+    bool violated = o->why.size && o->violated == property;
+    if (violated || !json_object_get(verdicts, name))
+        json_object_set_new(verdicts, name, json_string(violated ? "violated" : complete ? "ok" : "unknown"));
+    if (!violated) return;
+    buffer_printf(text, "%s%s is violated: ", text->size ? "; " : "", name);
+    unicode_show_lines(text, bytes_of(o->why.data, o->why.size));
+}
+
+void own_properties(const struct own *o, bool complete, json_t *verdicts, struct buffer *violated) {
+    add_verdict(o, NO_EXCEPTION, complete, verdicts, violated);
+    for (size_t i = 0; i < json_array_size(o->invariants); i++) add_verdict(o, i, complete, verdicts, violated);
+}
+
+void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text) {
+    const struct outbox *done = &o->lives.done;
+    const char *name, *before = "\nno node ever records an event for these properties to judge: ";
+    uint64_t kinds = 0;
+    json_t *verdict;
+    for (size_t i = 0; i < done->count; i++)
+        if (done->effects[i].kind == FX_NOTE) kinds |= UINT64_C(1) << done->effects[i].a;
+    json_object_foreach(verdicts, name, verdict) {
+        if (!checkers_acts(name) || checkers_acts(name) & kinds) continue;
+        buffer_printf(text, "%s%s", before, name);
+        before = ", ";
+    }
+}
+
+bool own_say(struct own *o, struct buffer *text) {
+    const struct script_class *class = protocol_class(o->lives.protocol);
+    struct buffer state = {0};
+    if (!o->why.size || o->violated == NO_EXCEPTION) return false;
+    buffer_printf(text, "\nthen the nodes have:");
+    for (uint16_t i = 0; i < o->lives.member_count; i++) {
+        if (!o->last.of[i]) continue;
+        buffer_clear(&state);
+        class->describe(class->context, lives_node(&o->lives, o->last.of[i] - 1), &state);
+        buffer_printf(text, "\n  n%u: ", i + 1u);
+        if (unicode_show(text, bytes_of(state.data, state.size), SHOWN_MAX, 0) < state.size) buffer_printf(text, "...");
+    }
+    buffer_free(&state);
+    return true;
+}

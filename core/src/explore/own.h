@@ -1,0 +1,25 @@
+/* A user's own protocol in a search. It stands in as a protocol with an untimed mode, whose state is the number of a state of lives.h.
+ * The properties that no checker has are judged here too: no-exception, and the user's invariants over the states of all nodes. */
+#pragma once
+
+#include "explore/wanted.h"
+
+/* Makes w->own of the caller's protocol, and lets it stand in as w->protocol. */
+qrt_status own_read(struct wanted *w);
+/* Once the bounds are read: whether the protocol can be searched within them. */
+qrt_status own_fits(struct wanted *w);
+void own_free(struct own *o); /* NULL is allowed */
+
+/* Why the search must end without an answer; status QRT_OK: it need not. */
+const struct error *own_refused(const struct own *o);
+/* Whether the reason is only that the order of a dict matters. A search with wanted.ordered tells such states apart. */
+bool own_needs_order(const struct own *o);
+uint64_t own_memory(const struct own *o); /* bytes, roughly */
+/* See search.violates. */
+bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places);
+/* Adds the verdicts of the properties that are judged here, and the words of a violated one. */
+void own_properties(const struct own *o, bool complete, json_t *verdicts, struct buffer *violated);
+/* Appends a warning if one of those properties had nothing to judge in any run. */
+void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text);
+/* Appends the states of the nodes that violate an invariant; false: none is violated. */
+bool own_say(struct own *o, struct buffer *text);

@@ -1,0 +1,157 @@
+--- The search through every order of events. Of a protocol of your own, C rebuilds nodes and tests that they are
+--- deterministic; what needs Lua is here: the form of a node, the variables that nodes share, and invariants.
+local arguments = require "quorate.arguments"
+local core = require "quorate.core"
+local node = require "quorate.node"
+local owncode = require "quorate.owncode"
+local ownruns = require "quorate.ownruns"
+local results = require "quorate.results"
+
+local LOOKS <const> = 100 -- steps after each of which the shared variables are compared; they are at the end, too
+
+--- Any value as text. how.known: what counts by its identity. how.as_it_is: for people, in the order of `pairs`;
+--- otherwise sorted. how.hidden is set where the value hides its state. seen: numbers what was met; nil: a key.
+local function form(value, how, seen)
+   local kind, parts = type(value), {}
+   if kind == "number" or kind == "boolean" or kind == "nil" or kind == "string" then
+      return core.format(math.type(value) == "float" and "%#.17g" or "%q", value)
+   elseif how.known[value] or not seen or kind == "thread" or kind == "userdata" then
+      how.hidden = not how.known[value] and kind .. (seen and "" or " as a key") or how.hidden
+      return string.format("<%s %p>", kind, value)
+   elseif seen[value] then
+      return "<" .. kind .. " " .. seen[value] .. ">"
+   end
+   seen[1] = seen[1] + 1
+   seen[value] = seen[1]
+   if kind == "function" then
+      local info = debug.getinfo(value, "Su")
+      parts[1] = info.what == "C" and tostring(value) or core.hash(string.dump(value))
+      for i = 1, info.nups do
+         parts[i + 1] = form(select(2, debug.getupvalue(value, i)), how, seen)
+      end
+      return "function(" .. table.concat(parts, ", ") .. ")"
+   end
+   local held = {}
+   for key, one in next, value do
+      local name = form(key, how)
+      parts[#parts + 1], held[name] = name, one
+   end
+   if not how.as_it_is then
+      table.sort(parts)
+   end
+   for i, name in ipairs(parts) do
+      parts[i] = "[" .. name .. "] = " .. form(held[name], how, seen)
+   end
+   local meta = not how.as_it_is and debug.getmetatable(value)
+   return "{" .. table.concat(parts, ", ") .. "}" .. (meta and form(meta, how, seen) or "")
+end
+
+--- The forms of the globals, of the protocols' fields and of the upvalues of their functions, by name.
+local function shared(classes, known)
+   local forms = {}
+   local function add(name, value)
+      forms[name] = (forms[name] or "") .. form(value, { known = known }, { 0 })
+   end
+   for name, value in pairs(_G) do
+      add("the global " .. tostring(name), value)
+   end
+   for _, class in ipairs(classes) do
+      add("the protocol's metatable", getmetatable(class))
+      for name, value in pairs(class) do
+         for i = 1, type(value) == "function" and debug.getinfo(value, "u").nups or 0 do
+            local upvalue, held = debug.getupvalue(value, i)
+            add("the variable " .. upvalue .. " of " .. tostring(name), held)
+         end
+         add("the field " .. tostring(name), type(value) == "function" or value)
+      end
+   end
+   return forms
+end
+
+--- The driver of a protocol, fit for a search. Its `look` raises an error if a shared variable has changed.
+local function searched(class)
+   local driver, classes, known, steps = node.driver(class), { class }, { [core.Node] = true }, 0
+   for _, liar in pairs(class.byzantine or {}) do
+      classes[#classes + 1] = liar
+   end
+   for _, all in ipairs { classes, package.loaded } do
+      for _, one in pairs(all) do
+         known[one] = true
+      end
+   end
+   local first = shared(classes, known)
+   function driver.look()
+      local now = shared(classes, known)
+      local names = arguments.names(now)
+      for name in pairs(first) do
+         names[#names + 1] = not now[name] and name or nil
+      end
+      for _, name in ipairs(names) do
+         if now[name] ~= first[name] then
+            error("a handler changes " .. name .. ", which all nodes share and a search cannot undo; "
+               .. "keep what a node knows in the node itself", 0)
+         end
+      end
+   end
+   function driver.save(number)
+      local how = { known = known }
+      local text = form(driver[number], how, { 0 })
+      steps = steps + 1
+      if how.hidden then
+         error(("n%d holds a %s, whose state cannot be compared; keep data there"):format(driver[number].id,
+            how.hidden), 0)
+      elseif steps < LOOKS then
+         driver.look()
+      end
+      return text
+   end
+   function driver.describe(number)
+      return form(driver[number], { known = known, as_it_is = true }, { 0 })
+   end
+   return driver
+end
+
+--- If `progress(distinct, depth)` returns false, the search ends early.
+return function(given, progress)
+   arguments.is(given, "table", "explore takes its arguments by name, { protocol = \"paxos\" }, not a")
+   arguments.is(progress, "function nil", "explore's progress is a function, not a")
+   local spec, watcher, told, answer, driver = arguments.copy(given), {}, true, nil, nil
+   local class, names = node.mixed(spec.protocol, spec.byzantine), ownruns.names(given.invariants)
+   if type(class) == "table" then
+      driver, spec.protocol, spec.byzantine = searched(class), nil, nil
+      spec.code = owncode.code(given.protocol, {}, {}, given.byzantine)
+      spec.invariants = names[1] and {}
+      for i, name in ipairs(names) do
+         spec.invariants[i] = name:gsub("_", "-")
+      end
+   elseif spec.invariants then
+      spec.invariants = true -- the core says why not
+   end
+   spec.properties = spec.properties and true
+   function watcher.progress(...)
+      if progress then
+         told, answer = pcall(progress, ...)
+      end
+      return told and answer ~= false and 1 or 0
+   end
+   function watcher.judge(invariant, numbers)
+      local nodes = {}
+      for id, number in ipairs(numbers) do
+         nodes[id] = driver[number]
+      end
+      return ownruns.judge(given.invariants[names[invariant + 1]], nodes)
+   end
+   local report, message, name = core.explore_script(driver, spec, watcher)
+   if not told then
+      error(answer, 0)
+   elseif report and driver then
+      local same, why = pcall(driver.look)
+      arguments.need(same, "%s cannot be explored: %s", driver.name, why)
+      for _, traceback in ipairs(driver.tracebacks) do
+         if not report.traceback and report.text:find(traceback:match "[^\n]*":sub(1, 200), 1, true) then
+            report.traceback, report.text = traceback, report.text .. "\n" .. traceback
+         end
+      end
+   end
+   return results.as("text", report, message, name)
+end

@@ -1,0 +1,115 @@
+"""Any object as text, so that a search can compare the states of nodes.
+
+Objects have the same form if they have the same types and contents, and share the same parts: changing a list
+that two attributes refer to changes both.
+"""
+
+from __future__ import annotations
+
+import enum
+import logging
+from collections import OrderedDict, defaultdict, deque
+from collections.abc import Iterable
+from types import CellType, FunctionType, MemberDescriptorType, MethodType, ModuleType
+from typing import Any
+
+from quorate.randomness import NodeRandom
+
+_SCALARS = {type(None), bool, int, float, complex, str, bytes, range}
+_HEAP_TYPE = 1 << 9  # a flag of types: a class statement may have made it
+_NAMED = (type, ModuleType, enum.Enum, logging.Logger, NodeRandom)  # whose insides are no node's state
+
+
+def attributes(value: object) -> dict[str, Any]:
+    """Those in its dict, and those in slots."""
+    found = dict(getattr(value, "__dict__", {}))
+    for kind in type(value).__mro__:
+        for name, slot in vars(kind).items() if "__slots__" in vars(kind) else ():
+            if isinstance(slot, MemberDescriptorType) and hasattr(value, name):
+                found[name] = slot.__get__(value)
+    return found
+
+
+class Form:
+    """Writes one object. `as_it_is`: for people, with dicts and sets in their own order; else sorted.
+    `known`: objects that are only referred to. Raises TypeError for what hides its state, like a generator.
+    """
+
+    def __init__(self, known: Iterable[object] = (), as_it_is: bool = False) -> None:
+        self._as_it_is = as_it_is
+        self._seen = {id(one): (number, one) for number, one in enumerate(known)}  # kept, so ids stay theirs
+
+    def of(self, value: Any) -> str:
+        """Its form."""
+        kind = type(value)
+        if kind in _SCALARS:
+            return repr(value)
+        if kind is tuple:
+            return f"({self._all(value)},)"
+        if id(value) in self._seen:
+            return f"<object {self._seen[id(value)][0]}>"
+        if kind is frozenset:
+            return f"frozenset({self._all(self._sorted(value))})"
+        if kind not in (list, dict, set) and isinstance(value, _NAMED):
+            return "self.random" if kind is NodeRandom else repr(value)
+        self._seen[id(value)] = len(self._seen), value
+        if kind is list:
+            text = f"[{self._all(value)}]"
+        elif kind is dict:
+            text = "{" + ", ".join([f"{self.of(k)}: {self.of(value[k])}" for k in self._sorted(value)]) + "}"
+        elif kind is set:
+            text = "{" + self._all(self._sorted(value)) + "}" if value else "set()"
+        else:
+            text = f"{kind.__qualname__}({self._all(_parts(value))})"
+        if self._as_it_is:  # people read a shared part twice; only a cycle is cut
+            del self._seen[id(value)]
+        return text
+
+    def _all(self, values: Iterable[Any]) -> str:
+        return ", ".join([repr(one) if type(one) in _SCALARS else self.of(one) for one in values])
+
+    def _sorted(self, values: Iterable[Any]) -> Iterable[Any]:
+        return values if self._as_it_is else sorted(values, key=self._alone)
+
+    def _alone(self, value: Any) -> str:
+        """Its form, whatever is written next to it."""
+        return (
+            repr(value) if type(value) in _SCALARS else Form(one for _, one in self._seen.values()).of(value)
+        )
+
+
+def _parts(value: Any) -> list[Any]:
+    """All that an object holds."""
+    parts: list[Any]
+    if isinstance(value, FunctionType):
+        place = f"{value.__module__}.{value.__qualname__}:{id(value.__code__)}"
+        parts = [place, value.__defaults__, value.__kwdefaults__, *(value.__closure__ or ())]
+    elif isinstance(value, CellType):
+        parts = [] if value == CellType() else [value.cell_contents]
+    elif isinstance(value, MethodType):
+        return [value.__func__, value.__self__]
+    elif isinstance(value, OrderedDict):
+        parts = list(value.items())
+    elif isinstance(value, dict):
+        parts = [dict(value), *([value.default_factory] if isinstance(value, defaultdict) else ())]
+    elif isinstance(value, set | frozenset):
+        parts = [set(value)]
+    elif isinstance(value, list | tuple | deque):
+        parts = [list(value), *([value.maxlen] if isinstance(value, deque) else ())]
+    elif type(value).__new__ is object.__new__ and type(value).__flags__ & _HEAP_TYPE:
+        parts = []
+    else:
+        parts = _pickled(value)
+    named = attributes(value)
+    return [*parts, named] if named else parts
+
+
+def _pickled(value: Any) -> list[Any]:
+    """What pickle would write of an object that C has made."""
+    try:
+        reduced = value.__reduce_ex__(4)
+    except TypeError:
+        raise TypeError(f"a {type(value).__name__}, whose state cannot be compared") from None
+    if isinstance(reduced, str):
+        return [reduced]
+    return [*reduced[:3], *(list(items or ()) for items in reduced[3:5])]

@@ -1,0 +1,91 @@
+-- Every order of events of a protocol of one's own: what is found, and what is refused instead of being missed.
+local q = require "quorate"
+
+local RIVALS = { "a", "b" }
+
+local function has(text, part)
+   assert(tostring(text):find(part, 1, true), tostring(text))
+end
+
+--- Each node votes once, and a value with a majority is decided. keeps: whether it persists its vote.
+local function voting(keeps)
+   local Vote = { name = "Vote" }
+   function Vote:on_start()
+      self.vote, self.seen, self.me = self.stored, {}, self -- fields beside `state`, and a cycle
+      self.seen[self.id] = self.vote
+   end
+   function Vote:on_propose(value)
+      self:on_message(self.id, self.vote or value)
+   end
+   function Vote:on_message(sender, value)
+      if not self.vote then
+         self.vote, self.seen[self.id] = value, value
+         self:persist(keeps and value)
+         self:send_all(value)
+      end
+      self.seen[sender] = value
+      local count = 0
+      for _, seen in pairs(self.seen) do
+         count = count + (seen == value and 1 or 0)
+      end
+      if count >= 2 and not self.done then
+         self.done = true
+         self:decide(1, value)
+      end
+   end
+   return Vote
+end
+
+local whole = assert(q.explore { protocol = voting(true), proposals = RIVALS, crashes = 1 })
+assert(whole.complete and whole.properties.agreement == "ok" and whole.distinct > 1000)
+
+local Forgetful = voting(false)
+local broken = assert(q.explore { protocol = Forgetful, proposals = RIVALS, crashes = 1 })
+assert(broken.properties.agreement == "violated" and broken.confirmed)
+local again <close> = assert(q.replay(broken.violations[1].run, { protocol = Forgetful }))
+has(again:check(), "agreement")
+
+local function proposes(handler)
+   return { judged_by = "", on_propose = handler, on_message = function() end }
+end
+
+local raised = assert(q.explore { proposals = { "a" }, protocol = proposes(function(self)
+   assert(self:random(6) ~= 5, "a five")
+end) })
+assert(raised.properties["no-exception"] == "violated" and #raised.steps == 1 and raised.confirmed)
+has(raised.traceback, "stack traceback")
+has(raised, "a five")
+
+local judged = assert(q.explore { protocol = voting(true), proposals = RIVALS, invariants = {
+   same_votes = function(nodes) return not (nodes[1].vote and nodes[2].vote) or nodes[1].vote == nodes[2].vote end,
+} })
+assert(judged.properties["same-votes"] == "violated" and #judged.steps == 2)
+has(judged, '["vote"] = "b"')
+
+local count = 0
+for says, handler in pairs {
+   ["changes the variable count of on_propose"] = function() count = count + 1 end,
+   ["changes the global LEAKED"] = function() rawset(_G, "LEAKED", true) end,
+   ["reads the clock"] = function(self) self.state = self:now() end,
+   ["acts differently when the same inputs come again"] = function(self) self.state = math.random() end,
+   ["too many outcomes"] = function(self) self.state = self:random() end,
+   ["n1 holds a thread"] = function(self) self.job = coroutine.create(print) end,
+   ["n1 holds a table as a key"] = function(self) self.state = { [{}] = true } end,
+} do
+   local done, why = pcall(q.explore, { protocol = proposes(handler), proposals = { "a" } })
+   assert(not done, says)
+   has(why, says)
+end
+
+for says, spec in pairs {
+   ["its safety rests on clocks"] = { protocol = "floodset", proposals = RIVALS },
+   ["a lease rests on clocks"] = { protocol = "raft", timeouts = 1, lease = "50ms" },
+   ["it has no untimed mode"] = { protocol = "versions", proposals = RIVALS },
+   ["it is about live clusters"] = { protocol = Forgetful, proposals = RIVALS, runtime = "live" },
+   ["nothing happens in Vote"] = { protocol = Forgetful },
+   ["pass invariants"] = { protocol = Forgetful, proposals = RIVALS, properties = { holds = print } },
+   ["are named functions"] = { protocol = Forgetful, proposals = RIVALS, invariants = { print } },
+} do
+   local done, made, why = pcall(q.explore, spec)
+   has(done and why or made, says)
+end
