@@ -7,8 +7,10 @@
 
 #include <cmocka.h>
 
+#include "base/hash.h"
 #include "base/text.h"
 #include "explore/eventually.h"
+#include "explore/forms.h"
 #include "explore/lasso.h"
 
 /* ---- graphs ---- */
@@ -315,6 +317,98 @@ static void test_duelling_proposers(void **state) {
     stall_of(TWO "'protocol': 'paxos', 'memory': 1048576", SEARCH_MEMORY);
 }
 
+static bool never(void *context, uint64_t distinct, uint32_t depth) {
+    (void)context, (void)distinct, (void)depth;
+    return false;
+}
+
+/* Without timers, a participant whose coordinator is down does nothing more. A search that its caller ends has no verdict. */
+static void test_a_run_that_ends(void **state) {
+    (void)state;
+    struct protocol silent = *protocol_find("2pc");
+    struct protocol_untimed untimed = *silent.untimed;
+    untimed.timers = 0;
+    silent.untimed = &untimed;
+    for (int ended = 0; ended < 2; ended++) {
+        struct search s;
+        struct wanted w;
+        struct stall stall = {0};
+        struct buffer words = {0};
+        begin(&s, &w, ONE "'protocol': '2pc', 'crashes': 1", &silent);
+        s.goes_on = ended ? never : NULL;
+        progress_run(&s, &stall);
+        assert_int_equal(s.end, ended ? SEARCH_INTERRUPTED : SEARCH_VIOLATED);
+        if (!ended) {
+            check_run(&s.system.nodes, &stall);
+            eventually_say_rest(&stall, &words);
+            assert_int_equal(stall.stem, stall.count);
+            assert_non_null(strstr(buffer_text(&words), "then the run ends"));
+        }
+        buffer_free(&words);
+        free(stall.path);
+        search_free(&s);
+        wanted_free(&w);
+    }
+}
+
+struct relative { /* a step of a node, in normal forms */
+    uint64_t before, after, base;
+};
+
+static struct relative relative_of(struct forms *f, const struct nodes *n, const struct reaction *r) {
+    struct input in = r->input;
+    bool message = in.kind == INPUT_MESSAGE || in.kind == INPUT_LOSS;
+    uint64_t base = forms_of(f, n, FORM_OF_PLACE, r->from, 0).lowest;
+    if (message && forms_of(f, n, FORM_OF_MESSAGE, in.what, 0).lowest < base)
+        base = forms_of(f, n, FORM_OF_MESSAGE, in.what, 0).lowest;
+    if (base == ROUND_NONE) base = 0;
+    uint64_t before[] = {forms_of(f, n, FORM_OF_PLACE, r->from, base).number, in.kind, in.crash, in.draw,
+                         message ? forms_of(f, n, FORM_OF_MESSAGE, in.what, base).number : in.what};
+    uint64_t after = hash_fold(forms_of(f, n, FORM_OF_PLACE, r->to, base).number, r->armed);
+    assert_true(forms_of(f, n, FORM_OF_PLACE, r->to, 0).lowest >= base);
+    for (uint32_t i = 0; i < r->sent_count; i++) {
+        struct form sent = forms_of(f, n, FORM_OF_MESSAGE, n->sent[r->sent + i], base);
+        assert_true(sent.lowest >= base);
+        after = hash_fold(after, sent.number);
+    }
+    return (struct relative){hash_bytes(before, sizeof before, 0), after, base};
+}
+
+static int by_before(const void *a, const void *b) {
+    uint64_t x = ((const struct relative *)a)->before, y = ((const struct relative *)b)->before;
+    return (x > y) - (x < y);
+}
+
+/* What a protocol promises of its normal form: steps that begin alike end alike, in whichever round, and no round falls. */
+static void test_steps_with_one_normal_form_act_alike(void **state) {
+    (void)state;
+    static const char *const specs[] = {TWO "'protocol': 'paxos', 'crashes': 1", TWO "'protocol': 'benor'"};
+    for (size_t k = 0; k < 2; k++) {
+        struct search s;
+        struct wanted w;
+        struct stall stall = {0};
+        struct forms forms = {0};
+        const struct nodes *n = &s.system.nodes;
+        size_t shifted = 0;
+        begin(&s, &w, specs[k], NULL);
+        progress_run(&s, &stall);
+        struct relative *all = mem_zero(n->reaction_count, sizeof *all);
+        for (size_t i = 0; i < n->reaction_count; i++) all[i] = relative_of(&forms, n, &n->reactions[i]);
+        qsort(all, n->reaction_count, sizeof *all, by_before);
+        for (size_t i = 1; i < n->reaction_count; i++) {
+            if (all[i].before != all[i - 1].before) continue;
+            assert_int_equal(all[i].after, all[i - 1].after);
+            shifted += all[i].base != all[i - 1].base;
+        }
+        assert_true(shifted > 100);
+        free(all);
+        free(stall.path);
+        forms_free(&forms);
+        search_free(&s);
+        wanted_free(&w);
+    }
+}
+
 /* ---- random draws ---- */
 
 /* The second draw has as many outcomes as the first one says: 1 + 2 + 3 combinations, each once. */
@@ -368,6 +462,8 @@ int main(void) {
         cmocka_unit_test(test_two_phase_commit_blocks),
         cmocka_unit_test(test_flp),
         cmocka_unit_test(test_duelling_proposers),
+        cmocka_unit_test(test_a_run_that_ends),
+        cmocka_unit_test(test_steps_with_one_normal_form_act_alike),
         cmocka_unit_test(test_every_combination_of_outcomes_is_drawn_once),
         cmocka_unit_test(test_safety_with_every_outcome_of_every_coin),
     };
