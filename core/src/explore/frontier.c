@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NUMBER_BYTES_MAX 5u
-
 static uint8_t *put_number(uint8_t *at, uint32_t number) {
     for (; number >= 0x80; number >>= 7) *at++ = (uint8_t)(number | 0x80);
     *at = (uint8_t)number;
@@ -23,7 +21,7 @@ static uint32_t read_number(const uint8_t **at) {
 
 /* The sign of a difference is its lowest bit. */
 void frontier_put(struct frontier *f, const uint32_t *state, size_t count) {
-    uint8_t *at = put_number(buffer_extend(&f->open, (count + 1) * NUMBER_BYTES_MAX), (uint32_t)count);
+    uint8_t *at = put_number(buffer_extend(&f->open, frontier_bytes_max(count)), (uint32_t)count);
     for (size_t i = 0; i < count; i++) {
         uint32_t difference = state[i] - (i ? state[i - 1] : 0);
         at = put_number(at, difference << 1 ^ (0u - (difference >> 31)));

@@ -24,6 +24,11 @@ struct frontier {
     uint64_t memory; /* bytes of the blocks */
 };
 
+/* What a state of that many words takes at most. */
+static inline size_t frontier_bytes_max(size_t count) {
+    return (count + 1) * 5;
+}
+
 void frontier_put(struct frontier *f, const uint32_t *state, size_t count);
 /* Makes a block of the states that are in none yet. */
 void frontier_close(struct frontier *f);

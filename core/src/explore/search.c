@@ -147,15 +147,16 @@ static uint64_t kept_with(const struct walk *w, uint64_t states) {
            symmetry_memory(&s->symmetry);
 }
 
-/* Ends the search if its budget does not allow that many more states. So the table never grows past the budget. */
-static void look(struct walk *w, size_t more) {
+/* Ends the search unless its budget has room for all successors of the block. So the table never grows past the budget. */
+static void look(struct walk *w, const struct share *h) {
     struct search *s = w->search;
     const struct bounds *b = &s->system.bounds;
-    uint64_t states = (uint64_t)s->seen.count + more;
+    uint64_t states = (uint64_t)s->seen.count + h->count, frontier = w->frontier.memory + w->frontier.open.size;
+    for (size_t i = 0; i < h->count; i++) frontier += frontier_bytes_max(h->successors[i].count);
     if (interrupt_seen() || (s->goes_on && !s->goes_on(s->context, s->count, s->depth))) s->end = SEARCH_INTERRUPTED;
     if (s->system.symmetry.broken && s->system.symmetry.count) s->end = SEARCH_INTERRUPTED; /* and begins again */
     if (b->time_ns && stopwatch_ns() - w->since > b->time_ns) s->end = SEARCH_TIME;
-    if (kept_with(w, states) + w->frontier.memory > b->memory || states > SEEN_MAX) s->end = SEARCH_MEMORY;
+    if (kept_with(w, states) + frontier > b->memory || states > SEEN_MAX) s->end = SEARCH_MEMORY;
 }
 
 static void enter_block(struct walk *w, struct share *h) {
@@ -163,7 +164,7 @@ static void enter_block(struct walk *w, struct share *h) {
     for (size_t i = 0; i < h->count; i++)
         if (!h->successors[i].known) seen_expect(&s->seen, h->successors[i].print);
     try_block(s, &s->system, h);
-    look(w, h->count);
+    look(w, h);
     for (uint32_t i = 0; i < h->block->count && s->end == SEARCH_COMPLETE; i++, w->entered++)
         for (uint32_t k = 0; k < h->states[i].count && s->end == SEARCH_COMPLETE; k++, s->steps++)
             enter(w, &h->words, &h->successors[h->states[i].first + k]);
