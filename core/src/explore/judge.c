@@ -12,6 +12,7 @@
 
 #include "base/hash.h"
 
+#define UNREAD UINT32_MAX /* in `numbers`: the checkers do not read this event */
 #define KINDS (KIND(STATE) | KIND(PROPOSE) | KIND(BALLOT) | KIND(START) | KIND(DECIDE))
 
 struct fingerprint fingerprint_of(const void *data, size_t size) {
@@ -31,6 +32,7 @@ void judges_init(struct judges *j, const struct check_config *config) {
 
 void judges_free(struct judges *j) {
     free(j->events);
+    free(j->numbers);
     free(j->lists);
     free(j->accounts);
     free(j->made);
@@ -41,7 +43,7 @@ void judges_free(struct judges *j) {
 }
 
 uint64_t judges_memory(const struct judges *j) {
-    return j->list_capacity * sizeof *j->lists + j->account_capacity * sizeof *j->accounts +
+    return (j->list_capacity + j->number_capacity) * sizeof(uint32_t) + j->account_capacity * sizeof *j->accounts +
            j->made_capacity * sizeof *j->made + (j->made_by.size + j->accounts_by.size) * sizeof *j->made_by.slots;
 }
 
@@ -139,22 +141,40 @@ static bool narrow(qrt_event *e) {
     return true;
 }
 
-uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *e) {
-    qrt_event narrowed = *e;
-    if (!j->saves && !narrow(&narrowed)) return account;
-    if (!j->saves) e = &narrowed;
-    uint64_t hash = hash_bytes(e, sizeof *e, account);
-    for (struct probe p = lookup_probe(&j->made_by, hash); lookup_next(&p);) {
-        const struct entry_made *made = &j->made[p.place];
-        if (made->from == account && !memcmp(&j->events[made->event], e, sizeof *e)) return made->to;
-    }
+static uint64_t entry_hash(uint32_t account, uint32_t event) {
+    return ((uint64_t)account << 32 | event) * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+}
+
+/* The account after that event; UINT32_MAX: it was never entered there. */
+static uint32_t made_of(const struct judges *j, uint32_t account, uint32_t event) {
+    for (struct probe p = lookup_probe(&j->made_by, entry_hash(account, event)); lookup_next(&p);)
+        if (j->made[p.place].from == account && j->made[p.place].event == event) return j->made[p.place].to;
+    return UINT32_MAX;
+}
+
+/* Runs the checkers, if need be. Not part of judges_enter, which so stays short. */
+static __attribute__((noinline)) uint32_t enter_anew(struct judges *j, uint32_t account, const qrt_event *all,
+                                                     size_t at) {
+    qrt_event told = all[at];
     if (j->frozen) {
         j->missed = true;
         return account;
     }
-    uint32_t event = event_of(j, e), to = account_of(j, account, event);
+    j->numbers = mem_reach(j->numbers, &j->number_count, &j->number_capacity, at + 1, sizeof *j->numbers);
+    j->numbers[at] = j->saves || narrow(&told) ? event_of(j, &told) + 1 : UNREAD;
+    if (j->numbers[at] == UNREAD) return account;
+    uint32_t event = j->numbers[at] - 1, to = made_of(j, account, event);
+    if (to != UINT32_MAX) return to;
+    to = account_of(j, account, event);
     j->made = mem_grow(j->made, &j->made_capacity, j->made_count + 1, sizeof *j->made);
-    lookup_add(&j->made_by, hash, j->made_count);
+    lookup_add(&j->made_by, entry_hash(account, event), j->made_count);
     j->made[j->made_count++] = (struct entry_made){account, event, to};
     return to;
+}
+
+uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *all, size_t at) {
+    uint32_t number = at < j->number_count ? j->numbers[at] : 0;
+    if (number == UNREAD) return account;
+    uint32_t to = number ? made_of(j, account, number - 1) : UINT32_MAX;
+    return to != UINT32_MAX ? to : enter_anew(j, account, all, at);
 }

@@ -28,6 +28,8 @@ struct entry_made {
 struct judges {
     struct check_config config;
     qrt_event *events;
+    uint32_t *numbers; /* of each of the caller's events: 1 + its number in `events`; 0: not known yet */
+    size_t number_count, number_capacity;
     uint32_t *lists;
     struct account *accounts;
     struct entry_made *made;
@@ -42,8 +44,8 @@ struct judges {
 /* Account 0 is that of no event. The config's arrays outlive it. */
 void judges_init(struct judges *j, const struct check_config *config);
 void judges_free(struct judges *j);
-/* The account after one more event. */
-uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *e);
+/* The account after one more event, all[at]. The caller's array may move and grow, but its events stay as they are. */
+uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *all, size_t at);
 /* Checkers that have seen that account's events, for checkers_free. */
 struct checkers *judges_checkers(const struct judges *j, uint32_t account);
 uint64_t judges_memory(const struct judges *j);

@@ -280,7 +280,7 @@ static uint64_t input_hash(struct input i) {
     return input_number(i) * UINT64_C(0x9e3779b97f4a7c15) >> 32;
 }
 
-/* Runs the protocol. Apart from nodes_step, which then saves no registers for it. */
+/* Runs the protocol. Not part of nodes_step, which so stays short. */
 static __attribute__((noinline)) const struct reaction *compute(struct nodes *n, uint32_t place, struct input input) {
     struct reaction *r = &n->now;
     if (n->frozen) {

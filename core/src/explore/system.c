@@ -165,7 +165,7 @@ static void forget(struct system *s, const struct action *a, bool gone, struct w
 
 uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r) {
     for (uint32_t i = 0; i < r->event_count && !s->nodes.eventually; i++)
-        account = judges_enter(&s->judges, account, &s->nodes.events[r->event + i]);
+        account = judges_enter(&s->judges, account, s->nodes.events, r->event + i);
     return account;
 }
 
@@ -232,7 +232,7 @@ void system_begin(struct system *s, struct words *first) {
     for (uint16_t i = 0; i < s->node_count && s->bounds.proposals; i++)
         if (!nodes_step(&s->nodes, i, (struct input){.kind = INPUT_PROPOSE})->refused)
             s->proposers[s->proposer_count++] = (uint16_t)(i + 1);
-    for (size_t i = 0; i < s->nodes.begun; i++) account = judges_enter(&s->judges, account, &s->nodes.events[i]);
+    for (size_t i = 0; i < s->nodes.begun; i++) account = judges_enter(&s->judges, account, s->nodes.events, i);
     for (uint16_t i = 0; i < s->node_count; i++) words_put(first, i);
     words_put(first, account);
     words_put(first, 0);
