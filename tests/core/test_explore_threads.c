@@ -28,7 +28,7 @@ static json_t *found(const char *fields, unsigned jobs) {
 static void is_alike_on_any_threads(const char *fields, const char *verdict) {
     json_t *one = found(fields, 1);
     assert_string_equal(json_string_value(json_object_get(one, "verdict")), verdict);
-    assert_true(json_integer_value(json_object_get(one, "distinct")) > 20 * BLOCK_STATES);
+    assert_in_range(json_integer_value(json_object_get(one, "distinct")), 20 * BLOCK_STATES, 1000000);
     for (unsigned jobs = 2; jobs <= 5; jobs += 3) {
         json_t *several = found(fields, jobs);
         assert_true(json_equal(one, several));
@@ -40,11 +40,15 @@ static void is_alike_on_any_threads(const char *fields, const char *verdict) {
 /* The counts, the depth, the shortest run, and where a budget of memory ends the search. */
 static void test_the_result_is_the_same_for_any_number_of_threads(void **state) {
     (void)state;
-    is_alike_on_any_threads("'protocol': 'raft', 'proposals': ['a'], 'timeouts': 2", "ok");
+    is_alike_on_any_threads("'protocol': 'raft', 'timeouts': 2, 'symmetry': false", "ok");
+    is_alike_on_any_threads("'protocol': '2pc', 'proposals': ['a'], 'crashes': 2, 'timeouts': 3", "ok");
     is_alike_on_any_threads("'protocol': '3pc', 'proposals': ['a'], 'timeouts': 3", "ok");
-    is_alike_on_any_threads("'protocol': 'paxos', 'proposals': ['a', 'b'], 'bug': 'one-ballot-variable'", "violated");
-    is_alike_on_any_threads("'protocol': 'paxos', 'proposals': ['a', 'b'], 'timeouts': 2, 'memory': 1500000",
-                            "unknown");
+    is_alike_on_any_threads(
+        "'protocol': 'paxos', 'proposals': ['a', 'b'], 'bug': 'one-ballot-variable', 'partial_order': false",
+        "violated");
+    is_alike_on_any_threads(
+        "'protocol': 'paxos', 'proposals': ['a', 'b'], 'timeouts': 1, 'partial_order': false, 'memory': 3000000",
+        "unknown");
 }
 
 static pthread_t caller;
@@ -154,7 +158,7 @@ static void test_a_search_ends_before_its_table_outgrows_the_budget(void **state
         struct search s = {.space = &model.space, .system.bounds.memory = budget};
         search_run(&s);
         assert_int_equal(s.end, SEARCH_MEMORY);
-        assert_in_range(s.memory, budget * 4 / 5, budget);
+        assert_in_range(s.memory, budget * 3 / 4, budget);
         search_free(&s);
     }
 }

@@ -7,11 +7,17 @@
 #include "bench/case.h"
 #include "bench/models.h"
 
+/* Reductions leave few states, and each of these stands for many. So rates compare with another explorer's only without them. */
+#define ALL_STATES ", \"symmetry\": false, \"partial_order\": false"
+#define RAFT "\"protocol\": \"raft\", \"proposals\": [\"a\", \"b\"], \"timeouts\": 1"
 static const char *const searches[] = {
-    "\"protocol\": \"paxos\", \"proposals\": [\"a\", \"b\"], \"crashes\": 1",
-    "\"protocol\": \"2pc\", \"proposals\": [\"a\"], \"nodes\": 4, \"crashes\": 1, \"timeouts\": 2",
-    "\"protocol\": \"raft\", \"proposals\": [\"a\"], \"timeouts\": 2",
+    "\"protocol\": \"paxos\", \"proposals\": [\"a\", \"b\"], \"crashes\": 1" ALL_STATES,
+    "\"protocol\": \"2pc\", \"proposals\": [\"a\"], \"nodes\": 4, \"crashes\": 1, \"timeouts\": 2" ALL_STATES,
+    RAFT ALL_STATES,
+    RAFT,
 };
+#undef RAFT
+#undef ALL_STATES
 
 enum { MODEL_COMMIT, MODEL_PAXOS };
 static const size_t published[] = {[MODEL_COMMIT] = 296448, [MODEL_PAXOS] = 1194428}; /* distinct states */
@@ -66,6 +72,7 @@ const struct bench_case bench_explore_cases[] = {
     {"explore", "explore/paxos", "states/s", 0, 0, 0, false, 0, run_protocol, SAYS},
     {"explore", "explore/2pc", "states/s", 1, 0, 0, false, 0, run_protocol, SAYS},
     {"explore", "explore/raft", "states/s", 2, 0, 0, false, 0, run_protocol, SAYS},
+    {"explore", "explore/raft-reduced", "states/s", 3, 0, 0, false, 0, run_protocol, SAYS "; with reductions"},
     {0},
 };
 #undef SAYS
