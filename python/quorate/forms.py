@@ -81,6 +81,7 @@ class Form:
 def _parts(value: Any) -> list[Any]:
     """All that an object holds."""
     parts: list[Any]
+    kind: Any = type(value)
     if isinstance(value, FunctionType):
         place = f"{value.__module__}.{value.__qualname__}:{id(value.__code__)}"
         parts = [place, value.__defaults__, value.__kwdefaults__, *(value.__closure__ or ())]
@@ -96,7 +97,7 @@ def _parts(value: Any) -> list[Any]:
         parts = [set(value)]
     elif isinstance(value, list | tuple | deque):
         parts = [list(value), *([value.maxlen] if isinstance(value, deque) else ())]
-    elif type(value).__new__ is object.__new__ and type(value).__flags__ & _HEAP_TYPE:
+    elif kind.__new__ is object.__new__ and kind.__flags__ & _HEAP_TYPE:
         parts = []
     else:
         parts = _pickled(value)

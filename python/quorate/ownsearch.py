@@ -83,7 +83,7 @@ class OwnWatcher(Watcher):
         super().__init__()
         if callable(invariants) or not all(map(callable, invariants := tuple(invariants))):
             raise WrongTypeError(f"invariants are a list of functions, not {invariants!r:.80}")
-        self._invariants = invariants
+        self._invariants = list(invariants)
         self.callbacks = self._nodes = Searched(kind)
         self.script = self._nodes.struct
 

@@ -62,6 +62,6 @@ def watcher_progress(context: Any, distinct: int, depth: int) -> bool:
 @ffi.def_extern(onerror=_escaped)  # type: ignore[untyped-decorator]
 def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: Any) -> None:
     watcher = ffi.from_handle(context)
-    if watcher.callbacks.interrupted is None and (why := watcher.judge(invariant, ffi.unpack(nodes, count))):
+    if watcher.callbacks.interrupted is None and (why := watcher.judge(invariant, list(nodes[0:count]))):
         data = why.encode("utf-8", "replace")
         lib.qrt_reply_put(reply, data, len(data))

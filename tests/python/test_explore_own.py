@@ -90,6 +90,20 @@ def test_a_message_may_leave_before_a_write_that_is_lost():
     assert result.confirmed and "it crashes before its write is durable" in str(result)
 
 
+def test_a_lost_disk_loses_the_vote():
+    result = q.explore(Vote, proposals=RIVALS, crashes=1, disk_loss=True)
+    assert result.properties["agreement"] == "violated" and result.confirmed
+
+
+def test_a_class_that_tolerates_no_duplicates_gets_none():
+    def counted_once(nodes):
+        return all((node.state or 0) <= 2 for node in nodes.values())
+
+    kind = handlers(on_start=greets, on_message=counts_messages, fault_model={"duplicates": False})
+    assert q.explore(kind, invariants=[counted_once]).distinct == 4**3
+    assert q.explore(kind, invariants=[counted_once], duplicates=1).verdict == "violated"
+
+
 def test_an_exception_comes_with_its_steps_and_its_traceback():
     class Late(Synod):
         def on_promise(self, sender, ballot, accepted, value):
@@ -340,7 +354,7 @@ def greets(self):
         (handlers(on_start=greets, on_message=counts_messages, on_propose=print), "would never end"),
         (handlers(on_read=lambda self, ticket: None), "it is a register"),
         (handlers(on_opinion=print), "no failure detector"),
-        (handlers(fault_model={"duplicates": False}), "rules out duplicated or reordered messages"),
+        (handlers(fault_model={"reorder": False}), "rules out reordered messages"),
         (handlers(judged_by="consensus election"), "cannot judge by 'consensus election'"),
         (handlers(judged_by="versioned"), "cannot judge by 'versioned'"),
         (handlers(), "it has no on_propose"),

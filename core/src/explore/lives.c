@@ -212,8 +212,8 @@ static void live_on(struct lives *l, uint32_t life, uint32_t trial, struct outco
     if (length <= LIFE_MAX) life_of(l, (struct life){o.state, length, life, trial, o.order});
     if (!l->states[o.state].life_count)
         refuse(l, &l->trials[trial],
-               "reaches yet another new state, after 100 of them in a row. Any message may arrive again and again, so "
-               "the search would never end; let a repeated message change nothing, and bound what is counted");
+               "reaches yet another new state, after 100 of them in a row, so the search would never end. Let a "
+               "repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted");
 }
 
 /* ---- trials ---- */

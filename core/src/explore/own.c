@@ -136,6 +136,7 @@ static const struct protocol_untimed untimed = {.save = own_save,
                                                 .options = "",
                                                 .timer_name = own_timer_name,
                                                 .draws = true,
+                                                .disk_loss = true,
                                                 .say_message = own_say_message,
                                                 .waits = own_waits};
 
@@ -167,9 +168,9 @@ static qrt_status check_class(const struct wanted *w) {
     if (class->opinion)
         return refuse(w, "it has on_opinion, but a search has no clocks, and so no failure detector; suspect a peer "
                          "when a timer rings, or run a campaign of it");
-    if (!p->model->tolerates_duplicates || !p->model->tolerates_reorder)
-        return refuse(w, "its fault_model rules out duplicated or reordered messages, but in a search any message may "
-                         "arrive late, and again; take that out of the fault_model to see what happens then");
+    if (!p->model->tolerates_reorder)
+        return refuse(w, "its fault_model rules out reordered messages, but a search tries every order; take that out "
+                         "of the fault_model to see what happens then");
     if (w->bounds.crashes && !p->model->crash_recovers)
         return refuse(w,
                       "its fault_model says that a crashed node stays down, but in a search it restarts; set crashes "
@@ -254,6 +255,7 @@ qrt_status own_read(struct wanted *w) {
 qrt_status own_fits(struct wanted *w) {
     struct lives *l = &w->own->lives;
     w->own->eventually = w->eventually;
+    if (!w->protocol->model->tolerates_duplicates && !w->bounds.copies && !w->eventually) w->bounds.copies = 1;
     l->member_count = (uint16_t)w->nodes;
     memcpy(l->members, w->members, sizeof l->members);
     qrt_status s = check_class(w);
