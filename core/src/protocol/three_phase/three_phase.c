@@ -210,13 +210,15 @@ static bool three_phase_waits(const void *state) {
     return commit_next(state, NULL);
 }
 
+/* Participants are alike until two of them run the termination protocol at once: then the lower rank wins. Where the bounds allow that,
+ * the search notices it, and does without symmetry. */
 static const struct protocol_untimed untimed = {
     .save = three_phase_save_untimed,
     .timers = UINT32_MAX,
     .options = "",
     .waits = three_phase_waits,
     .refused_by = transaction_refused_by,
-    .role = untimed_one_role, /* a participant's rank decides only how long it waits */
+    .role = untimed_one_role,
 };
 
 const struct protocol protocol_three_phase = {
