@@ -82,6 +82,7 @@ def _parts(value: Any) -> list[Any]:
     """All that an object holds."""
     parts: list[Any]
     kind: Any = type(value)
+    named = attributes(value)  # first, because asking for them makes the dict of some objects
     if isinstance(value, FunctionType):
         place = f"{value.__module__}.{value.__qualname__}:{id(value.__code__)}"
         parts = [place, value.__defaults__, value.__kwdefaults__, *(value.__closure__ or ())]
@@ -101,7 +102,6 @@ def _parts(value: Any) -> list[Any]:
         parts = []
     else:
         parts = _pickled(value)
-    named = attributes(value)
     return [*parts, named] if named else parts
 
 

@@ -39,7 +39,7 @@ class Watcher:
             with self.progress, self.callbacks.called():
                 report = library_text(lib.qrt_explore_script(self.script, given, self.struct))
         except KeyboardInterrupt as stop:
-            if report:
+            if report and json.loads(report)["verdict"] != "violated":  # as by a handler that was cut short
                 vars(stop)["result"] = so_far = result_of(self.report(report))
                 stop.args = (str(so_far),)
             raise

@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import functools
 import random
 import signal
 import threading
@@ -285,6 +286,13 @@ def test_ctrl_c(monkeypatch: pytest.MonkeyPatch):
     assert vars(stop.value)["result"].properties["no-exception"] == "unknown"
 
 
+def test_a_second_ctrl_c_ends_a_handler_and_violates_nothing():
+    kind = handlers(on_propose=lambda *_: [signal.raise_signal(signal.SIGINT) for _ in range(2)])
+    with pytest.raises(KeyboardInterrupt) as stop:
+        q.explore(kind, proposals=["a"])
+    assert "violated" not in str(stop.value)
+
+
 def test_the_command(capsys: pytest.CaptureFixture[str], tmp_path: Path):
     assert main(["explore", f"{__file__}:Vote", "a", "b"]) == 0
     assert (
@@ -423,6 +431,7 @@ def test_the_order_of_dicts_and_sets_makes_no_difference():
         *(Slotted, cycle, random.Random, bytearray),
         lambda n: Tally({n}),
         lambda n: lambda: n,
+        lambda n: functools.partial(print, n),
         lambda n: [[]] * 2 if n == 1 else [[], []],
         lambda n: collections.OrderedDict.fromkeys([n, 3 - n]),
         lambda n: collections.deque(maxlen=n),
@@ -430,4 +439,5 @@ def test_the_order_of_dicts_and_sets_makes_no_difference():
     ],
 )
 def test_everything_else_does(make: Any):
-    assert Form().of(make(1)) == Form().of(make(1)) != Form().of(make(2))
+    one = make(1)
+    assert Form().of(one) == Form().of(one) == Form().of(make(1)) != Form().of(make(2))
