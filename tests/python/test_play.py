@@ -54,7 +54,6 @@ def touch_at_random(browser: Browser, draw: random.Random, count: int) -> None:
     more = "ccca" if browser.run("STORES.includes(state.run.setup.protocol)") else ""
     for _ in range(count):
         browser.run(f"go(state.s + {draw.uniform(0.1, 3)})")
-        settled(browser)
         key = draw.choice("123451234512345mmmmmpp<" + more)
         if key == "<":
             browser.run(f"go(state.s - {draw.uniform(0, 3)})")
@@ -65,7 +64,7 @@ def touch_at_random(browser: Browser, draw: random.Random, count: int) -> None:
             items = browser.run("[...document.querySelectorAll('.menu button')].map(b => b.dataset.key)")
             if items:
                 press(browser, draw.choice(items))
-        settled(browser)
+        browser.run("turn")
 
 
 def printed(script: str) -> str:

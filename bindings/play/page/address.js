@@ -3,8 +3,8 @@
 
 /* Messages and disks so slow that one sees them. */
 const USUAL = {nodes: '5', seed: '7', delay: '2ms', jitter: '2ms', sync: '1ms', bug: ''};
-/* Nodes that may join: in Raft alone, where they change nothing until then. */
-const usual = protocol => ({...USUAL, spares: protocol === 'raft' ? '4' : ''});
+/* Nodes that may join: where members can change. They change nothing until then. */
+const usual = protocol => ({...USUAL, spares: ['raft', 'multi-paxos'].includes(protocol) ? '4' : ''});
 
 /* From #protocol=raft&nodes=3&seed=2&touch=crash~1@194.612402&at=200&hash=e2a9c9a1 (times in ms). `wrong` names the parts that
  * make no sense; what is left is shown all the same. `hash` is that of the run when its address was written. */

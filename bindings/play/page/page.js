@@ -207,7 +207,9 @@ function play(on) {
   $('play').textContent = on ? 'pause' : 'play';
   $('play').setAttribute('aria-pressed', on);
   if (stops) settle();
-  if (on) $('hash').textContent = '';
+  if (!on) return;
+  $('hash').textContent = '';
+  if (!moving) [last, moving] = [performance.now(), requestAnimationFrame(frame)];
 }
 const go = s =>
   inTurn(async () => {
@@ -240,8 +242,9 @@ async function step(by) {
 }
 
 let last = 0;
+let moving = false; /* whether the next frame is asked for: a page that stands still needs no processor */
 function frame(now) {
-  const passed = Math.min(0.1, (now - last) / 1000);
+  const passed = Math.min(0.1, Math.max(0, now - last) / 1000);
   const {run, goal} = state;
   last = now;
   if (state.playing && !handReaches(now)) {
@@ -261,7 +264,7 @@ function frame(now) {
       play(false);
     }
   }
-  requestAnimationFrame(frame);
+  moving = state.playing && requestAnimationFrame(frame);
 }
 
 /* ---- drawing ---- */

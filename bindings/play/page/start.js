@@ -5,7 +5,6 @@
   state.protocols = await startSimulator();
   const at = await startFrom(location.hash || document.documentElement.dataset.start || '');
   listen();
-  requestAnimationFrame(frame);
   if (at === null) play(true);
   document.documentElement.dataset.ready = Math.round(performance.now());
 })().catch(giveUp);
