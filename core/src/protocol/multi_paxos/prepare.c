@@ -10,7 +10,8 @@
  * The value of the highest-numbered proposal (P2c) is the log of the highest ballot, and the longest in that one. Acceptors that
  * promised b cannot change their logs but for a higher ballot, which ends this one; so what is asked for is what was promised.
  *
- * A quorum is asked twice because members may lose their disks, and catch up again: recover.c has the argument. */
+ * A quorum is asked twice because members may lose their disks, and catch up again: recover.c has the argument. If the log
+ * that was taken over has other voters, all of this begins again with them: members.c. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 static bool is_before(struct multi_place a, struct multi_place b) {
