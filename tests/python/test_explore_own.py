@@ -211,6 +211,7 @@ def test_byzantine_nodes():
     [
         ("election", 1, "one-leader-an-epoch"),
         ("election", None, ""),
+        ("raft", 1, "election-safety"),
         ("leaders", None, "one-leader-at-a-time"),
     ],
 )

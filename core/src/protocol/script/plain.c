@@ -39,13 +39,14 @@ static bool say_value(struct telling *t) {
     uint8_t major = *t->at >> 5, info = *t->at & 31;
     uint64_t n = info < 24 ? info : 0;
     t->at++;
-    if (info > 27 || (info >= 24 && t->end - t->at < 1 << (info - 24))) return false;
-    for (int i = 0; info >= 24 && i < 1 << (info - 24); i++) n = n << 8 | *t->at++;
+    size_t size = info < 24 ? 0 : (size_t)1 << (info - 24);
+    if (info > 27 || (size_t)(t->end - t->at) < size) return false;
+    while (size--) n = n << 8 | *t->at++;
     if (major == SIMPLE) return say_simple(info, n, t->out);
     if (major <= NEGATIVE) return buffer_printf(t->out, "%s%" PRIu64, major ? "-" : "", n + major), true;
     if (major > MAP || n > (uint64_t)(t->end - t->at)) return false;
     if (major <= TEXT) {
-        say_text(bytes_of(t->at, n), t->out);
+        say_text(bytes_of(t->at, (size_t)n), t->out);
         t->at += n;
         return true;
     }
