@@ -259,7 +259,6 @@ static void begin(struct nodes *n, uint16_t node) {
     start(n, &p, QRT_START_FORMAT);
     n->begun_sent = n->sent_count;
     n->begun = n->event_count;
-    n->draws_missed = n->draws_missed || n->now.draws.next || n->now.draws.missed;
     place_of(n, &p);
 }
 
@@ -296,7 +295,6 @@ static __attribute__((noinline)) const struct reaction *compute(struct nodes *n,
     n->config.node = n->out.node = p.node;
     r->draws = (struct draws){.wanted = input.draw, .fixed = n->fixed_coins ? p.node : 0};
     take(n, &p, input);
-    n->draws_missed = n->draws_missed || r->draws.missed;
     r->input = input;
     r->sent_count = (uint32_t)n->sent_count - r->sent;
     r->event_count = (uint32_t)n->event_count - r->event;

@@ -85,7 +85,6 @@ struct nodes {
     struct reaction now; /* the step under way */
     bool eventually;     /* progress is searched (progress.h) */
     bool fixed_coins;    /* struct draws: `fixed` is the node's id */
-    bool draws_missed;   /* an outcome is not tried: a step has too many, or a node draws when it first starts */
     bool frozen, missed; /* a frozen copy computes no step: it sets `missed`, and answers that nothing happens */
 };
 

@@ -17,7 +17,7 @@ struct draws {
     uint32_t drawn, count; /* the number so far, and how many there could be; 0: nothing was drawn */
     uint32_t next;
     uint16_t fixed; /* not 0: each draw has the outcome fixed - 1, modulo its count, and no other */
-    bool missed;    /* there are more than DRAWS_MAX combinations, so `next` leaves some out */
+    bool missed;    /* there are more than DRAWS_MAX combinations, so `next` leaves some out: the caller must refuse */
 };
 
 /* A number below `count`. d: protocol_config.draws. For all draws that decide more than a time. */
