@@ -116,6 +116,11 @@ def test_random_faults():
         assert result.ok, str(result)
 
 
+def test_a_learner_that_lags_under_load_is_not_stuck():
+    """In this seed each snapshot is outdated when it has arrived, until the load ends."""
+    assert q.campaign("raft", seeds=range(1854, 1855), nodes=6, shards=3, save=None).ok
+
+
 def test_a_mistake_is_found_and_names_its_shard():
     result = q.campaign("raft", seeds=100, nodes=6, shards=3, bug="vote-before-sync", save=None)
     assert not result.ok

@@ -262,6 +262,17 @@ static qrt_status await_shards(struct runner *r, int64_t until, qrt_result *resu
     return r->cluster->class->run(r->cluster->runtime, until, &settled, 0);
 }
 
+/* Under load a learner may never catch up, if each snapshot is outdated when it has arrived. await_replicas judges such shards. */
+static bool only_learners_lag(struct runner *r) {
+    struct cluster_seen seen;
+    for (uint16_t g = 1; g <= r->cluster->config.shards.count; g++) {
+        r->cluster->class->look(r->cluster->runtime, g, &seen);
+        uint16_t leader = seen_leader(&seen);
+        if (!seen_settled(&seen) && !(leader && seen.node[leader].status.learning)) return false;
+    }
+    return r->cluster->config.shards.change;
+}
+
 static void in_progress(struct runner *r) {
     qrt_result result;
     struct error e;
@@ -277,8 +288,10 @@ static void in_progress(struct runner *r) {
     }
     if (now_of(r) == begun) r->cluster->class->run(r->cluster->runtime, step, NULL, 0); /* it failed on the spot */
     if (now_of(r) >= r->probe_deadline) {
-        r->result.verdict = RUN_STUCK;
-        cluster_no_leader(r->cluster, r->result.text, sizeof r->result.text);
+        if (!only_learners_lag(r)) {
+            r->result.verdict = RUN_STUCK;
+            cluster_no_leader(r->cluster, r->result.text, sizeof r->result.text);
+        }
         begin_drain(r);
     } else if (s == QRT_OK && result.status != QRT_ENOLEADER && !still_led(r, &result)) { /* propose again */
         probe(r);

@@ -16,6 +16,7 @@ static const struct checker *const registry[] = {&replicated_log_checker, &atomi
                                                  &primary_checker,        &election_checker, &leaders_checker,
                                                  &versioned_checker};
 enum { CHECKERS = sizeof registry / sizeof *registry };
+_Static_assert(CHECKERS <= 8, "a byte holds the readers of an event");
 #define MEMORY_DEFAULT ((uint64_t)1 << 30)
 
 /* What is judged, and by which rule. It never changes, so clones share it, on several threads too. */
@@ -31,6 +32,7 @@ struct checkers {
     size_t property_count;
     struct judge judges[CHECKERS];
     void *states[CHECKERS]; /* NULL: does not judge this run */
+    uint8_t readers[64];    /* by kind of event; bit i: checker i judges it */
     struct uptime uptime;
 };
 
@@ -89,6 +91,9 @@ struct checkers *checkers_new(const struct check_config *config) {
     for (size_t i = 0; i < CHECKERS; i++)
         if (!config->judged_by || text_lists(config->judged_by, registry[i]->name))
             c->states[i] = registry[i]->create(&c->terms->config);
+    for (size_t i = 0; i < CHECKERS; i++)
+        for (uint64_t kinds = c->states[i] ? registry[i]->kinds : 0; kinds; kinds &= kinds - 1)
+            c->readers[__builtin_ctzll(kinds)] |= (uint8_t)(1u << i);
     properties_list(c);
     uptime_init(&c->uptime, &c->terms->config);
     return c;
@@ -147,8 +152,8 @@ static void properties_unknown(struct judge *j, size_t count) {
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
     struct checkers *c = context;
     if (UPTIME_KINDS >> e->kind & 1) uptime_event(&c->uptime, e);
-    for (size_t i = 0; i < CHECKERS; i++) {
-        if (!c->states[i] || !(registry[i]->kinds >> e->kind & 1)) continue;
+    for (unsigned readers = c->readers[e->kind % 64]; readers; readers &= readers - 1) {
+        int i = __builtin_ctz(readers);
         struct judge *j = &c->judges[i];
         bool spent = j->spent;
         j->event = e;

@@ -128,12 +128,15 @@ struct scene {
 
 /* ---- groups and members: made when they are first heard of ---- */
 
-static void group_reach(const struct logs *logs, struct group *g, uint16_t node) {
+__attribute__((noinline)) static void group_grow(const struct logs *logs, struct group *g, uint16_t node) {
     size_t known = g->member_count;
-    if (node < known) return;
     g->members = mem_reach(g->members, &g->member_count, &g->member_capacity, (size_t)node + 1, sizeof *g->members);
     for (uint16_t i = 0; i < logs->config->member_count; i++)
         if (g->configured[i] >= known && g->configured[i] < g->member_count) g->members[g->configured[i]].counts = true;
+}
+
+static inline void group_reach(const struct logs *logs, struct group *g, uint16_t node) {
+    if (__builtin_expect(node >= g->member_count, 0)) group_grow(logs, g, node);
 }
 
 static void group_begin(struct logs *logs, struct group *g) {

@@ -182,6 +182,7 @@ struct host {
 
 /* Its instance of that group; NULL: it is no member. */
 static inline struct instance *host_instance(const struct host *h, uint16_t group) {
+    if (__builtin_expect(!(group | h->config.shards.count), 1)) return h->instances;
     for (uint16_t i = 0; i < h->instance_count; i++)
         if (h->instances[i].group == group) return &h->instances[i];
     return NULL;
