@@ -26,6 +26,7 @@ static void model_save(const void *state, struct buffer *out) {
 
 static void decide(struct model *m, uint8_t outcome, struct outbox *out) {
     struct message told = {.kind = WIRE_COMMIT_DECISION, .as.commit_decision.outcome = outcome};
+    if (m->phase == outcome) return;
     m->phase = outcome;
     outbox_note(out, QRT_KIND_DECIDE, outcome, 0, 0, 1, 0, 0);
     for (uint16_t to = 1; m->node == m->manager && to < m->manager; to++) outbox_send(out, to, &told, 0, 0, 0);
