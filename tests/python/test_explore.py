@@ -100,3 +100,13 @@ def test_the_command(capsys: pytest.CaptureFixture[str]):
     assert "timers fire only when no message is under way" in capsys.readouterr().out
     assert main(["explore", "3pc", "a", "--timeouts", "3", "--early-timeouts"]) == 1
     assert main(["explore", "raft", "--timeouts", "1"]) == 0
+
+
+def test_threads_change_nothing_and_a_collision_is_unlikely(capsys: pytest.CaptureFixture[str]):
+    one = q.explore("paxos", proposals=["a", "b"], jobs=1)
+    assert one.collision == pytest.approx(one.distinct * (one.distinct - 1) / 2**129, abs=0)
+    assert f"probability of a collision: {one.collision:.0e}" in one.text
+    assert main(["explore", "paxos", "a", "b", "--jobs", "3"]) == 0
+    assert capsys.readouterr().out.strip() == one.text
+    with pytest.raises(q.RangeError, match="jobs of an exploration"):
+        q.explore("paxos", proposals=["a"], jobs=-1)
