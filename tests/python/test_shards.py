@@ -192,6 +192,9 @@ def test_live(transport, tmp_path):
         c.wait_leader()
         client = c.client()
         assert [client.get(f"mine{i}") for i in range(12)] == [str(i) for i in range(12)]
+        for i in range(12):  # the same client id as before, in another session
+            place(c, f"mine{i}", 1)
+            assert client.append(f"mine{i}", "!") == len(f"{i}!")
     with pytest.raises(q.QuorateError, match="created with shards=3, and this cluster has 2"):
         q.Cluster("raft", **options | {"shards": 2})
 
