@@ -1,6 +1,7 @@
 """What a search finds is a run of the simulator: the plan that dictates it, and all that one does with it."""
 
 import json
+import runpy
 from pathlib import Path
 
 import pytest
@@ -127,3 +128,79 @@ def test_steps_that_cannot_be_taken_are_refused():
         c.apply(q.Plan().at(0, "propose", node=1, value="a", refuse=[2]))
     with q.Cluster("raft", shards=2) as c, pytest.raises(q.UnsupportedError, match="without shards"):
         c.apply(q.Plan().at(0, "hold"))
+
+
+# ---- protocols of your own ----
+
+
+class Echo(q.Node):
+    """Passes a proposal on, and never answers it."""
+
+    judged_by = ""
+
+    def on_start(self):
+        self.heard = False
+
+    def on_propose(self, value, ticket):
+        self.broadcast(value)
+
+    def on_message(self, sender, message):
+        self.heard = True
+
+
+def test_an_invariant_is_confirmed_on_the_nodes_of_the_simulator():
+    def silent(nodes):
+        return not nodes[2].heard
+
+    [violation] = q.explore(Echo, proposals=["a"], invariants=[silent]).violations
+    assert "silent" in violation.properties
+    with q.replay(violation.run, protocol=Echo) as c:
+        assert c.hash == violation.run["hash"] and kinds(c, "receive")
+
+
+def test_a_proposal_that_is_never_answered():
+    [violation] = q.explore(Echo, proposals=["a"], eventually="decided").violations
+    with q.replay(violation.run, protocol=Echo) as c:
+        assert "no decision has reached n1 by" in c.check()["eventually-decided"].text
+
+
+def test_a_timer_of_no_length_waits_too():
+    class Hasty(Echo):
+        def on_start(self):
+            self.heard = False
+            self.set_timer("now", 0)
+
+        def on_timer(self, name):
+            self.send(2, "hello")
+
+    [violation] = q.explore(Hasty, timeouts=1, invariants=[lambda nodes: not nodes[2].heard]).violations
+    with q.replay(violation.run, protocol=Hasty) as c:
+        assert next(e["time"] for e in c.tell() if e["kind"] == "timer") >= 0.3
+
+
+def test_an_exception_at_the_first_start_is_no_run():
+    class Broken(Echo):
+        def on_start(self):
+            raise ValueError("at once")
+
+    result = q.explore(Broken, proposals=["a"])
+    assert result.confirmed and result.violations == () and "cannot start this cluster either" in str(result)
+
+
+def test_a_run_that_the_simulator_does_not_repeat_is_not_hidden():
+    """This invariant objects only once, so not to the nodes of the simulator."""
+    objections = ["no"]
+
+    def fickle(nodes):
+        return objections.pop() if nodes[2].heard and objections else None
+
+    result = q.explore(Echo, proposals=["a"], invariants=[fickle])
+    assert result.verdict == "violated" and result.confirmed is False and result.violations == ()
+    assert "NOT CONFIRMED: the simulator did not repeat this run: fickle is not violated there" in str(result)
+
+
+def test_no_longer_than_a_shrunk_run():
+    """bench/shortest.py has all six bugs."""
+    bench = runpy.run_path(str(Path(__file__).parents[2] / "bench/shortest.py"))
+    _, search, campaign, _ = bench["measure"]("refuse-after-yes", seeds=1, shrunk=1)
+    assert search == 6 <= campaign

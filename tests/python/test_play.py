@@ -396,6 +396,32 @@ def test_take_over(browser: Browser, tmp_path: Path, protocol: str) -> None:
     assert browser.errors == [] and {r for r in browser.requests if r[:5] != "blob:"} == {page.as_uri()}
 
 
+def test_take_over_a_run_of_a_search(browser: Browser, tmp_path: Path) -> None:
+    """Its steps lead to the same violation. After a touch in their middle, time runs normally."""
+    [found] = q.explore("paxos", proposals=["a b", "c"], bug="one-ballot-variable").violations
+    with q.replay(found.run) as c:
+        c.check()
+        c.trace.save(page := tmp_path / "run.html", play=True)
+    browser.open(page)
+    browser.key("v")
+    press(browser, "t")
+    while not browser.run("document.getElementById('hash')?.textContent"):
+        time.sleep(0.01)
+    assert not browser.run("state.word")
+    assert "agreement" in browser.run("document.getElementById('says').innerText")
+    assert printed(browser.run("pythonNow()")).startswith(settled(browser))
+    browser.run("go(state.run.shownAt(25e6))")
+    settled(browser)
+    for key in "3c":
+        press(browser, key)
+    settled(browser)
+    browser.run("reachTime(state.run, 5e8).then(() => go(state.run.shownAt(5e8)))")
+    here, names = settled(browser), {}
+    with contextlib.redirect_stdout(io.StringIO()) as out:
+        exec(browser.run("pythonNow()"), names)
+    assert out.getvalue().startswith(here) and "violated" not in out.getvalue() and browser.errors == []
+
+
 def test_take_over_refused() -> None:
     """One sentence says why a page cannot repeat a run."""
     with q.Cluster("raft", record="last") as c, pytest.raises(q.UnsupportedError, match="needs record=all"):

@@ -7,6 +7,7 @@
 #include "check/versioned.h"
 #include "client/sweeper.h"
 #include "protocol/shared/models.h"
+#include "protocol/untimed.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -217,14 +218,26 @@ static void judge(struct runner *r, const char *name, enum verdict v, int64_t ti
     result->verdict = RUN_VIOLATED;
 }
 
+/* A protocol that does not say so itself waits while it owes an answer to a proposal. */
+static bool waits(const struct runner *r, uint16_t node) {
+    const struct cluster *c = r->cluster;
+    const struct protocol_untimed *untimed = c->config.protocol->untimed;
+    const void *state = cluster_view(c, node).state;
+    struct ticket t;
+    struct bytes answer;
+    if (untimed && untimed->waits) return state && untimed->waits(state);
+    for (uint64_t number = 1; c->class->ticket(c->runtime, number, &t, &answer); number++)
+        if (t.node == node && !t.done) return true;
+    return false;
+}
+
 /* Runs to the time by which all must have decided. */
 static void await_decisions(struct runner *r) {
     struct buffer text = {0};
     advance(r, r->spec.decided_by);
     if (now_of(r) < r->spec.decided_by) return;
     for (uint16_t i = 1; i <= r->result.nodes; i++)
-        if (cluster_view(r->cluster, i).waits)
-            buffer_printf(&text, "%sn%u", text.size ? ", " : "no decision has reached ", i);
+        if (waits(r, i)) buffer_printf(&text, "%sn%u", text.size ? ", " : "no decision has reached ", i);
     if (text.size) buffer_printf(&text, " by %.4g s", (double)now_of(r) / 1e9);
     judge(r, RUN_DECIDED, text.size ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), buffer_text(&text));
     cluster_judged(r->cluster, RUN_DECIDED, text.size ? buffer_text(&text) : NULL);

@@ -158,8 +158,8 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
                   seconds, "properties", properties, "steps", steps, "repeats_after",
                   stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "violations", "confirmed");
     if (w->own && s->end == SEARCH_COMPLETE) own_say_idle(w->own, properties, &text);
-    bool unseen = w->own && (own_say(w->own, &text) || w->eventually); /* the simulator cannot judge these */
-    if (s->end == SEARCH_VIOLATED && !unseen)
+    if (w->own) own_say(w->own, &text);
+    if (s->end == SEARCH_VIOLATED)
         simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, root, &text);
     json_object_set_new(root, "text", words_value(buffer_text(&text)));
     print_value(root, JSON_INDENT(1), report);

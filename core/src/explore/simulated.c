@@ -25,7 +25,9 @@ struct follower {
     int32_t draw; /* of the step under way, as in a directive */
     struct run_spec spec;
     struct cluster *cluster;
-    bool raised;        /* a handler did, before the hold ended. A run's result does not say when */
+    bool raised;           /* a handler did, before the hold ended. A run's result does not say when */
+    const char *invariant; /* of the user's, which the nodes violate after the last step; NULL: they violate none */
+    struct buffer why;
     struct error error; /* why the simulator does not confirm the search */
 };
 
@@ -192,14 +194,32 @@ static struct runner *start(struct follower *f) {
     return runner_new_with(&copy, f->own, true, NULL, &f->error);
 }
 
-static void write_plan(struct follower *f, bool eventually) {
+/* Shows the simulator's nodes to the invariant that the search has found violated. A run file has no invariants. */
+static void judge_invariants(struct follower *f, const struct wanted *w, const json_t *properties) {
+    uint64_t nodes[EXPLORE_NODES_MAX] = {0};
+    size_t i;
+    json_t *name;
+    for (uint16_t node = 1; node <= w->nodes; node++) {
+        const void *state = cluster_view(f->cluster, node).state;
+        if (state && !node_list_has(protocol_byzantine(f->own), node)) nodes[node - 1] = script_own(state);
+    }
+    json_array_foreach(json_object_get(w->root, "invariants"), i, name) {
+        const char *verdict = json_string_value(json_object_get(properties, json_string_value(name)));
+        if (!verdict || strcmp(verdict, "violated") != 0) continue;
+        w->caller->judge(w->caller->context, (uint32_t)i, nodes, (size_t)w->nodes, &f->why);
+        if (f->why.size) f->invariant = json_string_value(name);
+    }
+}
+
+static void write_plan(struct follower *f, const struct wanted *w, const json_t *properties) {
     struct runner *r = start(f);
     if (!r) return;
     f->cluster = r->cluster;
     direct(f, (struct directive){.verb = FAULT_HOLD});
     for (; f->taken < f->count && !f->error.status; f->taken++) take(f, &f->path[f->taken]);
     wait_for(f, STEP_NS);
-    if (eventually) f->spec.decided_by = cluster_now(f->cluster);
+    if (f->own && !f->error.status) judge_invariants(f, w, properties);
+    if (w->eventually) f->spec.decided_by = cluster_now(f->cluster);
     wait_for(f, STEP_NS);
     const struct trace *t = cluster_trace(f->cluster);
     for (uint64_t i = trace_first(t); i < t->count; i++)
@@ -215,6 +235,7 @@ static void judge(struct follower *f, const struct run_result *result, json_t *p
     json_t *verdict;
     json_object_foreach(properties, name, verdict) {
         bool met = strcmp(json_string_value(verdict), "violated") != 0 || (f->raised && !strcmp(name, "no-exception"));
+        met = met || (f->invariant && !strcmp(name, f->invariant));
         for (size_t i = 0; i < result->property_count; i++)
             met = met || (result->violated >> i & 1 && result->times[i] < end && !strcmp(result->properties[i], name));
         if (!met) error_set(&f->error, QRT_EFAILED, "%s is not violated there", name);
@@ -252,13 +273,17 @@ void simulated_report(const struct wanted *w, struct nodes *n, const struct step
     describe(w, &f.spec);
     describe_options(w, &f.spec);
     spec_parse_code(f.spec.code, json_object_get(w->root, "code"), &f.error);
-    write_plan(&f, w->eventually);
+    write_plan(&f, w, json_object_get(report, "properties"));
     struct runner *r = f.error.status ? NULL : start(&f);
     if (r) {
         runner_step(r, 0);
+        if (f.invariant) runner_judge(r, f.invariant, buffer_text(&f.why), &f.error);
         judge(&f, &r->result, json_object_get(report, "properties"));
     }
-    if (f.error.status) {
+    bool fails_at_once = !count && f.error.status == QRT_ESCRIPT;
+    if (fails_at_once) {
+        buffer_printf(text, "\nthe simulator cannot start this cluster either, so there is no run");
+    } else if (f.error.status) {
         buffer_printf(
             text,
             "\nNOT CONFIRMED: the simulator did not repeat this run: %s. Either the protocol depends on time or chance "
@@ -266,9 +291,11 @@ void simulated_report(const struct wanted *w, struct nodes *n, const struct step
             f.error.text);
     } else {
         buffer_printf(text, "\nthe simulator has repeated this run, with the same violation");
+        if (f.invariant) buffer_printf(text, "; a replay shows its steps, but does not judge invariants");
         json_array_append_new(json_object_get(report, "violations"), violation_of(w, r, text));
     }
-    json_object_set_new(report, "confirmed", json_boolean(!f.error.status));
+    json_object_set_new(report, "confirmed", json_boolean(fails_at_once || !f.error.status));
     if (r) runner_free(r);
     spec_free(&f.spec);
+    buffer_free(&f.why);
 }

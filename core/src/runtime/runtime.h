@@ -89,7 +89,7 @@ struct node_busy {
 struct node_view { /* one node, as people see it */
     uint16_t node;
     bool up, paused;
-    bool waits;                    /* simulated: for a decision (protocol_untimed.waits) */
+    const void *state;             /* simulated: of its protocol, until its next step; NULL: it is down */
     int32_t pid;                   /* live: of the node's own process; 0: it has none, or is down */
     uint64_t captured, uncaptured; /* bytes written; inputs that were not, because the capture had stopped */
     /* Live: connections that had no right to be there, that sent more than the node could take, that the system refused. */

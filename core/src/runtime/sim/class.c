@@ -42,11 +42,10 @@ static uint16_t size(void *runtime) {
 
 static void view(void *runtime, uint16_t node, struct node_view *v) {
     const struct sim *s = runtime;
-    const struct protocol_untimed *untimed = s->config.protocol->untimed;
     const struct host *h = &s->nodes[node].host;
     *v = (struct node_view){0};
     life_view(&s->nodes[node].life, v);
-    v->waits = untimed && untimed->waits && h->up && h->instance_count && untimed->waits(h->instances->state);
+    v->state = h->up && h->instance_count ? h->instances->state : NULL;
     v->busy = sim_busy(runtime, node);
 }
 

@@ -186,6 +186,8 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     for (uint16_t i = 0; i < s->room; i++) s->members[i] = (uint16_t)(i + 1);
     sim_links_begin(s);
     s->faults = faults_new(config->plan, (uint64_t)o->seed, (uint16_t)o->nodes);
+    const struct directive *first = config->plan && config->plan->count ? config->plan->directives : NULL;
+    s->held = first && first->verb == FAULT_HOLD && !first->at; /* also timers that the first start sets to 0 */
     faults_single_requests(s->faults, protocol_operations(config->protocol));
     for (uint16_t i = 1; i <= o->nodes; i++)
         if (sim_node_boot(s, i, e)) {
