@@ -66,6 +66,7 @@ static void test_published_bugs_are_found_by_the_shortest_run(void **state) {
         assert_string_equal(text(root, "verdict"), "violated");
         assert_string_equal(text(json_object_get(root, "properties"), "agreement"), "violated");
         assert_int_equal(json_array_size(steps), bugs[i].steps);
+        assert_true(json_is_true(json_object_get(root, "confirmed")));
         assert_int_equal(number(root, "depth"), bugs[i].steps - 1);
         assert_string_equal(text(json_array_get(steps, 0), "says"), "n1 receives the proposal \"a\"");
         json_decref(root);

@@ -41,7 +41,7 @@ SHOWN = {
     "18-versions": ["has: eggs,tea\n", "1 discarded by merge=last", "siblings: 2", "eggs,milk,tea"],
     "19-caches": ["for 10\nlinearizability: violated", "sells for 12\nlinearizability: ok", "lease +4s"],
     "20-every-order": ["1000 of 1000 seeds pass", "<td.*>n1 times out", "timeouts=0: ok", "None.*: ok",
-                       "while n1 stays down", "each time 1 round higher"],
+                       "6, states: 64", "while n1 stays down", "each time 1 round higher"],
 }  # fmt: skip
 
 

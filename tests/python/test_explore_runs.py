@@ -142,7 +142,7 @@ class Echo(q.Node):
         self.heard = False
 
     def on_propose(self, value, ticket):
-        self.broadcast(value)
+        self.send(self.id % 3 + 1, value)
 
     def on_message(self, sender, message):
         self.heard = True
