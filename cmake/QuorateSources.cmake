@@ -6,12 +6,13 @@ file(GLOB_RECURSE core_sources CONFIGURE_DEPENDS ${sources}/core/src/*.c)
 # The view of a run is part of the library: its style and its script, as bytes.
 set(viewer ${sources}/core/src/view/viewer)
 set(drawing ${sources}/core/src/view/drawing)
+set(unpack ${sources}/core/src/view/unpack.js)
 set(embed ${CMAKE_CURRENT_LIST_DIR}/embed.cmake)
 add_custom_command(
   OUTPUT viewer.c
   COMMAND ${CMAKE_COMMAND} -DOUT=viewer.c
-          "-DFILES=style=${drawing}.css,style=${viewer}.css,script=${drawing}.js,script=${viewer}.js" -P ${embed}
-  DEPENDS ${drawing}.css ${drawing}.js ${viewer}.css ${viewer}.js ${embed}
+          "-DFILES=style=${drawing}.css,style=${viewer}.css,script=${drawing}.js,script=${viewer}.js,unpack=${unpack}" -P ${embed}
+  DEPENDS ${drawing}.css ${drawing}.js ${viewer}.css ${viewer}.js ${unpack} ${embed}
   VERBATIM)
 list(APPEND core_sources ${CMAKE_CURRENT_BINARY_DIR}/viewer.c)
 

@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-DRAWING = Path(__file__).parents[2] / "core/src/view/drawing"  # shared with the page of a recorded run
+VIEW = Path(__file__).parents[2] / "core/src/view"  # has what the page of a recorded run uses too
 SIMULATOR = ["touches", "core", "simulator"]  # what runs in a thread of its own
 PAGE = ["touches", "dom", "run", "address", "stage", "diagram", "branches", "verdict", "challenges"]
 PAGE += ["page", "hands", "start"]
@@ -37,8 +37,9 @@ def packed(data: bytes) -> str:
 def main(wasm: str, out: str) -> None:
     """Puts it together."""
     folder = Path(__file__).with_name("page")
-    style = DRAWING.with_suffix(".css").read_text() + folder.joinpath("style.css").read_text()
-    page, unpack = script(PAGE, DRAWING.with_suffix(".js").read_text()), script(["unpack"])
+    style = VIEW.joinpath("drawing.css").read_text() + folder.joinpath("style.css").read_text()
+    page = script(PAGE, VIEW.joinpath("drawing.js").read_text())
+    unpack = VIEW.joinpath("unpack.js").read_text()
     policy = [
         "default-src 'none'",
         f"script-src {source(unpack)} {source(page)} 'wasm-unsafe-eval'",

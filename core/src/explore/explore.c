@@ -44,7 +44,6 @@ static void run(const struct wanted *w, struct buffer *report) {
                                      .member_count = s.system.node_count,
                                      .options = w->options,
                                      .bugs = w->bugs,
-                                     .untimed = true,
                                      .context = protocol_class(w->protocol)};
     struct check_config checks = {.members = w->members,
                                   .member_count = s.system.node_count,

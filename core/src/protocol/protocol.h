@@ -263,8 +263,7 @@ struct protocol_config {
     const void *options; /* the protocol's own options struct, validated */
     uint64_t bugs;       /* bit set of switched-on mistakes, by position in the protocol's list */
     struct acts *acts;   /* numbers what they do (protocol/acts.h); NULL: nobody does */
-    bool bursts;  /* the runtime hands over all that has arrived before a timer that is due at once: gathering pays */
-    bool untimed; /* every order is searched: a switched-on mistake is made at every chance */
+    bool bursts; /* the runtime hands over all that has arrived before a timer that is due at once: gathering pays */
     struct draws *draws;              /* decides the outcomes of draws (protocol/untimed.h); NULL: chance does */
     const struct quorum_rule *quorum; /* of these members; copied; NULL: majority */
     const void *context;              /* a user's own code: protocol_user.class */

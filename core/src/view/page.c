@@ -1,4 +1,4 @@
-/* The page: the model, compressed, between the viewer's style and script. See view.h. */
+/* The page: the viewer's style, and the model and the viewer's script, compressed. See view.h. */
 #include <sodium.h>
 #include <zlib.h>
 
@@ -7,8 +7,8 @@
 #include "view/view.h"
 
 /* The styles and scripts of this folder, as cmake/embed.cmake has written them down. */
-extern const unsigned char view_style[], view_script[];
-extern const size_t view_style_size, view_script_size;
+extern const unsigned char view_style[], view_script[], view_unpack[];
+extern const size_t view_style_size, view_script_size, view_unpack_size;
 
 static void write_base64(struct buffer *out, const void *data, size_t size) {
     size_t room = sodium_base64_ENCODED_LEN(size, sodium_base64_VARIANT_ORIGINAL);
@@ -17,20 +17,25 @@ static void write_base64(struct buffer *out, const void *data, size_t size) {
     out->size--; /* its end */
 }
 
+static void write_hash(struct buffer *out, const unsigned char *text, size_t size) {
+    unsigned char hash[crypto_hash_sha256_BYTES];
+    crypto_hash_sha256(hash, text, size);
+    buffer_printf(out, " 'sha256-");
+    write_base64(out, hash, sizeof hash);
+    buffer_printf(out, "'");
+}
+
 /* What the policy allows is that text, what the page to play with allows itself, and nothing else. */
 static void write_sources(struct buffer *out, const char *what, const unsigned char *text, size_t size,
                           const struct view_play *play) {
-    unsigned char hash[crypto_hash_sha256_BYTES];
-    crypto_hash_sha256(hash, text, size);
-    buffer_printf(out, "; %s 'sha256-", what);
-    write_base64(out, hash, sizeof hash);
-    buffer_printf(out, "'");
+    buffer_printf(out, "; %s", what);
+    write_hash(out, text, size);
     if (!play) return;
     const char *theirs = strstr((const char *)play->page.data, what) + strlen(what);
     buffer_append(out, theirs, strcspn(theirs, ";\""));
 }
 
-static void write_compressed(struct buffer *out, const char *id, struct bytes data) {
+static void write_compressed(struct buffer *out, const char *attributes, struct bytes data) {
     z_stream z = {0};
     CHECK(deflateInit2(&z, 6, Z_DEFLATED, 15 + 16, 9, Z_DEFAULT_STRATEGY) == Z_OK); /* 16: as gzip */
     struct buffer packed = {0};
@@ -40,7 +45,7 @@ static void write_compressed(struct buffer *out, const char *id, struct bytes da
     z.next_in = (uint8_t *)(uintptr_t)data.data;
     z.avail_in = data.size;
     CHECK(deflate(&z, Z_FINISH) == Z_STREAM_END);
-    buffer_printf(out, "<script type=\"application/gzip\" id=\"%s\">", id);
+    buffer_printf(out, "<script type=\"application/gzip\" %s>", attributes);
     write_base64(out, packed.data, z.total_out);
     buffer_printf(out, "</script>\n");
     deflateEnd(&z);
@@ -53,6 +58,7 @@ void view_page(const struct trace *t, const struct view_run *run, uint64_t most,
     buffer_printf(out, "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
                        "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'");
     write_sources(out, "script-src", view_script, view_script_size, run->play);
+    write_hash(out, view_unpack, view_unpack_size);
     write_sources(out, "style-src", view_style, view_style_size, run->play);
     buffer_printf(out, run->play ? "; worker-src blob:" : "");
     buffer_printf(out, "\">\n<meta name=\"viewport\" content=\"width=device-width\">\n"
@@ -63,10 +69,11 @@ void view_page(const struct trace *t, const struct view_run *run, uint64_t most,
     buffer_printf(out,
                   "</style>\n</head>\n<body>\n<noscript>This page shows a run of Quorate, and needs its own script "
                   "for that. It loads nothing.</noscript>\n<main id=\"run\"></main>\n");
-    write_compressed(out, "model", bytes_of(model.data, model.size));
-    if (run->play) write_compressed(out, "play", run->play->page);
-    buffer_printf(out, "<script type=\"module\">");
-    buffer_append(out, view_script, view_script_size);
+    write_compressed(out, "id=\"model\"", bytes_of(model.data, model.size));
+    if (run->play) write_compressed(out, "id=\"play\"", run->play->page);
+    write_compressed(out, "id=\"page\" data-type=\"module\"", bytes_of(view_script, view_script_size));
+    buffer_printf(out, "<script>");
+    buffer_append(out, view_unpack, view_unpack_size);
     buffer_printf(out, "</script>\n</body>\n</html>\n");
     buffer_free(&model);
 }

@@ -1,5 +1,5 @@
 /* The view of a run, in the page that page.c writes. It knows no protocol: words, topics and fields are the model's (model.c).
- * drawing.js comes before it. Nothing is loaded. */
+ * unpack.js and drawing.js come before it. It is a module, so that the page to play with can take its place. Nothing is loaded. */
 const ROW = 19, GAP = 18, TOP = 34, LEFT = 84, LANE = 92, DRAWN = 400; /* rows in the document at a time */
 const QUIET = 20e6; /* a silence that is said, ns */
 const SOON = 5e6; /* what two runs do so close to each other is the same, ns */
@@ -10,11 +10,8 @@ const ms = ns => (ns / 1e6).toFixed(3);
 const when = ns => ns < 1e9 ? `${ms(ns)} ms` : `${(ns / 1e9).toFixed(3)} s`;
 const name = node => node === 0 ? 'faults' : node > 32768 ? 'c' + (node - 32768) : 'n' + node;
 
-const packed = document.getElementById('model'); /* null: another page has the view */
-const unpack = script => new Response(new Blob([Uint8Array.from(atob(script.textContent), c => c.charCodeAt(0))]).stream().pipeThrough(new DecompressionStream('gzip')));
-
 /* ---- the run: events by position, steps, messages, states ---- */
-export class Run {
+class Run {
   constructor(model) {
     Object.assign(this, model);
     const e = model.events;
@@ -167,7 +164,7 @@ function parts(run, other, bad, jump, leave) {
 }
 
 /* ---- the view ---- */
-export function view(element, model, from, back) {
+function view(element, model, from, back) {
   const run = model instanceof Run ? model : new Run(model), e = run.events;
   const violated = run.properties.filter(p => p.verdict === 'violated');
   const points = violated.flatMap(p => p.points.length ? p.points : [['2', p.event, '']]), marks = new Map(); /* by event */
@@ -432,7 +429,7 @@ export function view(element, model, from, back) {
     event.preventDefault();
   }
 
-  if (packed) document.onkeydown = event => event.target === document.body && key(event); /* before anything has the focus */
+  document.onkeydown = event => event.target === document.body && key(event); /* before anything has the focus */
   if (!run.count) {
     root.replaceChildren(header(), html('p', {}, `None of its ${number(run.total)} events was recorded.`));
     return;
@@ -449,12 +446,9 @@ export function view(element, model, from, back) {
   new ResizeObserver(() => { if (Math.abs(diagram.clientWidth - width) > 8) { width = diagram.clientWidth; draw(); } }).observe(diagram);
 }
 
-/* What anywidget and its like call. */
-export default {render({model, el}) { view(el, model.get('run')); }};
-
 /* The page of `quorate play`, in the place of this one, goes on from where the address says. */
 async function play(address = location.hash) {
-  const page = await unpack(document.getElementById('play')).text(), back = address === location.hash ? '#' : location.hash;
+  const page = await unpacked('play').text(), back = address === location.hash ? '#' : location.hash;
   location.hash = address;
   document.open();
   document.write(page);
@@ -462,10 +456,10 @@ async function play(address = location.hash) {
   document.getElementById('hash').after(html('a', {href: back}, 'back to the recorded run'));
   addEventListener('hashchange', () => /^(#\d+)?$/.test(location.hash) && location.reload());
 }
-if (packed && location.hash.startsWith('#protocol=')) play();
-else if (packed) {
-  unpack(packed).json().then(model => {
+if (location.hash.startsWith('#protocol=')) play();
+else {
+  unpacked('model').json().then(model => {
     view(document.getElementById('run'), model);
     document.documentElement.dataset.ready = Math.round(performance.now());
-  }).catch(error => { document.getElementById('run').textContent = `This page cannot be shown: ${error}`; });
+  }).catch(giveUp);
 }

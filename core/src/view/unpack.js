@@ -1,4 +1,4 @@
-/* The only script that is not compressed: it unpacks the page's script, which the page's policy allows by its hash. */
+/* The only script of a page that is not compressed: it unpacks the page's script, which its policy allows by its hash. */
 'use strict';
 
 function unpacked(id) {
@@ -12,6 +12,7 @@ function giveUp(error) {
 
 (async () => {
   const script = document.createElement('script');
+  script.type = document.getElementById('page').dataset.type || '';
   script.textContent = await unpacked('page').text();
   document.body.append(script);
 })().catch(giveUp);
