@@ -117,8 +117,8 @@ def test_random_faults():
 
 
 def test_a_learner_that_lags_under_load_is_not_stuck():
-    """In this seed each snapshot is outdated when it has arrived, until the load ends."""
-    assert q.campaign("raft", seeds=range(1854, 1855), nodes=6, shards=3, save=None).ok
+    """In this seed a message holds one entry, and the learner gains only slowly."""
+    assert q.campaign("raft", seeds=range(422, 423), nodes=6, shards=3, replace_after="100ms", save=None).ok
 
 
 def test_a_mistake_is_found_and_names_its_shard():

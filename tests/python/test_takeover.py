@@ -289,3 +289,16 @@ def test_members_are_not_changed_by_hand():
         c.crash(2)
         with pytest.raises(q.QuorateError, match="n7 was added, and does not have its share"):
             c.add(timeout=1)
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+def test_a_learner_catches_up_while_snapshots_are_taken(protocol):
+    """The leader takes several while it sends one, and keeps the entries that follow that one."""
+    slow = {"snapshot_threshold": 20, "snapshot_keep": 0, "chunk_size": 64, "delay": "1ms"}
+    with q.Cluster(protocol, nodes=4, shards=2, replace_after="200ms", **slow) as c:
+        c.wait_leader()
+        c.load(clients=4, operations=100_000, keys=100, wait=False)
+        c.run("500ms")
+        c.crash(3, disk="gone")
+        c.run_until("replicated", timeout="5s")
+        assert all(3 not in shard["nodes"] for shard in c.status().shards)

@@ -78,9 +78,16 @@ void multi_want_checkpoint(struct multi *p) {
     if (multi_owes_checkpoint(p)) multi_maybe_checkpoint(p);
 }
 
+/* A leader keeps what its learners need next. Else a busy log would overtake each snapshot, and they would never catch up. */
 static void compact(struct multi *p, uint64_t index) {
     uint64_t keep = (uint64_t)p->options.snapshot_keep, most = (uint64_t)p->options.snapshot_bytes / 4;
     uint64_t to = index > keep ? index - keep : 0;
+    for (uint16_t i = 0; multi_leads(p) && i < p->members.count; i++) {
+        const struct multi_peer *peer = &p->peers[i];
+        uint64_t has = peer->sent.index > peer->match ? peer->sent.index : peer->match;
+        if (has >= p->log.base && has < to && set_has(&configurations_at(&p->configs, p->log.last)->learners, i))
+            to = has;
+    }
     if (to < p->log.base) to = p->log.base;
     while (to < index && log_bytes(&p->log, to, index) > most) to++;
     if (to > p->log.base) log_compact(&p->log, to);

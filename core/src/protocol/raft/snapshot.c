@@ -157,9 +157,16 @@ void raft_want_checkpoint(struct raft *r) {
     if (raft_owes_checkpoint(r)) raft_maybe_checkpoint(r);
 }
 
+/* A leader keeps what its learners need next. Else a busy log would overtake each snapshot, and they would never catch up. */
 static void compact(struct raft *r, uint64_t index) {
     uint64_t keep = (uint64_t)r->options.snapshot_keep;
     uint64_t to = index > keep ? index - keep : 0, most = (uint64_t)r->options.snapshot_bytes / 4;
+    for (uint16_t i = 0; raft_leads(r) && i < r->members.count; i++) {
+        const struct raft_peer *p = &r->peers[i];
+        uint64_t has = p->transfer ? p->transfer->index : p->match;
+        if (has >= r->log.base && has < to && set_has(&configurations_at(&r->configs, r->log.last)->learners, i))
+            to = has;
+    }
     if (to < r->log.base) to = r->log.base;
     while (to < index && log_knows(&r->log, index) && log_bytes(&r->log, to, index) > most) to++;
     if (to <= r->log.base || !log_knows(&r->log, to)) return;
