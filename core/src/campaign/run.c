@@ -275,7 +275,7 @@ static qrt_status await_shards(struct runner *r, int64_t until, qrt_result *resu
     return r->cluster->class->run(r->cluster->runtime, until, &settled, 0);
 }
 
-/* A load that takes nearly all that a leader can send leaves a learner behind for long. await_replicas judges such shards. */
+/* A load that takes nearly all that a leader can send makes a learner lag for long. await_replicas judges such shards. */
 static bool only_learners_lag(struct runner *r) {
     struct cluster_seen seen;
     for (uint16_t g = 1; g <= r->cluster->config.shards.count; g++) {

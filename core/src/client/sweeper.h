@@ -1,7 +1,7 @@
 /* A client of the cluster's own that ends transactions whose clients are gone, also where nobody wants their keys.
  *
- * It asks one group after another for a transaction that was open there at its last visit. The group answers as it does to whoever
- * meets a lock, so client/errand.h gives that transaction some time, and then ends it as its coordinator decides. */
+ * It asks one group after another for a transaction that was open there at its last visit. The group answers as if
+ * a client met its lock, so client/errand.h gives that transaction some time, and then ends it as its coordinator decides. */
 #pragma once
 
 #include "client/workload.h"

@@ -21,5 +21,5 @@ bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places);
 void own_properties(const struct own *o, bool complete, json_t *verdicts, struct buffer *violated);
 /* Appends a warning if one of those properties had nothing to judge in any run. */
 void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text);
-/* Appends the states of the nodes that violate an invariant; false: none is violated. */
+/* Appends the states of the nodes that violate an invariant; false: all invariants hold. */
 bool own_say(struct own *o, struct buffer *text);

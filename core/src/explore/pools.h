@@ -29,7 +29,7 @@ struct pools {
     uint64_t words;     /* of all their states */
 };
 
-/* What names the pool of a state: its header, and its messages of the kind protocol_untimed.unpooled. Uses the room behind the state. */
+/* What names the pool of a state: its header, and its messages of the kind protocol_untimed.unpooled. Uses the room after the state. */
 struct fingerprint pools_print(const struct system *s, struct words *state);
 /* Whether that pool has all messages of the state. Several threads may ask while nothing is added. */
 bool pools_have(const struct pools *p, uint32_t number, size_t header, const uint32_t *state, size_t count);

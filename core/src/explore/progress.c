@@ -124,7 +124,7 @@ static void copy(struct words *to, const uint32_t *words, size_t count) {
     for (size_t i = 0; i < count; i++) words_put(to, words[i]);
 }
 
-/* The next state is p->now; false: there is none. */
+/* The next state is p->now; false: no state is left. */
 static bool take_next(struct progress *p, uint32_t *number) {
     for (size_t i = 0; i < BACKLOGS; i++) {
         struct words *queue = &p->queues[i];

@@ -44,6 +44,6 @@ void symmetry_free(struct symmetry *y);
 void symmetry_test(struct system *s);
 /* That reaction, by its number, has led from one account to another. */
 void symmetry_note(struct system *s, uint32_t from, uint32_t reaction, uint32_t to);
-/* The words of the state's least image, which is the same for all its images. They are the state's own, or stand behind them. */
+/* The words of the state's least image, which is the same for all its images. They are the state's own, or follow them. */
 const uint32_t *symmetry_least(struct system *s, struct words *state);
 uint64_t symmetry_memory(const struct symmetry *y);

@@ -91,7 +91,7 @@ bool transaction_is_whole(struct bytes command);
 /* What a read has found is u8 1, or 0 for an absent key, and the value as u32 size and bytes. NULL data: absent. */
 void transaction_found_write(struct bytes value, struct buffer *out);
 struct bytes transaction_found_next(struct reader *answer);
-/* An answer to whoever wants a key that a transaction has locked: status QRT_EBUSY, and the holder. */
+/* An answer to a client that wants a key that a transaction has locked: status QRT_EBUSY, and the holder. */
 static inline bool transaction_holds(qrt_status status, struct bytes data, struct transaction_holder *holder) {
     if (status != QRT_EBUSY || data.size != sizeof *holder) return false;
     memcpy(holder, data.data, sizeof *holder);

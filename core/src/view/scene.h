@@ -9,7 +9,7 @@
  *  - Each event has a `part` in its step. A message is an arrow from the step that sent it to the one that hears or misses it,
  *    where its words stand on its `side`. What the node did stands beside the point.
  *
- * Whoever draws chooses the events that are shown, and scales columns and steps to a page, a window or a clock. */
+ * Each drawing chooses the events that are shown, and scales columns and steps to a page, a window or a clock. */
 #pragma once
 
 #include "base/lookup.h"
@@ -45,7 +45,7 @@ struct scene {
     uint8_t *roles;      /* by node and by replica (view_replica), */
     uint64_t guests;     /* and a bit each, */
     uint64_t followed;   /* before this event */
-    uint64_t next, step; /* behind the event that was asked for last, and its step */
+    uint64_t next, step; /* after the event that was asked for last, and its step */
     uint64_t *sends;     /* numbers of events */
     size_t send_count, send_capacity;
     struct lookup sends_by;

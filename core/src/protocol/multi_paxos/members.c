@@ -4,7 +4,7 @@
  * least as far as the logs of a quorum of that log's own last configuration. Phase 1 can bring a candidate a log with other voters than
  * those that it has asked. Then it asks again (multi_taken), until the promises and the log fit.
  *
- * Who talks to whom. A leader sends entries to its members. A member sends heartbeats to its members, and every node answers the
+ * A leader sends entries to its members. A member sends heartbeats to its members, and every node answers the
  * heartbeats that it hears. So a node that has missed a change still counts for members that it does not know yet. And a node that has
  * missed its own removal hears that the others are served, begins no ballot, and gets the log from the leader. Once it knows that its
  * removal is chosen, it is silent.

@@ -23,7 +23,7 @@ struct configuration { /* by slot */
     struct member_set voters;
     struct member_set before; /* joint: a majority of these is needed as well; empty: it is not joint */
     struct member_set learners, gone;
-    uint16_t nodes[MEMBERS_MAX]; /* who has each slot */
+    uint16_t nodes[MEMBERS_MAX]; /* the node in each slot */
 };
 
 struct configuration configuration_first(const struct members *m, uint16_t founders);

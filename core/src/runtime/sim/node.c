@@ -154,7 +154,7 @@ void sim_node_restart(struct sim *s, uint16_t node) {
     sim_node_after(n);
 }
 
-/* What has waited is delivered now, in order, and overdue timers ring behind it. */
+/* What has waited is delivered now, in order, and then overdue timers ring. */
 void sim_node_wake(struct sim *s, struct sim_node *n) {
     for (size_t i = n->waiting_first; i < n->waiting_count; i++) sim_schedule(s, s->now, n->waiting[i]);
     n->waiting_first = n->waiting_count = 0;
