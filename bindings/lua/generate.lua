@@ -297,7 +297,8 @@ local function write_callbacks(struct_name)
          elseif p.type == "qrt_reply" then
             reply = p.name
          elseif p.type ~= "void" then
-            local sized = p.type == "uint16_t" and "N" or p.type == "uint64_t" and "U" or p.name == "data" and "P" or "B"
+            local sized = p.type == "uint16_t" and "N" or p.type == "uint64_t" and "U"
+               or p.name == "data" and "P" or "B"
             types = types .. (p.stars == 1 and sized or p.type == "bool" and "f" or p.type == "double" and "d"
                or p.type ~= "size_t" and "i" or "")
             values = values .. (p.type:find "^u?int" and p.stars == 0 and ", (lua_Integer)" or ", ") .. p.name
