@@ -82,9 +82,6 @@ IMPURE = re.compile(
 )
 PURE_FOLDERS = frozenset({"trace", "protocol", "detect", "machine", "check", "explain", "history"})
 
-# Only these may use libm, for reports and models that no event depends on.
-LIBM = frozenset({"detect/gmm.c", "check/report.c"})
-
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(?:"([^"]+)"|<([^>]+)>)', re.MULTILINE)
 
 
@@ -132,7 +129,7 @@ def judge_system(path: str, target: str) -> str | None:
         return "the public header is ours: include it in quotes"
     if target in ("zmq.h", "zmq_utils.h") and "live" not in PurePosixPath(path).parts[:-1]:
         return "only a folder named live may include ZeroMQ"
-    if target in ("math.h", "tgmath.h", "complex.h") and path not in LIBM:
+    if target in ("math.h", "tgmath.h", "complex.h"):
         return "libm differs from machine to machine; base/real.h has log, exp and pow"
     if folder == "protocol" and target not in PURE_HEADERS:
         return "a protocol has no clock, file, socket, thread or stdio"

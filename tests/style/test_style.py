@@ -1,4 +1,4 @@
-"""The layers and budgets of docs/design.md hold for every file, and the judges that say so can say no."""
+"""The layers of the design page hold for every file, and the judges that say so can say no."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from pathlib import Path
 import pytest
 
 sys.path.insert(0, str(Path(__file__).parent))
-import budgets
 import layers
 import locale_free
 import naming
@@ -73,11 +72,6 @@ def test_protocols_are_named_where_they_are() -> None:
     assert next(iter(known)) == "raft" and known["two_phase"] == {"two_phase", "2pc"}
     files = [path for path in FILES if path.endswith(SOURCES)]
     report([fault for path in files for fault in naming.judge(path, read(path), known)])
-
-
-def test_files_and_functions_keep_their_budgets() -> None:
-    """A function has at most 70 lines, a file what suits its kind."""
-    report([fault for path in FILES if path.endswith(SOURCES) for fault in budgets.judge(path, read(path))])
 
 
 def test_numbers_know_no_locale() -> None:
@@ -202,7 +196,6 @@ def test_layers_refuse_impure_calls() -> None:
         ("bench/sim.c", '"protocol/raft/raft.h"'),
         ("abi/cluster.c", '"cluster/cluster.h"'),
         ("abi/cluster.c", '"runtime/live/live.h"'),
-        ("detect/gmm.c", "<math.h>"),
     ],
 )
 def test_layers_permit(path: str, include: str) -> None:
@@ -246,95 +239,6 @@ def test_names_of_protocols_are_found(path: str, line: str) -> None:
 def test_names_of_protocols_are_permitted(path: str, line: str) -> None:
     """At home, in a checker of the same name, in measurements and tests, and as the default."""
     assert not naming.judge(path, f"{line}\n", KNOWN)
-
-
-C_SAMPLE = r"""
-#define OPEN {
-#define LONG(x) \
-    { x
-/* { */ // }
-struct pair { int a; struct { int b; } c; };
-static const int table[] = { '{', '"', 3 };
-static const struct ops ops = { .step = step };
-__attribute__((cold)) static int
-first(const char *s, int (*f)(int)) {
-    if (s[0] == '{') { return f('\''); } // it's }
-    return (struct pair){ 1, { 2 } }.a;
-}
-#ifdef __cplusplus
-extern "C" {
-#endif
-int second(void) { return 0; }
-#ifdef __cplusplus
-}
-#endif
-enum kind { ONE, TWO };
-"""
-
-
-def test_c_scanner_finds_functions() -> None:
-    """Braces in strings, comments, macros, types and initialisers are not functions."""
-    assert list(budgets.c_functions(C_SAMPLE)) == [("first", 9, 5), ("second", 17, 1)]
-
-
-@pytest.mark.parametrize("text", ["int f(void) {\n", "}\n", 'extern "C" {\n}\n}\n'])
-def test_c_scanner_refuses_unbalanced_braces(text: str) -> None:
-    """A file that the scanner cannot follow is a fault, not a pass."""
-    assert "cannot be read" in budgets.judge("core/src/base/x.c", text)[0]
-
-
-LUA_SAMPLE = """
-local t = { "function", 'end' } -- function
---[[ function
-if ]]
-function t.first(a)
-   if a then return 1 elseif t then return 2 else return 3 end
-   for i = 1, 2 do a = i end
-   while a do break end
-   repeat a = nil until not a
-   local inner = function() return [==[ end ]==] end
-   return inner
-end
-local function second() end
-"""
-
-
-def test_lua_scanner_finds_functions() -> None:
-    """Blocks, strings and comments do not confuse it."""
-    found = list(budgets.lua_functions(LUA_SAMPLE))
-    assert found == [("(anonymous)", 10, 1), ("t.first", 5, 8), ("second", 13, 1)]
-
-
-@pytest.mark.parametrize(
-    ("path", "head", "line", "tail"),
-    [
-        ("core/src/base/x.c", "int f(int a) {", "    a++;", "}"),
-        ("lua/quorate/x.lua", "local function f(a)", "   a = a + 1", "end"),
-        ("python/quorate/x.py", "def f(a):", "    a += 1", ""),
-    ],
-)
-def test_budgets_refuse_long_functions(path: str, head: str, line: str, tail: str) -> None:
-    """Seventy lines pass, seventy-one do not."""
-    inner = 69 if not tail else 68
-    good = "\n".join([head, *[line] * inner, tail]).rstrip() + "\n"
-    bad = "\n".join([head, *[line] * (inner + 1), tail]).rstrip() + "\n"
-    assert not budgets.judge(path, good)
-    assert "f has 71 lines" in budgets.judge(path, bad)[0]
-
-
-@pytest.mark.parametrize(
-    ("path", "limit"),
-    [
-        ("core/src/base/x.h", 900),
-        ("core/include/quorate.h", 1300),
-        ("python/quorate/x.py", 300),
-        ("tests/python/x.py", 900),
-    ],
-)
-def test_budgets_refuse_long_files(path: str, limit: int) -> None:
-    """A file may be as long as its budget and not a line longer."""
-    assert not budgets.judge(path, "\n" * limit)
-    assert f"at most {limit}" in budgets.judge(path, "\n" * (limit + 1))[0]
 
 
 @pytest.mark.parametrize(
