@@ -1,4 +1,4 @@
-/* How nodes by hand begin (deploy/joining.h): the rules one by one, and then clusters of folders that are formatted anew, lost,
+/* How nodes by hand begin (deploy/join_rules.h): the rules one by one, and then clusters of folders that are formatted anew, lost,
  * copied and put back between starts and kills in any order. A promise is a number that a member has told another. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "deploy/joining.h"
+#include "deploy/join_rules.h"
 
 /* ---- one rule at a time ------------------------------------------------------------------ */
 

@@ -12,7 +12,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "deploy/holder.h"
-#include "deploy/kin.h"
+#include "deploy/lineage_file.h"
 #include "protocol/protocol.h"
 
 enum { ENTRIES = 3000 };

@@ -15,7 +15,7 @@
 #include <cmocka.h>
 
 #include "cluster/cluster.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "machine/command.h"
 #include "support/symbolizer.h"
 

@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "cluster/cluster.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "support/symbolizer.h"
 
 #define SECOND INT64_C(1000000000)

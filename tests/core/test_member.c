@@ -1,4 +1,4 @@
-/* What a node by hand writes down of itself and the others (deploy/member.h), and the terms of a cluster file (deploy/terms.h). */
+/* What a node by hand writes down of itself and the others (deploy/member.h), and the terms of a cluster file (deploy/fixed_options.h). */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>

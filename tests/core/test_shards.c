@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "client/routes.h"
+#include "shard/routes.h"
 #include "node/host.h"
 #include "support/store_model.h"
 

@@ -5,7 +5,7 @@
 #include "campaign/campaign.h"
 #include "campaign/compare.h"
 #include "campaign/run.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 
 struct qrt_campaign {
     struct handle handle;

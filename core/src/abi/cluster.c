@@ -8,7 +8,7 @@
 #include "cluster/transaction.h"
 #include "cluster/versioned.h"
 #include "node/holdings.h"
-#include "protocol/transaction_order.h"
+#include "shard/txn_commands.h"
 
 static void cluster_end(struct handle *h) {
     qrt_cluster *c = (qrt_cluster *)h;

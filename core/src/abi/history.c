@@ -6,7 +6,7 @@
 #include "abi/cluster.h"
 #include "base/interrupt.h"
 #include "check/transactions/transactions.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "cluster/versioned.h"
 #include "view/anomaly.h"
 

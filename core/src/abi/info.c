@@ -6,7 +6,7 @@
 #include "base/file.h"
 #include "base/unicode.h"
 #include "client/workload.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "fault/plan.h"
 #include "fault/verbs.h"
 #include "machine/command.h"

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "abi/cluster.h"
-#include "view/tale.h"
+#include "view/rerun.h"
 #include "view/view.h"
 
 struct view_run cluster_words(const struct cluster *c) {

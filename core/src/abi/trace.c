@@ -8,7 +8,7 @@
 #include "replay/replay.h"
 #include "trace/explain.h"
 #include "view/diagram.h"
-#include "view/tale.h"
+#include "view/rerun.h"
 #include "view/view.h"
 
 #define BEGIN_MAX 60  /* of a run that nothing stands out of: as high as a slide */

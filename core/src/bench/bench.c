@@ -11,7 +11,7 @@
 #include "base/interrupt.h"
 #include "bench/case.h"
 #include "bench/store.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "runtime/sim/sim.h"
 
 #define SCHEDULE_EVENTS 1000000u

@@ -9,11 +9,11 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "campaign/crew.h"
-#include "campaign/doubt.h"
+#include "campaign/unused_options.h"
 #include "campaign/fields.h"
 #include "campaign/grade.h"
 #include "campaign/save.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 
 #define TWICE_EVERY 100      /* one seed in so many runs twice and must hash alike */
 #define DOUBT_RUNS 1000      /* seeds in which a fixed option must have an effect, or there is a warning */

@@ -7,13 +7,13 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "campaign/doubt.h"
+#include "campaign/unused_options.h"
 #include "campaign/fields.h"
-#include "client/teller.h"
-#include "cluster/availability.h"
+#include "client/roles/txn_workload.h"
+#include "cluster/json/availability.h"
 #include "cluster/measure.h"
-#include "cluster/values.h"
-#include "protocol/transaction_order.h"
+#include "cluster/json/values.h"
+#include "shard/txn_commands.h"
 
 #define SECOND INT64_C(1000000000)
 #define UNIT INT64_C(1000000)   /* what a message takes in the probe */

@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "campaign/run.h"
-#include "client/teller.h"
+#include "client/roles/txn_workload.h"
 #include "protocol/draw.h"
 #include "protocol/shared/models.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/hash.h"
 #include "base/option.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 
 #define REPEATS_EVERY 100 /* one seed in so many runs twice and must hash alike, as in a campaign */
 #define APART_FIRST 3     /* so many seeds, and those, also run with variables of each node's own */

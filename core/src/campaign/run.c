@@ -5,7 +5,7 @@
 #include "check/atomic.h"
 #include "check/linear/committed.h"
 #include "check/versioned.h"
-#include "client/sweeper.h"
+#include "client/roles/sweeper.h"
 #include "protocol/shared/models.h"
 #include "protocol/untimed.h"
 

@@ -13,7 +13,7 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "campaign/simplify.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "fault/shrink.h"
 
 #define ROUNDS_MAX 4

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "campaign/run.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 
 #define EVENTS_MAX 1000000000 /* as a campaign's */
 #define PATIENCE_MAX 10000

@@ -10,12 +10,12 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "campaign/crew.h"
-#include "campaign/doubt.h"
+#include "campaign/unused_options.h"
 #include "campaign/fields.h"
 #include "campaign/run.h"
 #include "campaign/sweep_file.h"
 #include "cluster/measure.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "fault/time.h"
 
 #define AXES_MAX 8

@@ -13,7 +13,7 @@
  * Invariants
  *  1. At most one operation is under way, and at most one exchange.
  *  2. A write is sent with the same session and sequence every time, so that it is applied at most once. With shards
- *     that holds for all groups together (node/slot_sessions.h): there, opening only shows that the group answers.
+ *     that holds for all groups together (shard/sessions.h): there, opening only shows that the group answers.
  *  3. A write that was ever sent and was not answered ends unknown: it may take effect at any later time,
  *     also after a refusal, because the network may have duplicated it. The client then gives its session up,
  *     and goes on in the history as a new process, since one whose operation is open can begin no other.
@@ -38,15 +38,15 @@
 #include "base/hash.h"
 #include "base/real.h"
 #include "client/cache.h"
-#include "client/contexts.h"
-#include "client/errand.h"
-#include "client/mover.h"
+#include "client/roles/versioned.h"
+#include "shard/txn_client.h"
+#include "client/roles/mover.h"
 #include "client/reading.h"
 #include "client/reply.h"
-#include "client/routes.h"
+#include "shard/routes.h"
 #include "client/scan.h"
-#include "client/sweeper.h"
-#include "client/teller.h"
+#include "client/roles/sweeper.h"
+#include "client/roles/txn_workload.h"
 
 enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3 };
 

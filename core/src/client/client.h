@@ -7,7 +7,7 @@
 #include "history/history.h"
 #include "protocol/caches.h"
 #include "protocol/protocol.h"
-#include "protocol/shards.h"
+#include "shard/layout.h"
 
 struct client_config {
     uint16_t id; /* QRT_CLIENT + number */
@@ -20,7 +20,7 @@ struct client_config {
     int64_t timeout_ns, retry_ns;    /* manual clients; a workload has its own */
     bool apart;                      /* reads are taken by another node than writes (protocol_reads.apart) */
     bool once;                       /* a write is sent again only after a refusal: the nodes would execute it twice */
-    bool versioned;                  /* it asks a versioned store (client/contexts.h) */
+    bool versioned;                  /* it asks a versioned store (client/roles/versioned.h) */
     uint64_t
         first; /* requests are numbered from here: others may have had its id before. With shards it names the run */
     struct shards shards; /* count 0: all keys are in one group, of all nodes */

@@ -10,7 +10,7 @@
 #include "base/real.h"
 #include "base/text.h"
 #include "client/reading.h"
-#include "client/teller.h"
+#include "client/roles/txn_workload.h"
 #include "protocol/message.h"
 
 #define RETRY_STANDARD_NS 200000000 /* 0.2 s, but at most a quarter of the timeout */

@@ -40,9 +40,9 @@ struct workload {
     bool retry;           /* false: resent after a refusal only, never after silence */
     int64_t think_ns;     /* mean pause between operations, exponential */
     double rate;          /* operations that all clients together are to begin in a second; 0: whenever they can */
-    uint8_t transactions; /* enum workload_transactions: instead of the mix (client/teller.h) */
-    bool sweeps;          /* its client is the cluster's own, and never done (client/sweeper.h) */
-    uint16_t slot, to; /* to: not 0: instead of all this, its client brings that slot to that shard (client/mover.h) */
+    uint8_t transactions; /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
+    bool sweeps;          /* its client is the cluster's own, and never done (client/roles/sweeper.h) */
+    uint16_t slot, to; /* to: not 0: instead of all this, its client brings that slot to that shard (client/roles/mover.h) */
 };
 
 /* w holds the defaults for what is absent: begin with workload_standard. Where the text names a machine, they

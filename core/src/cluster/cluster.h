@@ -8,7 +8,7 @@
 #include "check/linear/linear.h"
 #include "cluster/assumption.h"
 #include "cluster/bounds.h"
-#include "cluster/patience.h"
+#include "cluster/wait_limit.h"
 #include "cluster/tally.h"
 #include "explain/explain.h"
 #include "runtime/runtime.h"
@@ -67,7 +67,7 @@ struct cluster {
     bool retries;               /* the option client_retry was given */
     bool loaded, endless;       /* endless: some load ends only when it is stopped */
     bool remote;                /* as of struct cluster_extras */
-    bool swept;                 /* it has its sweeper (client/sweeper.h) */
+    bool swept;                 /* it has its sweeper (client/roles/sweeper.h) */
     bool closing;               /* other threads still use it, and are told so */
     struct work_before work;
     struct patience patience;
@@ -108,7 +108,7 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
 struct cluster *cluster_configured(const char *protocol, const qrt_option *settings, size_t count,
                                    const struct machine_class *machine, const struct cluster_extras *extras,
                                    struct error *e);
-qrt_status cluster_fits(const struct cluster *c, struct error *e); /* fit.c: do its options go together? */
+qrt_status cluster_fits(const struct cluster *c, struct error *e); /* check_options.c: do its options go together? */
 qrt_status cluster_size_fits(const struct protocol *p, int64_t nodes, bool live, struct error *e);
 /* Whether that option of it was changed, and has an effect; why: the reason where it has none. */
 enum option_use cluster_uses(const struct cluster *c, const char *option, struct error *why);

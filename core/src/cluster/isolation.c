@@ -8,8 +8,8 @@
 
 #include "check/transactions/search.h"
 #include "check/transactions/transactions.h"
-#include "client/sweeper.h"
-#include "client/teller.h"
+#include "client/roles/sweeper.h"
+#include "client/roles/txn_workload.h"
 #include "history/edn.h"
 #include "node/holdings.h"
 

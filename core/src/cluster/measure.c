@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/percentile.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 
 #define NONE __builtin_nan("")
 

@@ -6,8 +6,8 @@
 
 #include "base/stopwatch.h"
 #include "cluster/versioned.h"
-#include "cluster/work.h"
-#include "protocol/transaction_order.h"
+#include "cluster/json/work.h"
+#include "shard/txn_commands.h"
 
 #define SCANS "scans, and no commands without a key: read and write key by key"
 #define FULL_PAUSE_NS 50000000 /* before a proposal that met a full disk is made again */

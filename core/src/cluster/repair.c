@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "cluster/cluster.h"
-#include "cluster/values.h"
-#include "runtime/mender.h"
+#include "cluster/json/values.h"
+#include "runtime/repair.h"
 
 static qrt_status check_asks(const struct cluster *c, struct error *e) {
     if (c->config.options.repair == QRT_REPAIR_ASK && !c->remote) return QRT_OK;

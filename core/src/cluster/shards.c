@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "cluster/cluster.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "node/holdings.h"
-#include "runtime/owners.h"
+#include "shard/owners.h"
 
 static qrt_status check_options(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;

@@ -6,7 +6,7 @@
 
 #include "base/stopwatch.h"
 #include "check/atomic.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "protocol/shared/transaction.h"
 
 #define LISTED_MAX 1000 /* times that somebody was blocked, in one report */

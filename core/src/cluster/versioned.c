@@ -1,7 +1,7 @@
 #include "cluster/versioned.h"
 
 #include "check/versioned.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "protocol/version_request.h"
 #include "protocol/version_set.h"
 

@@ -10,7 +10,7 @@
 #include "base/file.h"
 #include "base/hash.h"
 #include "base/text.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "deploy/founding.h"
 #include "node/recall.h"
 

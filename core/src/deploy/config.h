@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/option.h"
-#include "deploy/terms.h"
+#include "deploy/fixed_options.h"
 #include "fault/plan.h"
 #include "protocol/places.h"
 

@@ -11,7 +11,7 @@
 #define HOLDER_NS INT64_C(2500000000) /* without a word it may be gone; a member says something every second */
 
 struct holder {
-    uint64_t start;   /* the incarnation that counts (joining.h); 0: none has yet */
+    uint64_t start;   /* the incarnation that counts (join_rules.h); 0: none has yet */
     bool elsewhere;   /* it has another address than the cluster file says, */
     int64_t spoke;    /* and said something then; 0: never */
     uint64_t there;   /* the incarnation of who answers at the file's address; 0: it does not take part */

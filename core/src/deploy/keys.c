@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "deploy/deploy.h"
 
 #define PATH_MAX_HERE 512

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "deploy/config.h"
-#include "deploy/terms.h"
+#include "deploy/fixed_options.h"
 
 #define MEMBER_WHY_MAX 256
 

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 
 #include "deploy/founding.h"
-#include "deploy/kin.h"
+#include "deploy/lineage_file.h"
 #include "node/recall.h"
 #include "store/root.h"
 

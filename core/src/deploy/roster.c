@@ -9,7 +9,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "deploy/member.h"
 
 #define FILE_NAME "members"

@@ -6,7 +6,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "explain/explain.h"
 #include "explore/eventually.h"
 #include "explore/own.h"

@@ -6,7 +6,7 @@
 
 #include "base/hash.h"
 #include "base/unicode.h"
-#include "explore/lives.h"
+#include "explore/input_logs.h"
 #include "protocol/script/plain.h"
 
 #define JUDGED_MAX (1u << 17) /* clusters whose invariants are remembered to hold */

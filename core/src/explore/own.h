@@ -1,4 +1,4 @@
-/* A user's own protocol in a search. It stands in as a protocol with an untimed mode, whose state is the number of a state of lives.h.
+/* A user's own protocol in a search. It stands in as a protocol with an untimed mode, whose state is the number of a state of input_logs.h.
  * The properties that no checker has are judged here too: no-exception, and the user's invariants over the states of all nodes. */
 #pragma once
 

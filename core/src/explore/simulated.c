@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "campaign/run.h"
 #include "campaign/save.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "protocol/script/script.h"
 
 #define STEP_NS INT64_C(10000000)          /* between two steps; the writes of a step take far less */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "explore/eventually.h"
 #include "explore/own.h"
 #include "explore/team.h"

@@ -397,7 +397,7 @@ static void print_delay(struct buffer *out, enum field_type type, const struct d
         print_distribution(out, d);
 }
 
-/* Without spaces, so that a reader may drop all of a plan's (cluster/touches.c). */
+/* Without spaces, so that a reader may drop all of a plan's (cluster/json/play_url.c). */
 static void print_text(struct buffer *out, const char *text) {
     buffer_printf(out, "\"");
     for (const uint8_t *c = (const uint8_t *)text; *c; c++)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "machine/command.h"
-#include "node/slots.h"
+#include "shard/slots.h"
 
 static void put(struct buffer *out, const void *data, size_t size) {
     buffer_append(out, data, size);

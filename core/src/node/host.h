@@ -18,14 +18,14 @@
 #include "base/hot.h"
 #include "machine/machine.h"
 #include "machine/session.h"
-#include "node/book.h"
+#include "node/addresses.h"
 #include "node/digest.h"
-#include "node/key_locks.h"
+#include "shard/locks.h"
 #include "node/leases.h"
-#include "node/watch.h"
+#include "node/detectors.h"
 #include "protocol/caches.h"
 #include "protocol/protocol.h"
-#include "protocol/shards.h"
+#include "shard/layout.h"
 #include "store/store.h"
 #include "trace/trace.h"
 
@@ -102,7 +102,7 @@ struct instance {
     const struct machine_class *machine;
     void *machine_state;
     struct sessions *sessions;
-    struct blob *book;  /* book.h */
+    struct blob *book;  /* addresses.h */
     struct blob *slots; /* slots.h; NULL: there are no shards */
     uint16_t served;    /* slots that are here */
     struct key_locks locks;

@@ -16,8 +16,8 @@
 #include "node/lineage.h"
 #include "node/operations.h"
 #include "node/replicas.h"
-#include "node/slot_sessions.h"
-#include "node/slots.h"
+#include "shard/sessions.h"
+#include "shard/slots.h"
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
 #define NO_SLOT UINT32_MAX

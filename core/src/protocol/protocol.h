@@ -37,7 +37,7 @@ enum entry_kind {
     ENTRY_SESSIONS = 5,
     /* What the cluster decided about itself, in words; not given to the machine. Only clusters with the option repair have it. */
     ENTRY_REPAIR = 6,
-    /* Where the member `sequence` is, for the runtime (node/book.h). Version 0.1.0 refuses it, too. */
+    /* Where the member `sequence` is, for the runtime (node/addresses.h). Version 0.1.0 refuses it, too. */
     ENTRY_MEMBER = 7,
     /* The command at index `sequence` is not executed, and its client is answered with these bytes (node/skip.h). Proposed once all members
      * know it. */

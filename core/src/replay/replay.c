@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 
 #define SETTINGS_MAX 256
 #define HISTORY_SLICE 20000 /* records read at a time, some milliseconds */

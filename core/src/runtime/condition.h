@@ -21,7 +21,7 @@
 
 #include "fault/plan.h"
 #include "protocol/protocol.h"
-#include "protocol/shards.h"
+#include "shard/layout.h"
 
 enum condition_kind {
     CONDITION_NONE = 0,

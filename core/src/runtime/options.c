@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "runtime/owners.h"
+#include "shard/owners.h"
 
 #define LIMITS "processor=0.9 memory=0.9 disk=100ms"
 #define AT(field) offsetof(struct cluster_options, field)

@@ -36,7 +36,7 @@ struct runtime_config {
     uint16_t founders;       /* how many it begins with, where options.spares may join them; 0: there are no spares */
     uint64_t left;           /* of these, who was replaced since, bit i - 1: node i: clients ask them no more */
     const struct plan *plan; /* may be NULL */
-    const struct site *site; /* live: where its nodes are, when no option says it (runtime/live/site.h); else NULL */
+    const struct site *site; /* live: where its nodes are, when no option says it (runtime/live/hosting.h); else NULL */
     const void *place;       /* what the site wants to know of them; copied */
     /* NULL: protocol and machine are built-in ones, or may be called anywhere; outlives the runtime. */
     const struct launch *launch;
@@ -210,7 +210,7 @@ struct runtime_class {
     void (*hurry)(void *runtime);
     /* Times of the directives count from now; a directive at 0 takes effect at once. */
     qrt_status (*fault)(void *runtime, const struct plan *plan, struct error *e);
-    /* What a cluster that repairs itself asks, and the answer: see runtime/mender.h. */
+    /* What a cluster that repairs itself asks, and the answer: see runtime/repair.h. */
     void (*question)(void *runtime, struct complaint *out);
     qrt_status (*advise)(void *runtime, uint16_t node, uint8_t act, struct error *e);
     const struct trace *(*trace)(void *runtime);

@@ -24,7 +24,7 @@
 #include "base/check.h"
 #include "base/file.h"
 #include "store/disk.h"
-#include "store/kept.h"
+#include "store/restore_deleted.h"
 #include "store/new_file.h"
 #include "store/zeros.h"
 

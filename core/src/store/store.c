@@ -24,7 +24,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "store/checkpoint.h"
-#include "store/kept.h"
+#include "store/restore_deleted.h"
 #include "store/repair.h"
 #include "store/root.h"
 #include "store/wal.h"

@@ -115,7 +115,7 @@ bool store_saved(const struct store *s);  /* and store_save_end will not wait */
 /* Waits until the one under way is durable, then removes what it supersedes. *blob: its snapshot, and a reference to it; NULL: not
  * wanted. Nothing under way: QRT_OK, and *blob is as it was. */
 qrt_status store_save_end(struct store *s, struct blob **blob, struct error *e);
-/* From the first call on what somebody else removes from its folder comes back (kept.h): at the next sync, or the next call. The names
+/* From the first call on what somebody else removes from its folder comes back (restore_deleted.h): at the next sync, or the next call. The names
  * are appended to `told`, each with its zero byte. An error: something cannot; the store has not stopped. */
 qrt_status store_keep(struct store *s, struct buffer *told, struct error *e);
 struct disk *store_disk(struct store *s);

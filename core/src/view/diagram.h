@@ -1,5 +1,5 @@
 /* A space-time diagram: a lifeline for each node and client, time downward, an arrow for each message from its send to its
- * receipt, a cross where it was lost. Its words are those of the page (words.c, tale.c). Self-contained SVG, in colours that read
+ * receipt, a cross where it was lost. Its words are those of the page (words.c, rerun.c). Self-contained SVG, in colours that read
  * on light and dark; for a slide on white, 1280 by 720, with text of at least 14 pixels.
  *
  *   the scene (scene.h) --layout.c--> where its steps and texts stand --diagram.c--> SVG

@@ -13,7 +13,7 @@
 #pragma once
 
 #include "base/lookup.h"
-#include "view/tale.h"
+#include "view/rerun.h"
 #include "view/view.h"
 
 enum scene_part {

@@ -3,7 +3,7 @@
  *   events --words.c, scene.c--> the diagram --.
  *          --states.c---> how each node stood --+--> model.c: JSON in columns --> page.c: gzip, base64, HTML
  *
- * A run of the simulator is also told again (runtime/sim/retell.c): tale.c hears each message field by field, and what its
+ * A run of the simulator is also told again (runtime/sim/call_log.c): rerun.c hears each message field by field, and what its
  * protocol says of each node after each step.
  *
  * The page's script (viewer.js) knows no protocol: every word and field comes from here.
@@ -23,7 +23,7 @@
 #include "explain/explain.h"
 #include "fault/plan.h"
 #include "protocol/protocol.h"
-#include "protocol/shards.h"
+#include "shard/layout.h"
 #include "trace/trace.h"
 
 #define VIEW_EVENTS_MAX 200000 /* in a page: more than a person or a browser's memory wants */

@@ -10,7 +10,7 @@
 
 #include "runtime/live/net/auth.h"
 #include "runtime/live/process/share.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 static const struct option_spec specs[] = {
     {"max_pending_bytes", OPTION_SIZE, 0, 0, 1e9, "0", NULL, ""},

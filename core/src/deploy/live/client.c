@@ -16,7 +16,7 @@
 
 #include "base/hex.h"
 #include "base/text.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "deploy/live/backup.h"
 #include "deploy/live/node.h"
 #include "deploy/live/view.h"

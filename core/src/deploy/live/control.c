@@ -17,7 +17,7 @@
 
 #include "base/hex.h"
 #include "base/text.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "deploy/live/copy.h"
 #include "deploy/live/join.h"
 #include "deploy/live/members.h"

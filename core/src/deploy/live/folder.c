@@ -5,7 +5,7 @@
  *   with the mark                 as formatted
  *   with a store                  as recovered
  *   with neither                  not at all, unless it is told that its data was lost
- * and in each case as the others say that it may (joining.h). Writes are held back until the sync (disk_held.c), so that kill -9
+ * and in each case as the others say that it may (join_rules.h). Writes are held back until the sync (disk_held.c), so that kill -9
  * loses what a power failure would. The folder's lock refuses a second process. */
 #include "deploy/live/folder.h"
 

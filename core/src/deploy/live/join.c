@@ -24,9 +24,9 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "deploy/holder.h"
-#include "deploy/joining.h"
+#include "deploy/join_rules.h"
 #include "deploy/live/folder.h"
 #include "deploy/live/members.h"
 #include "deploy/live/sessions.h"

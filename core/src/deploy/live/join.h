@@ -1,5 +1,5 @@
 /* How a node by hand comes to take part: it asks the others, over the connections by which it will send, and they answer by the same
- * (joining.h has the rules). Once it takes part it goes on telling them how far it is, once a second. */
+ * (join_rules.h has the rules). Once it takes part it goes on telling them how far it is, once a second. */
 #pragma once
 
 #include "deploy/live/node.h"

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "deploy/live/join.h"
 #include "deploy/live/sessions.h"
 #include "deploy/live/verify.h"

@@ -20,7 +20,7 @@
 
 #include "deploy/config.h"
 #include "deploy/live/copy.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 #define HAND_CONTROL 0x4c525443u
 #define HAND_CONTROL_MAX 65536 /* bytes of a request */

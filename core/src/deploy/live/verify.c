@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "deploy/kin.h"
+#include "deploy/lineage_file.h"
 #include "deploy/live/join.h"
 #include "deploy/replicas.h"
 #include "runtime/live/log.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/values.h"
+#include "cluster/json/values.h"
 #include "deploy/deploy.h"
 
 #define LOOK_NS INT64_C(20000000)

@@ -34,7 +34,7 @@
     /* A follower asks, with index 0, how far it must have applied to answer the reads that wait for it; its leader says so
      * under the same number, once it knows that it still leads (6.4). */ \
     M(19, read_point, READ_POINT, "read point", F(uint64_t, term) F(uint64_t, number) F(uint64_t, index)) \
-    /* A recovering member asks every voter where its log ends, and which entry holds its configuration (muster.c). life: 0 if the
+    /* A recovering member asks every voter where its log ends, and which entry holds its configuration (majority_recovery.c). life: 0 if the
      * sender's acknowledgements count; else a number that changes when it loses data again. */ \
     M(82, muster, MUSTER, "muster", \
       F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, last_term) F(uint64_t, config) \

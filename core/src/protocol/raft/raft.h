@@ -8,7 +8,7 @@
  *   read.c              ReadIndex, at the leader and at followers                          (6.4)
  *   lease.c             a leader that reads alone (LeaseGuard)
  *   recover.c           a member whose disk was wiped or damaged
- *   muster.c            so many of them that the others cannot elect a leader
+ *   majority_recovery.c            so many of them that the others cannot elect a leader
  *   hand_over.c         a leader makes room for another                                   (3.10)
  *   configuration.c     who takes part, learns, votes; how that changes                   (4)
  *   room.c              a disk that is full
@@ -135,7 +135,7 @@ struct raft_answers {         /* to a question that went to all voters */
     uint64_t sum;             /* a hash of all */
 };
 
-struct raft_muster {        /* of a recovering member: muster.c */
+struct raft_muster {        /* of a recovering member: majority_recovery.c */
     struct member_set asks; /* members that are recovering too: they have asked us */
     uint64_t progress;      /* what we had received when we looked last, */
     int64_t since_mono;     /* and since when it is no more */
@@ -334,7 +334,7 @@ bool raft_has_room(const struct raft *r);
 bool raft_spares(const struct raft *r, const struct raft_peer *p);
 bool raft_grows(const struct message *m);
 
-/* muster.c */
+/* majority_recovery.c */
 void raft_muster_ask(struct raft *r);
 void raft_on_muster(struct raft *r, const struct message *m, int slot);
 /* It counts, or its floor allows this vote. Whether the candidate's log is as far as its own is another question. */

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 qrt_status actor_init(struct actor *a, struct live *l, uint16_t id, struct journal_clock *clock, struct ring *ring,
                       int wake, struct error *e) {

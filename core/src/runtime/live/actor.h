@@ -55,7 +55,7 @@ void actor_send_large(struct actor *a, uint16_t from, uint16_t to, struct blob *
 void actor_drop(struct actor *a, uint16_t from, uint16_t to, uint8_t why, uint64_t id);
 void actor_depart(struct actor *a); /* sends the delayed frames whose time has come */
 /* Calls `each` with up to LIVE_BURST arrivals; returns how many there were. An arrival that its sender had no right to
- * send is rejected and traced. Where all of them come by the inbox: site.h. */
+ * send is rejected and traced. Where all of them come by the inbox: hosting.h. */
 size_t actor_receive(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self);
 /* Counts and traces what came from a key that had no right to send it. sender 0: nobody knows. */
 void actor_reject(struct actor *a, uint16_t sender);

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "runtime/live/load.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 #define SYNCED_NS INT64_C(10000000000)
 #define BASE_BYTES (24u << 20) /* program, libraries, memory shared with the owner, ZeroMQ at rest */

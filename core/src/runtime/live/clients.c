@@ -6,7 +6,7 @@
 #include "capture/history.h"
 #include "runtime/clients.h"
 #include "runtime/live/log.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 #define CLIENT_TIMERS 4 /* alarms a client; client.c numbers its timers from 1 to 3 */
 

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "base/check.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 static uint8_t order_kind_of(uint8_t verb) {
     if (verb == FAULT_CHECKPOINT) return ORDER_CHANGE;

@@ -3,7 +3,7 @@
 
 #include "fault/faults.h"
 #include "runtime/live/journal.h"
-#include "runtime/mender.h"
+#include "runtime/repair.h"
 #include "runtime/runtime.h"
 
 struct director {
@@ -27,7 +27,7 @@ void director_tick(struct live *l);  /* with that: what was due when it was call
 /* An event of its own, whose time this returns; and what the nodes do after it. */
 int64_t director_tell(struct live *l, const qrt_event *e);
 void director_do(struct live *l, const struct directive *d, int64_t time);
-void director_mend(struct live *l); /* mend.c: looks, where it is time to */
+void director_mend(struct live *l); /* repair.c: looks, where it is time to */
 
 /* ---- faults.c: the engine, and word of what it was told ---- */
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 enum told_kind { TOLD_ADD = 1, TOLD_TAKE = 2, TOLD_HIT = 3, TOLD_PARTITION = 4, TOLD_GROW = 5 };
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 #define FILE_NAME "founders"
 

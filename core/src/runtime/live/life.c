@@ -10,7 +10,7 @@
 #include "node/opening.h"
 #include "node/replicas.h"
 #include "runtime/live/load.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 #include "runtime/vitals.h"
 
 #define ROOM_NS 1000000000 /* between two looks for room on a full disk */

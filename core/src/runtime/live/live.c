@@ -7,7 +7,7 @@
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 #define SPARE_DESCRIPTORS 64 /* for everything else in the process */
 

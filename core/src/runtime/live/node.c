@@ -8,7 +8,7 @@
 
 #include "node/holdings.h"
 #include "runtime/live/load.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 /* ---- the port ---- */
 

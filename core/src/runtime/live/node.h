@@ -76,7 +76,7 @@ void node_input_end(struct live_node *n);
 /* ---- life.c ---- */
 
 qrt_status live_find_added(struct live *l, struct error *e); /* grown.c: of a folder that an earlier cluster has used */
-/* made.c: whether the data that is in the folder was made with that protocol and machine, and with so many nodes or fewer that can elect
+/* folder_settings.c: whether the data that is in the folder was made with that protocol and machine, and with so many nodes or fewer that can elect
  * among as many; and that it is this cluster's from now on, which a full disk may keep from being noted until the next start. */
 qrt_status live_made_check(const struct live *l, struct error *e);
 qrt_status live_made_nodes(const struct live *l, struct error *e);

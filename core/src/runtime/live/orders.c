@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 void order_free(struct order *o) {
     buffer_free(&o->data);

@@ -2,7 +2,7 @@
  * else is looked at every millisecond. Meanwhile the journals are merged, so that they stay short and the checkers see. */
 #include <time.h>
 
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 #define LOOK_NS 1000000   /* how often a condition of which nobody tells is looked at */
 #define MERGE_NS 10000000 /* how often the journals are merged */

@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "runtime/live/log.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 static qrt_status open_actor(struct live *l, struct actor *a, uint16_t id, struct error *e) {
     qrt_status status = actor_init(a, l, id, NULL, NULL, -1, e);

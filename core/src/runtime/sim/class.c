@@ -1,7 +1,7 @@
 /* The simulator behind the table that every runtime offers. */
 #include "node/holdings.h"
 #include "runtime/sim/client.h"
-#include "runtime/sim/retell.h"
+#include "runtime/sim/call_log.h"
 
 static void *create(const struct runtime_config *config, struct trace_sink sink, struct error *e) {
     return sim_new(config, sink, e);

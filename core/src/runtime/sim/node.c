@@ -1,5 +1,5 @@
 /* The simulator's nodes: what a life (runtime/life.h) has of its own where time is virtual. */
-#include "runtime/sim/retell.h"
+#include "runtime/sim/call_log.h"
 #include "runtime/sim/sim.h"
 #include "runtime/vitals.h"
 

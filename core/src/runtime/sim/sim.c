@@ -1,5 +1,5 @@
 /* The simulator's queue and loop. See sim.h. */
-#include "runtime/sim/retell.h"
+#include "runtime/sim/call_log.h"
 
 #include <stdlib.h>
 #include <string.h>

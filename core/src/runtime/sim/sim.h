@@ -23,7 +23,7 @@
 #include "runtime/condition.h"
 #include "runtime/life.h"
 #include "runtime/link.h"
-#include "runtime/mender.h"
+#include "runtime/repair.h"
 #include "runtime/options.h"
 #include "runtime/runtime.h"
 
@@ -119,7 +119,7 @@ struct sim {
     struct runtime_counts counts;
     struct sim_capture *capture; /* NULL: none; a clone has none */
     struct heard *heard;         /* NULL: nobody wants to know */
-    struct calls *calls;         /* retell.h; NULL: nobody wants them */
+    struct calls *calls;         /* call_log.h; NULL: nobody wants them */
     struct retelling *retelling; /* that this is; NULL: it is a run of its own */
     uint64_t events, earlier;    /* earlier: those before the instant of the last one */
     struct error *refusal;       /* of who asks for a change at once; else NULL */

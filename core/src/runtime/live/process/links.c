@@ -7,7 +7,7 @@
 
 #include "runtime/live/log.h"
 #include "runtime/live/process/share.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 #define LINK_LOOK_NS 500000
 

@@ -21,8 +21,8 @@
 
 #include "runtime/live/log.h"
 #include "runtime/live/process/share.h"
-#include "runtime/live/site.h"
-#include "runtime/owners.h"
+#include "runtime/live/hosting.h"
+#include "shard/owners.h"
 
 enum { LETTERS = 3, MEMORY = 4, LISTENER = 5, PIPE = 6, CARGO = 7 };
 enum { OUT_MAX = 65536 }; /* bytes of letters that wait for the end of a burst */

@@ -12,7 +12,7 @@
 #include "base/file.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"
-#include "runtime/live/site.h"
+#include "runtime/live/hosting.h"
 
 const struct share *process_share(const struct live *l, uint16_t node) {
     return keeper_of(l)->processes[node].share;

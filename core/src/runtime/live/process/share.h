@@ -76,7 +76,7 @@ struct mailbox {
 /* owner.c: what a node was given, while it runs or not */
 const struct share *process_share(const struct live *l, uint16_t node);
 
-/* letters.c */
+/* ipc.c */
 /* Waits for room, and wakes that process (0: none) meanwhile; false: nobody is there. */
 bool letter_send(int fd, struct letter *head, struct bytes data, pid_t wake);
 bool bytes_send(int fd, struct bytes data, pid_t wake); /* the same for letters that stand one behind the other */

@@ -1,0 +1,150 @@
+/* See teller.h.
+ *
+ * An account is "account2of5", so banks of different sizes are apart, and a history says by itself which reads have all accounts. Its
+ * value is the balance and a word that no other value has, "95 c3-17": reads show which write they have seen. One that was never
+ * written has the opening balance. A list is its elements, each with a space after it. */
+#include "client/roles/txn_workload.h"
+
+#include <inttypes.h>
+
+#include "history/edn.h"
+#include "protocol/message.h"
+#include "shard/txn_commands.h"
+
+enum {
+    OPENING_BALANCE = 100,
+    AMOUNT_MAX = 20,
+    LIST_STEPS_MAX = 4,
+    LIST_TRANSACTIONS = 100, /* for each list: then clients go on to new ones, since every read has the whole list */
+};
+#define AUDIT_SHARE 0.25
+
+struct bytes teller_key(const struct workload *w, uint64_t number, char room[48]) {
+    if (w->transactions == WORKLOAD_BANK)
+        return bytes_of(room, text_format(room, 48, "account%" PRIu64 "of%" PRIu32, number + 1, w->keys));
+    return bytes_of(room, text_format(room, 48, "%s%" PRIu64, w->transactions ? "list" : "k", number));
+}
+
+/* NULL: the account was never written. */
+static int64_t balance_of(struct bytes value) {
+    const uint8_t *space = value.size ? memchr(value.data, ' ', value.size) : NULL;
+    int64_t balance = 0;
+    if (!value.data) return OPENING_BALANCE;
+    bool number = command_number(space ? bytes_of(value.data, (size_t)(space - value.data)) : value, &balance);
+    return number && balance > INT32_MIN && balance < INT32_MAX ? balance : 0;
+}
+
+/* ---- drawing ---- */
+
+static void add_step(struct buffer *request, uint8_t kind, struct bytes key, struct bytes value) {
+    transaction_step_write(&(struct transaction_step){kind, key, value}, request);
+}
+
+static void add_read(const struct teller *t, uint64_t number, struct buffer *request) {
+    char room[48];
+    add_step(request, STEP_READ, teller_key(t->workload, number, room), bytes_text(""));
+}
+
+static void draw_reads(const struct teller *t, struct buffer *request) {
+    uint32_t accounts = t->workload->keys;
+    if (random_chance(t->random, AUDIT_SHARE)) {
+        for (uint32_t i = 0; i < accounts; i++) add_read(t, i, request);
+        return;
+    }
+    uint64_t one = workload_key(t->workload, t->random), other = workload_key(t->workload, t->random);
+    add_read(t, one, request);
+    add_read(t, other == one ? (one + 1) % accounts : other, request);
+}
+
+static void draw_transfer(const struct teller *t, struct buffer *request) {
+    int64_t amount = random_between(t->random, 1, AMOUNT_MAX);
+    struct tree_cursor c;
+    struct bytes key, found;
+    char room[64];
+    if (random_chance(t->random, 0.5)) amount = -amount;
+    for (tree_seek(t->seen, (struct bytes){0}, &c); tree_next(&c, &key, &found); amount = -amount) {
+        struct reader r = reader_of(found);
+        struct bytes value = transaction_found_next(&r);
+        size_t size = text_format(room, sizeof room, "%" PRId64 " c%u-%" PRIu64, balance_of(value) + amount, t->client,
+                                  ++*t->written);
+        add_step(request, value.data ? STEP_IS : STEP_ABSENT, key, value);
+        add_step(request, STEP_PUT, key, bytes_of(room, size));
+    }
+    tree_free(t->seen);
+}
+
+static void draw_lists(const struct teller *t, struct buffer *request) {
+    const struct workload *w = t->workload;
+    uint64_t first = t->begun * w->clients / ((uint64_t)LIST_TRANSACTIONS * w->keys) * w->keys;
+    char key[48], element[48];
+    for (int64_t steps = random_between(t->random, 1, LIST_STEPS_MAX); steps > 0; steps--) {
+        uint64_t number = first + workload_key(w, t->random);
+        if (random_chance(t->random, 0.5)) {
+            add_read(t, number, request);
+            continue;
+        }
+        size_t size = text_format(element, sizeof element, "c%u-%" PRIu64 " ", t->client, ++*t->written);
+        add_step(request, STEP_APPEND, teller_key(w, number, key), bytes_of(element, size));
+    }
+}
+
+uint8_t teller_draw(const struct teller *t, struct buffer *request) {
+    transaction_order_write(&(struct transaction_order){.kind = TRANSACTION_ALONE}, request);
+    if (t->workload->transactions == WORKLOAD_LISTS)
+        draw_lists(t, request);
+    else if (t->seen->count)
+        draw_transfer(t, request);
+    else
+        draw_reads(t, request);
+    return CLIENT_WRITE;
+}
+
+void teller_see(const struct workload *w, struct tree *seen, struct bytes request, struct bytes answer) {
+    struct transaction_order o = {0};
+    struct transaction_step s;
+    if (w->transactions != WORKLOAD_BANK || !transaction_order_read(request, &o)) return;
+    struct reader steps = reader_of(o.steps), found = reader_of(answer);
+    while (transaction_step_next(&steps, &s) && s.kind == STEP_READ) {
+        const uint8_t *begin = found.at;
+        transaction_found_next(&found);
+        tree_put(seen, s.key, bytes_of(begin, (size_t)(found.at - begin)));
+    }
+    if (seen->count != 2) tree_free(seen);
+}
+
+/* ---- judging ---- */
+
+/* The total that a transaction has read, if it has read the accounts of a bank from the first to the last, and nothing else. */
+static bool audit_total(struct bytes transaction, uint32_t *accounts, int64_t *total) {
+    struct workload bank = {.transactions = WORKLOAD_BANK};
+    struct edn_reader r = history_actions(transaction);
+    struct edn_form action[3];
+    char room[48];
+    while (history_action_next(&r, action)) bank.keys++;
+    *accounts = bank.keys;
+    *total = 0;
+    r = history_actions(transaction);
+    for (uint32_t i = 0; history_action_next(&r, action); i++) {
+        bool text = action[1].kind == EDN_STRING && (action[2].kind == EDN_STRING || action[2].kind == EDN_NIL);
+        if (!text || !edn_is(&action[0], ":r")) return false;
+        struct bytes key = action[1].text, value = action[2].text; /* in quotes */
+        if (!bytes_equal(bytes_of(key.data + 1, key.size - 2), teller_key(&bank, i, room))) return false;
+        *total += balance_of(action[2].kind == EDN_NIL ? (struct bytes){0} : bytes_of(value.data + 1, value.size - 2));
+    }
+    return bank.keys > 1;
+}
+
+struct audits teller_audits(const struct history *h) {
+    struct audits a = {.wrong = SIZE_MAX};
+    for (size_t i = 0; i < h->count; i++) {
+        const struct history_operation *op = &h->operations[i];
+        uint32_t accounts;
+        int64_t total;
+        if (op->function != HISTORY_TRANSACTION || op->outcome != HISTORY_OK) continue;
+        if (!audit_total(op->result, &accounts, &total)) continue;
+        int64_t expected = (int64_t)accounts * OPENING_BALANCE;
+        a.count++;
+        if (total != expected && a.wrong == SIZE_MAX) a = (struct audits){a.count, i, total, expected};
+    }
+    return a;
+}

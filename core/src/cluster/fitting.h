@@ -1,7 +1,0 @@
-/* See fitting.c. */
-#pragma once
-
-#include "cluster/cluster.h"
-
-/* False where it fits, or where the protocol has no such timeout, or the trace too few messages. */
-bool fitting_note(const struct cluster *c, const struct trace *t, char *text, size_t size);

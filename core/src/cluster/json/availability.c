@@ -1,0 +1,59 @@
+/* For how much of the time, and of the operations, a cluster was there, beside what its nodes' failures predict. */
+#include <jansson.h>
+#include <string.h>
+
+#include "cluster/json/availability.h"
+#include "cluster/json/values.h"
+
+/* To the millisecond. */
+static double seconds_of(int64_t ns) {
+    return ns < 0 ? -1 : (double)(ns / 1000000) / 1e3;
+}
+
+static json_t *share_value(double share) {
+    return share < 0 ? json_null() : json_real(share);
+}
+
+static json_t *mean_value(int64_t ns) {
+    return ns < 0 ? json_null() : seconds_value(ns);
+}
+
+static double operations_share(struct cluster *c) {
+    tally_look(&c->tally, cluster_history(c));
+    return c->tally.seen ? (double)c->tally.outcomes[HISTORY_OK] / (double)c->tally.seen : -1;
+}
+
+/* Nothing where the value is not known, which is below 0. */
+static size_t add(char *text, size_t size, size_t at, const char *before, double value, const char *behind) {
+    return value < 0 ? at : at + text_format(text + at, size - at, "%s%.4g%s", before, value, behind);
+}
+
+json_t *availability_value(struct cluster *c, char *text, size_t size) {
+    const struct protocol *p = c->config.protocol;
+    struct uptime_measure m;
+    *text = 0;
+    if (!c->checkers || c->config.founders || c->config.shards.change || c->remote) return json_null();
+    checkers_uptime(c->checkers, cluster_now(c), &m);
+    double operations = operations_share(c);
+    /* Where no rule of quorums applies, leading is all that there is to go by. */
+    bool votes = protocol_votes(p);
+    double time = !votes ? m.led : cluster_has_leaders(c) ? m.served : m.quorum;
+    if (!votes && !cluster_has_leaders(c)) time = -1;
+    double fail_over = votes ? m.quorum - time : -1, predicted = votes ? m.predicted : -1;
+    if (m.failures && time >= 0) {
+        char what[60];
+        const char *quorum = strcmp(c->config.options.quorum, "majority") ? "quorum" : "majority";
+        text_format(what, sizeof what, "%sa %s%s was up ", c->config.shards.count ? "in every shard " : "",
+                    votes ? quorum : "leader", votes && cluster_has_leaders(c) ? " with a leader" : "");
+        size_t at = add(text, size, 0, what, 100 * time, " % of the time");
+        if (fail_over > 0) at = add(text, size, at, "; elections took ", 100 * fail_over, " %");
+        at = add(text, size, at, "; ", 100 * operations, " % of operations succeeded");
+        at = add(text, size, at, "\npredicted availability, if nodes failed independently: ", 100 * predicted, " %");
+        at = add(text, size, at, "\nmean time to detect a failure: ", seconds_of(m.detect), " s");
+        add(text, size, at, m.detect < 0 ? "\nmean time to repair: " : "; to repair it: ", seconds_of(m.mttr), " s");
+    }
+    return json_pack("{s:o, s:o, s:o, s:o, s:I, s:o, s:o, s:o, s:o}", "time", share_value(time), "operations",
+                     share_value(operations), "fail_over", share_value(fail_over), "predicted", share_value(predicted),
+                     "failures", (json_int_t)m.failures, "mttf", mean_value(m.mttf), "mttr", mean_value(m.mttr),
+                     "detect", mean_value(m.detect), "text", words_value(text));
+}

@@ -1,0 +1,256 @@
+/* A node by hand asks before it takes part: the rules, as a function of its folder and of what the others have said.
+ *
+ * A member promises: it votes, and acknowledges entries. It has to stand by that after every start, and its folder is all that it
+ * has. But people format a new folder for a disk that died, put back last week's copy, start a copy on another host; and no folder
+ * can tell that this was done to it. The others can, as they have heard the promises.
+ *
+ *  1. Founding. A format draws a number. A member that has heard the numbers of all, each from its owner, and that nobody has taken part
+ *     yet, writes them down as the founders (it confirms) and says so; it never writes down others. When all have confirmed the same,
+ *     the cluster begins.
+ *  2. Incarnations. Each start takes a number above all that anybody has heard of, writes it down, tells it to those who are there, and
+ *     only then takes part.
+ *  3. Asking. Once the cluster has begun, a member asks all others at its start, and waits until a quorum to elect, itself included,
+ *     has answered, and for everybody else who may still answer. It is behind if somebody has heard of a later incarnation than its
+ *     folder has, or was told of more than that holds (memory.h); or if its folder has a number that is not the founders'.
+ *  4. Who is behind starts as one whose disk was damaged: its protocol lets it catch up before it counts.
+ *
+ * Why no acknowledged write is lost.
+ *  - A founder has forgotten nothing. Nobody takes part before all have confirmed one list, and none confirms a second one. So when it
+ *    began, M's folder was the one with M's number in it. An earlier cluster of these members would have had a list of its own, which
+ *    all had confirmed: for another to come about, every single folder must have been given up since.
+ *  - Who was formatted after that has another number, and every folder that is left says so. So it is behind, whoever answers.
+ *  - An old copy of a folder lacks what M did later. Let M have promised P something that its folder lacks, in the incarnation s. If the
+ *    copy is older than s, P has heard of s; if not, P was told of more than the copy holds. So M is behind if P answers, and it waits
+ *    for everybody who is there. What only those have heard who are down stays unknown: nobody is left who could tell. That is why
+ *    an empty folder is better than an old one.
+ *
+ * Why nobody waits for ever. Whoever asks also answers, from his folder, at once; so as many as it takes to elect are enough, in
+ * whatever order they come up: after a power cut of all, with one disk gone for good, one alone in a cluster of one. Nobody is behind
+ * whose folder is as he left it, because all that others have heard of him was durable before he said it. Folders of 0.1.0 have
+ * no numbers: they have taken part, with incarnation 0, and nobody has heard of a later one. A peer of 0.1.0 does not answer; it
+ * remembers nothing. Only a new cluster waits for each of its members, once: a member that is not there might have lost, with its
+ * folder, all that ever tells of an earlier cluster.
+ *
+ * Who is added later (deploy/live/members.h) is no founder, so an empty folder of his is behind, the first as any later one: nobody need
+ * know whether he had promised something. Where members have changed, those of the latest roster that anybody knows are asked, and a
+ * majority of its voters is enough. */
+#include "deploy/join_rules.h"
+
+#include <stdio.h>
+
+#include "base/memory.h"
+
+static struct joining_verdict verdict(enum joining_step step, enum joining_why why, uint16_t who) {
+    return (struct joining_verdict){step, why, who};
+}
+
+static bool in_set(const uint64_t *set, uint16_t node) {
+    return set[(node - 1) / 64] >> (node - 1) % 64 & 1;
+}
+
+static uint16_t founders(const struct joining *j) {
+    return (uint16_t)(j->members - j->added);
+}
+
+static bool joins(const struct joining *j) {
+    return j->joins || j->self > founders(j);
+}
+
+static bool heard(const struct joining *j, uint16_t peer) {
+    return peer != j->self && j->state[peer] == JOINING_HEARD && !in_set(j->gone, peer);
+}
+
+/* The first peer in that state; 0: there is none. */
+static uint16_t first_in(const struct joining *j, enum joining_peer state) {
+    for (uint16_t i = 1; i <= j->members; i++)
+        if (i != j->self && j->state[i] == state && !in_set(j->gone, i)) return i;
+    return 0;
+}
+
+/* The first member whose number is not the one in that list; 0: they are the same. */
+static uint16_t first_other(const struct joining *j, const uint64_t *numbers) {
+    for (uint16_t i = 1; i <= founders(j); i++)
+        if (numbers[i] != (i == j->self ? j->own.number : j->answers[i].standing.number)) return i;
+    return 0;
+}
+
+/* ---- a cluster that has begun ---- */
+
+static bool enough_answered(const struct joining *j) {
+    uint64_t set[QUORUM_WORDS] = {0};
+    int voters = 0, there_of = 0;
+    for (uint16_t i = 1; i <= j->members; i++) {
+        bool there = i == j->self || j->state[i] == JOINING_HEARD || j->state[i] == JOINING_SILENT;
+        set[(i - 1) / 64] |= (uint64_t)there << (i - 1) % 64;
+    }
+    for (size_t i = 0; i < QUORUM_WORDS; i++) {
+        voters += __builtin_popcountll(j->voters[i]);
+        there_of += __builtin_popcountll(j->voters[i] & set[i]);
+    }
+    return voters ? 2 * there_of > voters : quorum_rule_met(j->quorum, QUORUM_READ, set);
+}
+
+static struct joining_verdict too_few(const struct joining *j) {
+    uint16_t other = first_in(j, JOINING_DIFFERS), absent = first_in(j, JOINING_ABSENT);
+    if (other) return verdict(JOINING_WAITS, JOINING_DISAGREES, other);
+    return verdict(JOINING_WAITS, JOINING_FEW, absent ? absent : first_in(j, JOINING_UNHEARD));
+}
+
+/* Somebody who knows that our folder is not all that we had. */
+static struct joining_verdict witness(const struct joining *j) {
+    for (uint16_t i = 1; i <= j->members; i++)
+        if (heard(j, i) && j->answers[i].incarnation > j->own.incarnation)
+            return verdict(JOINING_BEHIND, j->own.begun ? JOINING_OLDER : JOINING_STRANGER, i);
+    for (uint16_t i = 1; i <= j->members; i++)
+        if (heard(j, i) && j->answers[i].misses) return verdict(JOINING_BEHIND, JOINING_LESS, i);
+    return verdict(JOINING_SOUND, JOINING_FINE, 0);
+}
+
+/* Of a folder that has not taken part yet, where others have. */
+static struct joining_verdict belongs(const struct joining *j) {
+    uint16_t stranger = 0;
+    for (uint16_t i = 1; i <= j->members; i++) {
+        const struct standing *s = &j->answers[i].standing;
+        if (!heard(j, i) || !s->begun) continue;
+        if (s->founded && s->founders[j->self] == j->own.number) return verdict(JOINING_NEW, JOINING_FINE, 0);
+        stranger = i;
+    }
+    return verdict(JOINING_BEHIND, joins(j) ? JOINING_ADDED : JOINING_STRANGER, stranger);
+}
+
+static bool somebody_began(const struct joining *j) {
+    bool begun = false;
+    for (uint16_t i = 1; i <= j->members; i++) begun = begun || (heard(j, i) && j->answers[i].standing.begun);
+    return begun;
+}
+
+static struct joining_verdict judge_old(const struct joining *j, bool patient) {
+    uint16_t unheard = first_in(j, JOINING_UNHEARD);
+    if (patient && unheard) return verdict(JOINING_WAITS, JOINING_ASKS, unheard);
+    if (!enough_answered(j)) return too_few(j);
+    bool added = joins(j), empty = j->lost || (added && !j->own.begun);
+    if (empty && !somebody_began(j) && !first_in(j, JOINING_SILENT)) return verdict(JOINING_WAITS, JOINING_NOBODY, 0);
+    struct joining_verdict v = witness(j);
+    if (j->lost) return verdict(JOINING_BEHIND, added && v.step == JOINING_SOUND ? JOINING_ADDED : JOINING_LOST, 0);
+    return v.step == JOINING_SOUND && !j->own.begun ? belongs(j) : v;
+}
+
+/* ---- a new cluster ---- */
+
+static struct joining_verdict unmet(const struct joining *j, uint16_t peer, bool patient) {
+    switch ((enum joining_peer)j->state[peer]) {
+    case JOINING_DIFFERS: return verdict(JOINING_WAITS, JOINING_DISAGREES, peer);
+    case JOINING_SILENT: return verdict(JOINING_WAITS, JOINING_OLD_PEER, peer);
+    case JOINING_UNHEARD: return verdict(JOINING_WAITS, patient ? JOINING_ASKS : JOINING_UNMET, peer);
+    case JOINING_ABSENT:
+    case JOINING_HEARD: break;
+    }
+    return verdict(JOINING_WAITS, JOINING_UNMET, peer);
+}
+
+static struct joining_verdict judge_new(const struct joining *j, bool patient) {
+    uint16_t unconfirmed = 0;
+    for (uint16_t i = 1; i <= founders(j); i++)
+        if (i != j->self && j->state[i] != JOINING_HEARD) return unmet(j, i, patient);
+    for (uint16_t i = 1; i <= founders(j); i++) {
+        const struct standing *s = i == j->self ? &j->own : &j->answers[i].standing;
+        uint16_t other = s->founded ? first_other(j, s->founders) : 0;
+        if (other) return verdict(JOINING_WAITS, JOINING_REFORMATTED, other);
+        if (!s->founded) unconfirmed = i;
+    }
+    if (!j->own.founded) return verdict(JOINING_CONFIRMS, JOINING_FINE, 0);
+    return unconfirmed ? verdict(JOINING_WAITS, JOINING_ASKS, unconfirmed) : verdict(JOINING_NEW, JOINING_FINE, 0);
+}
+
+/* ---- */
+
+struct joining_verdict joining_judge(const struct joining *j, bool patient) {
+    for (uint16_t i = 1; i <= j->members; i++)
+        if (heard(j, i) && j->answers[i].doubled) return verdict(JOINING_WAITS, JOINING_DOUBLED, i);
+    bool old = joins(j) || j->own.begun || j->lost || somebody_began(j) || witness(j).step == JOINING_BEHIND;
+    return old ? judge_old(j, patient) : judge_new(j, patient);
+}
+
+void joining_founders(const struct joining *j, struct standing *own) {
+    const struct standing *from = NULL;
+    bool all = true;
+    if (own->founded) return;
+    for (uint16_t i = 1; i <= j->members; i++) {
+        if (i != j->self && i <= founders(j) && !heard(j, i)) all = false;
+        if (heard(j, i) && j->answers[i].standing.founded && j->answers[i].standing.begun)
+            from = &j->answers[i].standing;
+    }
+    own->founded = from || all;
+    if (from) own->life = from->life;
+    for (uint16_t i = 1; i <= founders(j) && own->founded; i++)
+        own->founders[i] = from ? from->founders[i] : i == j->self ? own->number : j->answers[i].standing.number;
+}
+
+uint64_t joining_incarnation(const struct joining *j, uint16_t random) {
+    uint64_t highest = j->own.incarnation;
+    for (uint16_t i = 1; i <= j->members; i++)
+        if (heard(j, i) && j->answers[i].incarnation > highest) highest = j->answers[i].incarnation;
+    return ((highest >> 16) + 1) << 16 | random;
+}
+
+uint64_t joining_restarts(uint64_t incarnation) {
+    return incarnation >> 16 ? (incarnation >> 16) - 1 : 0;
+}
+
+void joining_text(struct joining_verdict v, char *out, size_t size) {
+    unsigned who = v.who;
+    switch (v.why) {
+    case JOINING_FINE: snprintf(out, size, "it takes part"); break;
+    case JOINING_ASKS: snprintf(out, size, "it asks n%u what it knows about this node", who); break;
+    case JOINING_FEW:
+        snprintf(out, size,
+                 "it waits for n%u or another node: it takes part when enough nodes have answered to elect a leader",
+                 who);
+        break;
+    case JOINING_UNMET:
+        snprintf(out, size,
+                 "it waits for n%u, which has not been up yet: a new cluster begins to work when each of its nodes has "
+                 "been up",
+                 who);
+        break;
+    case JOINING_DISAGREES:
+        snprintf(out, size, "it does not take part, because the cluster file of n%u differs", who);
+        break;
+    case JOINING_OLD_PEER:
+        snprintf(out, size,
+                 "it cannot find out whether the cluster is new, because n%u has an earlier version: start that node "
+                 "with this version; if the cluster has data, start this node with --lost-data",
+                 who);
+        break;
+    case JOINING_REFORMATTED:
+        snprintf(out, size,
+                 "it does not take part: n%u was formatted again after the new cluster had begun; if the cluster has "
+                 "no data yet, format all nodes again",
+                 who);
+        break;
+    case JOINING_NOBODY:
+        snprintf(out, size,
+                 "its data is lost, and no node that answers has any: if the cluster is new, format this node");
+        break;
+    case JOINING_DOUBLED:
+        snprintf(out, size,
+                 "another process runs as this node, with the same key, as n%u knows: stop the wrong one; this one "
+                 "starts by itself when the other has ended",
+                 who);
+        break;
+    case JOINING_ADDED: snprintf(out, size, "it joins the cluster"); break;
+    case JOINING_LOST: snprintf(out, size, "its data was lost"); break;
+    case JOINING_OLDER:
+        snprintf(out, size, "its data folder is an old copy: n%u knows a later start than the folder has", who);
+        break;
+    case JOINING_LESS:
+        snprintf(out, size,
+                 "its data folder lacks data that this node had acknowledged to n%u: it is an old copy, or its disk "
+                 "has lost writes",
+                 who);
+        break;
+    case JOINING_STRANGER:
+        snprintf(out, size, "its data folder was formatted again, but the cluster has data, as n%u knows", who);
+        break;
+    }
+}

@@ -1,0 +1,309 @@
+/* See input_logs.h. */
+#include "explore/input_logs.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "protocol/script/plain.h"
+
+#define SAMPLES 16   /* runs of a step that draws one of very many outcomes */
+#define LIFE_MAX 100 /* inputs that each change the state */
+
+#define DIFFERS                                                                                                      \
+    "acts differently when the same inputs come again. A search needs handlers that depend on the node's own state " \
+    "alone: no variables that nodes share, no real time, no order of a set, and no randomness but self.random"
+#define TOO_MANY                                                                                                      \
+    "draws a random number with too many outcomes to try them all. One step may have 256 combinations of draws from " \
+    "a list or a range of whole numbers; other draws may only set the delay of a timer"
+
+struct outcome { /* of one run of a step; the effects are in lives.out */
+    uint32_t state;
+    uint64_t effects, order;
+};
+
+void lives_free(struct lives *l) {
+    for (size_t i = 0; i < l->state_count; i++)
+        if (l->states[i].shown) l->protocol->destroy(l->states[i].shown);
+    for (size_t i = 0; i < EXPLORE_NODES_MAX; i++)
+        if (l->kept[i].node) l->protocol->destroy(l->kept[i].node);
+    free(l->states);
+    free(l->lives);
+    free(l->trials);
+    free(l->checks);
+    free(l->search.timers.names);
+    lookup_free(&l->states_by);
+    lookup_free(&l->trials_by);
+    outbox_free(&l->out);
+    outbox_free(&l->done);
+    buffer_free(&l->bytes);
+    buffer_free(&l->scratch);
+}
+
+/* "Echo cannot be explored: when n2 receives ["ping", "a"] from n1, it ...". The first reason stands. */
+static void refuse(struct lives *l, const struct trial *t, const char *why) {
+    if (l->refused.status) return;
+    struct buffer does = {0};
+    struct bytes data = lives_bytes(l, t->input.data);
+    if (t->input.kind == EVENT_START) buffer_printf(&does, "starts");
+    if (t->input.kind == EVENT_PROPOSE) buffer_printf(&does, "receives a proposal");
+    if (t->input.kind == EVENT_TIMER) buffer_printf(&does, "times out (\"%s\")", l->search.timers.names[t->input.what]);
+    if (t->input.kind == EVENT_MESSAGE) {
+        buffer_printf(&does, "receives ");
+        plain_say(data, &does);
+        buffer_printf(&does, " from n%u", t->input.what);
+    }
+    error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: when n%u %s, it %s", l->protocol->name,
+              l->states[t->from].node, buffer_text(&does), why);
+    buffer_free(&does);
+}
+
+/* ---- states and lives ---- */
+
+static struct span keep(struct lives *l, struct bytes data) {
+    struct span s = {(uint32_t)l->bytes.size, data.size};
+    CHECK(l->bytes.size + data.size < UINT32_MAX);
+    buffer_append(&l->bytes, data.data, data.size);
+    return s;
+}
+
+static bool is_kept(const struct lives *l, struct span s, struct bytes data) {
+    return s.size == data.size && (!s.size || !memcmp(l->bytes.data + s.at, data.data, s.size));
+}
+
+static uint32_t state_of(struct lives *l, uint16_t node, enum own_phase phase, struct bytes saved) {
+    uint64_t hash = hash_bytes(saved.data, saved.size, (uint64_t)node << 8 | phase);
+    for (struct probe p = lookup_probe(&l->states_by, hash); lookup_next(&p);) {
+        const struct own_state *s = &l->states[p.place];
+        if (s->node == node && s->phase == phase && is_kept(l, s->saved, saved)) return p.place;
+    }
+    l->states = mem_grow(l->states, &l->state_capacity, l->state_count + 1, sizeof *l->states);
+    lookup_add(&l->states_by, hash, l->state_count);
+    l->states[l->state_count] = (struct own_state){.saved = keep(l, saved), .node = node, .phase = phase};
+    return (uint32_t)l->state_count++;
+}
+
+static void add_check(struct lives *l, uint32_t life, uint32_t trial) {
+    l->checks = mem_grow(l->checks, &l->check_capacity, l->check_count + 1, sizeof *l->checks);
+    l->checks[l->check_count++] = (struct check){life, trial};
+}
+
+/* The life of its state that has its order, or else itself; UINT32_MAX: the state has enough. */
+static uint32_t life_of(struct lives *l, struct life life) {
+    struct own_state *s = &l->states[life.state];
+    for (uint32_t i = 0; i < s->life_count; i++)
+        if (l->lives[s->lives[i]].order == life.order) return s->lives[i];
+    if (s->life_count == ORDERS_MAX) return UINT32_MAX;
+    l->lives = mem_grow(l->lives, &l->life_capacity, l->life_count + 1, sizeof *l->lives);
+    l->lives[l->life_count] = life;
+    s->lives[s->life_count++] = (uint32_t)l->life_count;
+    for (uint32_t t = s->last_trial; t; t = l->trials[t - 1].earlier) add_check(l, (uint32_t)l->life_count, t - 1);
+    return (uint32_t)l->life_count++;
+}
+
+uint32_t lives_begin(struct lives *l, uint16_t node, const struct bytes *stored) {
+    uint32_t state = state_of(l, node, stored ? OWN_STORED : OWN_NEW, stored ? *stored : bytes_text(""));
+    life_of(l, (struct life){.state = state});
+    return state;
+}
+
+/* ---- running the user's code ---- */
+
+/* Sends between two writes may leave in any order, and so may come in any. */
+static uint64_t hash_effects(const struct outbox *out) {
+    uint64_t ordered = 0, others = 0, writes = 0;
+    for (size_t i = 0; i < out->count; i++) {
+        const struct effect *e = &out->effects[i];
+        uint64_t hash = hash_bytes(out->arena.data + e->offset, e->size, (uint64_t)e->kind << 8 | e->flags);
+        const uint64_t fields[] = {e->peer, e->term, e->index, e->a, e->b, e->c, e->d};
+        if (e->kind == FX_NOTE || e->kind == FX_REPLY) hash = hash_fold_all(hash, fields, 7);
+        if (e->kind == FX_TIMER) hash = hash_fold(hash_fold(hash, e->a), (int64_t)e->b == INT64_MAX);
+        writes += e->kind == FX_PERSIST;
+        if (e->kind == FX_SEND || e->kind == FX_REPLY)
+            others += hash_fold(hash, writes);
+        else
+            ordered = hash_fold(ordered, hash);
+    }
+    return hash_fold(ordered, others);
+}
+
+/* Returns the hash of the effects. */
+static uint64_t give(struct lives *l, void *node, const struct trial *t, uint32_t sample) {
+    struct bytes data = lives_bytes(l, t->input.data);
+    struct message m = {.kind = WIRE_SCRIPT, .from = (uint16_t)t->input.what, .as.script = {SCRIPT_FORM, data}};
+    struct event e = {.kind = (uint8_t)t->input.kind};
+    if (e.kind == EVENT_START) e.as.start.how = (uint8_t)t->input.what;
+    if (e.kind == EVENT_MESSAGE) e.as.message = &m;
+    if (e.kind == EVENT_TIMER) e.as.timer.id = t->input.what;
+    if (e.kind == EVENT_PROPOSE) {
+        e.as.propose.token = t->input.what;
+        e.as.propose.kind = ENTRY_OPAQUE;
+        e.as.propose.data = data;
+    }
+    l->search = (struct script_search){.timers = l->search.timers, .draws.wanted = t->draw, .sample = sample};
+    outbox_clear(&l->out);
+    l->out.node = l->states[t->from].node;
+    l->protocol->step(node, &e, &l->out);
+    if (l->search.clock)
+        refuse(l, t, "reads the clock. A search has no time, only orders of events; use a timer instead");
+    if (l->search.timers.count > 32)
+        refuse(l, t, "uses one timer too many. In a search all nodes have 32 names of timers");
+    return hash_effects(&l->out);
+}
+
+static void *rebuild(struct lives *l, uint32_t number) {
+    const struct life *life = &l->lives[number];
+    if (life->length) {
+        void *node = rebuild(l, life->before);
+        const struct trial *t = &l->trials[life->trial];
+        if (!l->refused.status && give(l, node, t, 0) != t->effects) refuse(l, t, DIFFERS);
+        return node;
+    }
+    const struct own_state *s = &l->states[life->state];
+    void *node = l->protocol->create(&(struct protocol_config){.node = s->node,
+                                                               .members = l->members,
+                                                               .member_count = l->member_count,
+                                                               .context = protocol_class(l->protocol)});
+    script_searched(node, &l->search);
+    if (s->phase == OWN_STORED)
+        l->protocol->step(node, &(struct event){.kind = EVENT_RECORD, .as.record.data = lives_bytes(l, s->saved)},
+                          &l->out);
+    return node;
+}
+
+/* Where the class cannot save the node, it has noted why. */
+static void look_at(struct lives *l, void *node, const struct trial *t, struct outcome *o) {
+    const struct effect *last = l->out.count ? &l->out.effects[l->out.count - 1] : NULL;
+    const struct script_class *class = protocol_class(l->protocol);
+    uint16_t id = l->states[t->from].node;
+    if (last && last->kind == FX_RAISE) {
+        o->state = state_of(l, id, OWN_RAISED, bytes_of(l->out.arena.data + last->offset, last->size));
+        return;
+    }
+    buffer_clear(&l->scratch);
+    if (!l->protocol->user->save(node, &l->scratch)) refuse(l, t, "cannot be saved");
+    size_t saved = l->scratch.size;
+    class->describe(class->context, script_own(node), &l->scratch);
+    const char *both = buffer_text(&l->scratch);
+    o->order = hash_bytes(both + saved, l->scratch.size - saved, 0);
+    o->state = state_of(l, id, OWN_RUNS, bytes_of(both, l->ordered ? l->scratch.size : saved));
+}
+
+/* Runs a trial after that life of its state. Most inputs change nothing, and then the node serves for the next one. */
+static struct outcome run(struct lives *l, uint32_t life, const struct trial *t, uint32_t sample) {
+    struct outcome o = {0};
+    size_t i = l->states[t->from].node - 1u;
+    if (l->refused.status) return o;
+    if (l->kept[i].node && l->kept[i].life != life) l->protocol->destroy(l->kept[i].node);
+    if (!l->kept[i].node || l->kept[i].life != life) l->kept[i].node = rebuild(l, life);
+    if (!l->refused.status) o.effects = give(l, l->kept[i].node, t, sample);
+    if (!l->refused.status) look_at(l, l->kept[i].node, t, &o);
+    l->kept[i].life = o.state == t->from && o.order == l->lives[life].order ? life : UINT32_MAX;
+    return o;
+}
+
+static bool agrees(const struct trial *t, struct outcome o) {
+    return o.state == t->to && o.effects == t->effects;
+}
+
+static void live_on(struct lives *l, uint32_t life, uint32_t trial, struct outcome o) {
+    uint32_t length = l->lives[life].length + 1;
+    if (length <= LIFE_MAX) life_of(l, (struct life){o.state, length, life, trial, o.order});
+    if (!l->states[o.state].life_count)
+        refuse(l, &l->trials[trial],
+               "reaches yet another new state, after 100 of them in a row, so the search would never end. Let a "
+               "repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted");
+}
+
+/* ---- trials ---- */
+
+static bool sets_timer(const struct outbox *out) {
+    for (size_t i = 0; i < out->count; i++)
+        if (out->effects[i].kind == FX_TIMER) return true;
+    return false;
+}
+
+/* The trial keeps the effects of the run just now. */
+static void keep_effects(struct lives *l, struct trial *t) {
+    t->effect = (uint32_t)l->done.count;
+    t->effect_count = (uint32_t)l->out.count;
+    l->done.effects = mem_grow(l->done.effects, &l->done.capacity, l->done.count + l->out.count, sizeof(struct effect));
+    for (size_t i = 0; i < l->out.count; i++) {
+        struct effect e = l->out.effects[i];
+        e.offset = keep(l, bytes_of(l->out.arena.data + e.offset, e.size)).at;
+        l->done.effects[l->done.count++] = e;
+    }
+}
+
+/* Returns the next outcome of the draws; 0: this was the last. */
+static uint32_t add_trial(struct lives *l, struct trial t) {
+    uint32_t life = l->states[t.from].lives[0], number = (uint32_t)l->trial_count;
+    struct outcome o = run(l, life, &t, 0);
+    if (l->refused.status) return 0;
+    const struct script_search did = l->search;
+    t.to = o.state;
+    t.effects = o.effects;
+    keep_effects(l, &t);
+    bool raised = l->states[o.state].phase == OWN_RAISED;
+    if (did.wide && !raised && !sets_timer(&l->out)) refuse(l, &t, TOO_MANY);
+    for (uint32_t sample = 1; !raised && sample < (did.wide ? SAMPLES : 2); sample++)
+        if (!agrees(&t, run(l, life, &t, sample))) refuse(l, &t, did.wide ? TOO_MANY : DIFFERS);
+    struct own_state *s = &l->states[t.from];
+    t.earlier = s->last_trial;
+    s->last_trial = number + 1;
+    l->trials = mem_grow(l->trials, &l->trial_capacity, l->trial_count + 1, sizeof *l->trials);
+    l->trials[l->trial_count++] = t;
+    for (uint32_t i = 1; i < s->life_count; i++) add_check(l, s->lives[i], number);
+    live_on(l, life, number, o);
+    return did.draws.next;
+}
+
+static void add_trials(struct lives *l, struct trial t) {
+    size_t first = l->trial_count;
+    do t.draw = add_trial(l, t);
+    while (t.draw);
+    if (l->refused.status) return;
+    struct trial *all = &l->trials[first];
+    bool alike = true;
+    all->count = (uint32_t)(l->trial_count - first);
+    for (uint32_t i = 0; i < all->count; i++) {
+        alike = alike && all[i].to == all->to && all[i].effects == all->effects;
+        if (all[i].draw >= all->outcomes) all->outcomes = all[i].draw + 1;
+    }
+    if (alike) all->outcomes = 1;
+    while (l->check_count && !l->refused.status) {
+        struct check c = l->checks[--l->check_count];
+        struct outcome o = run(l, c.life, &l->trials[c.trial], 0);
+        l->unseen = !l->refused.status && !agrees(&l->trials[c.trial], o);
+        if (l->unseen) refuse(l, &l->trials[c.trial], DIFFERS);
+        if (!l->refused.status) live_on(l, c.life, c.trial, o);
+    }
+}
+
+uint32_t lives_step(struct lives *l, uint32_t state, const struct event *e) {
+    struct own_input input = {.kind = e->kind};
+    struct bytes data = bytes_text("");
+    if (e->kind == EVENT_START) input.what = e->as.start.how;
+    if (e->kind == EVENT_TIMER) input.what = e->as.timer.id;
+    if (e->kind == EVENT_MESSAGE) input.what = e->as.message->from, data = e->as.message->as.script.data;
+    if (e->kind == EVENT_PROPOSE) input.what = (uint32_t)e->as.propose.token, data = e->as.propose.data;
+    uint64_t hash = hash_bytes(data.data, data.size, hash_fold(hash_fold(state, input.kind), input.what));
+    for (struct probe p = lookup_probe(&l->trials_by, hash); lookup_next(&p);) {
+        const struct trial *t = &l->trials[p.place];
+        if (t->from == state && t->input.kind == input.kind && t->input.what == input.what &&
+            is_kept(l, t->input.data, data))
+            return p.place;
+    }
+    uint32_t first = (uint32_t)l->trial_count;
+    input.data = keep(l, data);
+    add_trials(l, (struct trial){.input = input, .from = state});
+    if (!l->refused.status) lookup_add(&l->trials_by, hash, first);
+    return first;
+}
+
+uint64_t lives_node(struct lives *l, uint32_t state) {
+    struct own_state *s = &l->states[state];
+    if (!s->shown && !l->refused.status) s->shown = rebuild(l, s->lives[0]);
+    return l->refused.status ? 0 : script_own(s->shown);
+}

@@ -1,0 +1,295 @@
+#include "node/detectors.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/hash.h"
+#include "node/replicas.h"
+
+#define TIMER_BEAT 1  /* the next heartbeat is due */
+#define TIMER_PEER 16 /* + place of the peer: its detector's deadline */
+#define SUSPICION_MAX 1e12
+#define COMES_NS 1000000000 /* until one who took no part is looked at again */
+#define DRIFT 10000         /* two clocks part by one in so many at most: 100 ppm */
+
+/* The node so many steps after this one in the ring of the ids. */
+static uint16_t ring_node(const struct host *h, unsigned steps) {
+    return (uint16_t)((h->config.node - 1u + steps) % h->config.member_count + 1);
+}
+
+static struct watched *peer_of(struct host *h, uint16_t node) {
+    unsigned usual = node - 1u - (node > h->config.node); /* its place where all are watched, and ids are 1 to n */
+    if (usual < h->watch.count && h->watch.peers[usual].node == node) return &h->watch.peers[usual];
+    for (uint16_t i = 0; i < h->watch.count; i++)
+        if (h->watch.peers[i].node == node) return &h->watch.peers[i];
+    return NULL;
+}
+
+static bool polls(const struct host *h) {
+    return h->config.watch->kind == DETECTOR_POLLING;
+}
+
+static void set_timer(struct host *h, uint32_t id, int64_t delay_ns) {
+    h->port->timer(h->runtime, h, WATCH_GROUP, id, delay_ns);
+}
+
+static void set_deadline(struct host *h, const struct watched *w) {
+    int64_t deadline = w->detector->deadline, left = deadline - h->mono;
+    bool waits = !w->suspected && deadline != DETECTOR_NEVER;
+    set_timer(h, TIMER_PEER + (uint32_t)(w - h->watch.peers), !waits ? INT64_MAX : left > 1 ? left : 1);
+}
+
+static void opine(struct host *h, struct watched *w, bool suspected) {
+    double suspicion = detector_suspicion(w->detector, h->mono), sick = health_suspicion(&w->health);
+    if (w->suspected == suspected) return;
+    if (sick > suspicion) suspicion = sick;
+    w->suspected = suspected;
+    if (!(suspicion > 0)) suspicion = 0;
+    if (suspicion > SUSPICION_MAX) suspicion = SUSPICION_MAX;
+    host_emit(h, 0, QRT_KIND_OPINION, suspected, w->node, 0, 0, 0, (uint64_t)(suspicion * 1e6));
+    host_opinion(h, w->node, suspected, suspicion);
+}
+
+static void send(struct host *h, uint16_t to, uint64_t number, bool asks) {
+    struct instance *in = &h->instances[0];
+    struct protocol_status st;
+    struct message m = {.kind = WIRE_HEARTBEAT};
+    in->protocol->status(in->state, &st);
+    m.as.heartbeat = (struct wire_heartbeat){number, st.term, in->applied, h->counts.proposals, st.role, asks};
+    outbox_send(&in->service, to, &m, FX_BEFORE_DURABLE, st.term, number); /* it promises nothing */
+}
+
+static void send_sample(struct host *h, uint16_t to) {
+    const int64_t *of = h->watch.own.of;
+    struct message m = {.kind = WIRE_SAMPLE};
+    m.as.sample = (struct wire_sample){h->watch.sent, (uint64_t)of[METRIC_PROCESSOR], (uint64_t)of[METRIC_MEMORY],
+                                       (uint64_t)of[METRIC_QUEUE], (uint64_t)of[METRIC_DISK]};
+    outbox_send(&h->instances[0].service, to, &m, FX_BEFORE_DURABLE, 0, h->watch.sent);
+}
+
+bool watch_wants_sample(const struct host *h, uint32_t id) {
+    return id == TIMER_BEAT && h->config.watch && h->config.watch->health.on;
+}
+
+/* The clock numbers them: a timer that rings a little late each time, or a host that slept, must not look like a network that
+ * became slower. */
+static uint64_t next_number(const struct host *h) {
+    int64_t interval = h->config.watch->interval_ns, since = h->mono - h->watch.begun;
+    uint64_t due = since > 0 ? 1 + (uint64_t)((since + interval / 2) / interval) : 1;
+    return due > h->watch.sent ? due : h->watch.sent + 1;
+}
+
+/* Of the places that successors may have few are taken: nobody is expected in the others. */
+static bool takes_part(const struct host *h, uint16_t node) {
+    if (!h->config.succession) return true;
+    struct protocol_status st;
+    uint16_t place = node_place(node, h->config.member_count);
+    h->instances[0].protocol->status(h->instances[0].state, &st);
+    return st.voters ? (st.voting | st.learning) >> (place - 1) & 1
+                     : place <= h->config.member_count - h->config.spares;
+}
+
+static void beat(struct host *h) {
+    struct error e;
+    uint64_t number = next_number(h), step = number - h->watch.sent;
+    h->watch.left = step < 64 ? h->watch.left << step | 1 : 1;
+    h->watch.sent = number;
+    for (uint16_t i = 0; i < h->watch.count; i++) {
+        if (!takes_part(h, h->watch.peers[i].node)) continue;
+        if (polls(h)) detector_ping(h->watch.peers[i].detector, h->mono, &e);
+        bool backwards = h->config.watch->peers && !polls(h); /* heartbeats go to those that watch this node */
+        uint16_t to = backwards ? ring_node(h, h->config.member_count - 1u - i) : h->watch.peers[i].node;
+        send(h, to, h->watch.sent, polls(h));
+        if (h->config.watch->health.on) send_sample(h, to);
+        if (polls(h)) set_deadline(h, &h->watch.peers[i]);
+    }
+    driver_carry_out(h, &h->instances[0], &h->instances[0].service);
+    if (h->news && number / REPLICAS_BEATS != (number - step) / REPLICAS_BEATS) replicas_announce(h);
+    set_timer(h, TIMER_BEAT, h->config.watch->interval_ns);
+}
+
+static void meet(struct host *h, struct watched *w, uint16_t node) {
+    const struct watch_config *c = h->config.watch;
+    struct error e;
+    *w = (struct watched){.node = node};
+    CHECK(detector_new(c->kind, &c->options, NULL, &w->detector, &e) == QRT_OK);
+    if (!polls(h)) detector_observe(w->detector, h->mono, 0, &e);
+    set_deadline(h, w);
+}
+
+void watch_start(struct host *h) {
+    const struct watch_config *c = h->config.watch;
+    h->watch = (struct watch){.own = SAMPLE_UNKNOWN};
+    if (!c || !c->on) return;
+    h->watch.peers = mem_zero(c->peers ? c->peers : h->config.member_count, sizeof *h->watch.peers);
+    for (unsigned i = 1; i <= c->peers; i++) meet(h, &h->watch.peers[h->watch.count++], ring_node(h, i));
+    for (uint16_t i = 0; i < h->config.member_count && !c->peers; i++)
+        if (h->config.members[i] != h->config.node) meet(h, &h->watch.peers[h->watch.count++], h->config.members[i]);
+    h->watch.begun = h->mono;
+    h->watch.left = UINT64_MAX;
+    beat(h);
+}
+
+static void forget(struct watched *w) {
+    detector_free(&w->detector);
+    health_free(&w->health);
+}
+
+void watch_meet(struct host *h) {
+    uint16_t at = 0;
+    for (uint16_t i = 0; i < h->config.member_count && h->watch.count; i++) {
+        if (h->config.members[i] == h->config.node) continue;
+        struct watched *w = &h->watch.peers[at++];
+        if (w->node == h->config.members[i]) continue;
+        forget(w);
+        meet(h, w, h->config.members[i]);
+    }
+}
+
+void watch_stop(struct host *h) {
+    for (uint16_t i = 0; i < h->watch.count; i++) forget(&h->watch.peers[i]);
+    free(h->watch.peers);
+    h->watch = (struct watch){0};
+}
+
+static void note(const struct host *h, struct watched *w, uint64_t number) {
+    int64_t interval = h->config.watch->interval_ns, late = h->mono - (int64_t)number * interval;
+    uint64_t missed = number - w->number;
+    if (!w->arrivals || number == 1) {
+        w->came = UINT64_MAX;
+        w->arrivals = 0;
+        w->earliest = late;
+    } else {
+        w->came = missed < 64 ? w->came << missed | 1 : 1;
+        w->earliest += (h->mono - w->arrived) / DRIFT;
+        if (late < w->earliest) w->earliest = late;
+    }
+    w->arrived = h->mono;
+    w->latest[w->arrivals++ % WATCH_LATEST] = late;
+}
+
+/* A restarted peer counts from 1 again, and is a new one to detectors that go by numbers. */
+static void begin_anew(struct host *h, struct watched *w) {
+    struct error e;
+    health_free(&w->health);
+    detector_free(&w->detector);
+    CHECK(detector_new(h->config.watch->kind, &h->config.watch->options, NULL, &w->detector, &e) == QRT_OK);
+}
+
+/* Of a heartbeat that is fresh. */
+static void note_load(const struct host *h, struct watched *w, const struct wire_heartbeat *b) {
+    double since = (double)(b->number - w->number) * (double)h->config.watch->interval_ns / 1e9;
+    if (b->number > w->number && b->load >= w->load) w->rate += ((double)(b->load - w->load) / since - w->rate) / 8;
+    w->load = b->load;
+}
+
+/* Of the latest heartbeat alone: a late one says nothing of now. */
+static void receive_sample(struct host *h, struct watched *w, const struct wire_sample *s) {
+    struct vitals of = {{(int64_t)s->processor, (int64_t)s->memory, (int64_t)s->queue, (int64_t)s->disk}};
+    if (s->number != w->number) return;
+    health_observe(&w->health, &h->config.watch->health, h->mono, &of, w->rate);
+    opine(h, w, health_suspected(&w->health));
+    set_deadline(h, w);
+}
+
+void watch_receive(struct host *h, const struct message *m) {
+    const struct wire_heartbeat *b = &m->as.heartbeat;
+    struct watched *w = peer_of(h, m->from);
+    struct error e;
+    if (m->kind == WIRE_SAMPLE) {
+        if (w && h->config.watch->health.on) receive_sample(h, w, &m->as.sample);
+        return;
+    }
+    if (b->asks == 1) { /* whether or not this node watches anybody */
+        send(h, m->from, b->number, false);
+        driver_carry_out(h, &h->instances[0], &h->instances[0].service);
+        return;
+    }
+    if (!w) return;
+    if (b->number < w->number && b->number == 1) begin_anew(h, w);
+    bool fresh = b->number > w->number || b->number == 1;
+    if (fresh) note(h, w, b->number);
+    if (fresh && h->config.watch->health.on) note_load(h, w, b);
+    w->number = b->number;
+    if (!fresh || detector_observe(w->detector, h->mono, (double)b->number, &e)) return;
+    opine(h, w, health_suspected(&w->health));
+    set_deadline(h, w);
+}
+
+void watch_timer(struct host *h, uint32_t id) {
+    uint32_t place = id - TIMER_PEER;
+    if (id == TIMER_BEAT) {
+        beat(h);
+    } else if (id >= TIMER_PEER && place < h->watch.count) {
+        struct watched *w = &h->watch.peers[place];
+        bool suspected = detector_poll(w->detector, h->mono);
+        if (!takes_part(h, w->node))
+            set_timer(h, id, COMES_NS);
+        else if (suspected)
+            opine(h, w, true);
+        else if (detector_suspected(w->detector, h->mono)) /* excused: it was this node that stood still */
+            set_timer(h, id, h->config.watch->interval_ns);
+        else
+            set_deadline(h, w);
+    }
+}
+
+void watch_clone(struct watch *to, const struct watch *from) {
+    *to = *from;
+    to->peers = from->peers ? mem_copy(from->peers, from->count * sizeof *from->peers) : NULL;
+    for (uint16_t i = 0; i < to->count; i++) {
+        to->peers[i].detector = detector_clone(from->peers[i].detector);
+        health_clone(&to->peers[i].health, &from->peers[i].health);
+    }
+}
+
+uint64_t watch_fingerprint(const struct host *h) {
+    uint64_t f = h->watch.sent;
+    for (uint16_t i = 0; i < h->watch.count; i++) {
+        const struct watched *w = &h->watch.peers[i];
+        f = hash_fold(hash_fold(f, (uint64_t)w->node << 1 | w->suspected), w->number);
+        f = hash_fold(f, detector_fingerprint(w->detector, h->mono));
+        if (h->config.watch->health.on) f = hash_fold(f, health_fingerprint(&w->health, h->mono));
+    }
+    return f;
+}
+
+void watch_suspects(const struct host *h, uint64_t *suspects, size_t words) {
+    memset(suspects, 0, words * sizeof *suspects);
+    for (uint16_t i = 0; i < h->watch.count; i++) {
+        uint16_t place = node_place(h->watch.peers[i].node, h->config.member_count);
+        if (h->watch.peers[i].suspected && place <= 64 * words && takes_part(h, h->watch.peers[i].node))
+            suspects[(place - 1) / 64] |= UINT64_C(1) << (place - 1) % 64;
+    }
+}
+
+static int64_t median_late(const struct watched *w) {
+    int64_t sorted[WATCH_LATEST];
+    if (w->arrivals < WATCH_LATEST) return 0;
+    for (size_t i = 0; i < WATCH_LATEST; i++) {
+        size_t at = i;
+        for (; at && sorted[at - 1] > w->latest[i]; at--) sorted[at] = sorted[at - 1];
+        sorted[at] = w->latest[i];
+    }
+    return sorted[WATCH_LATEST / 2] - w->earliest;
+}
+
+void watch_heard(const struct host *h, struct hearing *of) {
+    uint16_t own = node_place(h->config.node, h->config.member_count);
+    if (h->watch.count && own <= DIAGNOSE_NODES) of[own].lost = (uint8_t)__builtin_popcountll(~h->watch.left);
+    for (uint16_t i = 0; i < h->watch.count; i++) {
+        const struct watched *w = &h->watch.peers[i];
+        int64_t since = w->arrivals ? w->arrived : h->watch.begun;
+        int64_t silent = (h->mono - since) / h->config.watch->interval_ns, late = median_late(w) / 1000;
+        uint64_t came = w->arrivals ? w->came : UINT64_MAX, lost = ~came;
+        uint16_t place = node_place(w->node, h->config.member_count);
+        if (place > DIAGNOSE_NODES) continue;
+        of[place] = (struct hearing){.suspected = w->suspected,
+                                     .failing = health_suspected(&w->health),
+                                     .silent = (uint8_t)(silent > UINT8_MAX ? UINT8_MAX : silent),
+                                     .lost = (uint8_t)__builtin_popcountll(lost),
+                                     .gaps = (uint8_t)__builtin_popcountll(lost & ~(lost << 1)),
+                                     .late_us = (int32_t)(late > INT32_MAX ? INT32_MAX : late)};
+    }
+}

@@ -1,0 +1,389 @@
+#include "runtime/repair.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/hash.h"
+#include "runtime/replace_replicas.h"
+
+#define INTERVAL_NS INT64_C(20000000) /* between two looks */
+#define DECIDING_NS INT64_C(2000000)  /* the same while an entry is under way */
+/* With an entry, with a node that was started, with one that runs and is suspected. */
+#define PATIENCE_NS INT64_C(1000000000)
+
+/* What an act costs its node, and between which figures it is left alone. */
+#define PENALTY 1000
+#define PENALTY_CUT 3000
+#define PENALTY_REUSE 750
+
+#define NEVER INT64_MAX
+
+struct patient {
+    int64_t since; /* a majority has suspected it since then; NEVER: it does not */
+    int64_t again; /* not before */
+    int64_t penalty, penalty_at;
+    bool damped;
+    bool begins;    /* it was started at the last look, and that may have taken long */
+    bool tried;     /* it was started, and is suspected still */
+    uint8_t advice; /* of the user; 0: not asked, or forgotten */
+};
+
+struct mender {
+    uint8_t policy;              /* qrt_repair */
+    bool raised;                 /* the question is new */
+    bool relieves;               /* leaders that are ill hand on */
+    uint16_t places, there;      /* for nodes, with the spares; how many there are */
+    int64_t half_life, interval; /* interval: between heartbeats */
+    /* A leader that is ill: since when (NEVER: it is not), whom the user wants relieved, and until when nobody is. */
+    int64_t worse, rests;
+    uint16_t relieved;
+    struct complaint question;
+    uint64_t voters, learners; /* bit i - 1: node i; 0, where members stay: all vote */
+    /* The act that is proposed. */
+    uint64_t ticket; /* 0: none is */
+    int64_t proposed;
+    uint16_t node, leader;
+    uint8_t act;
+    /* The replacement under way: of whom (0: there is none), by whom (0: nobody yet), and who learned before. */
+    uint16_t old, fresh;
+    uint64_t others;
+    struct patient patients[FAULT_NODES_MAX + 1];
+    struct takeover shards;
+};
+
+struct mender *mender_new(const struct runtime_config *c) {
+    const struct cluster_options *o = &c->options;
+    if (!o->repair && !c->shards.change) return NULL;
+    struct mender *m = mem_zero(1, sizeof *m);
+    if (c->shards.change) takeover_init(&m->shards, c);
+    m->policy = (uint8_t)o->repair;
+    m->relieves = o->repair >= QRT_REPAIR_HAND_OVER && protocol_changes(c->protocol);
+    m->places = (uint16_t)(o->nodes + o->spares);
+    m->interval = o->detector_interval;
+    m->worse = NEVER;
+    m->half_life = o->repair_half_life;
+    m->voters = c->founders ? UINT64_MAX >> (64 - c->founders) : 0;
+    for (size_t i = 0; i <= FAULT_NODES_MAX; i++) m->patients[i].since = NEVER;
+    return m;
+}
+
+struct mender *mender_clone(const struct mender *m) {
+    return m ? mem_copy(m, sizeof *m) : NULL;
+}
+
+/* Halved with every half-life, and in a straight line between. */
+static int64_t penalty_now(const struct mender *m, const struct patient *p, int64_t now) {
+    int64_t age = now - p->penalty_at, halvings = age / m->half_life;
+    if (halvings >= 32) return 0;
+    int64_t left = p->penalty >> halvings;
+    return left - left * (age % m->half_life) / m->half_life / 2;
+}
+
+uint64_t mender_fingerprint(const struct mender *m, int64_t now) {
+    if (m->shards.groups) return takeover_fingerprint(&m->shards, now);
+    uint64_t f = hash_fold((uint64_t)m->node << 16 | m->leader, m->ticket ? (uint64_t)(now - m->proposed) : 0);
+    f = hash_fold(hash_fold(f, m->voters), (uint64_t)m->old << 16 | m->fresh);
+    f = hash_fold(hash_fold(f, m->question.node), m->relieved);
+    if (m->worse != NEVER) f = hash_fold(f, (uint64_t)(now - m->worse));
+    if (m->rests > now) f = hash_fold(f, (uint64_t)(m->rests - now));
+    for (uint16_t i = 1; i <= FAULT_NODES_MAX; i++) {
+        const struct patient *p = &m->patients[i];
+        if (p->since != NEVER) f = hash_fold(hash_fold(f, i), (uint64_t)(now - p->since));
+        if (p->again > now) f = hash_fold(hash_fold(f, i), (uint64_t)(p->again - now));
+        unsigned state = p->damped * 4u + p->begins * 2u + p->tried;
+        f = hash_fold(hash_fold(f, (uint64_t)penalty_now(m, p, now)), state);
+    }
+    return f;
+}
+
+/* ---- who is a member ---- */
+
+static bool is_in(uint64_t set, uint16_t node) {
+    return node <= 64 && set >> (node - 1) & 1;
+}
+
+static void learn_members(struct mender *m, const struct cluster_seen *seen, uint16_t leader) {
+    const struct protocol_status *s = &seen->node[leader].status;
+    if (!leader || !s->voters) return; /* nobody says otherwise */
+    m->voters = s->voting;
+    m->learners = s->learning;
+}
+
+static bool votes(const struct mender *m, uint16_t node) {
+    return !m->voters || is_in(m->voters, node);
+}
+
+static unsigned voter_count(const struct mender *m, const struct cluster_seen *seen) {
+    return m->voters ? (unsigned)__builtin_popcountll(m->voters) : seen->nodes;
+}
+
+/* ---- who is ill ---- */
+
+struct opinions { /* who suspects a node, of those that vote */
+    uint64_t who[2];
+    unsigned count;
+};
+
+static struct opinions opinions_of(const struct mender *m, uint16_t node, const struct cluster_seen *seen,
+                                   uint64_t suspects[][2]) {
+    struct opinions o = {{0}, 0};
+    for (uint16_t i = 1; i <= seen->nodes; i++) {
+        bool counts = i != node && votes(m, i) && seen->node[i].up && !seen->node[i].paused;
+        if (!counts || !(suspects[i][(node - 1) / 64] >> (node - 1) % 64 & 1)) continue;
+        o.who[(i - 1) / 64] |= UINT64_C(1) << (i - 1) % 64;
+        o.count++;
+    }
+    return o;
+}
+
+static void examine(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct opinions *of) {
+    unsigned voters = voter_count(m, seen);
+    for (uint16_t i = 1; i <= seen->nodes; i++) {
+        struct patient *p = &m->patients[i];
+        bool member = votes(m, i) || is_in(m->learners, i);
+        if (!member || of[i].count * 2 <= voters)
+            p->since = NEVER;
+        else if (p->since == NEVER)
+            p->since = now;
+        if (p->begins) p->again = now + PATIENCE_NS;
+        p->begins = false;
+        if (p->since == NEVER) {
+            p->again = 0;
+            p->tried = false;
+            p->advice = 0;
+        }
+        if (p->damped && penalty_now(m, p, now) <= PENALTY_REUSE) p->damped = false;
+    }
+}
+
+/* Restarts do not help it. Who could not be started is down, and needs no patience. */
+static bool is_hopeless(const struct patient *p, const struct node_seen *n, int64_t now) {
+    bool ill = p->since != NEVER && !p->begins;
+    return ill && (p->damped || (p->tried && (now >= p->again || !n->up)));
+}
+
+/* What the rules have for it; 0: nothing now. */
+static uint8_t remedy(const struct mender *m, uint16_t node, const struct cluster_seen *seen, int64_t now) {
+    const struct patient *p = &m->patients[node];
+    bool may = m->policy == QRT_REPAIR_REPLACE || m->policy == QRT_REPAIR_ASK;
+    bool replaces = may && !m->old && votes(m, node) && seen->nodes < m->places;
+    if (p->since == NEVER || p->begins || node == m->old) return 0;
+    if (replaces && is_hopeless(p, &seen->node[node], now)) return QRT_REPAIR_REPLACE;
+    /* One that runs may be late, or cut off for a moment. */
+    bool waited = !seen->node[node].up || now - p->since >= PATIENCE_NS;
+    return !p->damped && now >= p->again && waited ? QRT_REPAIR_RESTART : 0;
+}
+
+/* ---- who is asked ---- */
+
+bool mender_asks(struct mender *m) {
+    bool asks = m->raised;
+    m->raised = false;
+    return asks;
+}
+
+void mender_question(const struct mender *m, struct complaint *out) {
+    *out = m->question;
+}
+
+qrt_status mender_answer(struct mender *m, uint16_t node, uint8_t act, int64_t now, struct error *e) {
+    if (!node || m->question.node != node)
+        return error_set(e, QRT_ENOTFOUND, "the cluster has not asked what to do about n%u", node);
+    if (act == QRT_REPAIR_REPLACE && m->there == m->places)
+        return error_set(e, QRT_EFULL,
+                         "n%u cannot be replaced: of %u places for nodes %u are in use; spares= adds more", node,
+                         m->places, m->there);
+    if ((act == QRT_REPAIR_HAND_OVER) != (m->question.what != TROUBLE_DEAD) && act)
+        return error_set(e, QRT_EINVAL, "%s is no help: n%u %s", trace_repair_name(act), node,
+                         act == QRT_REPAIR_HAND_OVER ? "does not lead"
+                                                     : "is a working leader, so the only repair is hand-over");
+    int64_t *again = m->question.what == TROUBLE_DEAD ? &m->patients[node].again : &m->rests;
+    if (m->question.what == TROUBLE_DEAD) m->patients[node].advice = act;
+    if (act == QRT_REPAIR_HAND_OVER) m->relieved = node;
+    if (!act) *again = now + PATIENCE_NS;
+    m->question.node = 0;
+    return QRT_OK;
+}
+
+/* It has come to nothing: the node is trusted again, or leads no more. */
+static void drop_question(struct mender *m, uint16_t leader) {
+    struct complaint *q = &m->question;
+    bool ill = q->what == TROUBLE_DEAD ? m->patients[q->node].since != NEVER : q->node == leader && m->worse != NEVER;
+    if (!ill) q->node = 0;
+}
+
+/* What is to be done, by the rules or by what the user says. */
+static uint8_t decide(struct mender *m, uint16_t node, uint8_t rules, uint8_t what, bool runs, const char *why) {
+    const struct patient *p = &m->patients[node];
+    uint8_t advice = what == TROUBLE_DEAD ? p->advice : m->relieved == node ? QRT_REPAIR_HAND_OVER : 0;
+    if (m->policy != QRT_REPAIR_ASK || advice) return advice ? advice : rules;
+    if (m->question.node) return 0;
+    m->question = (struct complaint){.node = node, .what = what, .runs = runs, .tried = p->tried};
+    snprintf(m->question.text, sizeof m->question.text, "%s", why);
+    m->raised = true;
+    return 0;
+}
+
+/* ---- what is decided ---- */
+
+/* "n1, n2 and n4 suspect it" */
+static void say_nodes(const struct opinions *of, bool in_vain, struct buffer *out) {
+    unsigned left = of->count;
+    for (uint16_t i = 1; left; i++)
+        if (of->who[(i - 1) / 64] >> (i - 1) % 64 & 1) {
+            left--;
+            buffer_printf(out, left > 1 ? "n%u, " : left ? "n%u and " : "n%u", i);
+        }
+    buffer_printf(out, " suspect it%s", in_vain ? ", and restarts did not help" : "");
+}
+
+static void propose(struct mender *m, uint16_t node, uint8_t act, uint16_t leader, const char *why, int64_t now,
+                    const struct mender_means *means, void *context) {
+    struct buffer entry = {0};
+    buffer_printf(&entry, "%s n%u: %s", trace_repair_name(act), node, why);
+    m->node = node;
+    m->act = act;
+    m->leader = leader;
+    m->proposed = now;
+    if (!means->propose(context, leader, bytes_of(entry.data, entry.size), &m->ticket)) m->ticket = 0;
+    buffer_free(&entry);
+}
+
+static void treat(struct mender *m, uint16_t node, uint16_t leader, const struct cluster_seen *seen,
+                  const struct opinions *of, int64_t now, const struct mender_means *means, void *context) {
+    struct buffer why = {0};
+    uint8_t act = remedy(m, node, seen, now);
+    if (!act) return;
+    say_nodes(of, is_hopeless(&m->patients[node], &seen->node[node], now), &why);
+    act = decide(m, node, act, TROUBLE_DEAD, seen->node[node].up, buffer_text(&why));
+    if (act) propose(m, node, act, leader, buffer_text(&why), now, means, context);
+    buffer_free(&why);
+}
+
+#define FINDINGS 16
+
+/* The leader works, and so badly that the others notice: every operation waits for it. */
+static void relieve(struct mender *m, uint16_t leader, const struct cluster_seen *seen, int64_t now,
+                    const struct mender_means *means, void *context) {
+    struct node_report *reports = mem_zero((size_t)seen->nodes + 1, sizeof *reports);
+    struct finding *found = mem_zero(FINDINGS, sizeof *found), *ill = NULL;
+    for (uint16_t i = 1; i <= seen->nodes; i++)
+        if (seen->node[i].up && !seen->node[i].paused) means->report(context, i, &reports[i]);
+    size_t count = diagnose(reports, seen->nodes, m->interval, found, FINDINGS);
+    for (size_t i = 0; i < count && !ill; i++)
+        if (found[i].node == leader && found[i].what != TROUBLE_DEAD && found[i].what != TROUBLE_SKEWED)
+            ill = &found[i];
+    if (!ill) m->worse = NEVER;
+    if (ill && m->worse == NEVER) m->worse = now;
+    if (ill && now - m->worse >= PATIENCE_NS / 5 && !m->patients[leader].damped && now >= m->rests) {
+        uint8_t act = decide(m, leader, QRT_REPAIR_HAND_OVER, ill->what, true, ill->text);
+        if (act) propose(m, leader, act, leader, ill->text, now, means, context);
+    }
+    free(found);
+    free(reports);
+}
+
+static void punish(const struct mender *m, struct patient *p, int64_t now) {
+    p->penalty = penalty_now(m, p, now) + PENALTY;
+    p->penalty_at = now;
+    p->damped = p->penalty > PENALTY_CUT;
+    p->advice = 0;
+}
+
+static void restart(struct mender *m, int64_t now, const struct node_seen *n, const struct mender_means *means,
+                    void *context) {
+    struct directive d = {
+        .verb = FAULT_CRASH, .target = FAULT_NODE, .node = m->node, .disk = QRT_DISK_KEPT, .effect = -1};
+    struct patient *p = &m->patients[m->node];
+    if (n->up) means->act(context, &d);
+    d.verb = FAULT_RESTART;
+    means->act(context, &d);
+    punish(m, p, now);
+    p->begins = p->tried = true;
+}
+
+/* Whether the entry is decided; what has healed meanwhile is left alone. */
+static void conclude(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct opinions *of,
+                     const struct mender_means *means, void *context) {
+    struct ticket t;
+    bool known = means->ticket(context, m->ticket, &t);
+    if (known && !t.done && now - m->proposed < PATIENCE_NS) return;
+    if (known) means->forget(context, m->ticket);
+    m->ticket = 0;
+    bool healed = m->act == QRT_REPAIR_HAND_OVER ? m->worse == NEVER : m->patients[m->node].since == NEVER;
+    if (!known || !t.done || t.status || healed) return;
+    qrt_event e = {.node = m->node,
+                   .kind = QRT_KIND_REPAIR,
+                   .detail = m->act,
+                   .peer = m->leader,
+                   .term = t.term,
+                   .index = t.index,
+                   .link = of[m->node].who[0],
+                   .value = of[m->node].who[1]};
+    means->tell(context, &e);
+    if (m->act == QRT_REPAIR_RESTART) {
+        restart(m, now, &seen->node[m->node], means, context);
+    } else if (m->act == QRT_REPAIR_HAND_OVER) {
+        means->act(context, &(struct directive){.verb = FAULT_TRANSFER, .effect = -1});
+        punish(m, &m->patients[m->node], now);
+        m->rests = now + PATIENCE_NS;
+        m->relieved = 0;
+    } else {
+        m->old = m->node;
+        m->fresh = 0;
+        m->others = m->learners;
+        m->patients[m->node].advice = 0;
+    }
+}
+
+/* The next step of a replacement, once the leader has settled the one before; a step that failed is taken again. */
+static void replace(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
+                    void *context) {
+    struct directive d = {.target = FAULT_NODE, .effect = -1};
+    uint64_t come = m->learners & ~m->others;
+    if (!m->fresh && come) m->fresh = (uint16_t)(__builtin_ctzll(come) + 1);
+    bool done = !is_in(m->voters | m->learners, m->old), over = !m->fresh && seen->nodes == m->places;
+    if (done) means->leave(context, m->old);
+    if (done || over) {
+        m->old = 0;
+        return;
+    }
+    if (!m->fresh) {
+        d.verb = FAULT_ADD;
+    } else if (is_in(m->voters, m->fresh)) {
+        d.verb = FAULT_REMOVE;
+        d.node = m->old;
+    } else if (is_hopeless(&m->patients[m->fresh], &seen->node[m->fresh], now)) { /* the next one */
+        d.verb = FAULT_REMOVE;
+        d.node = m->fresh;
+        m->fresh = 0;
+    } else {
+        d.verb = FAULT_PROMOTE;
+        d.node = m->fresh;
+    }
+    means->act(context, &d);
+}
+
+int64_t mender_look(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
+                    void *context) {
+    if (m->shards.groups) {
+        takeover_look(&m->shards, now, seen, means, context);
+        return now + INTERVAL_NS;
+    }
+    uint64_t suspects[FAULT_NODES_MAX + 1][2] = {{0}};
+    struct opinions of[FAULT_NODES_MAX + 1];
+    uint16_t leader = seen_leader(seen);
+    learn_members(m, seen, leader);
+    m->there = seen->nodes;
+    for (uint16_t i = 1; i <= seen->nodes; i++)
+        if (seen->node[i].up) means->suspects(context, i, suspects[i]);
+    for (uint16_t i = 1; i <= seen->nodes; i++) of[i] = opinions_of(m, i, seen, suspects);
+    examine(m, now, seen, of);
+    drop_question(m, leader);
+    if (m->ticket) conclude(m, now, seen, of, means, context);
+    for (uint16_t i = 1; i <= seen->nodes && leader && !m->ticket; i++)
+        if (i != leader) treat(m, i, leader, seen, &of[i], now, means, context);
+    if (m->relieves && leader && !m->ticket) relieve(m, leader, seen, now, means, context);
+    if (m->old && leader && !seen->node[leader].status.changing) replace(m, now, seen, means, context);
+    return now + (m->ticket || m->old ? DECIDING_NS : INTERVAL_NS);
+}

@@ -1,0 +1,30 @@
+/* Which nodes have the replicas of shards: the mender's rules for a sharded cluster (runtime/repair.h).
+ *
+ * At each look, a shard whose leader is settled takes the first step that applies:
+ *
+ *   1. it has a voter too many        remove one: a voter that is away, else the one with the most replicas
+ *   2. it has a learner               promote it when it has caught up; remove it if it is away itself, or its disk stays full
+ *   3. a voter is away                add the node with the fewest replicas as a learner
+ *   4. no shard has anything to do    the same, if a voter has two replicas more than that node; one shard at a time
+ *   5. nor that                       its leader hands over, if it leads two shards more than another voter; one shard at a time
+ *
+ * A member is away when a majority of the shard's voters have suspected it for `replace_after`. Each step is an entry in the shard's own
+ * log, so a shard without its majority changes nothing. The next step follows from the members alone: after a restart of all nodes, a
+ * replacement continues where it was. */
+#pragma once
+
+#include "runtime/repair.h"
+
+struct takeover { /* plain data */
+    uint16_t groups, replicas;
+    int64_t after;
+    int64_t since[SHARD_NODES_MAX + 1]; /* by node: when a majority of one of its shards began to suspect it */
+    int64_t rests;                      /* until when no leader hands over: the last attempt may have failed */
+    uint64_t suspected;                 /* the nodes that have such a time; bit i - 1: node i */
+    uint64_t away[SHARDS_MAX + 1];      /* by group: voters that were away at the last look */
+};
+
+void takeover_init(struct takeover *t, const struct runtime_config *c);
+uint64_t takeover_fingerprint(const struct takeover *t, int64_t now);
+void takeover_look(struct takeover *t, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
+                   void *context);

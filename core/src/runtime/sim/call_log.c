@@ -1,0 +1,246 @@
+/* A run told again. It is a function of its configuration and the calls made on it (sim.h, invariant 2): with both kept, what its
+ * events do not say can be looked at whenever somebody asks. While it runs this costs a note a call, and nothing an event.
+ *
+ * A run whose calls are more than CALLS_MAX bytes is not told again. */
+#include "runtime/sim/call_log.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+
+#define CALLS_MAX (64u << 20)
+
+/* ---- while it runs ---- */
+
+static void add_plan(struct calls *c, const struct plan *plan) {
+    c->plans = mem_grow(c->plans, &c->plan_capacity, c->plan_count + 1, sizeof *c->plans);
+    struct plan *to = &c->plans[c->plan_count++];
+    *to = (struct plan){0};
+    if (plan) plan_clone(to, plan);
+}
+
+struct calls *calls_new(const struct runtime_config *config) {
+    if (config->options.record != RECORD_ALL) return NULL;
+    struct calls *c = mem_zero(1, sizeof *c);
+    add_plan(c, config->plan);
+    return c;
+}
+
+void calls_free(struct calls *c) {
+    if (!c) return;
+    for (size_t i = 0; i < c->plan_count; i++) plan_free(&c->plans[i]);
+    free(c->plans);
+    free(c->all);
+    buffer_free(&c->data);
+    free(c);
+}
+
+struct calls *calls_clone(const struct calls *from) {
+    if (!from) return NULL;
+    struct calls *c = mem_copy(from, sizeof *from);
+    c->all = mem_copy(from->all, from->count * sizeof *from->all);
+    c->capacity = from->count;
+    c->data = buffer_copy(&from->data);
+    c->plans = NULL;
+    c->plan_count = c->plan_capacity = 0;
+    for (size_t i = 0; i < from->plan_count; i++) add_plan(c, &from->plans[i]);
+    return c;
+}
+
+static struct call *note(struct sim *s, enum call_kind kind, uint16_t who, struct bytes data) {
+    static struct call nobody;
+    struct calls *c = s->calls;
+    if (c->data.size + data.size + c->count * sizeof *c->all > CALLS_MAX) c->lost = true;
+    if (c->lost) return &nobody;
+    c->all = mem_grow(c->all, &c->capacity, c->count + 1, sizeof *c->all);
+    struct call *at = &c->all[c->count++];
+    bool amid = s->heap.count && s->heap.keys[0].time <= s->now, follows = at > c->all && at[-1].now == s->now;
+    *at = (struct call){.events = s->events,
+                        .now = s->now,
+                        .amid = amid ? s->events - (follows ? at[-1].events : s->earlier) : CALL_BETWEEN,
+                        .size = data.size,
+                        .who = who,
+                        .kind = (uint8_t)kind};
+    if (data.size) buffer_append(&c->data, data.data, data.size);
+    return at;
+}
+
+void calls_propose(struct sim *s, uint16_t node, struct bytes data) {
+    if (s->calls) note(s, CALL_PROPOSE, node, data);
+}
+
+void calls_client(struct sim *s, const struct workload *w, uint64_t operations) {
+    struct bytes data = w ? bytes_of((const uint8_t *)w, sizeof *w) : (struct bytes){0};
+    if (s->calls) note(s, CALL_CLIENT, 0, data)->number = operations;
+}
+
+void calls_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command) {
+    if (s->calls) note(s, CALL_SUBMIT, client, command)->operation = operation;
+}
+
+void calls_stop_clients(struct sim *s) {
+    if (s->calls) note(s, CALL_STOP_CLIENTS, 0, (struct bytes){0});
+}
+
+void calls_advise(struct sim *s, uint16_t node, uint8_t act) {
+    if (s->calls) note(s, CALL_ADVISE, node, (struct bytes){0})->operation = act;
+}
+
+void calls_fault(struct sim *s, const struct plan *plan) {
+    if (!s->calls) return;
+    note(s, CALL_FAULT, 0, (struct bytes){0})->number = s->calls->plan_count;
+    add_plan(s->calls, plan);
+}
+
+/* ---- kept ---- */
+
+struct retelling *retelling_new(const struct sim *s) {
+    if (!s->calls || s->calls->lost) return NULL;
+    struct retelling *r = mem_zero(1, sizeof *r);
+    r->config = s->config;
+    network_ref(r->config.network);
+    r->machine = *s->config.machine;
+    r->config.machine = &r->machine;
+    r->protocol_options = mem_copy(s->config.protocol_options, s->config.protocol->options_size);
+    r->config.protocol_options = r->protocol_options;
+    r->config.options.record = RECORD_NONE;
+    if (s->config.founders) { /* those that have joined them since join again */
+        r->config.options.nodes = s->config.founders;
+        r->config.options.spares = s->room - s->config.founders;
+    }
+    r->config.left = 0;
+    *r->config.options.capture = 0;
+    r->config.launch = NULL;
+    r->calls = calls_clone(s->calls);
+    r->config.plan = &r->calls->plans[0];
+    r->events = s->events;
+    r->now = s->now;
+    return r;
+}
+
+void retelling_free(struct retelling *r) {
+    if (!r) return;
+    calls_free(r->calls);
+    network_unref(r->config.network);
+    free(r->protocol_options);
+    free(r);
+}
+
+const struct runtime_config *retelling_setup(const struct retelling *r) {
+    return &r->config;
+}
+
+void retelling_calls(const struct retelling *r, call_fn *each, void *context) {
+    const struct calls *c = r->calls;
+    const uint8_t *data = c->data.data;
+    for (size_t i = 0; i < c->count; i++) {
+        const struct call *call = &c->all[i];
+        const struct plan *plan = call->kind == CALL_FAULT ? &c->plans[call->number] : NULL;
+        if (!each(context, call, bytes_of(data, call->size), plan)) return;
+        data += call->size;
+    }
+}
+
+/* ---- told again ---- */
+
+static void on_event(void *retelling, const qrt_event *e, uint64_t number) {
+    struct retelling *r = retelling;
+    if (e->node && e->node <= r->config.options.nodes + r->config.options.spares && !r->first[e->node])
+        r->first[e->node] = number + 1;
+    if (!r->parted) r->parted = !r->onlooker->event(r->onlooker->context, e, number);
+}
+
+static bool listens(const struct retelling *r, const struct sim *s) {
+    return s->trace.count >= r->onlooker->from && !r->parted;
+}
+
+static void told_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
+    struct sim *s = runtime;
+    struct retelling *r = s->retelling;
+    if (listens(r, s)) r->onlooker->frame(r->onlooker->context, bytes_of(frame, size));
+    sim_port_send(runtime, h, to, frame, size);
+}
+
+/* What a step has left behind in its node; at the beginning, how all nodes stand. */
+static void look(struct retelling *r, struct sim *s) {
+    if (!listens(r, s)) return;
+    for (uint16_t i = 1; i <= s->config.options.nodes; i++) {
+        const struct host *h = &s->nodes[i].host;
+        uint64_t first = r->first[i];
+        r->first[i] = 0;
+        if (!first && r->begun) continue;
+        if (!first || first <= r->onlooker->from) first = r->onlooker->from + 1;
+        const struct instance *in = h->up ? &h->instances[0] : NULL;
+        r->onlooker->state(r->onlooker->context, first - 1, i, in ? in->protocol : NULL, in ? in->state : NULL);
+    }
+    r->begun = true;
+}
+
+/* What clients send is heard where it arrives. */
+static void hear_client(const struct retelling *r, const struct sim *s) {
+    if (!s->heap.count || !listens(r, s)) return;
+    const struct slot *next = slot_at(s, heap_slot(s->heap.keys[0]));
+    if (next->type == SLOT_FRAME && next->from > QRT_CLIENT)
+        r->onlooker->frame(r->onlooker->context, bytes_of(slot_frame(next), next->size));
+}
+
+/* Up to where a call came: between two events, or, once the run goes another way, at a time. */
+static bool is_before(const struct retelling *r, const struct sim *s, uint64_t events, int64_t now) {
+    const struct acts *a = r->onlooker->acts;
+    if (a && a->count > a->without) return s->heap.count && s->heap.keys[0].time <= now;
+    return s->events < events;
+}
+
+static void run_to(struct retelling *r, struct sim *s, uint64_t events, int64_t now) {
+    while (is_before(r, s, events, now) && s->trace.count < r->onlooker->to && !r->parted) {
+        hear_client(r, s);
+        if (!sim_step(s)) return;
+        look(r, s);
+    }
+}
+
+static void repeat(struct sim *s, const struct calls *c, const struct call *call, const uint8_t *data) {
+    const struct runtime_class *class = &sim_class;
+    struct bytes bytes = bytes_of(data, call->size);
+    struct workload w;
+    uint64_t ticket;
+    s->now = call->now;
+    switch ((enum call_kind)call->kind) {
+    case CALL_PROPOSE: class->propose(s, call->who, bytes, &ticket); break;
+    case CALL_SUBMIT: class->submit(s, call->who, call->operation, bytes, &ticket); break;
+    case CALL_STOP_CLIENTS: class->stop_clients(s); break;
+    case CALL_FAULT: class->fault(s, &c->plans[call->number], NULL); break;
+    case CALL_ADVISE: class->advise(s, call->who, call->operation, &(struct error){0}); break;
+    case CALL_CLIENT:
+        if (call->size) memcpy(&w, data, sizeof w);
+        class->client(s, call->size ? &w : NULL, call->number);
+        break;
+    }
+}
+
+bool retelling_run(struct retelling *r, const struct onlooker *onlooker) {
+    struct error e;
+    r->onlooker = onlooker;
+    r->begun = r->parted = false;
+    r->config.acts = onlooker->acts;
+    r->first = mem_zero((size_t)(r->config.options.nodes + r->config.options.spares) + 1, sizeof *r->first);
+    struct sim *s = sim_new(&r->config, (struct trace_sink){UINT64_MAX, on_event, r}, &e);
+    CHECK(s); /* it began once */
+    s->retelling = r;
+    r->port = sim_port;
+    r->port.send = told_send;
+    for (uint16_t i = 1; i <= r->config.options.nodes; i++) s->nodes[i].host.port = &r->port;
+    look(r, s);
+    const uint8_t *data = r->calls->data.data;
+    for (size_t i = 0; i < r->calls->count && s->trace.count < onlooker->to && !r->parted; i++) {
+        const struct call *call = &r->calls->all[i];
+        run_to(r, s, call->events, call->now);
+        repeat(s, r->calls, call, data);
+        data += call->size;
+        look(r, s);
+    }
+    run_to(r, s, r->events, r->now);
+    sim_free(s);
+    free(r->first);
+    return !r->parted;
+}

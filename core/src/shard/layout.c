@@ -1,0 +1,34 @@
+#include "shard/layout.h"
+
+/* The first node of a group, from 0. */
+static unsigned begin_of(const struct shards *s, uint16_t group) {
+    return (group - 1u) * s->nodes / s->count;
+}
+
+uint16_t shards_leader(const struct shards *s, uint16_t group) {
+    return (uint16_t)(begin_of(s, group) + 1);
+}
+
+uint16_t shards_list(uint64_t set, uint16_t nodes[SHARD_NODES_MAX]) {
+    uint16_t count = 0;
+    for (; set; set &= set - 1) nodes[count++] = (uint16_t)(__builtin_ctzll(set) + 1);
+    return count;
+}
+
+bool shards_has(const struct shards *s, uint16_t group, uint16_t node) {
+    return node <= s->nodes && (node - 1u + s->nodes - begin_of(s, group)) % s->nodes < s->replicas;
+}
+
+uint16_t shards_members(const struct shards *s, uint16_t group, uint16_t members[SHARD_REPLICAS_MAX]) {
+    uint16_t count = 0;
+    for (uint16_t node = 1; node <= s->nodes; node++)
+        if (shards_has(s, group, node)) members[count++] = node;
+    return count;
+}
+
+uint16_t shards_of_node(const struct shards *s, uint16_t node, uint16_t groups[SHARDS_MAX]) {
+    uint16_t count = 0;
+    for (uint16_t group = 1; group <= s->count; group++)
+        if (shards_has(s, group, node)) groups[count++] = group;
+    return count;
+}

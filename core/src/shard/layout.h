@@ -1,0 +1,74 @@
+/* Where the data of a sharded cluster is: a key has a slot, a slot belongs to a group, and a group has nodes.
+ *
+ *   key --hash--> slot 0..1023 --> group 1..count --> `replicas` nodes
+ *
+ * Each group has its own log, leader and machine, and is a shard to people. The only group of other clusters has number 0. */
+#pragma once
+
+#include "base/slots.h"
+
+#define SHARDS_MAX 64
+#define SHARD_REPLICAS_MAX 9
+#define SHARD_NODES_MAX 64 /* of a cluster whose groups change their members */
+
+struct shards {
+    uint16_t count;           /* 0: the cluster has one group, of all its members */
+    uint16_t replicas, nodes; /* nodes: that the cluster began with */
+    bool change;              /* groups replace their members: node/replicas.h */
+    const uint8_t *owners;    /* by slot, its first group: shard/owners.h; NULL: slots go to the groups in turn */
+};
+
+/* The nodes of a group, as a node or client knows them. What has the higher version is newer. */
+struct shard_nodes {
+    uint64_t version; /* a commit index of the group at which they were its members; 0: it began with them */
+    uint64_t nodes;   /* bit i - 1: node i */
+};
+
+static inline void shards_keep_newer(struct shard_nodes *known, struct shard_nodes other) {
+    if (other.version > known->version) *known = other;
+}
+static inline uint64_t shards_bit(uint16_t node) {
+    return UINT64_C(1) << (node - 1);
+}
+/* Those of such a set, ascending; returns how many. */
+uint16_t shards_list(uint64_t set, uint16_t nodes[SHARD_NODES_MAX]);
+
+/* The group that is meant where none is named. */
+static inline uint16_t shards_first(const struct shards *s) {
+    return s->count != 0;
+}
+
+/* Where a slot is, as one group or client knows it. What has the higher version is newer. */
+struct shard_slot {
+    uint32_t version; /* how often it has moved */
+    uint16_t group;
+    uint8_t state; /* enum slot_state */
+    uint8_t unused;
+};
+
+enum slot_state {
+    SLOT_HERE = 0,    /* with that group, and nothing is under way */
+    SLOT_LEAVES = 1,  /* given to that group; its data is still here */
+    SLOT_ARRIVES = 2, /* from that group; its data is not complete */
+};
+
+/* The session of a client, in all groups (shard/sessions.h). run: tells the runs of a live cluster on one folder apart. */
+static inline uint64_t session_of(uint64_t run, uint16_t client) {
+    return run << 16 | client;
+}
+static inline uint64_t session_run(uint64_t session) {
+    return session >> 16;
+}
+static inline uint16_t session_client(uint64_t session) {
+    return (uint16_t)session;
+}
+
+static inline uint16_t shards_of_slot(const struct shards *s, uint16_t slot) { /* its group, before it ever moves */
+    return s->owners ? s->owners[slot] : (uint16_t)(1 + slot % s->count);
+}
+bool shards_has(const struct shards *s, uint16_t group, uint16_t node); /* did the group begin with it? */
+uint16_t shards_leader(const struct shards *s, uint16_t group); /* who should be its first one: so leaders are spread */
+/* The nodes of a group, ascending; returns how many they are. Groups begin at even distances, so that nodes have equally many. */
+uint16_t shards_members(const struct shards *s, uint16_t group, uint16_t members[SHARD_REPLICAS_MAX]);
+/* The groups of a node, ascending; returns how many. */
+uint16_t shards_of_node(const struct shards *s, uint16_t node, uint16_t groups[SHARDS_MAX]);

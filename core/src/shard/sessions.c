@@ -1,0 +1,93 @@
+/* See slot_sessions.h. */
+#include "shard/sessions.h"
+
+#include "shard/slots.h"
+
+struct last { /* a record begins with it, and the answer follows */
+    uint64_t session, sequence;
+    int32_t status;
+    uint32_t slot; /* of the command; KEY_SLOTS: it has none, or its answer is in another group */
+};
+
+static struct last last_read(struct bytes record, struct bytes *answer) {
+    struct last last = {0};
+    if (record.size < sizeof last) return last;
+    memcpy(&last, record.data, sizeof last);
+    *answer = bytes_of(record.data + sizeof last, record.size - sizeof last);
+    return last;
+}
+
+/* Sequence 0: the session has had no command here. */
+static struct last last_of(const struct instance *in, uint64_t session, struct bytes *answer) {
+    uint16_t client = session_client(session);
+    struct bytes record = {0};
+    tree_get(&in->slot_sessions, bytes_of(&client, sizeof client), &record);
+    struct last last = last_read(record, answer);
+    return last.session == session ? last : (struct last){0};
+}
+
+static void keep(struct instance *in, const struct last *last, struct bytes answer) {
+    uint16_t client = session_client(last->session);
+    tree_put(&in->slot_sessions, bytes_of(&client, sizeof client), bytes_of(last, sizeof *last));
+    if (answer.size) tree_append(&in->slot_sessions, bytes_of(&client, sizeof client), answer);
+}
+
+static qrt_status execute(struct instance *in, const struct entry *entry) {
+    struct slot_order o;
+    struct error unused;
+    qrt_status status;
+    if (slot_order_read(entry->data, &o)) return slots_obey(in, entry, &o, &in->reply);
+    if (key_locks_answer(in, entry->index, entry->data, false, &in->reply, &status)) return status;
+    error_clear(&unused);
+    return in->machine->apply(in->machine_state, entry->index, entry->data, &in->reply, &unused);
+}
+
+void slot_sessions_apply(struct instance *in, const struct entry *entry, struct answer *a) {
+    uint16_t slot = slots_wanted(entry->data);
+    struct bytes answer = {0};
+    struct last last = last_of(in, entry->session, &answer);
+    if (slots_refuse(in, slot, &in->reply)) {
+        a->status = QRT_ENOTLEADER;
+    } else if (entry->sequence > last.sequence) {
+        a->status = execute(in, entry);
+        last = (struct last){entry->session, entry->sequence, a->status, slot};
+        keep(in, &last, bytes_of(in->reply.data, in->reply.size));
+    } else if (entry->sequence == last.sequence && last.slot == slot) {
+        a->status = last.status;
+        buffer_append(&in->reply, answer.data, answer.size);
+    } else {
+        a->status = QRT_ESESSION; /* a late copy: its client has gone on */
+    }
+    a->data = bytes_of(in->reply.data, in->reply.size);
+}
+
+struct bytes slot_sessions_export(struct bytes record, uint16_t slot) {
+    struct bytes answer;
+    return last_read(record, &answer).slot == slot ? record : bytes_of(record.data, sizeof(struct last));
+}
+
+bool slot_sessions_take(struct instance *in, struct bytes record, uint16_t slot, uint64_t mover) {
+    struct bytes answer = {0}, unused;
+    struct last theirs = last_read(record, &answer), ours = last_of(in, theirs.session, &unused);
+    bool newer = theirs.sequence > ours.sequence || (theirs.sequence == ours.sequence && theirs.slot == slot);
+    if (record.size < sizeof theirs) return false;
+    if (!newer || session_run(theirs.session) != session_run(mover)) return true;
+    if (theirs.slot != slot) theirs = (struct last){theirs.session, theirs.sequence, QRT_ESESSION, KEY_SLOTS};
+    if (!errs(in->bugs, SHARD_FORGETS_SESSIONS, in->acts)) keep(in, &theirs, answer);
+    return true;
+}
+
+bool slot_sessions_restore(struct instance *in, struct bytes *snapshot) {
+    struct tree fresh = {0};
+    struct tree_cursor c;
+    struct bytes client, record;
+    struct reader r = reader_of(*snapshot);
+    bool sound = tree_read(&fresh, &r, sizeof(uint16_t), WIRE_FRAME_MAX);
+    for (tree_seek(&fresh, (struct bytes){0}, &c); sound && tree_next(&c, &client, &record);)
+        sound = record.size >= sizeof(struct last);
+    tree_free(sound ? &in->slot_sessions : &fresh);
+    if (!sound) return false;
+    in->slot_sessions = fresh;
+    *snapshot = bytes_of(r.at, reader_left(&r));
+    return true;
+}

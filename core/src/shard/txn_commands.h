@@ -1,0 +1,99 @@
+/* Orders that carry out a transaction over keys of several groups: commands in the logs of these groups, from the client that began it.
+ * It compares, reads and writes, as Sinfonia's minitransactions do (Aguilera et al. 2007). Coordinator and participants are replicated
+ * groups, so votes, locks and decisions survive any minority (Gray and Lamport, "Consensus on Transaction Commit", 2006).
+ *
+ *   prepare (each group) --> commit (coordinator) --> finish (the others) --> forget (coordinator)
+ *            '-- refused --> abort (coordinator) ---> finish (the others)
+ *
+ * An order is for a slot, and goes to the group that has this slot now. Locks and pending writes move with their slots. The first slot
+ * that is prepared keeps the decision, which moves with it: its group is the coordinator.
+ *
+ * Invariants
+ *  1. A prepared key is locked: nobody else reads what will be written there, or writes it, before the transaction has ended.
+ *  2. The coordinator's first decision stands. Whoever meets a lock may ask for an abort, and is told what was decided; so a client that
+ *     is gone leaves no lock for ever. Where nobody wants the keys, client/roles/sweeper.h asks.
+ *  3. A transaction that its coordinator does not know was aborted, or has finished everywhere. The coordinator forgets a committed one
+ *     when each of its slots was written, in whichever group.
+ *  4. Each try of a transaction has its own locks and its own decision. The next try begins when this one can no longer commit. */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/memory.h"
+#include "base/slots.h"
+#include "base/status.h"
+
+#define TRANSACTION_SIZE_MAX (512u * 1024u) /* bytes of its steps, and of what it reads in one group */
+
+/* Beyond enum slot_order_kind. Commit, abort and finish end the transaction in all slots that the group has. They answer with those of
+ * `slots`, or of the decision, that are still to finish: a struct slot_set. Their status is QRT_ECONFLICT if it was aborted. */
+enum transaction_order_kind {
+    TRANSACTION_ALONE = 80,   /* all keys are of one group: the same as to prepare and to commit */
+    TRANSACTION_PREPARE = 81, /* compare, then lock. Answer: what reads find */
+    TRANSACTION_COMMIT = 82,  /* to the coordinator; slots: all of the transaction */
+    TRANSACTION_ABORT = 83,   /* the same, but an earlier commit stands */
+    TRANSACTION_FINISH = 84,  /* to each other group; number: 1 if it was committed */
+    TRANSACTION_FORGET = 85,  /* to the coordinator: all but these slots have finished */
+    TRANSACTION_OVERDUE =
+        86, /* a read: refused by a transaction that is open here since the index `number`, or longer */
+};
+
+struct transaction_id {
+    uint64_t session; /* of its client; 0: none */
+    uint32_t number;  /* among the transactions of that client, from 1 */
+    uint16_t attempt; /* which try, from 1 */
+    uint16_t slot;    /* that keeps the decision of this try */
+};
+
+struct transaction_order {
+    uint8_t kind;
+    uint16_t slot; /* for which it is: that of the first step, if there are steps */
+    struct transaction_id id;
+    uint64_t number;
+    struct slot_set slots; /* from TRANSACTION_COMMIT on */
+    struct bytes steps;    /* before that: one after the other */
+};
+
+struct transaction_holder { /* what keeps a slot's key locked, or its decision open */
+    struct transaction_id id;
+    uint64_t slot;
+};
+
+enum transaction_step_kind {
+    STEP_IS = 1, /* the key has this value */
+    STEP_ABSENT = 2,
+    STEP_PUT = 3,
+    STEP_DELETE = 4,
+    STEP_READ = 5, /* the answer has its value, with what earlier steps write */
+    STEP_APPEND = 6,
+};
+
+struct transaction_step {
+    uint8_t kind;
+    struct bytes key, value;
+};
+
+static inline bool step_writes(uint8_t kind) {
+    return kind == STEP_PUT || kind == STEP_DELETE || kind == STEP_APPEND;
+}
+static inline bool transaction_same(const struct transaction_id *a, const struct transaction_id *b) {
+    return !memcmp(a, b, sizeof *a);
+}
+void transaction_order_write(const struct transaction_order *o, struct buffer *out);
+bool transaction_order_read(struct bytes command, struct transaction_order *o); /* false: it is something else */
+/* KEY_SLOTS: it is for a certain group, or is something else. */
+uint16_t transaction_order_slot(struct bytes command);
+void transaction_step_write(const struct transaction_step *s, struct buffer *out);
+bool transaction_step_next(struct reader *steps,
+                           struct transaction_step *s); /* false: at the end, or malformed, as the reader says */
+/* Whether it is a whole transaction, as a client is given it: TRANSACTION_ALONE, with sound steps. number 1: it is
+ * another try of the last one that met a conflict. */
+bool transaction_is_whole(struct bytes command);
+/* What a read has found is u8 1, or 0 for an absent key, and the value as u32 size and bytes. NULL data: absent. */
+void transaction_found_write(struct bytes value, struct buffer *out);
+struct bytes transaction_found_next(struct reader *answer);
+/* An answer to a client that wants a key that a transaction has locked: status QRT_EBUSY, and the holder. */
+static inline bool transaction_holds(qrt_status status, struct bytes data, struct transaction_holder *holder) {
+    if (status != QRT_EBUSY || data.size != sizeof *holder) return false;
+    memcpy(holder, data.data, sizeof *holder);
+    return holder->id.session && holder->id.slot < KEY_SLOTS && holder->slot < KEY_SLOTS;
+}

@@ -1,0 +1,221 @@
+#include "view/rerun.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/unicode.h"
+#include "protocol/codec.h"
+#include "shard/move_commands.h"
+#include "shard/txn_commands.h"
+#include "view/plain.h"
+#include "view/view.h"
+
+#define SHOWN_MAX 48 /* characters of a value */
+
+bool tale_event(void *tale, const qrt_event *e, uint64_t number) {
+    const struct tale *t = tale;
+    const qrt_event *then = trace_at(t->trace, number);
+    return !then || !memcmp(then, e, sizeof *e);
+}
+
+/* ---- messages ---- */
+
+struct sentence {
+    char name[40], value[VIEW_SAYS_MAX], says[VIEW_SAYS_MAX], all[MESSAGE_TEXT_MAX];
+    size_t said, used;
+};
+
+/* Numbers that stand for words. NULL: this is none. */
+static const char *word_of_number(const char *name, uint64_t value) {
+    static const struct {
+        const char *name, *words[5];
+    } known[] = {
+        {"granted", {"refused", "granted"}},
+        {"success", {"refused", "accepted"}},
+        {"vote", {NULL, "yes", "no", "read-only"}},
+        {"outcome", {NULL, "commit", "abort"}},
+        {"what", {NULL, "report", "suggestion", "decision", "question"}},
+    };
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++)
+        if (!strcmp(known[i].name, name)) return value < 5 ? known[i].words[value] : NULL;
+    return NULL;
+}
+
+/* "vote reply" that grants it: "vote granted". */
+static void say_answer(struct sentence *s, const char *answer) {
+    size_t size = strlen(s->name), reply = strlen(" reply");
+    if (size > reply && !strcmp(s->name + size - reply, " reply")) size -= reply;
+    text_format(s->name + size, sizeof s->name - size, " %s", answer);
+}
+
+/* The term or ballot that it is about, and flags that are set, are what one wants to see first. */
+static void say_number(struct sentence *s, const char *name, uint64_t value, size_t size) {
+    char text[40];
+    if (text_lists("ballot promised accepted", name))
+        trace_print_term(text, sizeof text, value, true);
+    else
+        trace_print_index(text, sizeof text, value);
+    s->used += text_format(s->all + s->used, sizeof s->all - s->used, "%s%s %s", s->used ? ", " : "", name, text);
+    const char *answer = word_of_number(name, value);
+    if (answer)
+        say_answer(s, answer);
+    else if (value && text_lists("term epoch ballot round transaction", name))
+        s->said += text_format(s->says + s->said, sizeof s->says - s->said,
+                               *name == 't' && name[1] == 'e' ? " t%s" : " %s", text);
+    else if (size == 1 && value == 1 && !text_lists("counts has knows role stage", name))
+        s->said += text_format(s->says + s->said, sizeof s->says - s->said, " %s", name);
+}
+
+static void say_bytes(struct sentence *s, const char *name, struct bytes value) {
+    bool plain = value.size > 0 && value.size <= SHOWN_MAX;
+    for (uint32_t i = 0; i < value.size && plain; i++) plain = value.data[i] >= ' ' && value.data[i] < 127;
+    const char *comma = s->used ? ", " : "";
+    if (value.size && !strcmp(name, "value")) words_quote(value, s->value, sizeof s->value);
+    if (plain)
+        s->used += text_format(s->all + s->used, sizeof s->all - s->used, "%s%s '%.*s'", comma, name, (int)value.size,
+                               (const char *)value.data);
+    else
+        s->used += text_format(s->all + s->used, sizeof s->all - s->used, "%s%s of %u bytes", comma, name, value.size);
+}
+
+static void say_script(struct sentence *s, struct bytes data) {
+    plain_print(data, s->all, sizeof s->all);
+    text_format(s->name, sizeof s->name - 3, "%s", s->all);
+    if (strlen(s->all) < sizeof s->name - 3) return;
+    unicode_trim(s->name);
+    text_format(s->name + strlen(s->name), 4, "...");
+}
+
+/* What a request to a shard orders. NULL: it is a command of a state machine. */
+static const char *order_word(struct bytes command) {
+    static const char *const moves[] = {"give slot", "export slot",    "take keys", "own slot",
+                                        "drop slot", "slot has moved", "find slot"};
+    static const char *const steps[] = {"transaction", "prepare", "commit", "abort", "finish", "forget", "sweep"};
+    struct slot_order slot;
+    struct transaction_order transaction;
+    if (slot_order_read(command, &slot)) return moves[slot.kind - SLOT_GIVE];
+    return transaction_order_read(command, &transaction) ? steps[transaction.kind - TRANSACTION_ALONE] : NULL;
+}
+
+/* What a client asks a node for, and what that node answers. */
+static void say_client(struct sentence *s, const struct message *m) {
+    const struct wire_client_reply *reply = &m->as.client_reply;
+    uint8_t operation = m->as.client_request.operation;
+    const char *asks = operation == CLIENT_OPEN ? "opens a session" : operation == CLIENT_WRITE ? "write" : "read";
+    const char *order = m->group && m->kind == WIRE_CLIENT_REQUEST ? order_word(m->as.client_request.data) : NULL;
+    struct transaction_order o;
+    if (order) asks = order;
+    s->said = 0;
+    *s->says = 0;
+    if (m->kind == WIRE_CLIENT_REQUEST)
+        text_format(s->name, sizeof s->name, "%s", operation == CLIENT_RAW ? "proposal" : asks);
+    else if (reply->status && reply->leader && reply->leader != m->from)
+        text_format(s->name, sizeof s->name, "ask n%u", reply->leader);
+    else
+        text_format(s->name, sizeof s->name, "answer");
+    if (order && transaction_order_read(m->as.client_request.data, &o) && o.id.session)
+        text_format(s->says, sizeof s->says, " c%u.%u try %u", session_client(o.id.session) - QRT_CLIENT, o.id.number,
+                    o.id.attempt);
+}
+
+static void say_fields(struct sentence *s, const struct message *m) {
+    switch ((enum wire_kind)m->kind) {
+#define F(type, name) say_number(s, #name, (uint64_t)from->name, sizeof(type));
+#define B(name) say_bytes(s, #name, from->name);
+#define M(number, name, NAME, label, fields)          \
+    case WIRE_##NAME: {                               \
+        const struct wire_##name *from = &m->as.name; \
+        fields break;                                 \
+    }
+        WIRE_MESSAGES(M)
+#undef M
+#undef B
+#undef F
+    }
+}
+
+const struct tale_message *tale_message(const struct tale *t, uint64_t id) {
+    for (struct probe p = lookup_probe(&t->places, hash_fold(0, id)); lookup_next(&p);)
+        if (t->messages[p.place].id == id) return &t->messages[p.place];
+    return NULL;
+}
+
+void tale_frame(void *tale, struct bytes frame) {
+    struct tale *t = tale;
+    struct message m = {0};
+    if (!codec_decode(frame, &m) || !m.id || tale_message(t, m.id)) return;
+    struct sentence s = {.used = 0};
+    text_format(s.name, sizeof s.name, "%s", wire_kind_label(m.kind));
+    if (m.kind == WIRE_SCRIPT)
+        say_script(&s, m.as.script.data);
+    else {
+        s.used = text_format(s.all, sizeof s.all, "%s", wire_kind_name(m.kind));
+        say_fields(&s, &m);
+        if (m.kind == WIRE_CLIENT_REQUEST || m.kind == WIRE_CLIENT_REPLY) say_client(&s, &m);
+    }
+    char says[MESSAGE_SAYS_MAX];
+    size_t used = text_format(says, sizeof says, "%s%s%s%s", s.name, *s.value ? " " : "", s.value, s.says);
+    if (m.group) text_format(says + used, sizeof says - used, ", shard %u", m.group);
+    t->messages = mem_grow(t->messages, &t->message_capacity, t->message_count + 1, sizeof *t->messages);
+    t->messages[t->message_count] =
+        (struct tale_message){m.id, texts_number(&t->texts, says), texts_number(&t->texts, s.all)};
+    lookup_add(&t->places, hash_fold(0, m.id), t->message_count++);
+}
+
+/* ---- states ---- */
+
+static void change(struct tale *t, struct tale_field *f, uint32_t value) {
+    if (f->value == value) return;
+    f->value = value;
+    t->changes = mem_grow(t->changes, &t->change_capacity, t->change_count + 1, sizeof *t->changes);
+    t->changes[t->change_count++] = (struct tale_change){t->event, f->name, value, t->node};
+}
+
+/* Fields mostly come in the order of the last time. */
+static struct tale_field *field_of(struct tale_node *n, uint32_t name) {
+    for (size_t i = 0; i < n->count; i++) {
+        size_t at = (n->at + i) % n->count;
+        if (n->fields[at].name != name) continue;
+        n->at = at + 1;
+        return &n->fields[at];
+    }
+    n->fields = mem_grow(n->fields, &n->capacity, n->count + 1, sizeof *n->fields);
+    n->fields[n->count] = (struct tale_field){.name = name};
+    return &n->fields[n->count++];
+}
+
+static void take_field(void *tale, const char *name, const char *value) {
+    struct tale *t = tale;
+    struct tale_field *f = field_of(&t->nodes[t->node], texts_number(&t->texts, name));
+    f->seen = t->nodes[t->node].looks;
+    change(t, f, texts_number(&t->texts, value));
+}
+
+void tale_state(void *tale, uint64_t number, uint16_t node, const struct protocol *p, const void *state) {
+    struct tale *t = tale;
+    struct tale_node *n = &t->nodes[node];
+    t->event = number;
+    t->node = node;
+    n->looks++;
+    n->at = 0;
+    if (state) p->inspect(state, take_field, t);
+    for (size_t i = 0; i < n->count;) {
+        if (n->fields[i].seen == n->looks) {
+            i++;
+            continue;
+        }
+        change(t, &n->fields[i], 0);
+        memmove(&n->fields[i], &n->fields[i + 1], (--n->count - i) * sizeof *n->fields);
+    }
+}
+
+void tale_free(struct tale *t) {
+    if (!t) return;
+    texts_free(&t->texts);
+    free(t->messages);
+    lookup_free(&t->places);
+    free(t->changes);
+    for (size_t i = 0; i < sizeof t->nodes / sizeof *t->nodes; i++) free(t->nodes[i].fields);
+    free(t);
+}
