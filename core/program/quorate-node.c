@@ -55,7 +55,7 @@ static int help(FILE *out, int code) {
 }
 
 static int usage(void) {
-    return help(stderr, HAND_USAGE);
+    return help(stderr, DEPLOY_USAGE);
 }
 
 static bool is_one_of(const char *word, const char *option, const char *letter, const char *verb) {
@@ -77,12 +77,12 @@ static uint16_t number_of(const char *text) {
 static int keygen(const char *path, const char *name) {
     struct error e = {0};
     struct buffer made = {0};
-    if (!hand_keygen(path, name, &made, &e)) puts(buffer_text(&made));
+    if (!deploy_keygen(path, name, &made, &e)) puts(buffer_text(&made));
     buffer_free(&made);
-    return hand_ended(&e);
+    return deploy_ended(&e);
 }
 
-static qrt_status check_log(const struct hand_file *f, struct error *e) {
+static qrt_status check_log(const struct deploy_file *f, struct error *e) {
     struct log_place place;
     for (size_t i = 0; i < f->setting_count; i++)
         if (!strcmp(f->settings[i].name, "log") && log_parse(f->settings[i].value, &place, e)) return e->status;
@@ -91,11 +91,11 @@ static qrt_status check_log(const struct hand_file *f, struct error *e) {
 
 static int check_one(const char *path) {
     struct error e = {0}, found = {0};
-    struct hand_file *f = mem_zero(1, sizeof *f);
-    if (!hand_file_read(f, path, true, &e) && (hand_check(f, &found) || check_log(f, &found)))
+    struct deploy_file *f = mem_zero(1, sizeof *f);
+    if (!deploy_file_read(f, path, true, &e) && (deploy_check(f, &found) || check_log(f, &found)))
         error_set(&e, found.status, "%.128s: %.380s", path, found.text);
     unsigned nodes = 0;
-    for (uint16_t i = 1; i <= f->config.last; i++) nodes += hand_is_member(&f->config, i);
+    for (uint16_t i = 1; i <= f->config.last; i++) nodes += deploy_is_member(&f->config, i);
     if (!e.status)
         printf("%s: %s, %s, %u node%s, %zu client%s, %s\n", path, f->config.cluster, f->protocol, nodes,
                nodes == 1 ? "" : "s", f->config.client_count, f->config.client_count == 1 ? "" : "s",
@@ -103,49 +103,49 @@ static int check_one(const char *path) {
     const char *doubt = warning_take();
     if (!e.status && doubt) printf("%s: %s\n", path, doubt);
     free(f);
-    return hand_ended(&e);
+    return deploy_ended(&e);
 }
 
 static int check(const char *const *paths, size_t count) {
     struct error e = {0};
     struct buffer out = {0};
-    int code = HAND_FINE;
-    for (size_t i = 0; i < count && code == HAND_FINE; i++) code = check_one(paths[i]);
-    if (code != HAND_FINE) return code;
-    (void)!hand_compare(paths, count, &out, &e);
+    int code = DEPLOY_FINE;
+    for (size_t i = 0; i < count && code == DEPLOY_FINE; i++) code = check_one(paths[i]);
+    if (code != DEPLOY_FINE) return code;
+    (void)!deploy_compare(paths, count, &out, &e);
     fputs(buffer_text(&out), stdout);
     buffer_free(&out);
-    return hand_ended(&e);
+    return deploy_ended(&e);
 }
 
 static int format(const char *path, uint16_t node) {
     struct error e = {0};
-    struct hand_file *f = mem_zero(1, sizeof *f);
-    if (!hand_file_read(f, path, false, &e)) {
-        f->config.self = hand_find(&f->config, node);
+    struct deploy_file *f = mem_zero(1, sizeof *f);
+    if (!deploy_file_read(f, path, false, &e)) {
+        f->config.self = deploy_find(&f->config, node);
         if (!f->config.self || !f->config.nodes[f->config.self].part)
-            error_set(&e, QRT_ENOTFOUND, "%s has no node %u; nodes are 1 to %u", path, node, hand_latest(&f->config));
-        else if (!hand_format(&f->config, &e))
+            error_set(&e, QRT_ENOTFOUND, "%s has no node %u; nodes are 1 to %u", path, node, deploy_latest(&f->config));
+        else if (!deploy_format(&f->config, &e))
             printf("%s/n%u is formatted for node %u of %s\n", f->config.data, node, node, f->config.cluster);
     }
     free(f);
-    return hand_ended(&e);
+    return deploy_ended(&e);
 }
 
 static int run(int argc, char **argv, uint16_t node) {
     struct error e = {0};
     const char *key = NULL;
-    uint8_t begin = HAND_RECOVER;
+    uint8_t begin = DEPLOY_RECOVER;
     for (int i = 4; i < argc; i++) {
         if (!strcmp(argv[i], "--lost-data"))
-            begin = HAND_LOST;
+            begin = DEPLOY_LOST;
         else if (!strcmp(argv[i], "--key") && i + 1 < argc)
             key = argv[++i];
         else
             return misuse(strcmp(argv[i], "--key") ? "is not an option of run" : "needs a file after it", argv[i]);
     }
-    int code = hand_run(argv[2], node, key, begin, NULL, &e);
-    hand_ended(&e);
+    int code = deploy_run(argv[2], node, key, begin, NULL, &e);
+    deploy_ended(&e);
     return code;
 }
 
@@ -164,15 +164,15 @@ static bool agreed(void) {
 static int rebuild(const char *path, const char *const *folders, size_t count, bool yes) {
     struct error e = {0};
     struct buffer report = {0};
-    struct hand_file *f = mem_zero(1, sizeof *f);
-    struct rebuild *r = hand_file_read(f, path, true, &e) ? NULL : rebuild_read(f, folders, count, &report, &e);
+    struct deploy_file *f = mem_zero(1, sizeof *f);
+    struct rebuild *r = deploy_file_read(f, path, true, &e) ? NULL : rebuild_read(f, folders, count, &report, &e);
     if (r) fputs(buffer_text(&report), stdout);
     bool goes = r && (yes || agreed());
     if (goes && !rebuild_write(r, &e))
         printf(
             "%s has the folders n1 to n%u: copy each to its host, with this cluster file, and start the node there\n",
             f->config.data, f->config.node_count);
-    int code = r && !goes ? HAND_USAGE : hand_ended(&e);
+    int code = r && !goes ? DEPLOY_USAGE : deploy_ended(&e);
     rebuild_free(r);
     buffer_free(&report);
     free(f);
@@ -198,15 +198,15 @@ static int rebuild_asked(int argc, char **argv) {
 
 /* What was asked for was right where the cluster could not do it. */
 static int client_ended(const struct error *e) {
-    int code = hand_ended(e);
-    return e->status <= QRT_ENOLEADER ? HAND_FAILED : code;
+    int code = deploy_ended(e);
+    return e->status <= QRT_ENOLEADER ? DEPLOY_FAILED : code;
 }
 
 struct asked {
     const char *key, *whom;
     double timeout;
     bool json;
-    enum hand_change what;
+    enum deploy_change what;
     uint16_t node;
 };
 
@@ -225,21 +225,21 @@ static void show_members(const struct buffer *list) {
 }
 
 static void show_change(const char *path, const struct asked *a) {
-    if (a->what == HAND_ADD)
+    if (a->what == DEPLOY_ADD)
         printf("n%u is a member, and votes once it has all data. Start it on its host, with %s and keys/n%u.key:\n"
                "  quorate node --config %s --id %u\n",
                a->node, path, a->node, path, a->node);
-    if (a->what == HAND_REMOVE) printf("n%u is no longer a member: stop its process on its host\n", a->node);
+    if (a->what == DEPLOY_REMOVE) printf("n%u is no longer a member: stop its process on its host\n", a->node);
 }
 
 static int member(const char *path, struct asked *a) {
     struct error e = {0};
     struct buffer list = {0};
     int64_t patience = (int64_t)(a->timeout * 1e9);
-    if (!hand_member(path, a->key, a->what, a->whom, patience, &a->node, &list, &e)) {
+    if (!deploy_member(path, a->key, a->what, a->whom, patience, &a->node, &list, &e)) {
         if (a->json)
             puts(buffer_text(&list));
-        else if (a->what == HAND_LIST)
+        else if (a->what == DEPLOY_LIST)
             show_members(&list);
         else
             show_change(path, a);
@@ -272,7 +272,7 @@ static int member_asked(int argc, char **argv) {
         return misuse("needs a cluster file, and list, add ENDPOINT or remove ID", "member");
     if (!lists && (argc < 5 || *argv[4] == '-'))
         return misuse(adds ? "needs the address of the new node" : "needs a node's id", verb);
-    a.what = adds ? HAND_ADD : removes ? HAND_REMOVE : HAND_LIST;
+    a.what = adds ? DEPLOY_ADD : removes ? DEPLOY_REMOVE : DEPLOY_LIST;
     a.whom = lists ? NULL : argv[4];
     if (removes && !(a.node = number_of(*argv[4] == 'n' ? argv[4] + 1 : argv[4])))
         return misuse("is not a node's id: ids are numbers from 1", argv[4]);
@@ -298,7 +298,7 @@ static int await_members(int argc, char **argv) {
     for (int i = 3; i < argc; i++)
         if (!take_option(&a, argc, argv, &i))
             return misuse("is not an option of wait, or needs a value after it", argv[i]);
-    if (!hand_wait(argv[2], a.key, (int64_t)(a.timeout * 1e9), &found, &e)) {
+    if (!deploy_wait(argv[2], a.key, (int64_t)(a.timeout * 1e9), &found, &e)) {
         if (a.json)
             puts(buffer_text(&found));
         else
@@ -311,11 +311,11 @@ static int await_members(int argc, char **argv) {
 static int backup(const char *path, const char *to, const char *key) {
     struct error e = {0};
     struct buffer held = {0};
-    struct hand_file *f = mem_zero(1, sizeof *f);
+    struct deploy_file *f = mem_zero(1, sizeof *f);
     struct cluster *c = NULL;
     uint64_t progress = 0;
-    if (!hand_file_read(f, path, true, &e) && !hand_identity(f, path, 0, key, &e)) c = hand_cluster(f, &e);
-    if (c && !hand_backup(c, to, &progress, 0, &e) && !backup_tell(to, &held, &e)) say_text(&held);
+    if (!deploy_file_read(f, path, true, &e) && !deploy_identity(f, path, 0, key, &e)) c = deploy_cluster(f, &e);
+    if (c && !deploy_backup(c, to, &progress, 0, &e) && !backup_tell(to, &held, &e)) say_text(&held);
     cluster_free(c);
     buffer_free(&held);
     free(f);
@@ -325,8 +325,8 @@ static int backup(const char *path, const char *to, const char *key) {
 static int restore(const char *path, const char *from) {
     struct error e = {0};
     struct buffer held = {0};
-    struct hand_file *f = mem_zero(1, sizeof *f);
-    if (!hand_file_read(f, path, true, &e) && !backup_restore(f, from, &held, &e)) {
+    struct deploy_file *f = mem_zero(1, sizeof *f);
+    if (!deploy_file_read(f, path, true, &e) && !backup_restore(f, from, &held, &e)) {
         say_text(&held);
         printf("%s has the folders n1 to n%u with that data: copy each to its host, with this cluster file, and start "
                "the node there\n",
@@ -334,13 +334,13 @@ static int restore(const char *path, const char *from) {
     }
     buffer_free(&held);
     free(f);
-    return hand_ended(&e);
+    return deploy_ended(&e);
 }
 
 int main(int argc, char **argv) {
     const char *verb = argc > 1 ? argv[1] : "";
     uint16_t node = argc > 3 ? number_of(argv[3]) : 0;
-    if (is_one_of(verb, "--help", "-h", "help")) return help(stdout, HAND_FINE);
+    if (is_one_of(verb, "--help", "-h", "help")) return help(stdout, DEPLOY_FINE);
     if (is_one_of(verb, "--version", "-V", "version")) return printf("quorate-node %s\n", qrt_version()) < 0;
     if (argc == 3 && !strcmp(verb, "node")) return process_main(NULL, NULL);
     if (argc >= 4 && !strcmp(verb, "script")) return process_launch(argv + 3);

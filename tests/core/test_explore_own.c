@@ -11,7 +11,7 @@
 #include "quorate.h"
 
 /* A node takes the first letter that it hears of, persists it, and tells the others. A proposal's letter may ask for more. */
-static uint8_t *letter_of(uint64_t node) {
+static uint8_t *ipc_of(uint64_t node) {
     return (uint8_t *)(uintptr_t)node;
 }
 
@@ -22,12 +22,12 @@ static uint64_t create(void *context, uint16_t id, const uint16_t *peers, size_t
 
 static void destroy(void *context, uint64_t node) {
     (void)context;
-    free(letter_of(node));
+    free(ipc_of(node));
 }
 
 static void save(void *context, uint64_t node, qrt_reply *reply) {
     (void)context;
-    qrt_reply_put(reply, letter_of(node), *letter_of(node) != 0);
+    qrt_reply_put(reply, ipc_of(node), *ipc_of(node) != 0);
 }
 
 static void load(void *context, uint64_t node, const uint8_t *state, size_t size, qrt_reply *reply) {
@@ -37,13 +37,13 @@ static void load(void *context, uint64_t node, const uint8_t *state, size_t size
 
 static void start(void *context, uint64_t node, qrt_ctx *x, uint8_t how, const uint8_t *stored, size_t size) {
     (void)context, (void)x, (void)how, (void)size;
-    if (stored) *letter_of(node) = *stored;
+    if (stored) *ipc_of(node) = *stored;
 }
 
 static void message(void *context, uint64_t node, qrt_ctx *x, uint16_t from, const uint8_t *data, size_t size) {
     (void)context, (void)from;
-    if (*letter_of(node)) return;
-    *letter_of(node) = *data;
+    if (*ipc_of(node)) return;
+    *ipc_of(node) = *data;
     qrt_ctx_persist(x, data, size);
     qrt_ctx_send(x, 0, data, size);
     qrt_ctx_decide(x, 1, 0, 0, data, size);
@@ -86,7 +86,7 @@ static void test_explore_finds_violations_of_a_script(void **state) {
 static void third_is_silent(void *context, uint32_t invariant, const uint64_t *nodes, size_t count, qrt_reply *reply) {
     (void)context;
     assert_int_equal(count, 3);
-    if (invariant == 1 && *letter_of(nodes[2])) qrt_reply_put(reply, (const uint8_t *)"it knows", 8);
+    if (invariant == 1 && *ipc_of(nodes[2])) qrt_reply_put(reply, (const uint8_t *)"it knows", 8);
 }
 
 static bool stop(void *context, uint64_t distinct, uint32_t depth) {

@@ -43,12 +43,12 @@ static void fill(void) {
     m.standing = (struct standing){.number = 5, .founded = true, .begun = true, .incarnation = 0x70001};
     for (uint16_t i = 1; i <= FAULT_NODES_MAX; i++) m.standing.founders[i] = UINT64_MAX - i;
     char value[OPTION_TEXT_MAX] = "";
-    for (int i = 0; i < TERMS_MAX; i++) {
+    for (int i = 0; i < FIXED_OPTIONS_MAX; i++) {
         char name[] = {'t', (char)('a' + i), 0};
         memset(value, 'x', 200);
-        assert_true(terms_add(&m.terms, name, value, 0));
+        assert_true(fixed_options_add(&m.terms, name, value, 0));
     }
-    assert_false(terms_add(&m.terms, "more", "1", 0));
+    assert_false(fixed_options_add(&m.terms, "more", "1", 0));
 }
 
 /* All of it comes back, of the largest cluster; a later version's words are passed over. */
@@ -139,24 +139,24 @@ static void test_member_heard_stands_torn_entries(void **state) {
 
 /* ---- terms ------------------------------------------------------------------------------- */
 
-static void read_terms(const char *more, struct terms *t) {
+static void read_terms(const char *more, struct fixed_options *t) {
     struct error e = {0};
     char text[512];
-    struct hand_file *f = mem_zero(1, sizeof *f);
+    struct deploy_file *f = mem_zero(1, sizeof *f);
     snprintf(text, sizeof text, "[cluster]\nname = \"a\"\n%s\n[node.1]\nendpoint = \"tcp://127.0.0.1:1\"\n", more);
-    if (hand_file_parse(f, bytes_text(text), "a.toml", false, &e)) fail_msg("%s", e.text);
-    terms_of(f, t);
+    if (deploy_file_parse(f, bytes_text(text), "a.toml", false, &e)) fail_msg("%s", e.text);
+    fixed_options_of(f, t);
     free(f);
 }
 
 static void expect_difference(const char *ours, const char *theirs, const char *text) {
-    struct terms a, b;
+    struct fixed_options a, b;
     char said[OPTION_TEXT_MAX * 2] = "";
-    const struct term *other = NULL;
+    const struct fixed_option *other = NULL;
     read_terms(ours, &a);
     read_terms(theirs, &b);
-    const struct term *t = terms_differ(&a, &b, &other);
-    if (t) term_text(t, said, sizeof said);
+    const struct fixed_option *t = fixed_options_differ(&a, &b, &other);
+    if (t) fixed_option_text(t, said, sizeof said);
     assert_string_equal(said, text);
 }
 

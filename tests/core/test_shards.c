@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "shard/routes.h"
 #include "node/host.h"
+#include "shard/routes.h"
 #include "support/store_model.h"
 
 /* Of every layout that a cluster takes: each group has its replicas, each node some data, and no node much more than another. */

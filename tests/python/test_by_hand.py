@@ -736,7 +736,7 @@ def test_missing_file(tmp_path: Path) -> None:
 def test_what_is_read_and_written_is_toml(tmp_path: Path) -> None:
     """What our reader takes, and what keygen makes of it, any TOML reader takes."""
     tomllib = pytest.importorskip("tomllib")
-    corpus = Path(__file__).parents[1] / "fuzz" / "corpus" / "fuzz_hand_file"
+    corpus = Path(__file__).parents[1] / "fuzz" / "corpus" / "fuzz_deploy_file"
     text = (corpus / "whole.toml").read_text(encoding="utf-8")
     read = tomllib.loads(text)
     assert read["cluster"]["sessions"] == 1000

@@ -54,7 +54,7 @@ static qrt_status make(qrt_cluster **out, const char *protocol, const qrt_option
         own_machine_unref(own);
         return last_error_set(&e);
     }
-    cluster_doubt(c);
+    cluster_warning(c);
     *out = abi_cluster_wrap(c, own);
     return QRT_OK;
 }
@@ -96,7 +96,7 @@ QRT_API qrt_status qrt_cluster_fork(qrt_cluster *c, qrt_cluster **out) {
 }
 
 /* Forks share what their user wrote, and have equal options. */
-static bool are_kin(const qrt_cluster *a, const qrt_cluster *b) {
+static bool same_lineage(const qrt_cluster *a, const qrt_cluster *b) {
     const struct runtime_config *x = &a->cluster->config, *y = &b->cluster->config;
     return a->machine == b->machine && a->script == b->script && x->protocol == y->protocol && !a->runner &&
            !b->runner && !memcmp(&x->options, &y->options, sizeof x->options);
@@ -109,7 +109,7 @@ QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to) {
     if (handle_enter(to ? &to->handle : NULL, HANDLE_CLUSTER))
         LEAVE(c, error_set(e, QRT_EINVAL, "the fork to go back to is closed, or in use elsewhere"));
     struct cluster *again = NULL;
-    if (are_kin(c, to))
+    if (same_lineage(c, to))
         again = cluster_fork(to->cluster, e);
     else
         error_set(e, QRT_EINVAL, "a cluster goes back to a fork of its own, made before: saved = c.fork()");
@@ -417,9 +417,8 @@ static qrt_status transact(qrt_cluster *c, uint16_t client, const qrt_command *s
                           TRANSACTION_SIZE_MAX);
         if (!s) transaction_step_write(&step, &all);
     }
-    struct transaction_order order = {
-        .kind = TRANSACTION_ALONE, .number = again, .steps = bytes_of(all.data, all.size)};
-    transaction_order_write(&order, &encoded);
+    struct txn_command order = {.kind = TRANSACTION_ALONE, .number = again, .steps = bytes_of(all.data, all.size)};
+    txn_command_write(&order, &encoded);
     if (!s) s = cluster_submit(c->cluster, client, CLIENT_WRITE, bytes_of(encoded.data, encoded.size), ticket, e);
     buffer_free(&all);
     buffer_free(&encoded);
@@ -477,7 +476,7 @@ QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *json) {
     workload_standard_for(&w, c->cluster->config.machine->name, protocol_operations(c->cluster->config.protocol));
     qrt_status s = workload_parse(&w, bytes_text(json), &c->handle.error);
     if (!s) s = cluster_load(c->cluster, &w, &c->handle.error);
-    if (!s) workload_doubt(&w);
+    if (!s) workload_warning(&w);
     LEAVE(c, s);
 }
 

@@ -15,9 +15,9 @@ QRT_API qrt_status qrt_connect(qrt_cluster **out, const char *file, const char *
     if (!out || !file)
         return last_error_format(QRT_EINVAL, "qrt_connect needs a pointer for the handle, and a cluster file");
     *out = NULL;
-    struct hand_file *f = mem_zero(1, sizeof *f);
+    struct deploy_file *f = mem_zero(1, sizeof *f);
     struct cluster *c = NULL;
-    if (!hand_file_read(f, file, true, &e) && !hand_identity(f, file, 0, key, &e)) c = hand_cluster(f, &e);
+    if (!deploy_file_read(f, file, true, &e) && !deploy_identity(f, file, 0, key, &e)) c = deploy_cluster(f, &e);
     free(f);
     if (!c) return last_error_set(&e);
     *out = abi_cluster_wrap(c, NULL);
@@ -34,7 +34,7 @@ QRT_API const char *qrt_node_ask(qrt_cluster *c, uint16_t node, const char *json
         error_set(e, QRT_EUNSUPPORTED, "this works only for nodes by hand; see qrt_connect");
 #ifdef QRT_HAVE_LIVE
     else
-        answer = hand_ask(c->cluster->runtime, node, json, e);
+        answer = deploy_ask(c->cluster->runtime, node, json, e);
 #endif
     (void)node;
     return handle_text(&c->handle, answer);
@@ -50,7 +50,7 @@ QRT_API qrt_status qrt_backup(qrt_cluster *c, const char *file, uint64_t *progre
         status = error_set(e, QRT_EUNSUPPORTED, "only nodes by hand have backups; see qrt_connect");
 #ifdef QRT_HAVE_LIVE
     else
-        status = hand_backup(c->cluster, file, progress, c->handle.slice_ns, e);
+        status = deploy_backup(c->cluster, file, progress, c->handle.slice_ns, e);
 #endif
     return handle_leave(&c->handle, status);
 }
@@ -65,8 +65,8 @@ QRT_API const char *qrt_backup_read(const char *file) {
 QRT_API const char *qrt_restore(const char *file, const char *backup) {
     struct error e = {0};
     if (!file || !backup) return last_error_format(QRT_EINVAL, "qrt_restore needs a cluster file and a backup"), NULL;
-    struct hand_file *f = mem_zero(1, sizeof *f);
-    if (!hand_file_read(f, file, true, &e)) (void)!backup_restore(f, backup, &text, &e);
+    struct deploy_file *f = mem_zero(1, sizeof *f);
+    if (!deploy_file_read(f, file, true, &e)) (void)!backup_restore(f, backup, &text, &e);
     free(f);
     return e.status ? last_error_set(&e), NULL : buffer_text(&text);
 }
@@ -83,7 +83,7 @@ QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char
     struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
     if (m) own_machine_upgrades(m, upgrade);
 #ifdef QRT_HAVE_LIVE
-    if (!e.status) hand_run(file, node, key, lost_data ? HAND_LOST : HAND_RECOVER, own_machine_class(m), &e);
+    if (!e.status) deploy_run(file, node, key, lost_data ? DEPLOY_LOST : DEPLOY_RECOVER, own_machine_class(m), &e);
 #else
     (void)key, (void)lost_data;
     error_set(&e, QRT_EUNSUPPORTED, "this build has no live runtime: build it with -DQUORATE_LIVE=ON and libzmq");
@@ -95,7 +95,7 @@ QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char
 QRT_API const char *qrt_keygen(const char *file, const char *name) {
     struct error e = {0};
     if (!file) return last_error_format(QRT_EINVAL, "qrt_keygen needs a cluster file"), NULL;
-    if (hand_keygen(file, name, &text, &e)) return last_error_set(&e), NULL;
+    if (deploy_keygen(file, name, &text, &e)) return last_error_set(&e), NULL;
     return buffer_text(&text);
 }
 

@@ -76,7 +76,7 @@ QRT_API qrt_status qrt_detector_new(qrt_detector **out, const char *kind, const 
     memset(&set, 0, sizeof set);
     if (option_read(&detector_tables[found], &set, options, count, &e)) return last_error_set(&e);
     if (detector_new(found, &set, NULL, &inner, &e)) return last_error_set(&e);
-    option_doubt(&detector_tables[found], (void *[]){&set}, 1);
+    option_warning(&detector_tables[found], (void *[]){&set}, 1);
     *out = detector_wrap(inner);
     return QRT_OK;
 }

@@ -364,7 +364,7 @@ QRT_API qrt_status qrt_cluster_new_script(qrt_cluster **out, const qrt_script *s
         own_script_unref(s);
         return last_error_set(&e);
     }
-    cluster_doubt(c);
+    cluster_warning(c);
     *out = abi_cluster_wrap(c, NULL);
     (*out)->script = s;
     return QRT_OK;

@@ -15,24 +15,24 @@ struct view_run cluster_words(const struct cluster *c) {
                              .ballots = p->pictures && p->pictures->ballots};
 }
 
-static void ignore_state(void *tale, uint64_t number, uint16_t node, const struct protocol *p, const void *state) {
-    (void)tale, (void)number, (void)node, (void)p, (void)state;
+static void ignore_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state) {
+    (void)rerun, (void)number, (void)node, (void)p, (void)state;
 }
 
 /* The run is repeated for the first question, and for events that were told before. It would call a user's code, which is not
  * allowed here. */
-static void hear_again(const qrt_cluster *c, struct tale *tale, uint64_t first) {
+static void hear_again(const qrt_cluster *c, struct rerun *rerun, uint64_t first) {
     const struct runtime_class *class = c->cluster->class;
-    struct retelling *r = c->script || c->machine ? NULL : class->retelling(c->cluster->runtime);
-    struct onlooker o = {.context = tale,
+    struct sim_rerun *r = c->script || c->machine ? NULL : class->retelling(c->cluster->runtime);
+    struct onlooker o = {.context = rerun,
                          .from = first,
-                         .to = tale->trace->count,
-                         .event = tale_event,
-                         .frame = tale_frame,
+                         .to = rerun->trace->count,
+                         .event = rerun_event,
+                         .frame = rerun_frame,
                          .state = ignore_state};
     if (!r) return;
     class->retell(r, &o);
-    class->forget_retelling(r);
+    class->forget_rerun(r);
 }
 
 static void tell(qrt_cluster *c, const struct trace *t, uint64_t first) {
@@ -40,13 +40,13 @@ static void tell(qrt_cluster *c, const struct trace *t, uint64_t first) {
     struct view_run run = cluster_words(k);
     json_t *values = run.values = cluster_proposed(k);
     run.clients = cluster_history(k);
-    run.tale = mem_zero(1, sizeof *run.tale);
-    run.tale->trace = t;
-    if (k->class->overhear && !k->class->overhear(k->runtime, first, tale_frame, run.tale) && first < t->count)
-        hear_again(c, run.tale, first);
+    run.rerun = mem_zero(1, sizeof *run.rerun);
+    run.rerun->trace = t;
+    if (k->class->overhear && !k->class->overhear(k->runtime, first, rerun_frame, run.rerun) && first < t->count)
+        hear_again(c, run.rerun, first);
     buffer_clear(&k->text);
     view_tell(t, &run, first, &k->text);
-    tale_free(run.tale);
+    rerun_free(run.rerun);
     json_decref(values);
 }
 
@@ -70,11 +70,11 @@ QRT_API const char *qrt_cluster_under_way(qrt_cluster *c) {
                   "the messages of a live cluster cannot be listed; use runtime=\"sim\"");
         return handle_text(&c->handle, NULL);
     }
-    struct view_under_way u = {cluster_trace(k), mem_zero(1, sizeof *u.tale), &k->text};
+    struct view_under_way u = {cluster_trace(k), mem_zero(1, sizeof *u.rerun), &k->text};
     buffer_clear(u.out);
     buffer_printf(u.out, "[");
     k->class->under_way(k->runtime, view_under_way, &u);
     buffer_printf(u.out, "]");
-    tale_free(u.tale);
+    rerun_free(u.rerun);
     return handle_text(&c->handle, buffer_text(u.out));
 }

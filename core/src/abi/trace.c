@@ -35,7 +35,7 @@ struct qrt_trace {
     struct history history;       /* of the clients, where it is not linearizable */
     struct view_history unfit;
     const struct runtime_class *class;
-    struct retelling *retelling; /* to tell the run again; NULL: it cannot be */
+    struct sim_rerun *retelling; /* to tell the run again; NULL: it cannot be */
     bool callable;               /* what that calls is there: no code of the user's, or it lives as long */
     char *folder, *bug;          /* of a capture, which is replayed instead */
     struct own_machine *machine;
@@ -100,7 +100,7 @@ static void trace_end(struct handle *h) {
     free(t->properties);
     if (t->run.history) history_free(&t->history);
     free((void *)t->unfit.order);
-    if (t->retelling) t->class->forget_retelling(t->retelling);
+    if (t->retelling) t->class->forget_rerun(t->retelling);
     free(t->folder);
     free(t->bug);
     own_machine_unref(t->machine);
@@ -278,20 +278,20 @@ static void say_below(const qrt_trace *t, const uint64_t *numbers, size_t count,
 }
 
 /* Tells a part of the run again, with those acts of its mistake (NULL: all), whose events are `events`. NULL: these alone speak. */
-static struct tale *tell_part(const qrt_trace *t, const struct trace *events, uint64_t from, uint64_t to,
-                              struct acts *acts) {
+static struct rerun *tell_part(const qrt_trace *t, const struct trace *events, uint64_t from, uint64_t to,
+                               struct acts *acts) {
     if (!t->folder && (!t->retelling || !t->callable)) return NULL;
-    struct tale *tale = mem_zero(1, sizeof *tale);
-    struct onlooker o = {.context = tale,
+    struct rerun *rerun = mem_zero(1, sizeof *rerun);
+    struct onlooker o = {.context = rerun,
                          .from = from,
                          .to = to,
-                         .event = tale_event,
-                         .frame = tale_frame,
-                         .state = tale_state,
+                         .event = rerun_event,
+                         .frame = rerun_frame,
+                         .state = rerun_state,
                          .acts = acts};
-    tale->trace = events;
-    if (t->folder ? capture_retell(t->folder, t->bug, &o) : t->class->retell(t->retelling, &o)) return tale;
-    tale_free(tale);
+    rerun->trace = events;
+    if (t->folder ? capture_rerun(t->folder, t->bug, &o) : t->class->retell(t->retelling, &o)) return rerun;
+    rerun_free(rerun);
     return NULL;
 }
 
@@ -304,10 +304,10 @@ static size_t draw_events(qrt_trace *t, const uint64_t *numbers, size_t count, u
     size_t n = columns_of(t, numbers, count, columns, sizeof columns / sizeof *columns);
     struct view_run run = t->run;
     struct diagram_of of = {&t->trace, &run, numbers, count, columns, n, highlight, note, slide};
-    if (count) run.tale = tell_part(t, &t->trace, numbers[0], numbers[count - 1] + 1, NULL);
+    if (count) run.rerun = tell_part(t, &t->trace, numbers[0], numbers[count - 1] + 1, NULL);
     buffer_clear(&t->svg);
     size_t room = diagram_svg(&of, &t->svg);
-    tale_free(run.tale);
+    rerun_free(run.rerun);
     return room;
 }
 
@@ -447,8 +447,8 @@ static struct explanation *explain(const qrt_trace *t, size_t *count) {
     return all;
 }
 
-static struct tale *tell_again(const qrt_trace *t, const struct trace *events, const struct view_run *run,
-                               uint64_t most, struct acts *acts) {
+static struct rerun *tell_again(const qrt_trace *t, const struct trace *events, const struct view_run *run,
+                                uint64_t most, struct acts *acts) {
     uint64_t from, to;
     view_range(events, run, most, &from, &to);
     return tell_part(t, events, from, to, acts);
@@ -463,7 +463,7 @@ static void begin_telling(const qrt_trace *t, uint64_t around, struct telling *p
 }
 
 static void end_telling(struct telling *p) {
-    tale_free(p->run.tale);
+    rerun_free(p->run.rerun);
     free(p->explained);
 }
 
@@ -478,7 +478,7 @@ static void compare_given(const qrt_trace *t, const qrt_trace *given, struct tel
     *other = (struct view_other){given->title, &given->trace, &p->run, view_parting(&t->trace, &given->trace), NULL};
     if (other->parting == EXPLAIN_NONE) return;
     begin_at(&p->run, other->parting);
-    p->run.tale = tell_again(given, &given->trace, &p->run, VIEW_OTHER_BEFORE + VIEW_OTHER_EVENTS, NULL);
+    p->run.rerun = tell_again(given, &given->trace, &p->run, VIEW_OTHER_BEFORE + VIEW_OTHER_EVENTS, NULL);
 }
 
 /* The same run without the acts of its mistake that mattered; without any, where nobody knows of them. */
@@ -503,7 +503,7 @@ static void compare_rerun(const qrt_trace *t, const struct telling *main, struct
     p->run.standstill = NULL;
     begin_at(&p->run, other->parting);
     acts = (struct acts){.without = t->act.from, .until = t->act.until};
-    p->run.tale = tell_again(t, &again->trace, &p->run, VIEW_OTHER_BEFORE + VIEW_OTHER_EVENTS, &acts);
+    p->run.rerun = tell_again(t, &again->trace, &p->run, VIEW_OTHER_BEFORE + VIEW_OTHER_EVENTS, &acts);
     acts_free(&acts);
 }
 
@@ -520,7 +520,7 @@ static qrt_status prepare_play(qrt_trace *t, struct view_play *play) {
     else if (!t->retelling)
         error_set(&why, QRT_EUNSUPPORTED, "not all of it was recorded, which needs record=all");
     else
-        cluster_touches(t->class, t->retelling, &t->touches, &why);
+        cluster_play_url(t->class, t->retelling, &t->touches, &why);
     play->run = buffer_text(&t->touches);
     return why.status ? error_set(&t->handle.error, why.status, "a page cannot take this run over: %s", why.text)
                       : QRT_OK;
@@ -538,7 +538,7 @@ static void write_page(qrt_trace *t, const qrt_trace *given, uint64_t around, ui
     else if (t->mistaken && t->retelling && t->callable)
         compare_rerun(t, &main, &again, &there, &other);
     if (there.run.title || again.was) main.run.other = &other;
-    main.run.tale = tell_again(t, &t->trace, &main.run, events, NULL);
+    main.run.rerun = tell_again(t, &t->trace, &main.run, events, NULL);
     main.run.play = play;
     buffer_clear(&t->page);
     view_page(&t->trace, &main.run, events, &t->page);

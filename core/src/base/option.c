@@ -100,7 +100,7 @@ static qrt_status refuse_type(const struct option_spec *s, const char *text, str
 #define FAR_ABOVE 200     /* times the default, */
 #define FAR_ABOVE_NONE 10 /* or seconds, where that is 0 */
 
-static void doubt_duration(const struct option_spec *s, const char *text, double seconds) {
+static void warn_of_duration(const struct option_spec *s, const char *text, double seconds) {
     char *end;
     double usual;
     text_real(text, &end);
@@ -126,7 +126,7 @@ static qrt_status set_number(const struct option_spec *s, char *place, const cha
     }
     int64_t n;
     if (s->type == OPTION_DURATION) {
-        doubt_duration(s, text, v);
+        warn_of_duration(s, text, v);
         n = real_to_ns(v);
     } else if (s->type == OPTION_INTEGER && v > 9e15) { /* seeds use all 64 bits, of which a real number has 53 */
         char *end;
@@ -385,7 +385,7 @@ enum option_use option_used(const struct option_table *tables, void *const *opti
     return OPTION_USUAL;
 }
 
-void option_doubt(const struct option_table *tables, void *const *options, size_t count) {
+void option_warning(const struct option_table *tables, void *const *options, size_t count) {
     struct error why;
     for (size_t i = 0; i < count; i++)
         for (const struct option_spec *s = tables[i].specs; s->name; s++) {

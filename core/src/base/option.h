@@ -62,7 +62,7 @@ enum option_use {
 enum option_use option_used(const struct option_table *tables, void *const *options, size_t count, const char *name,
                             struct error *why);
 /* Leaves a warning (base/status.h) where an option was changed that has no effect beside the others. */
-void option_doubt(const struct option_table *tables, void *const *options, size_t count);
+void option_warning(const struct option_table *tables, void *const *options, size_t count);
 /* The value of one option as text, in the form that option_set reads back to the same value. */
 void option_print(const struct option_spec *spec, const void *options, struct buffer *out);
 /* Times in a unit of OPTION_DURATION as nanoseconds, whole ones exactly; QRT_EINVAL names the first that is no finite number. */

@@ -9,15 +9,15 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "campaign/crew.h"
-#include "campaign/unused_options.h"
 #include "campaign/fields.h"
 #include "campaign/grade.h"
 #include "campaign/save.h"
+#include "campaign/unused_options.h"
 #include "cluster/json/values.h"
 
-#define TWICE_EVERY 100      /* one seed in so many runs twice and must hash alike */
-#define DOUBT_RUNS 1000      /* seeds in which a fixed option must have an effect, or there is a warning */
-#define FAILURES_LISTED 1000 /* with their run files, in the report */
+#define TWICE_EVERY 100          /* one seed in so many runs twice and must hash alike */
+#define UNUSED_OPTIONS_RUNS 1000 /* seeds in which a fixed option must have an effect, or there is a warning */
+#define FAILURES_LISTED 1000     /* with their run files, in the report */
 
 struct failure {
     uint64_t seed, hash;
@@ -103,7 +103,7 @@ static qrt_status parse_workload(struct campaign *c, const json_t *given, struct
     c->request.workload = c->workload = text_of_json(given, JSON_ENCODE_ANY);
     workload_standard_for(&w, "kv", c->request.protocol ? protocol_operations(c->request.protocol) : 0);
     if (workload_parse(&w, bytes_text(c->workload), e)) return e->status;
-    workload_doubt(&w);
+    workload_warning(&w);
     return QRT_OK;
 }
 
@@ -140,7 +140,7 @@ static qrt_status try_first(struct campaign *c, const struct protocol *own, stru
     if (own) return QRT_OK;
     c->request.protocol = protocol_named(*c->protocol ? c->protocol : protocol_at(0)->name, e);
     if (!c->request.protocol) return e->status;
-    if (cluster_size_fits(c->request.protocol, c->request.nodes, false, e)) return e->status;
+    if (cluster_check_size(c->request.protocol, c->request.nodes, false, e)) return e->status;
     if (c->request.damage && !c->request.outside && !c->request.protocol->model->crash_wipes)
         return error_set(e, QRT_ERANGE,
                          "%s does not tolerate a lost disk (%s): damage=true works only with outside=true",
@@ -173,14 +173,14 @@ static qrt_status judge_options(struct campaign *c, struct error *e) {
     bool unchecked = first && !first->checkers;
     cluster_free(first);
     if (unchecked) return error_set(e, QRT_EINVAL, "a campaign checks every run: leave out check=false");
-    struct doubt d = {"a campaign", "timeout client_retry", configure, c,
-                      c->seeds < DOUBT_RUNS ? c->seeds : DOUBT_RUNS};
-    doubt_options(&d, c->options);
+    struct unused_options d = {"a campaign", "timeout client_retry", configure, c,
+                               c->seeds < UNUSED_OPTIONS_RUNS ? c->seeds : UNUSED_OPTIONS_RUNS};
+    unused_options_find(&d, c->options);
     return QRT_OK;
 }
 
 /* What draws other faults or clients, where none are drawn. */
-static void doubt_fields(const struct draw_request *r) {
+static void warn_of_fields(const struct draw_request *r) {
     const char *faults = r->outside ? "outside" : r->damage ? "damage" : NULL;
     if (r->plan && faults) warning_set("'%s' has no effect beside a plan: it changes which faults are drawn", faults);
     if (r->changes && r->protocol->values && !protocol_changes(r->protocol))
@@ -202,7 +202,7 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
     if (!s && grade && !c->grade) s = e->status;
     json_decref(f.root);
     if (!s) s = try_first(c, own, e);
-    if (!s) doubt_fields(&c->request);
+    if (!s) warn_of_fields(&c->request);
     if (!s) s = judge_options(c, e);
     if (!s) return c;
     campaign_free(c);
@@ -273,7 +273,7 @@ static size_t property_slot(struct campaign *c, const char *name) {
 }
 
 /* Under the lock: one finished seed enters the books. */
-static void book(struct campaign *c, uint64_t i, const struct run_result *r, bool differed, double seconds) {
+static void addresses(struct campaign *c, uint64_t i, const struct run_result *r, bool differed, double seconds) {
     qrt_campaign_row *row = &c->rows[i];
     *row = (qrt_campaign_row){c->first + i, r->hash,  r->events,  r->faults,          0,
                               seconds,      r->nodes, r->clients, (uint8_t)r->verdict};
@@ -309,7 +309,7 @@ static void work(void *context, uint64_t i) {
         text_format(result.text, sizeof result.text, "%s", e.text);
         result.verdict = RUN_VIOLATED;
     }
-    book(c, i, &result, differed, seconds);
+    addresses(c, i, &result, differed, seconds);
     pthread_mutex_unlock(&c->crew.lock);
 }
 
@@ -397,7 +397,7 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     }
     const struct run_result *result = second ? &c->first_run : &r->result;
     if (c->grade && second) grade_compare(c->grade, place, result, &r->result);
-    book(c, c->crew.done++, result, result->hash != r->result.hash, (double)(stopwatch_ns() - r->began) / 1e9);
+    addresses(c, c->crew.done++, result, result->hash != r->result.hash, (double)(stopwatch_ns() - r->began) / 1e9);
     return QRT_OK;
 }
 

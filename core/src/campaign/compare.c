@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "campaign/unused_options.h"
 #include "campaign/fields.h"
+#include "campaign/unused_options.h"
 #include "client/roles/txn_workload.h"
 #include "cluster/json/availability.h"
-#include "cluster/measure.h"
 #include "cluster/json/values.h"
+#include "cluster/measure.h"
 #include "shard/txn_commands.h"
 
 #define SECOND INT64_C(1000000000)
@@ -224,9 +224,9 @@ static qrt_status probe_shards(struct cluster *c, uint16_t client, uint16_t shar
     struct buffer order = {0};
     struct error e;
     char key[48];
-    transaction_order_write(&(struct transaction_order){.kind = TRANSACTION_ALONE}, &order);
+    txn_command_write(&(struct txn_command){.kind = TRANSACTION_ALONE}, &order);
     for (unsigned i = 0, group = 1; group <= shards && i < 64 * KEY_SLOTS; i++) {
-        struct bytes name = teller_key(&(struct workload){0}, i, key);
+        struct bytes name = txn_workload_key(&(struct workload){0}, i, key);
         if (shards_of_slot(&c->config.shards, slot_of_key(name)) != group) continue;
         transaction_step_write(&(struct transaction_step){STEP_PUT, name, name}, &order);
         group++;
@@ -333,7 +333,8 @@ qrt_status compare_protocol(struct bytes spec_json, struct buffer *report, struc
     if (!s) s = measure_run(&w, out, e);
     if (!s) s = measure_probe(&w, out, e);
     if (!s)
-        doubt_options(&(struct doubt){"a comparison", "timeout", configure, &w, 1}, json_object_get(root, "options"));
+        unused_options_find(&(struct unused_options){"a comparison", "timeout", configure, &w, 1},
+                            json_object_get(root, "options"));
     buffer_clear(report);
     print_value(out, 0, report);
     json_decref(root);

@@ -366,7 +366,7 @@ static void draw_moves(struct run_spec *spec, int64_t duration) {
     for (int64_t i = 0; i < count; i++) {
         char room[48];
         uint64_t keys = spec->workload.keys * (spec->workload.transactions == WORKLOAD_LISTS ? 2u : 1u);
-        struct bytes key = teller_key(&spec->workload, random_below(&r, keys), room);
+        struct bytes key = txn_workload_key(&spec->workload, random_below(&r, keys), room);
         struct directive d = directive_at(FAULT_MOVE, random_between(&r, 0, duration), 0);
         d.slot = slot_of_key(key);
         d.shard = random_between(&r, 1, shards);
@@ -379,7 +379,7 @@ static int64_t number_of(const struct run_spec *spec, const char *name, int64_t 
 }
 
 /* In half of the seeds that allow it, shards replace nodes, so soon that most faults set it off. Some get new nodes too. */
-static void draw_takeovers(struct run_spec *spec, const struct protocol *p, int64_t duration) {
+static void draw_replica_replacement(struct run_spec *spec, const struct protocol *p, int64_t duration) {
     struct random r = random_stream(spec->seed, 25, RANDOM_CONFIG);
     const char *detector = spec_get(spec, "detector");
     int64_t replicas = number_of(spec, "replicas", 3), t = spec->election_timeout;
@@ -662,7 +662,7 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     finish_protocol(spec, request->protocol, &r, temper, duration, !request->plan);
     if (!request->plan && heeds_machines(spec)) draw_decline(spec, duration);
     if (!request->plan && spec_get(spec, "shards")) draw_moves(spec, duration);
-    if (!request->plan && number_of(spec, "shards", 0)) draw_takeovers(spec, request->protocol, duration);
+    if (!request->plan && number_of(spec, "shards", 0)) draw_replica_replacement(spec, request->protocol, duration);
     bool changes = request->changes || bug_wanted(request).changes;
     if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum") &&
         !number_of(spec, "shards", 0)) {

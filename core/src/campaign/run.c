@@ -476,12 +476,12 @@ static const char *advertised(const struct run_spec *spec) {
 /* Results name properties by pointer, and outlive the runs. */
 static const char *kept_name(const char *name, bool add) {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    static struct kept {
-        struct kept *next;
+    static struct restorable {
+        struct restorable *next;
         char name[PROPERTY_NAME_MAX];
     } * names;
     pthread_mutex_lock(&lock);
-    struct kept *k = names;
+    struct restorable *k = names;
     while (k && strcmp(k->name, name)) k = k->next;
     if (!k && add) {
         k = mem_zero(1, sizeof *k);

@@ -10,12 +10,12 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "campaign/crew.h"
-#include "campaign/unused_options.h"
 #include "campaign/fields.h"
 #include "campaign/run.h"
 #include "campaign/sweep_file.h"
-#include "cluster/measure.h"
+#include "campaign/unused_options.h"
 #include "cluster/json/values.h"
+#include "cluster/measure.h"
 #include "fault/time.h"
 
 #define AXES_MAX 8
@@ -379,7 +379,7 @@ static qrt_status read_load(struct sweep *s, const struct fields *f) {
     if (is_foreign(s, 0)) return QRT_OK;
     if (!script_of(s, 0) && !protocol_named(protocol_name(s, 0), f->e)) return f->e->status;
     qrt_status status = s->loaded ? load_of(s, 0, &load, f->e) : QRT_OK;
-    if (!status && s->loaded) workload_doubt(&load);
+    if (!status && s->loaded) workload_warning(&load);
     return status;
 }
 
@@ -424,11 +424,11 @@ static struct cluster *configure(void *context, uint64_t point) {
 
 /* A measure of the caller's own may use any option. */
 static void judge_options(struct sweep *s) {
-    struct doubt d = {"a sweep", "timeout", configure, s, s->points};
+    struct unused_options d = {"a sweep", "timeout", configure, s, s->points};
     if (s->own) d.unused = "";
     if (!s->own && !s->loaded)
         d.call = "a sweep without a workload", d.unused = "timeout client_retry sessions machine";
-    if (!doubt_options(&d, s->options)) doubt_options(&d, json_object_get(s->root, "over"));
+    if (!unused_options_find(&d, s->options)) unused_options_find(&d, json_object_get(s->root, "over"));
 }
 
 static void found(void *context, uint64_t point, uint64_t seed, uint64_t hash, const double *values) {

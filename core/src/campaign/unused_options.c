@@ -1,7 +1,7 @@
 #include "campaign/unused_options.h"
 
 /* Why it has an effect in none of the runs; false: it has one, or is always at its default. */
-static bool is_idle(const struct doubt *d, const char *option, struct error *why) {
+static bool is_idle(const struct unused_options *d, const char *option, struct error *why) {
     bool idle = false;
     for (uint64_t i = 0; i < d->runs; i++) {
         struct cluster *c = d->configure(d->context, i);
@@ -17,7 +17,7 @@ static bool is_idle(const struct doubt *d, const char *option, struct error *why
     return idle;
 }
 
-bool doubt_options(const struct doubt *d, json_t *given) {
+bool unused_options_find(const struct unused_options *d, json_t *given) {
     const char *name;
     json_t *value;
     struct error why;

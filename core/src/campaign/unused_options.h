@@ -6,7 +6,7 @@
 
 #include "cluster/cluster.h"
 
-struct doubt {
+struct unused_options {
     const char *call;   /* "a campaign" */
     const char *unused; /* options that no run of such a call uses, separated by spaces */
     /* A cluster with the options of run `number`, which may be unable to run; NULL: no such run. */
@@ -16,4 +16,4 @@ struct doubt {
 };
 
 /* Leaves a warning (base/status.h) where an option was given that has no effect: true. given: an object, by name. */
-bool doubt_options(const struct doubt *d, json_t *given);
+bool unused_options_find(const struct unused_options *d, json_t *given);

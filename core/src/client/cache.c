@@ -9,7 +9,7 @@
 #define CACHE_BYTES_MAX (16u << 20) /* a cache that would hold more is emptied */
 #define CACHE_OVERHEAD 128u         /* bytes that an answer takes beside its key and value, about */
 
-struct kept { /* stands before the value; without padding, as its bytes are hashed */
+struct restorable { /* stands before the value; without padding, as its bytes are hashed */
     int64_t until;
     uint64_t index;
     uint32_t status, operation;
@@ -58,7 +58,7 @@ static void drop(struct cache *c, struct bytes key) {
 bool cache_find(const struct cache *c, const struct buffer *request, int64_t now, struct wire_client_reply *reply) {
     struct command command;
     struct bytes stored;
-    struct kept k;
+    struct restorable k;
     if (!c || !command_decode(bytes_of(request->data, request->size), &command)) return false;
     if (!tree_get(&c->answers, command.key, &stored)) return false;
     memcpy(&k, stored.data, sizeof k);
@@ -71,7 +71,7 @@ void cache_keep(struct cache *c, const struct buffer *request, int64_t asked, co
     struct command command;
     if (!c || !reply->term || !command_decode(bytes_of(request->data, request->size), &command)) return;
     if (reply->number <= c->called_back && !cache_errs(&c->config, CACHE_OVERTAKEN_ANSWER)) return;
-    struct kept k = {asked + c->config.lease_ns, reply->index, reply->status, command.operation};
+    struct restorable k = {asked + c->config.lease_ns, reply->index, reply->status, command.operation};
     size_t size = CACHE_OVERHEAD + command.key.size + sizeof k + reply->data.size;
     drop(c, command.key);
     if (c->bytes + size > CACHE_BYTES_MAX) cache_clear(c);

@@ -38,15 +38,15 @@
 #include "base/hash.h"
 #include "base/real.h"
 #include "client/cache.h"
-#include "client/roles/versioned.h"
-#include "shard/txn_client.h"
-#include "client/roles/mover.h"
 #include "client/reading.h"
 #include "client/reply.h"
-#include "shard/routes.h"
-#include "client/scan.h"
+#include "client/roles/mover.h"
 #include "client/roles/sweeper.h"
 #include "client/roles/txn_workload.h"
+#include "client/roles/versioned.h"
+#include "client/scan.h"
+#include "shard/routes.h"
+#include "shard/txn_client.h"
 
 enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3 };
 
@@ -105,9 +105,9 @@ struct client {
     struct buffer answer;
     struct buffer pages; /* of the scan under way: what its reads before this one gave */
     struct client_result result;
-    uint64_t ok, failed, unknown; /* outcomes so far */
-    struct mover *mover;          /* NULL: it works for itself */
-    struct errand *errand;        /* NULL: no transaction has to do with the operation under way */
+    uint64_t ok, failed, unknown;  /* outcomes so far */
+    struct mover *mover;           /* NULL: it works for itself */
+    struct txn_client *txn_client; /* NULL: no transaction has to do with the operation under way */
     struct tries tries;
     struct cache *cache;
     struct answered answered;
@@ -135,8 +135,8 @@ static uint16_t *taker_of(struct client *c, uint8_t operation) {
 }
 
 /* The request under way is not the operation's own. */
-static bool runs_errand(const struct client *c) {
-    return c->errand && c->errand->request.size;
+static bool runs_txn_client(const struct client *c) {
+    return c->txn_client && c->txn_client->request.size;
 }
 
 static bool has_left(const struct client *c, uint16_t at) {
@@ -162,13 +162,13 @@ static struct bytes request_of(const struct client *c) {
 }
 
 static struct bytes request_under_way(const struct client *c) {
-    return runs_errand(c) ? bytes_of(c->errand->request.data, c->errand->request.size) : request_of(c);
+    return runs_txn_client(c) ? bytes_of(c->txn_client->request.data, c->txn_client->request.size) : request_of(c);
 }
 
 static uint16_t slot_wanted(const struct client *c) {
     struct command command;
     struct bytes request = request_under_way(c);
-    return command_decode(request, &command) ? slot_of_key(command.key) : transaction_order_slot(request);
+    return command_decode(request, &command) ? slot_of_key(command.key) : txn_command_slot(request);
 }
 
 static void group_meet(struct client *c) {
@@ -228,7 +228,7 @@ static void exchange_end(struct client *c, struct client_io *io) {
 /* Some time between an eighth and a quarter of the patience, so that refused clients do not march in step. A transaction mostly takes
  * less: the first pauses for it are shorter. */
 static void exchange_pause(struct client *c, struct client_io *io) {
-    int64_t least = c->retry_ns / (c->errand && !c->operation.copies ? 128 >> c->errand->waits : 8) + 1;
+    int64_t least = c->retry_ns / (c->txn_client && !c->operation.copies ? 128 >> c->txn_client->waits : 8) + 1;
     c->exchange.pausing = true;
     c->exchange.redirects = 0;
     outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, least, 2 * least));
@@ -268,7 +268,7 @@ static uint32_t process_of(const struct client *c) {
 }
 
 static void history_note(const struct client *c, struct client_io *io, uint8_t kind, uint8_t detail) {
-    struct transaction_id id = c->errand ? c->errand->id : (struct transaction_id){0};
+    struct transaction_id id = c->txn_client ? c->txn_client->id : (struct transaction_id){0};
     outbox_note(io->out, kind, detail, 0, id.attempt, id.number, c->operation.number, 0);
 }
 
@@ -300,8 +300,9 @@ static void history_end(struct client *c, struct client_io *io, enum history_out
     struct operation *op = &c->operation;
     if (!op->recorded) return;
     struct bytes result = outcome == HISTORY_OK ? reply_told(op->function, status, data) : (struct bytes){0};
-    if (errand_transacts(c->errand)) result = errand_tell(c->errand, request_of(c));
-    if (errand_transacts(c->errand) && outcome == HISTORY_OK) io->history->restarted += c->errand->id.attempt > 1;
+    if (txn_client_transacts(c->txn_client)) result = txn_client_tell(c->txn_client, request_of(c));
+    if (txn_client_transacts(c->txn_client) && outcome == HISTORY_OK)
+        io->history->restarted += c->txn_client->id.attempt > 1;
     if (c->versioned && result.data) result = contexts_latest(data, &status);
     history_return(io->history, op->number, outcome, status, result, io->now);
     uint8_t detail = outcome == HISTORY_OK ? 0 : outcome == HISTORY_FAILED ? 1 : 2;
@@ -334,8 +335,8 @@ static void answer_keep(struct client *c, struct bytes data) {
 static void operation_end(struct client *c, struct client_io *io, enum history_outcome outcome, qrt_status status,
                           const struct wire_client_reply *reply) {
     struct bytes data = reply ? reply->data : (struct bytes){0};
-    if (errand_transacts(c->errand)) data = errand_answer(c->errand, request_of(c));
-    if (errand_transacts(c->errand) && status == QRT_ECONFLICT) c->tries.refused = c->errand->id;
+    if (txn_client_transacts(c->txn_client)) data = txn_client_answer(c->txn_client, request_of(c));
+    if (txn_client_transacts(c->txn_client) && status == QRT_ECONFLICT) c->tries.refused = c->txn_client->id;
     exchange_end(c, io);
     outbox_timer(io->out, TIMER_DEADLINE, INT64_MAX);
     history_end(c, io, outcome, status, data);
@@ -355,8 +356,8 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     if (c->mover && mover_told(c->mover, reply != NULL, status, c->result.data)) c->stopped = true;
     c->result.unsent = !reply && !c->operation.copies;
     c->operation.busy = false;
-    errand_free(c->errand);
-    c->errand = NULL;
+    txn_client_free(c->txn_client);
+    c->txn_client = NULL;
     c->phase = PHASE_REST;
     if (outcome == HISTORY_UNKNOWN && (c->operation.kind == CLIENT_WRITE || c->versioned)) { /* invariant 3 */
         c->seat.session = 0;
@@ -368,9 +369,10 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
 static void operation_expire(struct client *c, struct client_io *io) {
     struct wire_client_reply known = {0};
     bool open = c->operation.copies && (c->operation.kind == CLIENT_WRITE || c->operation.kind == CLIENT_RAW);
-    if (errand_transacts(c->errand) && c->errand->result <= QRT_OK) /* decided; others free what is still locked */
-        operation_end(c, io, c->errand->result ? HISTORY_FAILED : HISTORY_OK, c->errand->result, &known);
-    else if (open && errand_decides(c->errand))
+    if (txn_client_transacts(c->txn_client) &&
+        c->txn_client->result <= QRT_OK) /* decided; others free what is still locked */
+        operation_end(c, io, c->txn_client->result ? HISTORY_FAILED : HISTORY_OK, c->txn_client->result, &known);
+    else if (open && txn_client_decides(c->txn_client))
         operation_end(c, io, HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL);
     else
         operation_end(c, io, HISTORY_FAILED, QRT_EFAILED, NULL);
@@ -393,9 +395,9 @@ static bool operation_looks_up(struct client *c, struct client_io *io) {
  * as it is. */
 static void operation_send(struct client *c, struct client_io *io) {
     if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
-    if (c->errand && !c->operation.copies) errand_next(c->errand, &c->routes, request_of(c));
+    if (c->txn_client && !c->operation.copies) txn_client_next(c->txn_client, &c->routes, request_of(c));
     if (c->routes.shards.count) group_enter(c);
-    uint8_t kind = runs_errand(c) ? CLIENT_WRITE : c->operation.kind;
+    uint8_t kind = runs_txn_client(c) ? CLIENT_WRITE : c->operation.kind;
     if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies) {
         c->phase = PHASE_OPENING;
         exchange_begin(c, io, CLIENT_OPEN);
@@ -412,9 +414,10 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
     struct operation *op = &c->operation;
     struct command whole = {.operation = HISTORY_TRANSACTION};
     if (c->routes.shards.count && transaction_is_whole(request_of(c))) {
-        c->errand = errand_new(c->workload.transactions == WORKLOAD_LISTS ? ERRAND_LISTS : ERRAND_TRANSACTION);
-        errand_name(c->errand, &c->tries, c->session, request_of(c));
-        whole.value = errand_tell(c->errand, request_of(c));
+        c->txn_client =
+            txn_client_new(c->workload.transactions == WORKLOAD_LISTS ? TXN_CLIENT_LISTS : TXN_CLIENT_TRANSACTION);
+        txn_client_name(c->txn_client, &c->tries, c->session, request_of(c));
+        whole.value = txn_client_tell(c->txn_client, request_of(c));
         command = &whole;
     }
     op->busy = true;
@@ -437,11 +440,11 @@ static bool work_is_left(const struct client *c) {
 /* Draws the next operation; its kind. */
 static uint8_t work_draw(struct client *c, struct workload_draw *draw) {
     const struct command *command = &draw->command;
-    struct teller t = {&c->workload, &c->draws, (uint16_t)(c->id - QRT_CLIENT), c->begun, &c->written, &c->seen};
+    struct txn_workload t = {&c->workload, &c->draws, (uint16_t)(c->id - QRT_CLIENT), c->begun, &c->written, &c->seen};
     if (!c->versioned) buffer_clear(&c->operation.request); /* a versioned one follows from the last */
     if (c->workload.sweeps)
         return sweeper_next(&c->seen, (uint16_t)(1 + c->begun % c->routes.shards.count), &c->operation.request);
-    if (c->workload.transactions) return teller_draw(&t, &c->operation.request);
+    if (c->workload.transactions) return txn_workload_draw(&t, &c->operation.request);
     workload_draw(&c->workload, &c->draws, t.client, &c->written, &c->seen, draw);
     if (c->versioned) return contexts_request(&c->seen, &c->draws, draw, &c->operation.request);
     if (command->operation == COMMAND_PROPOSE) { /* the value as it is: no machine will look at it */
@@ -531,7 +534,7 @@ static bool reply_is_sound(const struct client *c, const struct wire_client_repl
     if (transaction_holds(status, r->data, &holder)) return c->routes.shards.count;
     if (status == QRT_EUNSUPPORTED) return r->data.size == 0;
     if (status == QRT_EDENIED) return true;
-    return c->manual || c->versioned || c->mover || runs_errand(c) || status == QRT_ESESSION ||
+    return c->manual || c->versioned || c->mover || runs_txn_client(c) || status == QRT_ESESSION ||
            reply_fits(c->operation.function, (qrt_status)status, r->data);
 }
 
@@ -580,18 +583,18 @@ static void operation_moves(struct client *c, struct client_io *io, struct shard
 }
 
 /* Whether a transaction has to do with this answer, so that another request follows. Else *status is the operation's. */
-static bool errand_goes_on(struct client *c, struct client_io *io, qrt_status *status, struct bytes data) {
+static bool txn_client_goes_on(struct client *c, struct client_io *io, qrt_status *status, struct bytes data) {
     struct transaction_holder holder;
-    if (!c->errand && c->routes.shards.count && transaction_holds(*status, data, &holder))
-        c->errand = errand_new(c->workload.sweeps ? ERRAND_SWEEP : ERRAND_OTHER);
-    if (!c->errand) return false;
-    enum errand_turn turn = errand_told(c->errand, &c->routes, status, data);
-    if (turn == ERRAND_OVER) return false;
+    if (!c->txn_client && c->routes.shards.count && transaction_holds(*status, data, &holder))
+        c->txn_client = txn_client_new(c->workload.sweeps ? TXN_CLIENT_SWEEP : TXN_CLIENT_OTHER);
+    if (!c->txn_client) return false;
+    enum txn_client_turn turn = txn_client_told(c->txn_client, &c->routes, status, data);
+    if (turn == TXN_CLIENT_OVER) return false;
     c->operation.copies = 0;
     exchange_end(c, io);
-    if (turn == ERRAND_WAITS) exchange_pause(c, io);
-    c->exchange.anew = turn == ERRAND_WAITS;
-    if (turn == ERRAND_SENDS) operation_send(c, io);
+    if (turn == TXN_CLIENT_WAITS) exchange_pause(c, io);
+    c->exchange.anew = turn == TXN_CLIENT_WAITS;
+    if (turn == TXN_CLIENT_SENDS) operation_send(c, io);
     return true;
 }
 
@@ -602,7 +605,7 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
         operation_moves(c, io, where);
         return;
     }
-    if (errand_goes_on(c, io, &status, r->data)) return;
+    if (txn_client_goes_on(c, io, &status, r->data)) return;
     struct wire_client_reply whole = *r;
     if (c->manual && c->operation.function == COMMAND_SCAN && status == QRT_OK) {
         if (scan_goes_on(c, io, r->data)) return;
@@ -687,7 +690,7 @@ void client_free(struct client *c) {
     free(c->seats);
     routes_free(&c->routes);
     mover_free(c->mover);
-    errand_free(c->errand);
+    txn_client_free(c->txn_client);
     tree_free(&c->seen);
     buffer_free(&c->operation.request);
     buffer_free(&c->answer);
@@ -729,7 +732,7 @@ struct client *client_clone(const struct client *c) {
     if (c->seats) to->seats = mem_copy(c->seats, (c->routes.shards.count + 1u) * sizeof *c->seats);
     routes_clone(&to->routes, &c->routes);
     to->mover = mover_clone(c->mover);
-    to->errand = errand_clone(c->errand);
+    to->txn_client = txn_client_clone(c->txn_client);
     to->cache = cache_clone(c->cache);
     tree_clone(&to->seen, &c->seen);
     to->operation.request = buffer_copy(&c->operation.request);
@@ -779,7 +782,7 @@ uint64_t client_fingerprint(const struct client *c) {
     if (c->routes.moved || c->routes.members) hash = hash_fold(hash, routes_fingerprint(&c->routes));
     if (c->mover)
         hash = hash_fold(hash, (uint64_t)c->mover->step << 32 | (uint64_t)c->mover->slot << 16 | c->mover->to);
-    if (c->errand) hash = hash_fold(hash, errand_fingerprint(c->errand));
+    if (c->txn_client) hash = hash_fold(hash, txn_client_fingerprint(c->txn_client));
     for (uint16_t i = 1; i <= c->routes.shards.count; i++)
         hash = hash_fold(hash_fold(hash, c->seats[i].session), c->seats[i].leader);
     if (c->tries.count) hash = hash_bytes(&c->tries.refused, sizeof c->tries.refused, hash_fold(hash, c->tries.count));

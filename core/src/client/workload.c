@@ -339,8 +339,8 @@ static qrt_status read_fields(const struct parse *p, json_t *root) {
     if (json_object_get(root, "timeout") && !said) p->w->retry_ns = retry_standard(p->w->timeout_ns);
     if (p->w->rate > 0 && p->w->think_ns > 0)
         return refuse(p, "rate", QRT_EINVAL, "clients with a rate do not pause: leave out one of rate and think");
-    if (p->w->transactions == WORKLOAD_BANK && (p->w->keys < 2 || p->w->keys > TELLER_ACCOUNTS_MAX))
-        return refuse(p, "keys", QRT_ERANGE, "a bank has 2 to %d accounts, not %" PRIu32, TELLER_ACCOUNTS_MAX,
+    if (p->w->transactions == WORKLOAD_BANK && (p->w->keys < 2 || p->w->keys > TXN_WORKLOAD_ACCOUNTS_MAX))
+        return refuse(p, "keys", QRT_ERANGE, "a bank has 2 to %d accounts, not %" PRIu32, TXN_WORKLOAD_ACCOUNTS_MAX,
                       p->w->keys);
     return QRT_OK;
 }
@@ -367,7 +367,7 @@ static bool has_keys(const struct workload *w) {
     return strcmp(w->machine, "register") && strcmp(w->machine, "counter") && strcmp(w->machine, "values");
 }
 
-void workload_doubt(const struct workload *w) {
+void workload_warning(const struct workload *w) {
     struct workload usual;
     workload_standard(&usual, w->machine);
     bool proposes = !strcmp(w->machine, "values"), locks = !strcmp(w->machine, "lock");
@@ -564,7 +564,7 @@ void workload_see(const struct workload *w, struct tree *seen, struct bytes requ
                   struct bytes data) {
     struct command command;
     if (w->transactions)
-        teller_see(w, seen, request, data);
+        txn_workload_see(w, seen, request, data);
     else if (command_decode(request, &command))
         see_command(seen, &command, status, data);
 }

@@ -42,14 +42,15 @@ struct workload {
     double rate;          /* operations that all clients together are to begin in a second; 0: whenever they can */
     uint8_t transactions; /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
     bool sweeps;          /* its client is the cluster's own, and never done (client/roles/sweeper.h) */
-    uint16_t slot, to; /* to: not 0: instead of all this, its client brings that slot to that shard (client/roles/mover.h) */
+    uint16_t slot,
+        to; /* to: not 0: instead of all this, its client brings that slot to that shard (client/roles/mover.h) */
 };
 
 /* w holds the defaults for what is absent: begin with workload_standard. Where the text names a machine, they
  * are that machine's. Errors name line and column, and leave w as it was. */
 qrt_status workload_parse(struct workload *w, struct bytes json, struct error *e);
 /* Leaves a warning (base/status.h) where a field was changed that means nothing to the workload's machine. */
-void workload_doubt(const struct workload *w);
+void workload_warning(const struct workload *w);
 void workload_print(const struct workload *w, struct buffer *out);
 void workload_standard(struct workload *w, const char *machine);
 /* The same; but for a protocol that executes operations itself (protocol_operations), those of a register that it has. */

@@ -48,7 +48,7 @@ static qrt_status repair_fits(const struct cluster *c, struct error *e) {
     return QRT_OK;
 }
 
-qrt_status cluster_size_fits(const struct protocol *p, int64_t nodes, bool live, struct error *e) {
+qrt_status cluster_check_size(const struct protocol *p, int64_t nodes, bool live, struct error *e) {
     if (nodes <= FAULT_NODES_MAX || (p->user && !live)) return QRT_OK;
     return error_set(e, QRT_ERANGE,
                      "%s has at most %d nodes, not %lld: only a protocol of your own has up to %d, in the simulator",
@@ -67,11 +67,11 @@ static qrt_status byzantine_fits(const struct protocol *p, int64_t nodes, struct
     return QRT_OK;
 }
 
-qrt_status cluster_fits(const struct cluster *c, struct error *e) {
+qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
     const struct protocol *p = c->config.protocol;
     bool live = o->runtime == RUNTIME_LIVE;
-    if (cluster_size_fits(p, o->nodes, live, e) || byzantine_fits(p, o->nodes, e)) return e->status;
+    if (cluster_check_size(p, o->nodes, live, e) || byzantine_fits(p, o->nodes, e)) return e->status;
     if (o->detector_peers && !p->user)
         return error_set(e, QRT_EUNSUPPORTED,
                          "%s relies on a detector that monitors all nodes: detector_peers is for protocols of your own",
@@ -121,7 +121,7 @@ enum option_use cluster_uses(const struct cluster *c, const char *option, struct
     return OPTION_IDLE;
 }
 
-void cluster_doubt(const struct cluster *c) {
+void cluster_warning(const struct cluster *c) {
     const struct option_spec *tables[] = {cluster_option_table.specs, c->config.protocol->options.specs};
     const struct cluster_options *o = &c->config.options;
     struct error why;

@@ -113,7 +113,7 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
     if ((c->config.options.repair || (c->config.options.shards && c->config.options.replace_after)) &&
         !is_set(settings, count, "detector"))
         strcpy(c->config.options.detector, DETECTOR_DEFAULT);
-    return cluster_fits(c, e);
+    return cluster_check_options(c, e);
 }
 
 static qrt_status set_network(struct cluster *c, struct error *e) {
@@ -157,7 +157,7 @@ static qrt_status check_live_code(const struct cluster *c, const struct cluster_
             e, QRT_EUNSUPPORTED,
             "the nodes of a live cluster with transport=inproc are threads, and your code runs only on your own "
             "thread; use transport=\"tcp\" or \"ipc\", where each node has its own interpreter, or runtime=\"sim\"");
-    if (extras->launch ? extras->launch->argv != NULL : threads || extras->site) return QRT_OK;
+    if (extras->launch ? extras->launch->argv != NULL : threads || extras->hosting) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED,
                      "the program for the nodes of this live cluster is not known (%s); use runtime=\"sim\"",
                      extras->protocol ? "qrt_script.launch" : "qrt_cluster_new_machine");
@@ -175,7 +175,7 @@ struct cluster *cluster_configured(const char *protocol, const qrt_option *setti
         protocol_bug(c->config.protocol, c->config.options.bug, &c->config.bugs, e))
         goto fail;
     if (set_network(c, e) || cluster_caches(c, e) || cluster_spread(c, e)) goto fail;
-    if (watch_configure(&c->config.watch, &c->config.options, e) || set_quorum(c, e)) goto fail;
+    if (detectors_configure(&c->config.watch, &c->config.options, e) || set_quorum(c, e)) goto fail;
     if (c->config.options.spares) c->config.founders = (uint16_t)c->config.options.nodes;
     if (c->config.options.check) new_checkers(c);
     return c;
@@ -197,13 +197,13 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     if ((extras->protocol || machine) && c->config.options.runtime == RUNTIME_LIVE && check_live_code(c, extras, e))
         goto fail;
     if (extras->remote) *c->config.options.capture = 0; /* its nodes' affair */
-    if (*c->config.options.capture && cluster_capture(c, extras->protocol || machine, extras->site, e)) goto fail;
+    if (*c->config.options.capture && cluster_capture(c, extras->protocol || machine, extras->hosting, e)) goto fail;
     c->config.launch = extras->launch;
     c->config.acts = extras->acts;
     struct trace_sink sink = cluster_sink(c, c->config.options.runtime == RUNTIME_LIVE && !extras->remote);
     if (extras->wrap) sink = extras->wrap(extras->context, sink);
     c->config.plan = extras->plan;
-    c->config.site = extras->site;
+    c->config.hosting = extras->hosting;
     c->config.place = extras->place;
     c->remote = extras->remote;
     c->runtime = c->class->create(&c->config, sink, e);
@@ -316,11 +316,11 @@ static qrt_status run_condition(struct cluster *c, const struct condition *condi
     int64_t end;
     qrt_status s;
     do {
-        end = patience_end(c, condition, until);
+        end = wait_limit_end(c, condition, until);
         s = c->class->run(c->runtime, end, condition, slice_ns);
         c->patience.seen = cluster_now(c);
-    } while (s == QRT_ETIMEOUT && end != until && patience_end(c, condition, until) != end);
-    patience_note(c, s);
+    } while (s == QRT_ETIMEOUT && end != until && wait_limit_end(c, condition, until) != end);
+    wait_limit_note(c, s);
     return s;
 }
 

@@ -8,8 +8,8 @@
 #include "check/linear/linear.h"
 #include "cluster/assumption.h"
 #include "cluster/bounds.h"
-#include "cluster/wait_limit.h"
 #include "cluster/tally.h"
+#include "cluster/wait_limit.h"
 #include "explain/explain.h"
 #include "runtime/runtime.h"
 
@@ -70,7 +70,7 @@ struct cluster {
     bool swept;                 /* it has its sweeper (client/roles/sweeper.h) */
     bool closing;               /* other threads still use it, and are told so */
     struct work_before work;
-    struct patience patience;
+    struct wait_limit patience;
     struct saving saving;
     struct linear *linear; /* a check under way */
     struct buffer report;  /* JSON of the last complete check */
@@ -95,7 +95,7 @@ struct cluster_extras {
     struct trace_sink (*wrap)(void *context, struct trace_sink checkers);
     void *context;
     const struct protocol *protocol;
-    const struct site *site; /* nodes that the cluster does not start: see struct runtime_config; NULL: it does */
+    const struct hosting *hosting; /* nodes that the cluster does not start: see struct runtime_config; NULL: it does */
     const void *place;
     bool remote; /* no node is here: it is a client of theirs */
     const struct launch *launch;
@@ -108,11 +108,12 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
 struct cluster *cluster_configured(const char *protocol, const qrt_option *settings, size_t count,
                                    const struct machine_class *machine, const struct cluster_extras *extras,
                                    struct error *e);
-qrt_status cluster_fits(const struct cluster *c, struct error *e); /* check_options.c: do its options go together? */
-qrt_status cluster_size_fits(const struct protocol *p, int64_t nodes, bool live, struct error *e);
+qrt_status cluster_check_options(const struct cluster *c,
+                                 struct error *e); /* check_options.c: do its options go together? */
+qrt_status cluster_check_size(const struct protocol *p, int64_t nodes, bool live, struct error *e);
 /* Whether that option of it was changed, and has an effect; why: the reason where it has none. */
 enum option_use cluster_uses(const struct cluster *c, const char *option, struct error *why);
-void cluster_doubt(const struct cluster *c); /* leaves a warning (base/status.h) where one of them has no effect */
+void cluster_warning(const struct cluster *c); /* leaves a warning (base/status.h) where one of them has no effect */
 void cluster_free(struct cluster *c);
 /* Where its events go: its checkers, and before them what watches its bounds, if it is live. */
 struct trace_sink cluster_sink(struct cluster *c, bool live);
@@ -261,8 +262,8 @@ qrt_status cluster_moves(struct cluster *c, const struct directive *d, struct er
 const char *report_balance(struct cluster *c, const char *by, struct error *e);
 
 /* touches.c: a run as the page of `quorate play` has it in its address. QRT_EUNSUPPORTED: that page cannot repeat it. */
-qrt_status cluster_touches(const struct runtime_class *class, const struct retelling *r, struct buffer *out,
-                           struct error *e);
+qrt_status cluster_play_url(const struct runtime_class *class, const struct sim_rerun *r, struct buffer *out,
+                            struct error *e);
 
 /* capture.c: begins the capture that the options want. own: it has code that only its user has.
  * shared: others of this cluster may have begun it, or this node when it ran before. */

@@ -135,7 +135,7 @@ static void judge_order(struct cluster *c, struct isolated *p) {
 }
 
 size_t cluster_isolated(struct cluster *c, struct isolated out[2]) {
-    struct audits a = teller_audits(cluster_history(c));
+    struct audits a = txn_workload_audits(cluster_history(c));
     struct buffer name = {0};
     judge_order(c, &out[0]);
     if (!a.count) return 1;

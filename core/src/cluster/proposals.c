@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/stopwatch.h"
-#include "cluster/versioned.h"
 #include "cluster/json/work.h"
+#include "cluster/versioned.h"
 #include "shard/txn_commands.h"
 
 #define SCANS "scans, and no commands without a key: read and write key by key"
@@ -387,9 +387,9 @@ static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until,
 
 qrt_status cluster_await(struct cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, qrt_result *result,
                          struct error *e) {
-    int64_t end = patience_end(c, &(struct condition){CONDITION_TICKET, 0, ticket}, until);
+    int64_t end = wait_limit_end(c, &(struct condition){CONDITION_TICKET, 0, ticket}, until);
     qrt_status s = await_until(c, ticket, end, slice_ns, result, e);
-    patience_note(c, s);
+    wait_limit_note(c, s);
     return s;
 }
 

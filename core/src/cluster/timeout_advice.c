@@ -45,7 +45,7 @@ static int64_t election_timeout(const struct cluster *c) {
     return spec && spec->name ? *(const int64_t *)(const void *)((const char *)c->protocol_options + spec->offset) : 0;
 }
 
-bool fitting_note(const struct cluster *c, const struct trace *t, char *text, size_t size) {
+bool timeout_advice_note(const struct cluster *c, const struct trace *t, char *text, size_t size) {
     int64_t timeout = election_timeout(c), there_and_back = timeout ? 2 * one_way(t) : 0;
     if (there_and_back * FIT <= timeout) return false;
     text_format(text, size,

@@ -11,18 +11,18 @@ static uint64_t highest_commit(struct cluster *c) {
     return highest;
 }
 
-int64_t patience_end(struct cluster *c, const struct condition *condition, int64_t until) {
-    struct patience *p = &c->patience;
+int64_t wait_limit_end(struct cluster *c, const struct condition *condition, int64_t until) {
+    struct wait_limit *p = &c->patience;
     bool comes = condition->kind == CONDITION_IDLE || condition->kind == CONDITION_EVENTS;
     bool moves = condition->kind == CONDITION_COMMIT || condition->kind == CONDITION_APPLIED;
     if (until != INT64_MAX || comes || !c->class->step) return until;
     int64_t now = cluster_now(c);
     uint64_t commit = moves ? highest_commit(c) : 0;
-    if (!p->until || p->seen != now || p->commit != commit) *p = (struct patience){now + PATIENCE_NS, now, commit};
+    if (!p->until || p->seen != now || p->commit != commit) *p = (struct wait_limit){now + PATIENCE_NS, now, commit};
     return p->until;
 }
 
-void patience_note(struct cluster *c, int status) {
+void wait_limit_note(struct cluster *c, int status) {
     c->patience.seen = cluster_now(c);
-    if (status != QRT_MORE) c->patience = (struct patience){0};
+    if (status != QRT_MORE) c->patience = (struct wait_limit){0};
 }

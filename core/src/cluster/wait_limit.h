@@ -10,11 +10,11 @@ struct condition;
 
 #define PATIENCE_NS INT64_C(3600000000000)
 
-struct patience { /* zeroed: nobody waits */
+struct wait_limit { /* zeroed: nobody waits */
     int64_t until, seen;
     uint64_t commit;
 };
 
 /* Where a wait until INT64_MAX ends, as things stand; another `until` stays. A wait goes on over calls that return QRT_MORE. */
-int64_t patience_end(struct cluster *c, const struct condition *condition, int64_t until);
-void patience_note(struct cluster *c, int status); /* behind each call */
+int64_t wait_limit_end(struct cluster *c, const struct condition *condition, int64_t until);
+void wait_limit_note(struct cluster *c, int status); /* behind each call */

@@ -26,7 +26,7 @@ void backup_say(const struct backup *b, json_t *o) {
     json_object_set_new(o, "life", hash_value(b->life));
     json_object_set_new(o, "file", json_string(file));
     json_object_set_new(o, "size", json_integer((json_int_t)b->size));
-    json_object_set_new(o, "terms", terms_write(&b->terms));
+    json_object_set_new(o, "terms", fixed_options_write(&b->terms));
 }
 
 bool backup_hear(const json_t *o, struct backup *b) {
@@ -37,8 +37,8 @@ bool backup_hear(const json_t *o, struct backup *b) {
     text_format(b->cluster, sizeof b->cluster, "%s", cluster);
     b->life = hash_at(o, "life");
     b->size = (uint64_t)size;
-    terms_read(json_object_get(o, "terms"), &b->terms);
-    return terms_value(&b->terms, "protocol") != NULL;
+    fixed_options_read(json_object_get(o, "terms"), &b->terms);
+    return fixed_options_value(&b->terms, "protocol") != NULL;
 }
 
 static bool about_read(json_t *o, struct backup *b) {
@@ -125,7 +125,8 @@ static void tell(const char *path, const struct backup *b, const struct checkpoi
     time_t seconds = (time_t)b->time;
     struct tm utc;
     if (gmtime_r(&seconds, &utc)) strftime(when, sizeof when, "%Y-%m-%d %H:%M:%S", &utc);
-    const char *protocol = terms_value(&b->terms, "protocol"), *machine = terms_value(&b->terms, "machine");
+    const char *protocol = fixed_options_value(&b->terms, "protocol"),
+               *machine = fixed_options_value(&b->terms, "machine");
     char *text =
         mem_format("%s: the cluster %s up to entry %" PRIu64 " of term %" PRIu64
                    ", with every write acknowledged before %s UTC; %" PRIu64 "bytes, and its checksums are correct",
@@ -160,7 +161,7 @@ static void give(void *loaded, const struct store_visitor *visitor) {
 /* As the nodes will read it at their start. */
 static qrt_status read_again(const char *path, const struct cluster *c, struct checkpoint_loaded *loaded,
                              struct recall *recall, struct error *e) {
-    uint16_t members[HAND_PLACES];
+    uint16_t members[DEPLOY_PLACES];
     const struct protocol_config config = founding_reads(c, members);
     struct store *store = store_given_new(give, loaded);
     qrt_status status = recall_read(recall, store, c->config.protocol, &config, e);
@@ -170,7 +171,7 @@ static qrt_status read_again(const char *path, const struct cluster *c, struct c
                      c->config.protocol->name);
 }
 
-static qrt_status found(const struct hand_config *c, const struct backup *b, const struct checkpoint_loaded *loaded,
+static qrt_status found(const struct deploy_config *c, const struct backup *b, const struct checkpoint_loaded *loaded,
                         const struct recall *recall, struct error *e) {
     const struct store_checkpoint checkpoint = checkpoint_content(loaded);
     struct founding *f = founding_new(c, e);
@@ -185,12 +186,12 @@ static qrt_status found(const struct hand_config *c, const struct backup *b, con
     return status;
 }
 
-qrt_status backup_restore(const struct hand_file *f, const char *path, struct buffer *out, struct error *e) {
+qrt_status backup_restore(const struct deploy_file *f, const char *path, struct buffer *out, struct error *e) {
     struct backup *b = mem_zero(1, sizeof *b);
     struct checkpoint_loaded loaded = {0};
     struct store_identity store;
     struct recall recall = {0};
-    struct cluster *c = hand_configured(f, e);
+    struct cluster *c = deploy_configured(f, e);
     qrt_status status = c ? backup_read(path, b, &store, &loaded, e) : e->status;
     if (!status) status = founding_fits(&f->config, c->config.protocol, &b->terms, b->cluster, store.cluster_id, e);
     if (!status) status = read_again(path, c, &loaded, &recall, e);

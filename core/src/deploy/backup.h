@@ -10,8 +10,8 @@
 #include "store/checkpoint.h"
 
 struct backup { /* what it is. Some 10 KiB: from the heap */
-    char cluster[HAND_NAME_MAX], made_by[24];
-    struct terms terms;
+    char cluster[DEPLOY_NAME_MAX], made_by[24];
+    struct fixed_options terms;
     uint64_t life; /* of the cluster: struct standing */
     int64_t time;  /* s since 1970, by the clock of who asked for it */
     uint16_t node; /* whose checkpoint it is */
@@ -31,4 +31,4 @@ qrt_status backup_read(const char *path, struct backup *b, struct store_identity
 qrt_status backup_tell(const char *path, struct buffer *out, struct error *e);
 
 /* Makes the data folders of all nodes of that cluster file, each with the backup's data; out: as of backup_tell. */
-qrt_status backup_restore(const struct hand_file *f, const char *path, struct buffer *out, struct error *e);
+qrt_status backup_restore(const struct deploy_file *f, const char *path, struct buffer *out, struct error *e);

@@ -10,24 +10,24 @@
 #define FIXED_MAX 11
 
 /* Nodes share a seed, so that their fault engines judge alike; a client's draws are its own. */
-static uint64_t seed_of(const struct hand_config *c) {
+static uint64_t seed_of(const struct deploy_config *c) {
     uint64_t seed = c->cluster_id;
     if (!c->self && getrandom(&seed, sizeof seed, 0) != sizeof seed) seed = c->cluster_id;
     return seed >> 1;
 }
 
-struct hand_settings {
-    qrt_option list[FIXED_MAX + HAND_SETTINGS_MAX];
+struct deploy_settings {
+    qrt_option list[FIXED_MAX + DEPLOY_SETTINGS_MAX];
     char nodes[8], spares[8], seed[24];
 };
 
 /* How many may join while it runs. */
-static int room_of(const struct hand_file *f) {
-    return hand_may_change(f) ? HAND_PLACES - f->config.node_count : 0;
+static int room_of(const struct deploy_file *f) {
+    return deploy_may_change(f) ? DEPLOY_PLACES - f->config.node_count : 0;
 }
 
 /* What the file means, as every cluster's options; how many. It refers to both. */
-static size_t settings_of(const struct hand_file *f, struct hand_settings *s) {
+static size_t settings_of(const struct deploy_file *f, struct deploy_settings *s) {
     snprintf(s->nodes, sizeof s->nodes, "%u", f->config.node_count);
     snprintf(s->seed, sizeof s->seed, "%llu", (unsigned long long)seed_of(&f->config));
     snprintf(s->spares, sizeof s->spares, "%d", room_of(f));
@@ -46,38 +46,39 @@ static size_t settings_of(const struct hand_file *f, struct hand_settings *s) {
     return count;
 }
 
-struct cluster *hand_configured(const struct hand_file *f, struct error *e) {
-    struct hand_settings s;
+struct cluster *deploy_configured(const struct deploy_file *f, struct error *e) {
+    struct deploy_settings s;
     size_t count = settings_of(f, &s);
     return cluster_configured(f->protocol, s.list, count, NULL, &(struct cluster_extras){0}, e);
 }
 
-qrt_status hand_check(const struct hand_file *f, struct error *e) {
-    struct cluster *c = hand_configured(f, e);
+qrt_status deploy_check(const struct deploy_file *f, struct error *e) {
+    struct cluster *c = deploy_configured(f, e);
     cluster_free(c);
     return c ? QRT_OK : e->status;
 }
 
 /* What the node's log began with counts until the log says otherwise, whatever the file wants by now. */
-static void keep_sessions(const struct hand_config *c, struct member *m, qrt_option *list, size_t *count) {
-    char folder[HAND_FOLDER_MAX];
+static void keep_sessions(const struct deploy_config *c, struct member *m, qrt_option *list, size_t *count) {
+    char folder[DEPLOY_FOLDER_MAX];
     size_t at = 0;
-    hand_folder(c, hand_own(c), "", folder);
-    const char *began = member_read(folder, m) && m->standing.begun ? terms_value(&m->terms, TERM_SESSIONS) : NULL;
+    deploy_folder(c, deploy_own(c), "", folder);
+    const char *began =
+        member_read(folder, m) && m->standing.begun ? fixed_options_value(&m->terms, FIXED_OPTION_SESSIONS) : NULL;
     if (!began) return;
-    while (at < *count && strcmp(list[at].name, TERM_SESSIONS)) at++;
+    while (at < *count && strcmp(list[at].name, FIXED_OPTION_SESSIONS)) at++;
     if (at == *count) ++*count;
-    list[at] = (qrt_option){TERM_SESSIONS, began};
+    list[at] = (qrt_option){FIXED_OPTION_SESSIONS, began};
 }
 
-struct cluster *hand_cluster(const struct hand_file *f, struct error *e) {
-    struct hand_settings s;
+struct cluster *deploy_cluster(const struct deploy_file *f, struct error *e) {
+    struct deploy_settings s;
     size_t count = settings_of(f, &s);
     struct member *m = mem_zero(1, sizeof *m);
     if (f->config.self) keep_sessions(&f->config, m, s.list, &count);
     struct cluster_extras extras = {.place = &f->config, .remote = !f->config.self};
 #ifdef QRT_HAVE_LIVE
-    extras.site = f->config.self ? &hand_node_site : &hand_client_site;
+    extras.hosting = f->config.self ? &deploy_node_hosting : &deploy_client_hosting;
 #endif
     struct cluster *c = cluster_new_with(f->protocol, s.list, count, f->machine, &extras, e);
     if (c && !f->config.self) c->config.founders = 0; /* its nodes' affair */

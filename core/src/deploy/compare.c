@@ -39,7 +39,7 @@ static void copy_free(struct copy *c) {
 static qrt_status copy_read(struct copy *c, struct error *e) {
     struct buffer text = {0};
     struct error said = {0};
-    qrt_status status = hand_text_read("cluster", c->path, &text, e);
+    qrt_status status = deploy_text_read("cluster", c->path, &text, e);
     if (!status) status = toml_read(bytes_of(text.data, text.size), on_item, c, &said);
     if (said.status) error_set(e, QRT_EPARSE, "%.128s: %.360s", c->path, said.text);
     buffer_free(&text);
@@ -80,7 +80,7 @@ static size_t differences(const struct copy *a, const struct copy *b, bool both,
     return count;
 }
 
-qrt_status hand_compare(const char *const *paths, size_t count, struct buffer *out, struct error *e) {
+qrt_status deploy_compare(const char *const *paths, size_t count, struct buffer *out, struct error *e) {
     struct copy first = {.path = paths[0]};
     size_t found = 0;
     qrt_status status = copy_read(&first, e);

@@ -8,41 +8,41 @@
 #include "fault/plan.h"
 #include "protocol/places.h"
 
-#define HAND_NAME_MAX 64
-#define HAND_KEY_TEXT 41 /* a CURVE key in Z85, with its end */
-#define HAND_ENDPOINT_MAX 128
-#define HAND_CLIENTS_MAX 256
+#define DEPLOY_NAME_MAX 64
+#define DEPLOY_KEY_TEXT 41 /* a CURVE key in Z85, with its end */
+#define DEPLOY_ENDPOINT_MAX 128
+#define DEPLOY_CLIENTS_MAX 256
 
 /* Each may do what those before it may. */
-enum hand_role {
-    HAND_READ = 1,  /* get, status, trace */
-    HAND_WRITE = 2, /* put, append, cas, propose, ... */
-    HAND_ADMIN = 3, /* fault, stop */
+enum deploy_role {
+    DEPLOY_READ = 1,  /* get, status, trace */
+    DEPLOY_WRITE = 2, /* put, append, cas, propose, ... */
+    DEPLOY_ADMIN = 3, /* fault, stop */
 };
 
-enum hand_begin {
-    HAND_RECOVER = 0, /* from the data folder, which must have been formatted */
-    HAND_LOST = 1,    /* its data is gone: it catches up from the others before it votes */
+enum deploy_begin {
+    DEPLOY_RECOVER = 0, /* from the data folder, which must have been formatted */
+    DEPLOY_LOST = 1,    /* its data is gone: it catches up from the others before it votes */
 };
 
 /* How many members there may be at a time where they come and go. As no number is used again, whoever comes when all places were had
  * has that of one who was removed (protocol/places.h). All that is kept of nodes is kept by place: a node's `self` is one, and so is
  * the index of every array; what people and other processes read are numbers. */
-#define HAND_PLACES 64
+#define DEPLOY_PLACES 64
 
-enum hand_part {
-    HAND_NOBODY = 0,
-    HAND_VOTER = 1,
-    HAND_LEARNER = 2, /* it gets all data, and does not vote yet */
-    HAND_REMOVED = 3, /* for good */
+enum deploy_part {
+    DEPLOY_NOBODY = 0,
+    DEPLOY_VOTER = 1,
+    DEPLOY_LEARNER = 2, /* it gets all data, and does not vote yet */
+    DEPLOY_REMOVED = 3, /* for good */
 };
 
-struct hand_node {
-    uint16_t node;                    /* its number; 0: nobody has ever had the place */
-    char endpoint[HAND_ENDPOINT_MAX]; /* where others find it */
-    char bind[HAND_ENDPOINT_MAX];     /* where it listens */
-    char public_key[HAND_KEY_TEXT];
-    uint8_t part;  /* enum hand_part */
+struct deploy_node {
+    uint16_t node;                      /* its number; 0: nobody has ever had the place */
+    char endpoint[DEPLOY_ENDPOINT_MAX]; /* where others find it */
+    char bind[DEPLOY_ENDPOINT_MAX];     /* where it listens */
+    char public_key[DEPLOY_KEY_TEXT];
+    uint8_t part;  /* enum deploy_part */
     bool added;    /* the file says so: it is none of those with whom the cluster began */
     unsigned line; /* of its table */
 };
@@ -50,98 +50,98 @@ struct hand_node {
 /* Who is a member by the log of the cluster, and where those are that it did not begin with; by place. */
 struct roster {
     uint64_t since; /* the entry that says so; 0: only the cluster file does */
-    struct hand_node nodes[HAND_PLACES + 1];
+    struct deploy_node nodes[DEPLOY_PLACES + 1];
 };
 
-struct hand_client {
-    char name[HAND_NAME_MAX];
-    char public_key[HAND_KEY_TEXT];
+struct deploy_client {
+    char name[DEPLOY_NAME_MAX];
+    char public_key[DEPLOY_KEY_TEXT];
     uint8_t role;
 };
 
-struct hand_config {
-    char cluster[HAND_NAME_MAX];
+struct deploy_config {
+    char cluster[DEPLOY_NAME_MAX];
     uint64_t cluster_id; /* from its name */
     bool curve;          /* there are keys; else everyone who can connect may do everything */
     bool insecure;       /* no keys beyond this host, at the user's own wish */
     uint16_t node_count; /* with whom the cluster began: 1 to so many */
     uint16_t last;       /* the highest place that there is somebody in */
-    struct hand_node nodes[FAULT_NODES_MAX + 1];
-    struct hand_node
+    struct deploy_node nodes[FAULT_NODES_MAX + 1];
+    struct deploy_node
         other; /* who has this node's place by the roster: before it came, or now that it was removed; node 0: nobody */
     uint64_t since; /* of the roster that it was merged with */
     size_t client_count;
-    struct hand_client clients[HAND_CLIENTS_MAX];
+    struct deploy_client clients[DEPLOY_CLIENTS_MAX];
     char data[OPTION_TEXT_MAX]; /* absolute; node 2 has data/n2 */
-    struct terms terms;
+    struct fixed_options terms;
     /* Who runs with it. */
-    uint16_t self;            /* a node; 0: a client */
-    char name[HAND_NAME_MAX]; /* the client's */
-    char public_key[HAND_KEY_TEXT], secret_key[HAND_KEY_TEXT];
+    uint16_t self;              /* a node; 0: a client */
+    char name[DEPLOY_NAME_MAX]; /* the client's */
+    char public_key[DEPLOY_KEY_TEXT], secret_key[DEPLOY_KEY_TEXT];
     uint8_t begin;
     bool upgrades; /* its own machine takes over the data of earlier versions */
 };
 
-static inline const char *hand_role_name(uint8_t role) {
+static inline const char *deploy_role_name(uint8_t role) {
     static const char *const names[] = {"", "read", "write", "admin"};
-    return names[role <= HAND_ADMIN ? role : 0];
+    return names[role <= DEPLOY_ADMIN ? role : 0];
 }
 
-static inline bool hand_is_member(const struct hand_config *c, uint16_t place) {
-    return place <= c->last && (c->nodes[place].part == HAND_VOTER || c->nodes[place].part == HAND_LEARNER);
+static inline bool deploy_is_member(const struct deploy_config *c, uint16_t place) {
+    return place <= c->last && (c->nodes[place].part == DEPLOY_VOTER || c->nodes[place].part == DEPLOY_LEARNER);
 }
 /* Where that node is, or would be. A cluster of more nodes than may come and go has a place for each. */
-static inline uint16_t hand_place(const struct hand_config *c, uint16_t node) {
-    return node_place(node, c->node_count > HAND_PLACES ? FAULT_NODES_MAX : HAND_PLACES);
+static inline uint16_t deploy_place(const struct deploy_config *c, uint16_t node) {
+    return node_place(node, c->node_count > DEPLOY_PLACES ? FAULT_NODES_MAX : DEPLOY_PLACES);
 }
 /* Its place; 0: it has none, or not any more. */
-static inline uint16_t hand_find(const struct hand_config *c, uint16_t node) {
-    uint16_t place = node && node <= NODE_LAST ? hand_place(c, node) : 0;
+static inline uint16_t deploy_find(const struct deploy_config *c, uint16_t node) {
+    uint16_t place = node && node <= NODE_LAST ? deploy_place(c, node) : 0;
     return c->nodes[place].node == node ? place : 0;
 }
-static inline uint16_t hand_own(const struct hand_config *c) { /* this node's number */
+static inline uint16_t deploy_own(const struct deploy_config *c) { /* this node's number */
     return c->nodes[c->self].node;
 }
-#define HAND_FOLDER_MAX (OPTION_TEXT_MAX + 64)
+#define DEPLOY_FOLDER_MAX (OPTION_TEXT_MAX + 64)
 /* A node's data folder, data/n2, and what is to stand behind that. */
-static inline void hand_folder(const struct hand_config *c, uint16_t node, const char *behind,
-                               char path[HAND_FOLDER_MAX]) {
-    text_format(path, HAND_FOLDER_MAX, "%s/n%u%s", c->data, node, behind);
+static inline void deploy_folder(const struct deploy_config *c, uint16_t node, const char *behind,
+                                 char path[DEPLOY_FOLDER_MAX]) {
+    text_format(path, DEPLOY_FOLDER_MAX, "%s/n%u%s", c->data, node, behind);
 }
-uint16_t hand_latest(const struct hand_config *c); /* the highest number that was ever used */
+uint16_t deploy_latest(const struct deploy_config *c); /* the highest number that was ever used */
 /* The next that can come: its place is free; 0: there is none. */
-uint16_t hand_next(const struct hand_config *c);
+uint16_t deploy_next(const struct deploy_config *c);
 /* Why a node cannot come with that number: of all that have a place one is a member at a time, and the next has a higher one. */
-qrt_status hand_refuses(const struct hand_config *c, uint16_t node, struct error *e);
+qrt_status deploy_refuses(const struct deploy_config *c, uint16_t node, struct error *e);
 /* Who is a member is said by the log; where those are that the file lists, by the file. */
-void hand_merge(struct hand_config *c, const struct roster *r);
+void deploy_merge(struct deploy_config *c, const struct roster *r);
 
 /* How a cluster is one of such nodes, or of one client of theirs; its place is the config. */
-struct site;
-extern const struct site hand_node_site, hand_client_site;
+struct hosting;
+extern const struct hosting deploy_node_hosting, deploy_client_hosting;
 
 /* ---- keys ---- */
 
-qrt_status hand_key_new(char public_key[HAND_KEY_TEXT], char secret_key[HAND_KEY_TEXT], struct error *e);
+qrt_status deploy_key_new(char public_key[DEPLOY_KEY_TEXT], char secret_key[DEPLOY_KEY_TEXT], struct error *e);
 /* The public key of a secret one; false: it is none. */
-bool hand_key_public(const char *secret_key, char public_key[HAND_KEY_TEXT]);
+bool deploy_key_public(const char *secret_key, char public_key[DEPLOY_KEY_TEXT]);
 
 /* ---- a node's process ---- */
 
-enum hand_state { HAND_RUNS = 1, HAND_STOPS = 2, HAND_DEAD = 3 };
+enum deploy_state { DEPLOY_RUNS = 1, DEPLOY_STOPS = 2, DEPLOY_DEAD = 3 };
 
 /* The explicit first start of a node's data folder, before it runs for the first time. */
-qrt_status hand_format(const struct hand_config *config, struct error *e);
-/* Answers what clients asked of the process, merges its trace. HAND_STOPS: an admin says so; HAND_DEAD: e says why. */
-enum hand_state hand_tick(void *runtime, struct error *e);
-int hand_wake(void *runtime); /* readable when there is something to do */
+qrt_status deploy_format(const struct deploy_config *config, struct error *e);
+/* Answers what clients asked of the process, merges its trace. DEPLOY_STOPS: an admin says so; DEPLOY_DEAD: e says why. */
+enum deploy_state deploy_tick(void *runtime, struct error *e);
+int deploy_wake(void *runtime); /* readable when there is something to do */
 /* It ends, and the tick goes on while this is true: who leads hands on first, and tells its clients what it owes them. */
-bool hand_leaves(void *runtime);
+bool deploy_leaves(void *runtime);
 /* Takes over the keys and roles of a file that was read again; closes the connections of those that went.
  * Refused, and nothing changed, when more than that is different. */
-qrt_status hand_reload(void *runtime, const struct hand_config *config, struct error *e);
+qrt_status deploy_reload(void *runtime, const struct deploy_config *config, struct error *e);
 
 /* ---- a client's side ---- */
 
 /* One question to a node, in JSON, and its answer's text, which lives until the next. seconds: how long it may take. */
-const char *hand_ask(void *runtime, uint16_t node, const char *json, struct error *e);
+const char *deploy_ask(void *runtime, uint16_t node, const char *json, struct error *e);

@@ -74,21 +74,21 @@ static qrt_status take_text(const struct toml_item *item, char *out, size_t size
 }
 
 static qrt_status check_name(const char *name, const char *what, struct error *e) {
-    bool sound = *name && strlen(name) < HAND_NAME_MAX;
+    bool sound = *name && strlen(name) < DEPLOY_NAME_MAX;
     for (const char *c = name; *c; c++)
         sound = sound && (text_is_letter(*c) || text_is_digit(*c) || *c == '_' || *c == '-');
     if (sound) return QRT_OK;
-    return error_set(e, QRT_EINVAL, "%s '%s' is at most %d letters, digits, _ and -", what, name, HAND_NAME_MAX - 1);
+    return error_set(e, QRT_EINVAL, "%s '%s' is at most %d letters, digits, _ and -", what, name, DEPLOY_NAME_MAX - 1);
 }
 
-static qrt_status take_key(const struct toml_item *item, char out[HAND_KEY_TEXT], struct error *e) {
+static qrt_status take_key(const struct toml_item *item, char out[DEPLOY_KEY_TEXT], struct error *e) {
     static const char others[] = ".-:+=^!/*?&<>()[]{}@%$#";
     if (wants(item, TOML_STRING, "a text, in quotes", e)) return e->status;
-    bool sound = strlen(item->text) == HAND_KEY_TEXT - 1;
+    bool sound = strlen(item->text) == DEPLOY_KEY_TEXT - 1;
     for (const char *c = item->text; *c; c++)
         sound = sound && (text_is_letter(*c) || text_is_digit(*c) || strchr(others, *c));
     if (!sound) return error_set(e, QRT_EINVAL, "key is no public key: 40 characters as `quorate keygen` writes them");
-    memcpy(out, item->text, HAND_KEY_TEXT);
+    memcpy(out, item->text, DEPLOY_KEY_TEXT);
     return QRT_OK;
 }
 
@@ -99,7 +99,7 @@ static bool sound_port(const char *text) {
 }
 
 static qrt_status take_endpoint(const struct toml_item *item, char *out, struct error *e) {
-    if (take_text(item, out, HAND_ENDPOINT_MAX, e)) return e->status;
+    if (take_text(item, out, DEPLOY_ENDPOINT_MAX, e)) return e->status;
     if (!strncmp(out, "ipc:///", 7) && out[7]) return QRT_OK;
     const char *port = strrchr(out, ':');
     bool tcp = !strncmp(out, "tcp://", 6) && port > out + 6 && sound_port(port + 1) && !strpbrk(out + 6, "/;@ ");
@@ -113,9 +113,9 @@ static qrt_status take_endpoint(const struct toml_item *item, char *out, struct 
 
 /* ---- tables ---- */
 
-static qrt_status add_setting(struct hand_file *f, const struct toml_item *item, struct error *e) {
-    if (f->setting_count == HAND_SETTINGS_MAX) return error_set(e, QRT_ETOOLARGE, "there are too many options");
-    struct hand_setting *s = &f->settings[f->setting_count];
+static qrt_status add_setting(struct deploy_file *f, const struct toml_item *item, struct error *e) {
+    if (f->setting_count == DEPLOY_SETTINGS_MAX) return error_set(e, QRT_ETOOLARGE, "there are too many options");
+    struct deploy_setting *s = &f->settings[f->setting_count];
     if (strlen(item->text) >= sizeof s->value)
         return error_set(e, QRT_ETOOLARGE, "%s holds at most %zu bytes", item->key, sizeof s->value - 1);
     memcpy(s->name, item->key, strlen(item->key) + 1);
@@ -132,8 +132,8 @@ static qrt_status check_home(const struct toml_item *item, struct error *e) {
     return error_set(e, QRT_EINVAL, "%s '%s': ~ works only in shells: write the whole path", item->key, item->text);
 }
 
-static qrt_status on_cluster(struct hand_file *f, const struct toml_item *item, struct error *e) {
-    struct hand_config *c = &f->config;
+static qrt_status on_cluster(struct deploy_file *f, const struct toml_item *item, struct error *e) {
+    struct deploy_config *c = &f->config;
     if (check_home(item, e)) return e->status;
     if (!strcmp(item->key, "name"))
         return take_text(item, c->cluster, sizeof c->cluster, e) ? e->status : check_name(c->cluster, "name", e);
@@ -155,7 +155,7 @@ static qrt_status on_cluster(struct hand_file *f, const struct toml_item *item, 
     return unknown(item->table, item->key, known, e);
 }
 
-static struct hand_node *node_named(struct hand_file *f, const struct toml_item *item, struct error *e) {
+static struct deploy_node *node_named(struct deploy_file *f, const struct toml_item *item, struct error *e) {
     const char *number = item->table + 5;
     char *end;
     unsigned long id = text_is_digit(*number) ? strtoul(number, &end, 10) : 0;
@@ -163,17 +163,17 @@ static struct hand_node *node_named(struct hand_file *f, const struct toml_item 
         error_set(e, QRT_EINVAL, "[node.%s]: nodes are numbered from 1 to at most %d", number, NODE_LAST);
         return NULL;
     }
-    struct hand_node *n =
-        id <= FAULT_NODES_MAX ? &f->config.nodes[id] : &f->later[node_place((uint16_t)id, HAND_PLACES)];
+    struct deploy_node *n =
+        id <= FAULT_NODES_MAX ? &f->config.nodes[id] : &f->later[node_place((uint16_t)id, DEPLOY_PLACES)];
     if (n->node > id) n = &f->earlier;
-    if (n->node != id) *n = (struct hand_node){.node = (uint16_t)id};
+    if (n->node != id) *n = (struct deploy_node){.node = (uint16_t)id};
     if (id <= FAULT_NODES_MAX && id > f->config.last) f->config.last = (uint16_t)id;
     if (item->type == TOML_TABLE) n->line = item->line;
     return n;
 }
 
-static qrt_status on_node(struct hand_file *f, const struct toml_item *item, struct error *e) {
-    struct hand_node *n = node_named(f, item, e);
+static qrt_status on_node(struct deploy_file *f, const struct toml_item *item, struct error *e) {
+    struct deploy_node *n = node_named(f, item, e);
     if (!n || item->type == TOML_TABLE) return n ? QRT_OK : e->status;
     if (!strcmp(item->key, "endpoint")) return take_endpoint(item, n->endpoint, e);
     if (!strcmp(item->key, "bind")) return take_endpoint(item, n->bind, e);
@@ -183,32 +183,32 @@ static qrt_status on_node(struct hand_file *f, const struct toml_item *item, str
     if (added)
         n->added = yes;
     else
-        n->part = yes ? HAND_REMOVED : HAND_NOBODY;
-    if (n->part == HAND_REMOVED) f->removed[n->node / 64] |= UINT64_C(1) << n->node % 64;
+        n->part = yes ? DEPLOY_REMOVED : DEPLOY_NOBODY;
+    if (n->part == DEPLOY_REMOVED) f->removed[n->node / 64] |= UINT64_C(1) << n->node % 64;
     return wants(item, TOML_BOOLEAN, "true or false", e);
 }
 
-static struct hand_client *client_named(struct hand_file *f, const char *name, struct error *e) {
-    struct hand_config *c = &f->config;
+static struct deploy_client *client_named(struct deploy_file *f, const char *name, struct error *e) {
+    struct deploy_config *c = &f->config;
     for (size_t i = 0; i < c->client_count; i++)
         if (!strcmp(c->clients[i].name, name)) return &c->clients[i];
     if (check_name(name, "the client's name", e)) return NULL;
-    if (c->client_count == HAND_CLIENTS_MAX) {
-        error_set(e, QRT_ETOOLARGE, "a cluster has at most %d clients with keys", HAND_CLIENTS_MAX);
+    if (c->client_count == DEPLOY_CLIENTS_MAX) {
+        error_set(e, QRT_ETOOLARGE, "a cluster has at most %d clients with keys", DEPLOY_CLIENTS_MAX);
         return NULL;
     }
-    struct hand_client *new = &c->clients[c->client_count++];
+    struct deploy_client *new = &c->clients[c->client_count++];
     memcpy(new->name, name, strlen(name) + 1);
     return new;
 }
 
-static qrt_status on_client(struct hand_file *f, const struct toml_item *item, struct error *e) {
-    struct hand_client *c = client_named(f, item->table + 7, e);
+static qrt_status on_client(struct deploy_file *f, const struct toml_item *item, struct error *e) {
+    struct deploy_client *c = client_named(f, item->table + 7, e);
     if (!c || item->type == TOML_TABLE) return c ? QRT_OK : e->status;
     if (!strcmp(item->key, "key")) return take_key(item, c->public_key, e);
     if (strcmp(item->key, "role")) return unknown(item->table, item->key, client_keys, e);
-    for (uint8_t role = HAND_READ; role <= HAND_ADMIN; role++)
-        if (item->type == TOML_STRING && !strcmp(item->text, hand_role_name(role))) {
+    for (uint8_t role = DEPLOY_READ; role <= DEPLOY_ADMIN; role++)
+        if (item->type == TOML_STRING && !strcmp(item->text, deploy_role_name(role))) {
             c->role = role;
             return QRT_OK;
         }
@@ -216,7 +216,7 @@ static qrt_status on_client(struct hand_file *f, const struct toml_item *item, s
 }
 
 static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
-    struct hand_file *f = context;
+    struct deploy_file *f = context;
     if (!*item->table)
         return error_set(e, QRT_EPARSE, "'%s' is before the first table; begin with [cluster]", item->key);
     if (!strncmp(item->table, "node.", 5)) return on_node(f, item, e);
@@ -233,21 +233,22 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
 
 /* ---- the whole ---- */
 
-const struct hand_setting *hand_setting_named(const struct hand_file *f, const char *name) {
+const struct deploy_setting *deploy_setting_named(const struct deploy_file *f, const char *name) {
     for (size_t i = 0; i < f->setting_count; i++)
         if (!strcmp(f->settings[i].name, name)) return &f->settings[i];
     return NULL;
 }
 
-bool hand_may_change(const struct hand_file *f) {
+bool deploy_may_change(const struct deploy_file *f) {
     const struct protocol *p = protocol_find(f->protocol);
-    const struct hand_setting *quorum = hand_setting_named(f, "quorum"), *capture = hand_setting_named(f, "capture");
+    const struct deploy_setting *quorum = deploy_setting_named(f, "quorum"),
+                                *capture = deploy_setting_named(f, "capture");
     bool majority = !quorum || !strcmp(quorum->value, "majority"), captures = capture && *capture->value;
-    return p && protocol_changes_by_hand(p) && majority && !captures && f->config.node_count < HAND_PLACES;
+    return p && protocol_changes_by_hand(p) && majority && !captures && f->config.node_count < DEPLOY_PLACES;
 }
 
 /* Each option by itself, for its line; whether they fit each other is found when the cluster is made. */
-static qrt_status check_settings(struct hand_file *f, struct error *e) {
+static qrt_status check_settings(struct deploy_file *f, struct error *e) {
     const struct protocol *p = protocol_named(f->protocol, e);
     struct cluster_options options;
     struct option_table tables[2] = {cluster_option_table, p ? p->options : cluster_option_table};
@@ -261,7 +262,7 @@ static qrt_status check_settings(struct hand_file *f, struct error *e) {
     for (int i = 0; i < 2; i++)
         if (tables[i].specs) option_defaults(&tables[i], places[i]);
     for (size_t i = 0; i < f->setting_count && !status; i++) {
-        const struct hand_setting *s = &f->settings[i];
+        const struct deploy_setting *s = &f->settings[i];
         struct error own = {0};
         bool ours = listed(file_options, s->name);
         int first = ours ? 0 : 1;
@@ -280,32 +281,33 @@ static bool local_only(const char *endpoint) {
 }
 
 /* Where another was that has left may be a new one. */
-static qrt_status check_place(const struct hand_config *c, uint16_t node, struct error *e) {
+static qrt_status check_place(const struct deploy_config *c, uint16_t node, struct error *e) {
     for (uint16_t k = 1; k < node; k++)
-        if (hand_is_member(c, node) && hand_is_member(c, k) && !strcmp(c->nodes[node].endpoint, c->nodes[k].endpoint))
+        if (deploy_is_member(c, node) && deploy_is_member(c, k) &&
+            !strcmp(c->nodes[node].endpoint, c->nodes[k].endpoint))
             return error_set(e, QRT_EINVAL, "node %u and node %u have the same endpoint, %s", c->nodes[k].node,
                              c->nodes[node].node, c->nodes[node].endpoint);
     return QRT_OK;
 }
 
 /* Whoever came later has the place of one with whom the cluster began, or of one who had it since. */
-static qrt_status seat(struct hand_file *f, struct error *e) {
-    struct hand_config *c = &f->config;
-    for (uint16_t i = HAND_PLACES + 1; i <= FAULT_NODES_MAX && c->node_count <= HAND_PLACES; i++) {
-        struct hand_node *n = &f->later[hand_place(c, i)];
+static qrt_status seat(struct deploy_file *f, struct error *e) {
+    struct deploy_config *c = &f->config;
+    for (uint16_t i = DEPLOY_PLACES + 1; i <= FAULT_NODES_MAX && c->node_count <= DEPLOY_PLACES; i++) {
+        struct deploy_node *n = &f->later[deploy_place(c, i)];
         if (c->nodes[i].node > n->node) *n = c->nodes[i];
-        c->nodes[i] = (struct hand_node){0};
+        c->nodes[i] = (struct deploy_node){0};
     }
-    if (c->last > HAND_PLACES && c->node_count <= HAND_PLACES) c->last = HAND_PLACES;
-    for (uint16_t i = 1; i <= HAND_PLACES; i++) {
+    if (c->last > DEPLOY_PLACES && c->node_count <= DEPLOY_PLACES) c->last = DEPLOY_PLACES;
+    for (uint16_t i = 1; i <= DEPLOY_PLACES; i++) {
         if (!f->later[i].node) continue;
         if (!f->later[i].added)
             return error_set(e, QRT_EINVAL, "[node.%u] is not `added`, and a cluster starts with at most %d nodes",
                              f->later[i].node, FAULT_NODES_MAX);
-        if (c->node_count > HAND_PLACES)
+        if (c->node_count > DEPLOY_PLACES)
             return error_set(e, QRT_EINVAL, "[node.%u] cannot be `added`: the cluster started with more than %d nodes",
-                             f->later[i].node, HAND_PLACES);
-        if (c->nodes[i].line && c->nodes[i].part != HAND_REMOVED)
+                             f->later[i].node, DEPLOY_PLACES);
+        if (c->nodes[i].line && c->nodes[i].part != DEPLOY_REMOVED)
             return error_set(e, QRT_EINVAL, "[node.%u] has the place of [node.%u], which is not `removed`",
                              f->later[i].node, c->nodes[i].node);
         c->nodes[i] = f->later[i];
@@ -315,8 +317,8 @@ static qrt_status seat(struct hand_file *f, struct error *e) {
     return QRT_OK;
 }
 
-static qrt_status check_node(struct hand_config *c, uint16_t place, struct error *e) {
-    struct hand_node *n = &c->nodes[place];
+static qrt_status check_node(struct deploy_config *c, uint16_t place, struct error *e) {
+    struct deploy_node *n = &c->nodes[place];
     if (!*n->endpoint)
         return error_set(e, QRT_EINVAL, "[node.%u] has no endpoint; nodes are numbered without gaps",
                          n->node ? n->node : place);
@@ -324,13 +326,13 @@ static qrt_status check_node(struct hand_config *c, uint16_t place, struct error
         return error_set(e, QRT_EINVAL, "[node.%u] cannot be `added`: the cluster started with %u nodes", n->node,
                          c->node_count);
     if (!*n->bind) memcpy(n->bind, n->endpoint, sizeof n->bind);
-    if (!n->part) n->part = n->added ? HAND_LEARNER : HAND_VOTER;
+    if (!n->part) n->part = n->added ? DEPLOY_LEARNER : DEPLOY_VOTER;
     return check_place(c, place, e);
 }
 
 /* Those with whom the cluster began are numbered without gaps. */
-static qrt_status check_nodes(struct hand_file *f, struct error *e) {
-    struct hand_config *c = &f->config;
+static qrt_status check_nodes(struct deploy_file *f, struct error *e) {
+    struct deploy_config *c = &f->config;
     if (!*c->cluster) return error_set(e, QRT_EINVAL, "[cluster] has no name");
     for (uint16_t i = 1; i <= c->last; i++)
         if (c->nodes[i].line && !c->nodes[i].added) c->node_count = i;
@@ -342,7 +344,7 @@ static qrt_status check_nodes(struct hand_file *f, struct error *e) {
         if (check_node(c, i, e)) return e->status;
         if (c->nodes[i].added) added = c->nodes[i].node;
     }
-    if (added && !hand_may_change(f))
+    if (added && !deploy_may_change(f))
         return error_set(
             e, QRT_EINVAL,
             "[node.%u] is `added`, but members can change only with quorum = \"majority\" and without `capture`",
@@ -354,24 +356,24 @@ static qrt_status check_nodes(struct hand_file *f, struct error *e) {
     return QRT_OK;
 }
 
-static const char *key_at(const struct hand_config *c, size_t i) {
+static const char *key_at(const struct deploy_config *c, size_t i) {
     return i < c->last ? c->nodes[i + 1].public_key : c->clients[i - c->last].public_key;
 }
 
-static void who_at(const struct hand_config *c, size_t i, char out[HAND_NAME_MAX + 16]) {
+static void who_at(const struct deploy_config *c, size_t i, char out[DEPLOY_NAME_MAX + 16]) {
     if (i < c->last)
-        snprintf(out, HAND_NAME_MAX + 16, "node %u", c->nodes[i + 1].node);
+        snprintf(out, DEPLOY_NAME_MAX + 16, "node %u", c->nodes[i + 1].node);
     else
-        snprintf(out, HAND_NAME_MAX + 16, "client %s", c->clients[i - c->last].name);
+        snprintf(out, DEPLOY_NAME_MAX + 16, "client %s", c->clients[i - c->last].name);
 }
 
 /* Who is meant must be known by the key alone. */
-static qrt_status check_keys(struct hand_file *f, bool needed, struct error *e) {
-    struct hand_config *c = &f->config;
+static qrt_status check_keys(struct deploy_file *f, bool needed, struct error *e) {
+    struct deploy_config *c = &f->config;
     size_t count = c->last + c->client_count, known = 0;
-    char one[HAND_NAME_MAX + 16] = "", other[HAND_NAME_MAX + 16];
+    char one[DEPLOY_NAME_MAX + 16] = "", other[DEPLOY_NAME_MAX + 16];
     for (size_t i = 0; i < count; i++) {
-        if (i < c->last && !hand_is_member(c, (uint16_t)(i + 1))) continue;
+        if (i < c->last && !deploy_is_member(c, (uint16_t)(i + 1))) continue;
         known++;
         if (!*key_at(c, i) && !f->keyless++) who_at(c, i, one);
         for (size_t k = 0; k < i && *key_at(c, i); k++) {
@@ -386,7 +388,7 @@ static qrt_status check_keys(struct hand_file *f, bool needed, struct error *e) 
     if (c->curve && f->keyless)
         return error_set(e, QRT_EINVAL, "%s has no key; `quorate keygen` creates missing keys", one);
     for (uint16_t i = 1; i <= c->last && !c->curve && !c->insecure; i++)
-        if (hand_is_member(c, i) && !local_only(c->nodes[i].bind))
+        if (deploy_is_member(c, i) && !local_only(c->nodes[i].bind))
             return error_set(e, QRT_EINVAL,
                              "node %u listens on %s without keys, and other hosts can reach it: create keys with "
                              "`quorate keygen`, or set insecure = true",
@@ -395,7 +397,7 @@ static qrt_status check_keys(struct hand_file *f, bool needed, struct error *e) 
 }
 
 /* The file's own paths start where it lies. */
-static qrt_status place_data(struct hand_file *f, const char *path, struct error *e) {
+static qrt_status place_data(struct deploy_file *f, const char *path, struct error *e) {
     char *real = realpath(path, NULL), *slash = real ? strrchr(real, '/') : NULL;
     char data[OPTION_TEXT_MAX];
     memcpy(data, f->config.data, sizeof data);
@@ -407,9 +409,9 @@ static qrt_status place_data(struct hand_file *f, const char *path, struct error
     return error_set(e, QRT_ETOOLARGE, "the data folder's path is too long");
 }
 
-qrt_status hand_file_parse(struct hand_file *f, struct bytes text, const char *path, bool keys, struct error *e) {
+qrt_status deploy_file_parse(struct deploy_file *f, struct bytes text, const char *path, bool keys, struct error *e) {
     struct error own = {0};
-    *f = (struct hand_file){0};
+    *f = (struct deploy_file){0};
     snprintf(f->protocol, sizeof f->protocol, "%s", protocol_at(0)->name);
     qrt_status status = toml_read(text, on_item, f, &own);
     if (!status) status = check_settings(f, &own);
@@ -418,11 +420,11 @@ qrt_status hand_file_parse(struct hand_file *f, struct bytes text, const char *p
     if (!status) status = place_data(f, path, &own);
     if (status) return error_set(e, QRT_EPARSE, "%.128s: %.380s", path, own.text);
     f->config.cluster_id = hash_bytes(f->config.cluster, strlen(f->config.cluster), 0);
-    terms_of(f, &f->config.terms);
+    fixed_options_of(f, &f->config.terms);
     return QRT_OK;
 }
 
-qrt_status hand_text_read(const char *what, const char *path, struct buffer *out, struct error *e) {
+qrt_status deploy_text_read(const char *what, const char *path, struct buffer *out, struct error *e) {
     struct error own = {0};
     struct buffer file = {0}, room = {0};
     struct bytes text;
@@ -434,10 +436,10 @@ qrt_status hand_text_read(const char *what, const char *path, struct buffer *out
     return status ? error_set(e, status, "the %s file %.400s", what, own.text) : QRT_OK;
 }
 
-qrt_status hand_file_read(struct hand_file *f, const char *path, bool keys, struct error *e) {
+qrt_status deploy_file_read(struct deploy_file *f, const char *path, bool keys, struct error *e) {
     struct buffer text = {0};
-    qrt_status status = hand_text_read("cluster", path, &text, e);
-    if (!status) status = hand_file_parse(f, bytes_of(text.data, text.size), path, keys, e);
+    qrt_status status = deploy_text_read("cluster", path, &text, e);
+    if (!status) status = deploy_file_parse(f, bytes_of(text.data, text.size), path, keys, e);
     buffer_free(&text);
     return status;
 }

@@ -16,7 +16,7 @@
 #define FLUSH_BYTES (1u << 20)
 
 struct founding {
-    const struct hand_config *config;
+    const struct deploy_config *config;
     struct store *to[FAULT_NODES_MAX + 1];
     uint16_t nodes;
     size_t unflushed;
@@ -26,15 +26,15 @@ struct founding {
 /* ---- who may ---- */
 
 /* Its name, where a program of the user's own brings the machine, and the cluster file cannot name it; else NULL. */
-static const char *own_machine(const struct terms *t) {
-    const char *machine = terms_value(t, "machine");
+static const char *own_machine(const struct fixed_options *t) {
+    const char *machine = fixed_options_value(t, "machine");
     return machine && !machine_find(machine) ? machine : NULL;
 }
 
-static qrt_status check_made_with(const struct terms *old, const struct terms *new, struct error *e) {
+static qrt_status check_made_with(const struct fixed_options *old, const struct fixed_options *new, struct error *e) {
     static const char *const same[] = {"protocol", "machine"};
     for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
-        const char *was = terms_value(old, same[i]), *is = terms_value(new, same[i]);
+        const char *was = fixed_options_value(old, same[i]), *is = fixed_options_value(new, same[i]);
         if (was && is && strcmp(was, is) && was != own_machine(old))
             return error_set(e, QRT_EINVAL, "the data was created with %s = %.100s, and the cluster file has %.100s",
                              same[i], was, is);
@@ -42,21 +42,21 @@ static qrt_status check_made_with(const struct terms *old, const struct terms *n
     return QRT_OK;
 }
 
-struct protocol_config founding_reads(const struct cluster *c, uint16_t members[HAND_PLACES]) {
-    for (uint16_t i = 0; i < HAND_PLACES; i++) members[i] = (uint16_t)(i + 1);
+struct protocol_config founding_reads(const struct cluster *c, uint16_t members[DEPLOY_PLACES]) {
+    for (uint16_t i = 0; i < DEPLOY_PLACES; i++) members[i] = (uint16_t)(i + 1);
     return (struct protocol_config){.node = 1,
                                     .members = members,
-                                    .member_count = c->config.founders ? HAND_PLACES : 1,
+                                    .member_count = c->config.founders ? DEPLOY_PLACES : 1,
                                     .spares = (uint16_t)c->config.options.spares,
                                     .succession = c->config.founders != 0,
                                     .options = c->protocol_options};
 }
 
-qrt_status founding_fits(const struct hand_config *c, const struct protocol *p, const struct terms *old,
+qrt_status founding_fits(const struct deploy_config *c, const struct protocol *p, const struct fixed_options *old,
                          const char *cluster, uint64_t id, struct error *e) {
     if (check_made_with(old, &c->terms, e)) return e->status;
     for (uint16_t i = 1; i <= c->last; i++)
-        if (c->nodes[i].node && (c->nodes[i].added || !hand_is_member(c, i)))
+        if (c->nodes[i].node && (c->nodes[i].added || !deploy_is_member(c, i)))
             return error_set(
                 e, QRT_EINVAL,
                 "[node.%u] is `added` or `removed`: number the nodes of a new cluster 1, 2, ... and remove these lines",
@@ -108,12 +108,12 @@ static bool holds_something(const char *path) {
     return something;
 }
 
-static qrt_status check_free(const struct hand_config *c, struct error *e) {
+static qrt_status check_free(const struct deploy_config *c, struct error *e) {
     static const char *const ends[] = {"", ".new"};
-    char path[HAND_FOLDER_MAX];
+    char path[DEPLOY_FOLDER_MAX];
     for (uint16_t i = 1; i <= c->node_count; i++)
         for (size_t k = 0; k < 2; k++) {
-            hand_folder(c, i, ends[k], path);
+            deploy_folder(c, i, ends[k], path);
             if (!holds_something(path)) continue;
             return error_set(e, QRT_EINVAL, "%.300s is not empty: move it away first%s", path,
                              k ? "; it is left over from an unfinished attempt" : "");
@@ -122,15 +122,15 @@ static qrt_status check_free(const struct hand_config *c, struct error *e) {
 }
 
 static qrt_status begin_stores(struct founding *f, struct error *e) {
-    const struct hand_config *c = f->config;
+    const struct deploy_config *c = f->config;
     qrt_status status = folder_create(c->data) ? QRT_OK
                                                : error_set(e, QRT_EIO, "the data folder %.300s cannot be created: %s",
                                                            c->data, strerror(errno));
     for (; f->nodes < c->node_count && !status; f->nodes++) {
         uint16_t node = (uint16_t)(f->nodes + 1);
-        char path[HAND_FOLDER_MAX];
+        char path[DEPLOY_FOLDER_MAX];
         bool wiped;
-        hand_folder(c, node, ".new", path);
+        deploy_folder(c, node, ".new", path);
         struct disk *disk = disk_posix_new(path, e);
         if (!disk) return e->status;
         status = store_open(&f->to[node], disk, (struct store_identity){c->cluster_id, node}, true, &wiped, e);
@@ -138,7 +138,7 @@ static qrt_status begin_stores(struct founding *f, struct error *e) {
     return status;
 }
 
-struct founding *founding_new(const struct hand_config *c, struct error *e) {
+struct founding *founding_new(const struct deploy_config *c, struct error *e) {
     struct founding *f = mem_zero(1, sizeof *f);
     f->config = c;
     if (!check_free(c, e) && !begin_stores(f, e)) return f;
@@ -153,11 +153,11 @@ static void draw(void *out, size_t size) {
 }
 
 /* What all new members have alike. The life is above the old one's, and no other's. */
-static void found(const struct hand_config *c, const struct member *old, struct member *m) {
+static void found(const struct deploy_config *c, const struct member *old, struct member *m) {
     *m = (struct member){.store = c->cluster_id, .terms = c->terms};
     text_format(m->cluster, sizeof m->cluster, "%s", c->cluster);
-    terms_put(&m->terms, TERM_SESSIONS, terms_value(&old->terms, TERM_SESSIONS));
-    terms_put(&m->terms, "machine", own_machine(&old->terms));
+    fixed_options_put(&m->terms, FIXED_OPTION_SESSIONS, fixed_options_value(&old->terms, FIXED_OPTION_SESSIONS));
+    fixed_options_put(&m->terms, "machine", own_machine(&old->terms));
     m->standing.founded = m->standing.begun = true;
     draw(&m->standing.life, sizeof m->standing.life);
     m->standing.life = ((old->standing.life >> 48) + 1) << 48 | m->standing.life >> 16;
@@ -165,11 +165,11 @@ static void found(const struct hand_config *c, const struct member *old, struct 
         while (!m->standing.founders[i]) draw(&m->standing.founders[i], sizeof m->standing.founders[i]);
 }
 
-static qrt_status write_member(const struct hand_config *c, struct member *m, uint16_t node, struct error *e) {
-    char path[HAND_FOLDER_MAX];
+static qrt_status write_member(const struct deploy_config *c, struct member *m, uint16_t node, struct error *e) {
+    char path[DEPLOY_FOLDER_MAX];
     struct member_file *file;
     struct member *ignored = mem_zero(1, sizeof *ignored);
-    hand_folder(c, node, ".new", path);
+    deploy_folder(c, node, ".new", path);
     qrt_status status = member_open(&file, path, true, ignored, e);
     free(ignored);
     m->standing.number = m->standing.founders[node];
@@ -180,12 +180,12 @@ static qrt_status write_member(const struct hand_config *c, struct member *m, ui
     return status;
 }
 
-static qrt_status name_folders(const struct hand_config *c, struct error *e) {
-    char made[HAND_FOLDER_MAX], path[HAND_FOLDER_MAX], lock[HAND_FOLDER_MAX];
+static qrt_status name_folders(const struct deploy_config *c, struct error *e) {
+    char made[DEPLOY_FOLDER_MAX], path[DEPLOY_FOLDER_MAX], lock[DEPLOY_FOLDER_MAX];
     for (uint16_t i = 1; i <= c->node_count; i++) {
-        hand_folder(c, i, ".new", made);
-        hand_folder(c, i, "", path);
-        hand_folder(c, i, "/lock", lock);
+        deploy_folder(c, i, ".new", made);
+        deploy_folder(c, i, "", path);
+        deploy_folder(c, i, "/lock", lock);
         unlink(lock); /* all that is there, if anything is */
         if (rename(made, path)) return error_set(e, QRT_EIO, "naming %.300s failed: %s", path, strerror(errno));
     }
@@ -194,7 +194,7 @@ static qrt_status name_folders(const struct hand_config *c, struct error *e) {
 }
 
 qrt_status founding_end(struct founding *f, const struct member *old, qrt_status status, struct error *e) {
-    const struct hand_config *c = f->config;
+    const struct deploy_config *c = f->config;
     struct member *m = mem_zero(1, sizeof *m);
     if (!status) flush(f);
     if (!status && f->error.status) {

@@ -14,13 +14,13 @@
 struct founding;
 
 /* How a member of the new cluster reads the old one's records. */
-struct protocol_config founding_reads(const struct cluster *c, uint16_t members[HAND_PLACES]);
+struct protocol_config founding_reads(const struct cluster *c, uint16_t members[DEPLOY_PLACES]);
 /* Whether a cluster of that file may begin with such data; old, cluster, id: what nodes of the old one had agreed upon, their cluster's
  * name, and its id in their stores. */
-qrt_status founding_fits(const struct hand_config *c, const struct protocol *p, const struct terms *old,
+qrt_status founding_fits(const struct deploy_config *c, const struct protocol *p, const struct fixed_options *old,
                          const char *cluster, uint64_t id, struct error *e);
 /* Refuses where a node's folder holds something already. */
-struct founding *founding_new(const struct hand_config *c, struct error *e);
+struct founding *founding_new(const struct deploy_config *c, struct error *e);
 /* Each goes to every node (struct store_visitor); what goes wrong is said in the end. */
 void founding_checkpoint(void *founding, const struct store_checkpoint *c);
 void founding_record(void *founding, const struct store_record *record);

@@ -40,35 +40,35 @@
 
 #include "base/memory.h"
 
-static struct joining_verdict verdict(enum joining_step step, enum joining_why why, uint16_t who) {
-    return (struct joining_verdict){step, why, who};
+static struct join_verdict verdict(enum join_step step, enum join_why why, uint16_t who) {
+    return (struct join_verdict){step, why, who};
 }
 
 static bool in_set(const uint64_t *set, uint16_t node) {
     return set[(node - 1) / 64] >> (node - 1) % 64 & 1;
 }
 
-static uint16_t founders(const struct joining *j) {
+static uint16_t founders(const struct join_facts *j) {
     return (uint16_t)(j->members - j->added);
 }
 
-static bool joins(const struct joining *j) {
+static bool joins(const struct join_facts *j) {
     return j->joins || j->self > founders(j);
 }
 
-static bool heard(const struct joining *j, uint16_t peer) {
-    return peer != j->self && j->state[peer] == JOINING_HEARD && !in_set(j->gone, peer);
+static bool heard(const struct join_facts *j, uint16_t peer) {
+    return peer != j->self && j->state[peer] == JOIN_HEARD && !in_set(j->gone, peer);
 }
 
 /* The first peer in that state; 0: there is none. */
-static uint16_t first_in(const struct joining *j, enum joining_peer state) {
+static uint16_t first_in(const struct join_facts *j, enum join_peer state) {
     for (uint16_t i = 1; i <= j->members; i++)
         if (i != j->self && j->state[i] == state && !in_set(j->gone, i)) return i;
     return 0;
 }
 
 /* The first member whose number is not the one in that list; 0: they are the same. */
-static uint16_t first_other(const struct joining *j, const uint64_t *numbers) {
+static uint16_t first_other(const struct join_facts *j, const uint64_t *numbers) {
     for (uint16_t i = 1; i <= founders(j); i++)
         if (numbers[i] != (i == j->self ? j->own.number : j->answers[i].standing.number)) return i;
     return 0;
@@ -76,11 +76,11 @@ static uint16_t first_other(const struct joining *j, const uint64_t *numbers) {
 
 /* ---- a cluster that has begun ---- */
 
-static bool enough_answered(const struct joining *j) {
+static bool enough_answered(const struct join_facts *j) {
     uint64_t set[QUORUM_WORDS] = {0};
     int voters = 0, there_of = 0;
     for (uint16_t i = 1; i <= j->members; i++) {
-        bool there = i == j->self || j->state[i] == JOINING_HEARD || j->state[i] == JOINING_SILENT;
+        bool there = i == j->self || j->state[i] == JOIN_HEARD || j->state[i] == JOIN_SILENT;
         set[(i - 1) / 64] |= (uint64_t)there << (i - 1) % 64;
     }
     for (size_t i = 0; i < QUORUM_WORDS; i++) {
@@ -90,88 +90,88 @@ static bool enough_answered(const struct joining *j) {
     return voters ? 2 * there_of > voters : quorum_rule_met(j->quorum, QUORUM_READ, set);
 }
 
-static struct joining_verdict too_few(const struct joining *j) {
-    uint16_t other = first_in(j, JOINING_DIFFERS), absent = first_in(j, JOINING_ABSENT);
-    if (other) return verdict(JOINING_WAITS, JOINING_DISAGREES, other);
-    return verdict(JOINING_WAITS, JOINING_FEW, absent ? absent : first_in(j, JOINING_UNHEARD));
+static struct join_verdict too_few(const struct join_facts *j) {
+    uint16_t other = first_in(j, JOIN_DIFFERS), absent = first_in(j, JOIN_ABSENT);
+    if (other) return verdict(JOIN_WAITS, JOIN_DISAGREES, other);
+    return verdict(JOIN_WAITS, JOIN_FEW, absent ? absent : first_in(j, JOIN_UNHEARD));
 }
 
 /* Somebody who knows that our folder is not all that we had. */
-static struct joining_verdict witness(const struct joining *j) {
+static struct join_verdict witness(const struct join_facts *j) {
     for (uint16_t i = 1; i <= j->members; i++)
         if (heard(j, i) && j->answers[i].incarnation > j->own.incarnation)
-            return verdict(JOINING_BEHIND, j->own.begun ? JOINING_OLDER : JOINING_STRANGER, i);
+            return verdict(JOIN_BEHIND, j->own.begun ? JOIN_OLDER : JOIN_STRANGER, i);
     for (uint16_t i = 1; i <= j->members; i++)
-        if (heard(j, i) && j->answers[i].misses) return verdict(JOINING_BEHIND, JOINING_LESS, i);
-    return verdict(JOINING_SOUND, JOINING_FINE, 0);
+        if (heard(j, i) && j->answers[i].misses) return verdict(JOIN_BEHIND, JOIN_LESS, i);
+    return verdict(JOIN_SOUND, JOIN_FINE, 0);
 }
 
 /* Of a folder that has not taken part yet, where others have. */
-static struct joining_verdict belongs(const struct joining *j) {
+static struct join_verdict belongs(const struct join_facts *j) {
     uint16_t stranger = 0;
     for (uint16_t i = 1; i <= j->members; i++) {
         const struct standing *s = &j->answers[i].standing;
         if (!heard(j, i) || !s->begun) continue;
-        if (s->founded && s->founders[j->self] == j->own.number) return verdict(JOINING_NEW, JOINING_FINE, 0);
+        if (s->founded && s->founders[j->self] == j->own.number) return verdict(JOIN_NEW, JOIN_FINE, 0);
         stranger = i;
     }
-    return verdict(JOINING_BEHIND, joins(j) ? JOINING_ADDED : JOINING_STRANGER, stranger);
+    return verdict(JOIN_BEHIND, joins(j) ? JOIN_ADDED : JOIN_STRANGER, stranger);
 }
 
-static bool somebody_began(const struct joining *j) {
+static bool somebody_began(const struct join_facts *j) {
     bool begun = false;
     for (uint16_t i = 1; i <= j->members; i++) begun = begun || (heard(j, i) && j->answers[i].standing.begun);
     return begun;
 }
 
-static struct joining_verdict judge_old(const struct joining *j, bool patient) {
-    uint16_t unheard = first_in(j, JOINING_UNHEARD);
-    if (patient && unheard) return verdict(JOINING_WAITS, JOINING_ASKS, unheard);
+static struct join_verdict judge_old(const struct join_facts *j, bool patient) {
+    uint16_t unheard = first_in(j, JOIN_UNHEARD);
+    if (patient && unheard) return verdict(JOIN_WAITS, JOIN_ASKS, unheard);
     if (!enough_answered(j)) return too_few(j);
     bool added = joins(j), empty = j->lost || (added && !j->own.begun);
-    if (empty && !somebody_began(j) && !first_in(j, JOINING_SILENT)) return verdict(JOINING_WAITS, JOINING_NOBODY, 0);
-    struct joining_verdict v = witness(j);
-    if (j->lost) return verdict(JOINING_BEHIND, added && v.step == JOINING_SOUND ? JOINING_ADDED : JOINING_LOST, 0);
-    return v.step == JOINING_SOUND && !j->own.begun ? belongs(j) : v;
+    if (empty && !somebody_began(j) && !first_in(j, JOIN_SILENT)) return verdict(JOIN_WAITS, JOIN_NOBODY, 0);
+    struct join_verdict v = witness(j);
+    if (j->lost) return verdict(JOIN_BEHIND, added && v.step == JOIN_SOUND ? JOIN_ADDED : JOIN_LOST, 0);
+    return v.step == JOIN_SOUND && !j->own.begun ? belongs(j) : v;
 }
 
 /* ---- a new cluster ---- */
 
-static struct joining_verdict unmet(const struct joining *j, uint16_t peer, bool patient) {
-    switch ((enum joining_peer)j->state[peer]) {
-    case JOINING_DIFFERS: return verdict(JOINING_WAITS, JOINING_DISAGREES, peer);
-    case JOINING_SILENT: return verdict(JOINING_WAITS, JOINING_OLD_PEER, peer);
-    case JOINING_UNHEARD: return verdict(JOINING_WAITS, patient ? JOINING_ASKS : JOINING_UNMET, peer);
-    case JOINING_ABSENT:
-    case JOINING_HEARD: break;
+static struct join_verdict unmet(const struct join_facts *j, uint16_t peer, bool patient) {
+    switch ((enum join_peer)j->state[peer]) {
+    case JOIN_DIFFERS: return verdict(JOIN_WAITS, JOIN_DISAGREES, peer);
+    case JOIN_SILENT: return verdict(JOIN_WAITS, JOIN_OLD_PEER, peer);
+    case JOIN_UNHEARD: return verdict(JOIN_WAITS, patient ? JOIN_ASKS : JOIN_UNMET, peer);
+    case JOIN_ABSENT:
+    case JOIN_HEARD: break;
     }
-    return verdict(JOINING_WAITS, JOINING_UNMET, peer);
+    return verdict(JOIN_WAITS, JOIN_UNMET, peer);
 }
 
-static struct joining_verdict judge_new(const struct joining *j, bool patient) {
+static struct join_verdict judge_new(const struct join_facts *j, bool patient) {
     uint16_t unconfirmed = 0;
     for (uint16_t i = 1; i <= founders(j); i++)
-        if (i != j->self && j->state[i] != JOINING_HEARD) return unmet(j, i, patient);
+        if (i != j->self && j->state[i] != JOIN_HEARD) return unmet(j, i, patient);
     for (uint16_t i = 1; i <= founders(j); i++) {
         const struct standing *s = i == j->self ? &j->own : &j->answers[i].standing;
         uint16_t other = s->founded ? first_other(j, s->founders) : 0;
-        if (other) return verdict(JOINING_WAITS, JOINING_REFORMATTED, other);
+        if (other) return verdict(JOIN_WAITS, JOIN_REFORMATTED, other);
         if (!s->founded) unconfirmed = i;
     }
-    if (!j->own.founded) return verdict(JOINING_CONFIRMS, JOINING_FINE, 0);
-    return unconfirmed ? verdict(JOINING_WAITS, JOINING_ASKS, unconfirmed) : verdict(JOINING_NEW, JOINING_FINE, 0);
+    if (!j->own.founded) return verdict(JOIN_CONFIRMS, JOIN_FINE, 0);
+    return unconfirmed ? verdict(JOIN_WAITS, JOIN_ASKS, unconfirmed) : verdict(JOIN_NEW, JOIN_FINE, 0);
 }
 
 /* ---- */
 
-struct joining_verdict joining_judge(const struct joining *j, bool patient) {
+struct join_verdict join_judge(const struct join_facts *j, bool patient) {
     for (uint16_t i = 1; i <= j->members; i++)
-        if (heard(j, i) && j->answers[i].doubled) return verdict(JOINING_WAITS, JOINING_DOUBLED, i);
-    bool old = joins(j) || j->own.begun || j->lost || somebody_began(j) || witness(j).step == JOINING_BEHIND;
+        if (heard(j, i) && j->answers[i].doubled) return verdict(JOIN_WAITS, JOIN_DOUBLED, i);
+    bool old = joins(j) || j->own.begun || j->lost || somebody_began(j) || witness(j).step == JOIN_BEHIND;
     return old ? judge_old(j, patient) : judge_new(j, patient);
 }
 
-void joining_founders(const struct joining *j, struct standing *own) {
+void join_founders(const struct join_facts *j, struct standing *own) {
     const struct standing *from = NULL;
     bool all = true;
     if (own->founded) return;
@@ -186,70 +186,70 @@ void joining_founders(const struct joining *j, struct standing *own) {
         own->founders[i] = from ? from->founders[i] : i == j->self ? own->number : j->answers[i].standing.number;
 }
 
-uint64_t joining_incarnation(const struct joining *j, uint16_t random) {
+uint64_t join_incarnation(const struct join_facts *j, uint16_t random) {
     uint64_t highest = j->own.incarnation;
     for (uint16_t i = 1; i <= j->members; i++)
         if (heard(j, i) && j->answers[i].incarnation > highest) highest = j->answers[i].incarnation;
     return ((highest >> 16) + 1) << 16 | random;
 }
 
-uint64_t joining_restarts(uint64_t incarnation) {
+uint64_t join_restarts(uint64_t incarnation) {
     return incarnation >> 16 ? (incarnation >> 16) - 1 : 0;
 }
 
-void joining_text(struct joining_verdict v, char *out, size_t size) {
+void join_text(struct join_verdict v, char *out, size_t size) {
     unsigned who = v.who;
     switch (v.why) {
-    case JOINING_FINE: snprintf(out, size, "it takes part"); break;
-    case JOINING_ASKS: snprintf(out, size, "it asks n%u what it knows about this node", who); break;
-    case JOINING_FEW:
+    case JOIN_FINE: snprintf(out, size, "it takes part"); break;
+    case JOIN_ASKS: snprintf(out, size, "it asks n%u what it knows about this node", who); break;
+    case JOIN_FEW:
         snprintf(out, size,
                  "it waits for n%u or another node: it takes part when enough nodes have answered to elect a leader",
                  who);
         break;
-    case JOINING_UNMET:
+    case JOIN_UNMET:
         snprintf(out, size,
                  "it waits for n%u, which has not been up yet: a new cluster begins to work when each of its nodes has "
                  "been up",
                  who);
         break;
-    case JOINING_DISAGREES:
+    case JOIN_DISAGREES:
         snprintf(out, size, "it does not take part, because the cluster file of n%u differs", who);
         break;
-    case JOINING_OLD_PEER:
+    case JOIN_OLD_PEER:
         snprintf(out, size,
                  "it cannot find out whether the cluster is new, because n%u has an earlier version: start that node "
                  "with this version; if the cluster has data, start this node with --lost-data",
                  who);
         break;
-    case JOINING_REFORMATTED:
+    case JOIN_REFORMATTED:
         snprintf(out, size,
                  "it does not take part: n%u was formatted again after the new cluster had begun; if the cluster has "
                  "no data yet, format all nodes again",
                  who);
         break;
-    case JOINING_NOBODY:
+    case JOIN_NOBODY:
         snprintf(out, size,
                  "its data is lost, and no node that answers has any: if the cluster is new, format this node");
         break;
-    case JOINING_DOUBLED:
+    case JOIN_DOUBLED:
         snprintf(out, size,
                  "another process runs as this node, with the same key, as n%u knows: stop the wrong one; this one "
                  "starts by itself when the other has ended",
                  who);
         break;
-    case JOINING_ADDED: snprintf(out, size, "it joins the cluster"); break;
-    case JOINING_LOST: snprintf(out, size, "its data was lost"); break;
-    case JOINING_OLDER:
+    case JOIN_ADDED: snprintf(out, size, "it joins the cluster"); break;
+    case JOIN_LOST: snprintf(out, size, "its data was lost"); break;
+    case JOIN_OLDER:
         snprintf(out, size, "its data folder is an old copy: n%u knows a later start than the folder has", who);
         break;
-    case JOINING_LESS:
+    case JOIN_LESS:
         snprintf(out, size,
                  "its data folder lacks data that this node had acknowledged to n%u: it is an old copy, or its disk "
                  "has lost writes",
                  who);
         break;
-    case JOINING_STRANGER:
+    case JOIN_STRANGER:
         snprintf(out, size, "its data folder was formatted again, but the cluster has data, as n%u knows", who);
         break;
     }

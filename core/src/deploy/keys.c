@@ -26,12 +26,12 @@
 #define PATH_MAX_HERE 512
 
 #ifndef QRT_HAVE_LIVE
-qrt_status hand_key_new(char public_key[HAND_KEY_TEXT], char secret_key[HAND_KEY_TEXT], struct error *e) {
+qrt_status deploy_key_new(char public_key[DEPLOY_KEY_TEXT], char secret_key[DEPLOY_KEY_TEXT], struct error *e) {
     *public_key = *secret_key = 0;
     return error_set(e, QRT_EUNSUPPORTED, "this build has no live runtime and therefore no keys: build it with libzmq");
 }
 
-bool hand_key_public(const char *secret_key, char public_key[HAND_KEY_TEXT]) {
+bool deploy_key_public(const char *secret_key, char public_key[DEPLOY_KEY_TEXT]) {
     *public_key = 0;
     return *secret_key == 0;
 }
@@ -40,7 +40,7 @@ bool hand_key_public(const char *secret_key, char public_key[HAND_KEY_TEXT]) {
 /* ---- key files ---- */
 
 struct key_file {
-    char public_key[HAND_KEY_TEXT], secret_key[HAND_KEY_TEXT];
+    char public_key[DEPLOY_KEY_TEXT], secret_key[DEPLOY_KEY_TEXT];
 };
 
 static qrt_status on_key(void *context, const struct toml_item *item, struct error *e) {
@@ -49,9 +49,9 @@ static qrt_status on_key(void *context, const struct toml_item *item, struct err
     if (strcmp(item->table, "key")) return error_set(e, QRT_EPARSE, "a key file has [key], public and secret");
     if (item->type == TOML_TABLE) return QRT_OK;
     if ((!public && strcmp(item->key, "secret")) || item->type != TOML_STRING ||
-        strlen(item->text) != HAND_KEY_TEXT - 1)
+        strlen(item->text) != DEPLOY_KEY_TEXT - 1)
         return error_set(e, QRT_EPARSE, "a key file has [key], public and secret, each with 40 characters");
-    memcpy(public ? k->public_key : k->secret_key, item->text, HAND_KEY_TEXT);
+    memcpy(public ? k->public_key : k->secret_key, item->text, DEPLOY_KEY_TEXT);
     return QRT_OK;
 }
 
@@ -59,7 +59,7 @@ static qrt_status key_read(const char *path, struct key_file *k, struct error *e
     struct stat about;
     struct error own = {0};
     struct buffer text = {0};
-    char public[HAND_KEY_TEXT];
+    char public[DEPLOY_KEY_TEXT];
     if (stat(path, &about))
         return error_set(
             e, QRT_EIO,
@@ -68,7 +68,7 @@ static qrt_status key_read(const char *path, struct key_file *k, struct error *e
     if (file_check(path, TOML_SIZE_MAX, e)) return e->status;
     if (about.st_mode & (about.st_uid ? 077 : 037))
         return error_set(e, QRT_EDENIED, "other users can read the secret key in %s: run chmod 600 on it", path);
-    qrt_status status = hand_text_read("key", path, &text, e);
+    qrt_status status = deploy_text_read("key", path, &text, e);
     if (status) return status;
     status = toml_read(bytes_of(text.data, text.size), on_key, k, &own);
     buffer_free(&text);
@@ -76,7 +76,7 @@ static qrt_status key_read(const char *path, struct key_file *k, struct error *e
     if (!*k->secret_key)
         return error_set(e, QRT_EPARSE,
                          "%s has no secret key: copy it again from the host where `quorate keygen` created it", path);
-    if (hand_key_public(k->secret_key, public) && !strcmp(public, k->public_key)) return QRT_OK;
+    if (deploy_key_public(k->secret_key, public) && !strcmp(public, k->public_key)) return QRT_OK;
     return error_set(e, QRT_EPARSE, "%s: the public key does not belong to the secret one", path);
 }
 
@@ -91,7 +91,7 @@ static qrt_status beside(const char *path, const char *name, char out[PATH_MAX_H
 
 /* ---- who runs ---- */
 
-static qrt_status find_client(struct hand_config *c, const char *key, struct error *e) {
+static qrt_status find_client(struct deploy_config *c, const char *key, struct error *e) {
     for (size_t i = 0; i < c->client_count; i++)
         if (!strcmp(c->clients[i].public_key, c->public_key)) {
             memcpy(c->name, c->clients[i].name, sizeof c->name);
@@ -104,7 +104,8 @@ static qrt_status find_client(struct hand_config *c, const char *key, struct err
 }
 
 /* The secret of the only client whose key lies beside the file: nobody else can be meant. */
-static qrt_status only_client(const struct hand_config *c, const char *path, char out[PATH_MAX_HERE], struct error *e) {
+static qrt_status only_client(const struct deploy_config *c, const char *path, char out[PATH_MAX_HERE],
+                              struct error *e) {
     char file[PATH_MAX_HERE], names[256] = "";
     size_t found = 0, length = 0;
     for (size_t i = 0; i < c->client_count; i++) {
@@ -121,16 +122,16 @@ static qrt_status only_client(const struct hand_config *c, const char *path, cha
                      path, found ? "; this folder has keys of " : "", names);
 }
 
-qrt_status hand_identity(struct hand_file *f, const char *path, uint16_t node, const char *key, struct error *e) {
-    struct hand_config *c = &f->config;
+qrt_status deploy_identity(struct deploy_file *f, const char *path, uint16_t node, const char *key, struct error *e) {
+    struct deploy_config *c = &f->config;
     char name[16], own[PATH_MAX_HERE];
     struct key_file k = {0};
-    c->self = hand_find(c, node);
+    c->self = deploy_find(c, node);
     if (node && (!c->self || !c->nodes[c->self].part))
         return error_set(e, QRT_ENOTFOUND,
                          "%s has no node %u; nodes are 1 to %u. Added nodes are in the file that `quorate member` has "
                          "written: copy that file here",
-                         path, node, hand_latest(c));
+                         path, node, deploy_latest(c));
     if (!c->curve && !key) return QRT_OK;
     if (!c->curve) return error_set(e, QRT_EINVAL, "%s has no keys: leave out the key", path);
     snprintf(name, sizeof name, "n%u", node);
@@ -161,7 +162,7 @@ static qrt_status write_whole(const char *path, const char *text, size_t size, m
 static qrt_status key_write(const char *path, const char *cluster, const char *name, struct key_file *k, char *file,
                             struct error *e) {
     char folder[PATH_MAX_HERE], text[512];
-    if (hand_key_new(k->public_key, k->secret_key, e) || beside(path, "", folder, e) || beside(path, name, file, e))
+    if (deploy_key_new(k->public_key, k->secret_key, e) || beside(path, "", folder, e) || beside(path, name, file, e))
         return e->status;
     if (mkdir(folder, 0700) && errno != EEXIST)
         return error_set(e, QRT_EIO, "the folder %s cannot be created: %s", folder, strerror(errno));
@@ -171,8 +172,8 @@ static qrt_status key_write(const char *path, const char *cluster, const char *n
     return write_whole(file, text, (size_t)size, 0600, e);
 }
 
-qrt_status hand_key_make(const char *path, const char *cluster, const char *name, char public_key[HAND_KEY_TEXT],
-                         bool *made, struct error *e) {
+qrt_status deploy_key_make(const char *path, const char *cluster, const char *name, char public_key[DEPLOY_KEY_TEXT],
+                           bool *made, struct error *e) {
     struct key_file k = {0};
     char file[PATH_MAX_HERE];
     if (beside(path, name, file, e)) return e->status;
@@ -182,7 +183,7 @@ qrt_status hand_key_make(const char *path, const char *cluster, const char *name
     return QRT_OK;
 }
 
-void hand_key_unmake(const char *path, const char *name) {
+void deploy_key_unmake(const char *path, const char *name) {
     char file[PATH_MAX_HERE];
     struct error ignored;
     if (!beside(path, name, file, &ignored)) unlink(file);
@@ -190,7 +191,7 @@ void hand_key_unmake(const char *path, const char *name) {
 
 #define LOCK_PAUSE_NS 20000000
 
-qrt_status hand_lock(const char *path, int64_t patience, int *lock, struct error *e) {
+qrt_status deploy_lock(const char *path, int64_t patience, int *lock, struct error *e) {
     char folder[PATH_MAX_HERE] = ".";
     const char *slash = strrchr(path, '/');
     if (slash) text_format(folder, sizeof folder, "%.*s", (int)(slash - path) + 1, path);
@@ -210,7 +211,7 @@ qrt_status hand_lock(const char *path, int64_t patience, int *lock, struct error
     return QRT_OK;
 }
 
-qrt_status hand_text_write(const char *path, const struct buffer *text, struct error *e) {
+qrt_status deploy_text_write(const char *path, const struct buffer *text, struct error *e) {
     struct stat about;
     mode_t mode = stat(path, &about) ? 0644 : about.st_mode & 0777;
     return write_whole(path, (const char *)text->data, text->size, mode, e);
@@ -218,10 +219,10 @@ qrt_status hand_text_write(const char *path, const struct buffer *text, struct e
 
 struct keygen {
     const char *path, *rotate, *text;
-    const struct hand_config *config;
+    const struct deploy_config *config;
     struct buffer out; /* the cluster file as it will be */
     size_t copied;     /* of the old text */
-    char name[HAND_NAME_MAX];
+    char name[DEPLOY_NAME_MAX];
     const char *new; /* the key that stands in the file already: its line is left out */
     struct key_file key;
     json_t *made;
@@ -229,8 +230,8 @@ struct keygen {
 };
 
 /* Who has a successor needs none any more. */
-static const char *present_key(const struct hand_config *c, const char *name, bool node) {
-    uint16_t place = node ? hand_find(c, (uint16_t)strtoul(name + 1, NULL, 10)) : 0;
+static const char *present_key(const struct deploy_config *c, const char *name, bool node) {
+    uint16_t place = node ? deploy_find(c, (uint16_t)strtoul(name + 1, NULL, 10)) : 0;
     if (node) return place ? c->nodes[place].public_key : "-";
     for (size_t i = 0; i < c->client_count; i++)
         if (!strcmp(c->clients[i].name, name)) return c->clients[i].public_key;
@@ -279,19 +280,19 @@ static qrt_status keygen(struct keygen *g, struct bytes text, struct error *e) {
             g->path, g->rotate);
     if (status || !json_array_size(g->made)) return status;
     copy_until(g, text.size);
-    return hand_text_write(g->path, &g->out, e);
+    return deploy_text_write(g->path, &g->out, e);
 }
 
 #define KEYGEN_NS INT64_C(10000000000)
 
-qrt_status hand_keygen(const char *path, const char *rotate, struct buffer *out, struct error *e) {
-    struct hand_file *f = mem_zero(1, sizeof *f);
+qrt_status deploy_keygen(const char *path, const char *rotate, struct buffer *out, struct error *e) {
+    struct deploy_file *f = mem_zero(1, sizeof *f);
     struct buffer text = {0};
     int lock;
-    qrt_status status = hand_lock(path, KEYGEN_NS, &lock, e);
-    if (!status) status = hand_text_read("cluster", path, &text, e);
+    qrt_status status = deploy_lock(path, KEYGEN_NS, &lock, e);
+    if (!status) status = deploy_text_read("cluster", path, &text, e);
     struct bytes whole = bytes_of(text.data, text.size);
-    if (!status) status = hand_file_parse(f, whole, path, false, e);
+    if (!status) status = deploy_file_parse(f, whole, path, false, e);
     struct keygen g = {.path = path, .rotate = rotate, .text = (char *)text.data, .config = &f->config};
     g.made = json_array();
     if (!status) status = keygen(&g, whole, e);

@@ -34,7 +34,7 @@ static bool take(struct bytes text, struct lineage *l) {
     return sound;
 }
 
-void kin_load(const char *folder, struct lineage *l) {
+void lineage_file_load(const char *folder, struct lineage *l) {
     char *path = mem_format("%s/lineage", folder);
     struct buffer text = {0};
     struct head head = {0};
@@ -51,7 +51,7 @@ void kin_load(const char *folder, struct lineage *l) {
 }
 
 /* Under another name first: a kill in the middle leaves what was there. */
-bool kin_save(const char *folder, const struct lineage *l) {
+bool lineage_file_save(const char *folder, const struct lineage *l) {
     char *path = mem_format("%s/lineage", folder), *new = mem_format("%s/lineage.new", folder);
     struct head head = {MAGIC, hash_bytes(l, size_of(l), 0)};
     int fd = file_open(new, O_WRONLY | O_CREAT | O_TRUNC, 0600);
@@ -63,14 +63,14 @@ bool kin_save(const char *folder, const struct lineage *l) {
     return saved;
 }
 
-void kin_say(const struct lineage *l, json_t *o) {
+void lineage_to_json(const struct lineage *l, json_t *o) {
     struct buffer text = {0};
     text_print_hex(&text, bytes_of((const uint8_t *)l, size_of(l)));
     json_object_set_new(o, NAME, json_string(buffer_text(&text)));
     buffer_free(&text);
 }
 
-bool kin_hear(const json_t *o, struct lineage *l) {
+bool lineage_from_json(const json_t *o, struct lineage *l) {
     const char *text = json_string_value(json_object_get(o, NAME));
     struct buffer raw = {0};
     bool heard = text && text_parse_hex(bytes_of(text, strlen(text)), &raw) && take(bytes_of(raw.data, raw.size), l);

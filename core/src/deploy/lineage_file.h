@@ -11,8 +11,8 @@
 
 #include "node/lineage.h"
 
-void kin_load(const char *folder, struct lineage *l); /* zeroed where nothing sound is there */
-bool kin_save(const char *folder, const struct lineage *l);
+void lineage_file_load(const char *folder, struct lineage *l); /* zeroed where nothing sound is there */
+bool lineage_file_save(const char *folder, const struct lineage *l);
 
-void kin_say(const struct lineage *l, json_t *o);
-bool kin_hear(const json_t *o, struct lineage *l); /* false: the speaker does not say it */
+void lineage_to_json(const struct lineage *l, json_t *o);
+bool lineage_from_json(const json_t *o, struct lineage *l); /* false: the speaker does not say it */

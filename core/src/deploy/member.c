@@ -81,7 +81,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     (void)e;
     if (item->type == TOML_TABLE) return QRT_OK;
     if (!strcmp(item->table, "terms"))
-        terms_add(&m->terms, item->key, item->text, 0);
+        fixed_options_add(&m->terms, item->key, item->text, 0);
     else if (!strcmp(item->key, "cluster"))
         text_format(m->cluster, sizeof m->cluster, "%s", item->text);
     else if (!strcmp(item->key, "endpoint"))

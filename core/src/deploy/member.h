@@ -24,14 +24,14 @@ struct standing {
 };
 
 struct member {
-    char cluster[HAND_NAME_MAX];                                 /* its name at the latest start, */
-    char endpoint[HAND_ENDPOINT_MAX], public_key[HAND_KEY_TEXT]; /* and the node's address and key */
+    char cluster[DEPLOY_NAME_MAX];                                   /* its name at the latest start, */
+    char endpoint[DEPLOY_ENDPOINT_MAX], public_key[DEPLOY_KEY_TEXT]; /* and the node's address and key */
     uint64_t store; /* the cluster's id in all that the store has written: of its first name */
     struct standing standing;
     uint64_t caught_up; /* the latest incarnation that began behind what the node had been; 0: none has */
     /* By the majority: why, and what to do. "": it is not. Only a new folder is without it. */
     char contradicted[MEMBER_WHY_MAX];
-    struct terms terms;
+    struct fixed_options terms;
     bool unproven; /* the terms are only what the cluster file says, as version 0.1.0 wrote none down: not saved yet */
 };
 

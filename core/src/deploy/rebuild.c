@@ -26,7 +26,7 @@ struct source {
 };
 
 struct rebuild {
-    const struct hand_file *file;
+    const struct deploy_file *file;
     struct source *sources, *best;
     size_t count;
 };
@@ -48,7 +48,7 @@ static qrt_status open_source(struct source *s, struct store **store, struct err
 }
 
 static qrt_status read_source(struct source *s, const struct cluster *c, struct error *e) {
-    uint16_t members[HAND_PLACES];
+    uint16_t members[DEPLOY_PLACES];
     const struct protocol_config config = founding_reads(c, members);
     struct store *store = NULL;
     bool told = member_read(s->path, &s->member) && s->member.terms.count;
@@ -58,7 +58,7 @@ static qrt_status read_source(struct source *s, const struct cluster *c, struct 
                               (uint32_t)c->config.options.sessions, e);
     if (!status) status = recall_read(&s->recall, store, c->config.protocol, &config, e);
     store_free(&store);
-    kin_load(s->path, &s->lineage);
+    lineage_file_load(s->path, &s->lineage);
     lineage_cut(&s->lineage, s->recall.last);
     return status;
 }
@@ -73,7 +73,7 @@ static size_t shared_length(const struct rebuild *r) {
 }
 
 /* "(n1, n2) and (n3) in FOLDER": those whose data may be of one cluster. Since which entry they are not. */
-static uint64_t list_kin(const struct rebuild *r, struct buffer *out) {
+static uint64_t list_lineage(const struct rebuild *r, struct buffer *out) {
     uint64_t since = 0;
     size_t shared = shared_length(r);
     for (size_t i = 0; i < r->count; i++) {
@@ -97,7 +97,7 @@ static uint64_t list_kin(const struct rebuild *r, struct buffer *out) {
 /* Copies of the cluster that ran apart: each has writes that were acknowledged, and no log can have them all. People know which counts. */
 static qrt_status refuse_parted(const struct rebuild *r, struct error *e) {
     struct buffer kin = {0};
-    uint64_t since = list_kin(r, &kin);
+    uint64_t since = list_lineage(r, &kin);
     if (since)
         error_set(e, QRT_EFOREIGN,
                   "the data of these folders differs since entry %llu, as copies of a cluster ran on their own. The "
@@ -158,8 +158,8 @@ static bool is_majority(const struct rebuild *r, unsigned *nodes) {
 
 /* Whether the folders are those of a quorum to elect; false, too, where nobody knows. */
 static bool is_quorum(const struct rebuild *r, unsigned *nodes) {
-    const struct terms *t = &r->best->member.terms;
-    const char *count = terms_value(t, "nodes"), *quorum = terms_value(t, "quorum");
+    const struct fixed_options *t = &r->best->member.terms;
+    const char *count = fixed_options_value(t, "nodes"), *quorum = fixed_options_value(t, "quorum");
     struct quorum_rule rule;
     struct error ignored;
     uint64_t set[QUORUM_WORDS] = {0};
@@ -190,7 +190,7 @@ static void report_loss(const struct rebuild *r, struct buffer *out) {
 }
 
 static void report(const struct rebuild *r, struct buffer *out) {
-    const struct hand_config *c = &r->file->config;
+    const struct deploy_config *c = &r->file->config;
     for (size_t i = 0; i < r->count; i++) {
         const struct source *s = &r->sources[i];
         buffer_printf(out, "%s: node %u%s%s, its log goes up to entry %llu of term %llu%s%s%s\n", s->path, s->id.node,
@@ -204,10 +204,10 @@ static void report(const struct rebuild *r, struct buffer *out) {
     report_loss(r, out);
 }
 
-struct rebuild *rebuild_read(const struct hand_file *f, const char *const *folders, size_t count, struct buffer *out,
+struct rebuild *rebuild_read(const struct deploy_file *f, const char *const *folders, size_t count, struct buffer *out,
                              struct error *e) {
     struct rebuild *r = mem_zero(1, sizeof *r);
-    struct cluster *c = hand_configured(f, e);
+    struct cluster *c = deploy_configured(f, e);
     qrt_status status = c ? QRT_OK : e->status;
     r->file = f;
     r->sources = mem_zero(count, sizeof *r->sources);

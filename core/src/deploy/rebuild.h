@@ -9,8 +9,8 @@ struct rebuild;
 
 /* Reads the old nodes' data folders, chooses the one with the longest log, and says so, with what may be lost, in `report`.
  * f: the new cluster's file. A damaged log is repaired as at a node's start; nothing else changes there. */
-struct rebuild *rebuild_read(const struct hand_file *f, const char *const *folders, size_t count, struct buffer *report,
-                             struct error *e);
+struct rebuild *rebuild_read(const struct deploy_file *f, const char *const *folders, size_t count,
+                             struct buffer *report, struct error *e);
 /* Makes the data folders of all nodes of the new cluster, each whole or not at all. */
 qrt_status rebuild_write(const struct rebuild *r, struct error *e);
 void rebuild_free(struct rebuild *r); /* NULL is allowed */

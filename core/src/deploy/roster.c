@@ -18,40 +18,40 @@
 static const char *const parts[] = {"", "voter", "learner", "removed"};
 
 const char *roster_part(uint8_t part) {
-    return parts[part <= HAND_REMOVED ? part : 0];
+    return parts[part <= DEPLOY_REMOVED ? part : 0];
 }
 
 static uint8_t part_of(const char *text) {
-    for (uint8_t i = HAND_VOTER; text && i <= HAND_REMOVED; i++)
+    for (uint8_t i = DEPLOY_VOTER; text && i <= DEPLOY_REMOVED; i++)
         if (!strcmp(text, parts[i])) return i;
-    return HAND_NOBODY;
+    return DEPLOY_NOBODY;
 }
 
 /* ---- numbers ---- */
 
-uint16_t hand_latest(const struct hand_config *c) {
+uint16_t deploy_latest(const struct deploy_config *c) {
     uint16_t latest = 0;
     for (uint16_t i = 1; i <= c->last; i++)
         if (c->nodes[i].node > latest) latest = c->nodes[i].node;
     return latest;
 }
 
-uint16_t hand_next(const struct hand_config *c) {
-    uint32_t node = hand_latest(c) + 1u;
-    for (int tries = 0; tries < HAND_PLACES && node <= NODE_LAST; tries++, node++)
-        if (!hand_is_member(c, hand_place(c, (uint16_t)node))) return (uint16_t)node;
+uint16_t deploy_next(const struct deploy_config *c) {
+    uint32_t node = deploy_latest(c) + 1u;
+    for (int tries = 0; tries < DEPLOY_PLACES && node <= NODE_LAST; tries++, node++)
+        if (!deploy_is_member(c, deploy_place(c, (uint16_t)node))) return (uint16_t)node;
     return 0;
 }
 
-qrt_status hand_refuses(const struct hand_config *c, uint16_t node, struct error *e) {
-    const struct hand_node *there = &c->nodes[hand_place(c, node)];
-    bool taken = hand_is_member(c, hand_place(c, node)), gone = node < there->node;
-    uint16_t next = hand_next(c);
-    if (node == there->node && there->part == HAND_REMOVED)
+qrt_status deploy_refuses(const struct deploy_config *c, uint16_t node, struct error *e) {
+    const struct deploy_node *there = &c->nodes[deploy_place(c, node)];
+    bool taken = deploy_is_member(c, deploy_place(c, node)), gone = node < there->node;
+    uint16_t next = deploy_next(c);
+    if (node == there->node && there->part == DEPLOY_REMOVED)
         return error_set(e, QRT_EINVAL, "n%u was removed, and ids are not reused: the next one is n%u", node, next);
     if (node == there->node || (!taken && !gone)) return QRT_OK;
     if (!next)
-        return error_set(e, QRT_EFULL, "there are %d members, which is the maximum: remove one first", HAND_PLACES);
+        return error_set(e, QRT_EFULL, "there are %d members, which is the maximum: remove one first", DEPLOY_PLACES);
     if (gone)
         return error_set(e, QRT_EINVAL, "n%u was removed permanently, and ids are not reused: the next one is n%u",
                          node, next);
@@ -63,25 +63,25 @@ qrt_status hand_refuses(const struct hand_config *c, uint16_t node, struct error
 /* ---- merging ----------------------------------------------------------------------------- */
 
 /* False: the roster says nothing of who is there by what we know. */
-static bool merge_part(struct hand_config *c, uint16_t place, const struct hand_node *from) {
-    struct hand_node *to = &c->nodes[place];
+static bool merge_part(struct deploy_config *c, uint16_t place, const struct deploy_node *from) {
+    struct deploy_node *to = &c->nodes[place];
     bool same = from->node == to->node, later = from->node > to->node, own = place == c->self;
-    if (own) c->other = same ? (struct hand_node){0} : *from;
+    if (own) c->other = same ? (struct deploy_node){0} : *from;
     if (same)
         to->part = from->part;
     else if (later && !own)
-        *to = (struct hand_node){.node = from->node, .part = from->part};
+        *to = (struct deploy_node){.node = from->node, .part = from->part};
     else
-        to->part = later ? HAND_REMOVED : HAND_NOBODY;
+        to->part = later ? DEPLOY_REMOVED : DEPLOY_NOBODY;
     return to->part && from->node == to->node;
 }
 
-void hand_merge(struct hand_config *c, const struct roster *r) {
+void deploy_merge(struct deploy_config *c, const struct roster *r) {
     if (!r->since) return;
     c->since = r->since;
-    for (uint16_t i = 1; i <= HAND_PLACES; i++) {
-        const struct hand_node *from = &r->nodes[i];
-        struct hand_node *to = &c->nodes[i];
+    for (uint16_t i = 1; i <= DEPLOY_PLACES; i++) {
+        const struct deploy_node *from = &r->nodes[i];
+        struct deploy_node *to = &c->nodes[i];
         if (!merge_part(c, i, from)) continue;
         if (i > c->last) c->last = i;
         if (*to->endpoint) continue;
@@ -93,10 +93,10 @@ void hand_merge(struct hand_config *c, const struct roster *r) {
 
 /* ---- as JSON ----------------------------------------------------------------------------- */
 
-json_t *roster_write(const struct hand_config *c) {
+json_t *roster_write(const struct deploy_config *c) {
     json_t *nodes = json_array();
-    for (uint16_t i = 1; i <= c->last && i <= HAND_PLACES; i++) {
-        const struct hand_node *n = i == c->self && c->other.node ? &c->other : &c->nodes[i];
+    for (uint16_t i = 1; i <= c->last && i <= DEPLOY_PLACES; i++) {
+        const struct deploy_node *n = i == c->self && c->other.node ? &c->other : &c->nodes[i];
         if (n->part)
             json_array_append_new(nodes,
                                   json_pack("{s:i, s:s, s:s, s:s}", "node", n->node, "part", roster_part(n->part),
@@ -120,10 +120,10 @@ bool roster_read(const json_t *o, struct roster *r) {
     json_array_foreach(nodes, at, one) {
         json_int_t id = json_integer_value(json_object_get(one, "node"));
         if (id < 1 || id > NODE_LAST) return false;
-        struct hand_node *n = &r->nodes[node_place((uint16_t)id, HAND_PLACES)];
+        struct deploy_node *n = &r->nodes[node_place((uint16_t)id, DEPLOY_PLACES)];
         n->node = (uint16_t)id;
         n->part = part_of(json_string_value(json_object_get(one, "part")));
-        votes = votes || n->part == HAND_VOTER;
+        votes = votes || n->part == DEPLOY_VOTER;
         sound = sound && n->part && read_text(one, "endpoint", n->endpoint, sizeof n->endpoint) &&
                 read_text(one, "key", n->public_key, sizeof n->public_key);
     }
@@ -132,11 +132,11 @@ bool roster_read(const json_t *o, struct roster *r) {
 
 /* ---- in an entry: "KEY ENDPOINT", "- ENDPOINT" without a key ------------------------------ */
 
-void roster_place(const struct hand_node *n, char out[ROSTER_TEXT_MAX]) {
+void roster_place(const struct deploy_node *n, char out[ROSTER_TEXT_MAX]) {
     text_format(out, ROSTER_TEXT_MAX, "%s %s", *n->public_key ? n->public_key : "-", n->endpoint);
 }
 
-bool roster_placed(struct bytes text, struct hand_node *n) {
+bool roster_placed(struct bytes text, struct deploy_node *n) {
     const char *space = text.size ? memchr(text.data, ' ', text.size) : NULL;
     size_t key = space ? (size_t)(space - (const char *)text.data) : 0, rest = space ? text.size - key - 1 : 0;
     if (!key || !rest || key >= sizeof n->public_key || rest >= sizeof n->endpoint) return false;
@@ -147,7 +147,7 @@ bool roster_placed(struct bytes text, struct hand_node *n) {
 
 /* ---- in a data folder -------------------------------------------------------------------- */
 
-qrt_status roster_save(const char *folder, const struct hand_config *c, struct error *e) {
+qrt_status roster_save(const char *folder, const struct deploy_config *c, struct error *e) {
     char *path = mem_format("%s/" FILE_NAME, folder), *new = mem_format("%s.new", path);
     json_t *o = roster_write(c);
     char *text = text_of_json(o, JSON_INDENT(1));

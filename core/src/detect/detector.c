@@ -12,7 +12,7 @@ static int64_t time_after(int64_t time, double ahead) {
     return __builtin_add_overflow(time, delta, &sum) ? DETECTOR_NEVER : sum;
 }
 
-#define DOUBT_ARRIVALS 10 /* with fewer nobody can tell */
+#define WARNING_ARRIVALS 10 /* with fewer nobody can tell */
 
 static bool kind_sampled(enum detector_kind kind) {
     return kind == DETECTOR_THRESHOLD || kind == DETECTOR_MIXTURE;
@@ -293,8 +293,8 @@ bool detector_poll(struct detector *d, int64_t now) {
     return now >= d->excused && detector_suspected(d, now);
 }
 
-void detector_doubt(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span) {
-    if (arrivals < DOUBT_ARRIVALS || late < arrivals / 2 || d->kind == DETECTOR_POLLING || kind_sampled(d->kind))
+void detector_warning(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span) {
+    if (arrivals < WARNING_ARRIVALS || late < arrivals / 2 || d->kind == DETECTOR_POLLING || kind_sampled(d->kind))
         return;
     warning_set("%llu of %llu arrivals came when the peer was already suspected: they are %.3g s apart. If these times "
                 "are not seconds, give their unit (unit=\"ms\"); otherwise give the detector the expected interval",
@@ -353,7 +353,7 @@ qrt_status detector_observe_many(struct detector *d, const int64_t *times, const
         if (suspected && after) suspected[i] = d->raised;
     }
     *done = i;
-    if (i) detector_doubt(d, i, late, times[i - 1] - times[0]);
+    if (i) detector_warning(d, i, late, times[i - 1] - times[0]);
     return status;
 }
 

@@ -118,7 +118,7 @@ qrt_status detector_observe_many(struct detector *d, const int64_t *times, const
                                  double *suspicions, uint8_t *suspected, size_t *done, struct error *e);
 /* Leaves a warning (base/status.h) where most of so many arrivals, over that span, came too late for this detector: thousands of
  * mistakes are rather a wrong unit, or interval. */
-void detector_doubt(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span);
+void detector_warning(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span);
 void detector_evaluate_many(const struct detector *d, const int64_t *times, size_t count, double *suspicions,
                             uint8_t *suspected);
 

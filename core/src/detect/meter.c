@@ -78,7 +78,7 @@ qrt_status meter_run(struct meter *m, struct detector *d, const int64_t *times, 
 
 qrt_status meter_finish(struct meter *m, struct detector *d, int64_t end, struct error *e) {
     qrt_status status = lapse(m, d, end, e);
-    detector_doubt(d, m->arrivals, m->mistakes, m->last_arrival - m->first_arrival);
+    detector_warning(d, m->arrivals, m->mistakes, m->last_arrival - m->first_arrival);
     return status ? status : meter_opinion(m, end, detector_suspected(d, end), e);
 }
 

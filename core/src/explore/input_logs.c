@@ -23,7 +23,7 @@ struct outcome { /* of one run of a step; the effects are in lives.out */
     uint64_t effects, order;
 };
 
-void lives_free(struct lives *l) {
+void input_logs_free(struct input_logs *l) {
     for (size_t i = 0; i < l->state_count; i++)
         if (l->states[i].shown) l->protocol->destroy(l->states[i].shown);
     for (size_t i = 0; i < EXPLORE_NODES_MAX; i++)
@@ -42,10 +42,10 @@ void lives_free(struct lives *l) {
 }
 
 /* "Echo cannot be explored: when n2 receives ["ping", "a"] from n1, it ...". The first reason stands. */
-static void refuse(struct lives *l, const struct trial *t, const char *why) {
+static void refuse(struct input_logs *l, const struct trial *t, const char *why) {
     if (l->refused.status) return;
     struct buffer does = {0};
-    struct bytes data = lives_bytes(l, t->input.data);
+    struct bytes data = input_logs_bytes(l, t->input.data);
     if (t->input.kind == EVENT_START) buffer_printf(&does, "starts");
     if (t->input.kind == EVENT_PROPOSE) buffer_printf(&does, "receives a proposal");
     if (t->input.kind == EVENT_TIMER) buffer_printf(&does, "times out (\"%s\")", l->search.timers.names[t->input.what]);
@@ -61,18 +61,18 @@ static void refuse(struct lives *l, const struct trial *t, const char *why) {
 
 /* ---- states and lives ---- */
 
-static struct span keep(struct lives *l, struct bytes data) {
+static struct span keep(struct input_logs *l, struct bytes data) {
     struct span s = {(uint32_t)l->bytes.size, data.size};
     CHECK(l->bytes.size + data.size < UINT32_MAX);
     buffer_append(&l->bytes, data.data, data.size);
     return s;
 }
 
-static bool is_kept(const struct lives *l, struct span s, struct bytes data) {
+static bool is_kept(const struct input_logs *l, struct span s, struct bytes data) {
     return s.size == data.size && (!s.size || !memcmp(l->bytes.data + s.at, data.data, s.size));
 }
 
-static uint32_t state_of(struct lives *l, uint16_t node, enum own_phase phase, struct bytes saved) {
+static uint32_t state_of(struct input_logs *l, uint16_t node, enum own_phase phase, struct bytes saved) {
     uint64_t hash = hash_bytes(saved.data, saved.size, (uint64_t)node << 8 | phase);
     for (struct probe p = lookup_probe(&l->states_by, hash); lookup_next(&p);) {
         const struct own_state *s = &l->states[p.place];
@@ -84,13 +84,13 @@ static uint32_t state_of(struct lives *l, uint16_t node, enum own_phase phase, s
     return (uint32_t)l->state_count++;
 }
 
-static void add_check(struct lives *l, uint32_t life, uint32_t trial) {
+static void add_check(struct input_logs *l, uint32_t life, uint32_t trial) {
     l->checks = mem_grow(l->checks, &l->check_capacity, l->check_count + 1, sizeof *l->checks);
     l->checks[l->check_count++] = (struct check){life, trial};
 }
 
 /* The life of its state that has its order, or else itself; UINT32_MAX: the state has enough. */
-static uint32_t life_of(struct lives *l, struct life life) {
+static uint32_t life_of(struct input_logs *l, struct input_log life) {
     struct own_state *s = &l->states[life.state];
     for (uint32_t i = 0; i < s->life_count; i++)
         if (l->lives[s->lives[i]].order == life.order) return s->lives[i];
@@ -102,9 +102,9 @@ static uint32_t life_of(struct lives *l, struct life life) {
     return (uint32_t)l->life_count++;
 }
 
-uint32_t lives_begin(struct lives *l, uint16_t node, const struct bytes *stored) {
+uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct bytes *stored) {
     uint32_t state = state_of(l, node, stored ? OWN_STORED : OWN_NEW, stored ? *stored : bytes_text(""));
-    life_of(l, (struct life){.state = state});
+    life_of(l, (struct input_log){.state = state});
     return state;
 }
 
@@ -129,8 +129,8 @@ static uint64_t hash_effects(const struct outbox *out) {
 }
 
 /* Returns the hash of the effects. */
-static uint64_t give(struct lives *l, void *node, const struct trial *t, uint32_t sample) {
-    struct bytes data = lives_bytes(l, t->input.data);
+static uint64_t give(struct input_logs *l, void *node, const struct trial *t, uint32_t sample) {
+    struct bytes data = input_logs_bytes(l, t->input.data);
     struct message m = {.kind = WIRE_SCRIPT, .from = (uint16_t)t->input.what, .as.script = {SCRIPT_FORM, data}};
     struct event e = {.kind = (uint8_t)t->input.kind};
     if (e.kind == EVENT_START) e.as.start.how = (uint8_t)t->input.what;
@@ -152,8 +152,8 @@ static uint64_t give(struct lives *l, void *node, const struct trial *t, uint32_
     return hash_effects(&l->out);
 }
 
-static void *rebuild(struct lives *l, uint32_t number) {
-    const struct life *life = &l->lives[number];
+static void *rebuild(struct input_logs *l, uint32_t number) {
+    const struct input_log *life = &l->lives[number];
     if (life->length) {
         void *node = rebuild(l, life->before);
         const struct trial *t = &l->trials[life->trial];
@@ -167,13 +167,13 @@ static void *rebuild(struct lives *l, uint32_t number) {
                                                                .context = protocol_class(l->protocol)});
     script_searched(node, &l->search);
     if (s->phase == OWN_STORED)
-        l->protocol->step(node, &(struct event){.kind = EVENT_RECORD, .as.record.data = lives_bytes(l, s->saved)},
+        l->protocol->step(node, &(struct event){.kind = EVENT_RECORD, .as.record.data = input_logs_bytes(l, s->saved)},
                           &l->out);
     return node;
 }
 
 /* Where the class cannot save the node, it has noted why. */
-static void look_at(struct lives *l, void *node, const struct trial *t, struct outcome *o) {
+static void look_at(struct input_logs *l, void *node, const struct trial *t, struct outcome *o) {
     const struct effect *last = l->out.count ? &l->out.effects[l->out.count - 1] : NULL;
     const struct script_class *class = protocol_class(l->protocol);
     uint16_t id = l->states[t->from].node;
@@ -191,7 +191,7 @@ static void look_at(struct lives *l, void *node, const struct trial *t, struct o
 }
 
 /* Runs a trial after that life of its state. Most inputs change nothing, and then the node serves for the next one. */
-static struct outcome run(struct lives *l, uint32_t life, const struct trial *t, uint32_t sample) {
+static struct outcome run(struct input_logs *l, uint32_t life, const struct trial *t, uint32_t sample) {
     struct outcome o = {0};
     size_t i = l->states[t->from].node - 1u;
     if (l->refused.status) return o;
@@ -207,9 +207,9 @@ static bool agrees(const struct trial *t, struct outcome o) {
     return o.state == t->to && o.effects == t->effects;
 }
 
-static void live_on(struct lives *l, uint32_t life, uint32_t trial, struct outcome o) {
+static void live_on(struct input_logs *l, uint32_t life, uint32_t trial, struct outcome o) {
     uint32_t length = l->lives[life].length + 1;
-    if (length <= LIFE_MAX) life_of(l, (struct life){o.state, length, life, trial, o.order});
+    if (length <= LIFE_MAX) life_of(l, (struct input_log){o.state, length, life, trial, o.order});
     if (!l->states[o.state].life_count)
         refuse(l, &l->trials[trial],
                "reaches yet another new state, after 100 of them in a row, so the search would never end. Let a "
@@ -225,7 +225,7 @@ static bool sets_timer(const struct outbox *out) {
 }
 
 /* The trial keeps the effects of the run just now. */
-static void keep_effects(struct lives *l, struct trial *t) {
+static void keep_effects(struct input_logs *l, struct trial *t) {
     t->effect = (uint32_t)l->done.count;
     t->effect_count = (uint32_t)l->out.count;
     l->done.effects = mem_grow(l->done.effects, &l->done.capacity, l->done.count + l->out.count, sizeof(struct effect));
@@ -237,7 +237,7 @@ static void keep_effects(struct lives *l, struct trial *t) {
 }
 
 /* Returns the next outcome of the draws; 0: this was the last. */
-static uint32_t add_trial(struct lives *l, struct trial t) {
+static uint32_t add_trial(struct input_logs *l, struct trial t) {
     uint32_t life = l->states[t.from].lives[0], number = (uint32_t)l->trial_count;
     struct outcome o = run(l, life, &t, 0);
     if (l->refused.status) return 0;
@@ -259,7 +259,7 @@ static uint32_t add_trial(struct lives *l, struct trial t) {
     return did.draws.next;
 }
 
-static void add_trials(struct lives *l, struct trial t) {
+static void add_trials(struct input_logs *l, struct trial t) {
     size_t first = l->trial_count;
     do t.draw = add_trial(l, t);
     while (t.draw);
@@ -281,7 +281,7 @@ static void add_trials(struct lives *l, struct trial t) {
     }
 }
 
-uint32_t lives_step(struct lives *l, uint32_t state, const struct event *e) {
+uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct event *e) {
     struct own_input input = {.kind = e->kind};
     struct bytes data = bytes_text("");
     if (e->kind == EVENT_START) input.what = e->as.start.how;
@@ -302,7 +302,7 @@ uint32_t lives_step(struct lives *l, uint32_t state, const struct event *e) {
     return first;
 }
 
-uint64_t lives_node(struct lives *l, uint32_t state) {
+uint64_t input_logs_node(struct input_logs *l, uint32_t state) {
     struct own_state *s = &l->states[state];
     if (!s->shown && !l->refused.status) s->shown = rebuild(l, s->lives[0]);
     return l->refused.status ? 0 : script_own(s->shown);

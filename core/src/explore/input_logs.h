@@ -1,7 +1,7 @@
 /* What the nodes of a user's own protocol do, by the user's code. Its objects are never copied: a node is rebuilt by giving a new one
  * the same inputs again. Such a list of inputs is a life.
  *
- *   state (as the class saves it) + input --lives_step--> one trial for each outcome of the draws: effects + state
+ *   state (as the class saves it) + input --input_logs_step--> one trial for each outcome of the draws: effects + state
  *
  * The search relies on one thing: lives that end in the same state go on alike. Code can break that in many ways, so it is tested.
  *
@@ -32,7 +32,7 @@ struct own_state {
     enum own_phase { OWN_NEW, OWN_STORED, OWN_RUNS, OWN_RAISED } phase; /* raised: `saved` is the error */
 };
 
-struct life {
+struct input_log {
     uint32_t state, length;
     uint32_t before, trial; /* the life that it continues, and how; length 0: none */
     uint64_t order;         /* a hash of its description */
@@ -55,11 +55,11 @@ struct trial {
     uint32_t count, outcomes;
 };
 
-struct lives {
+struct input_logs {
     const struct protocol *protocol;
     uint16_t members[EXPLORE_NODES_MAX], member_count;
     struct own_state *states;
-    struct life *lives;
+    struct input_log *lives;
     struct trial *trials;
     struct check {
         uint32_t life, trial;
@@ -79,14 +79,14 @@ struct lives {
     struct error refused;
 };
 
-void lives_free(struct lives *l);
+void input_logs_free(struct input_logs *l);
 /* The state of a node that has not started. stored NULL: its disk is empty. */
-uint32_t lives_begin(struct lives *l, uint16_t node, const struct bytes *stored);
+uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct bytes *stored);
 /* The number of the first trial of that event in that state. Not valid if l->refused is set afterwards. */
-uint32_t lives_step(struct lives *l, uint32_t state, const struct event *event);
+uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct event *event);
 /* The user's number of a node in that state; 0: l->refused is set. */
-uint64_t lives_node(struct lives *l, uint32_t state);
+uint64_t input_logs_node(struct input_logs *l, uint32_t state);
 
-static inline struct bytes lives_bytes(const struct lives *l, struct span s) {
+static inline struct bytes input_logs_bytes(const struct input_logs *l, struct span s) {
     return bytes_of(s.size ? l->bytes.data + s.at : NULL, s.size);
 }

@@ -20,7 +20,7 @@ struct cluster_states {
 struct own {
     struct protocol protocol;
     struct protocol_user user;
-    struct lives lives;
+    struct input_logs lives;
     const struct explore_caller *caller;
     const json_t *invariants; /* their names */
     struct cluster_states *judged, last;
@@ -40,7 +40,8 @@ struct stand_in {
 
 static void *own_create(const struct protocol_config *c) {
     struct own *o = (struct own *)(uintptr_t)c->context;
-    return mem_copy(&(struct stand_in){o, c->draws, lives_begin(&o->lives, c->node, NULL), 0}, sizeof(struct stand_in));
+    return mem_copy(&(struct stand_in){o, c->draws, input_logs_begin(&o->lives, c->node, NULL), 0},
+                    sizeof(struct stand_in));
 }
 
 static void *own_clone(const void *state) {
@@ -54,7 +55,7 @@ static void own_save(const void *state, struct buffer *out) {
 }
 
 /* The search takes an error for a refused proposal, after which nothing has happened. So it hears of none where something has. */
-static void hand_over(const struct lives *l, const struct trial *t, struct outbox *out) {
+static void hand_over(const struct input_logs *l, const struct trial *t, struct outbox *out) {
     for (uint32_t i = 0; i < t->effect_count; i++) {
         struct effect e = l->done.effects[t->effect + i];
         if (e.kind == FX_RAISE || (e.kind == FX_REPLY && (t->effect_count > 1 || t->to != t->from))) continue;
@@ -67,7 +68,7 @@ static void hand_over(const struct lives *l, const struct trial *t, struct outbo
 
 /* All draws of a step are one draw for the search, and no draw if their outcomes come to the same. */
 static const struct trial *draw(struct stand_in *s, const struct trial *t) {
-    struct lives *l = &s->own->lives;
+    struct input_logs *l = &s->own->lives;
     if (t->outcomes == 1) return t;
     bool first = t->input.kind == EVENT_START && t->input.what == QRT_START_FORMAT;
     uint64_t outcome = first ? 0 : draws_below(s->draws, NULL, t->outcomes);
@@ -84,8 +85,8 @@ static const struct trial *draw(struct stand_in *s, const struct trial *t) {
 
 /* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does not. */
 static void follow_answers(struct stand_in *s, const struct trial *t) {
-    struct lives *l = &s->own->lives;
-    struct bytes error = lives_bytes(l, l->states[t->to].saved);
+    struct input_logs *l = &s->own->lives;
+    struct bytes error = input_logs_bytes(l, l->states[t->to].saved);
     if (t->input.kind == EVENT_PROPOSE) s->open |= 1u << t->input.what;
     for (uint32_t i = 0; i < t->effect_count; i++) {
         const struct effect *e = &l->done.effects[t->effect + i];
@@ -104,11 +105,11 @@ static bool own_waits(const void *state) {
 
 static void own_step(void *state, const struct event *e, struct outbox *out) {
     struct stand_in *s = state;
-    struct lives *l = &s->own->lives;
-    if (e->kind == EVENT_RECORD) s->state = lives_begin(l, l->states[s->state].node, &e->as.record.data);
+    struct input_logs *l = &s->own->lives;
+    if (e->kind == EVENT_RECORD) s->state = input_logs_begin(l, l->states[s->state].node, &e->as.record.data);
     if (e->kind == EVENT_RECORD || e->kind == EVENT_STORED) return;
     if (l->refused.status || l->states[s->state].phase == OWN_RAISED) return;
-    uint32_t first = lives_step(l, s->state, e);
+    uint32_t first = input_logs_step(l, s->state, e);
     if (l->refused.status) return;
     const struct trial *t = draw(s, &l->trials[first]);
     hand_over(l, t, out);
@@ -194,11 +195,11 @@ static qrt_status check_class(const struct wanted *w) {
 
 /* Starts each node, and gives it the first proposal. */
 static qrt_status check_beginning(const struct wanted *w) {
-    struct lives *l = &w->own->lives;
+    struct input_logs *l = &w->own->lives;
     bool acts = false, deaf = true;
     for (uint16_t node = 1; node <= w->nodes && !l->refused.status; node++) {
         struct event e = {.kind = EVENT_START, .as.start.how = QRT_START_FORMAT};
-        uint32_t first = lives_step(l, lives_begin(l, node, NULL), &e);
+        uint32_t first = input_logs_step(l, input_logs_begin(l, node, NULL), &e);
         if (l->refused.status) break;
         const struct trial *t = &l->trials[first];
         if (l->states[t->to].phase == OWN_RAISED) return QRT_OK;
@@ -208,7 +209,7 @@ static qrt_status check_beginning(const struct wanted *w) {
         }
         if (!w->bounds.proposals) continue;
         e = (struct event){.kind = EVENT_PROPOSE, .as.propose = {.token = 1, .data = w->proposals[0]}};
-        first = lives_step(l, t->to, &e);
+        first = input_logs_step(l, t->to, &e);
         if (l->refused.status) break;
         const struct effect *answer = l->trials[first].effect_count ? &l->done.effects[l->trials[first].effect] : NULL;
         deaf = deaf && answer && answer->kind == FX_REPLY && (int64_t)answer->b == QRT_EUNSUPPORTED;
@@ -253,7 +254,7 @@ qrt_status own_read(struct wanted *w) {
 }
 
 qrt_status own_fits(struct wanted *w) {
-    struct lives *l = &w->own->lives;
+    struct input_logs *l = &w->own->lives;
     w->own->eventually = w->eventually;
     if (!w->protocol->model->tolerates_duplicates && !w->bounds.copies && !w->eventually) w->bounds.copies = 1;
     l->member_count = (uint16_t)w->nodes;
@@ -264,7 +265,7 @@ qrt_status own_fits(struct wanted *w) {
 
 void own_free(struct own *o) {
     if (!o) return;
-    lives_free(&o->lives);
+    input_logs_free(&o->lives);
     buffer_free(&o->why);
     free(o->judged);
     free(o);
@@ -279,7 +280,7 @@ bool own_needs_order(const struct own *o) {
 }
 
 uint64_t own_memory(const struct own *o) {
-    const struct lives *l = &o->lives;
+    const struct input_logs *l = &o->lives;
     return l->bytes.capacity + l->state_capacity * sizeof *l->states + l->life_capacity * sizeof *l->lives +
            l->trial_capacity * sizeof *l->trials + l->done.capacity * sizeof *l->done.effects +
            (l->states_by.size + l->trials_by.size) * sizeof *l->trials_by.slots;
@@ -292,7 +293,7 @@ static bool breaks_invariant(struct own *o) {
     struct cluster_states *known = &o->judged[hash_bytes(&o->last, sizeof o->last, 0) % JUDGED_MAX];
     if (!memcmp(known, &o->last, sizeof o->last)) return false;
     for (size_t i = 0; i < o->lives.member_count; i++)
-        if (o->last.of[i]) nodes[i] = lives_node(&o->lives, o->last.of[i] - 1);
+        if (o->last.of[i]) nodes[i] = input_logs_node(&o->lives, o->last.of[i] - 1);
     for (size_t i = 0; i < json_array_size(o->invariants) && !o->lives.refused.status; i++) {
         o->caller->judge(o->caller->context, (uint32_t)i, nodes, o->lives.member_count, &o->why);
         o->violated = i;
@@ -303,13 +304,13 @@ static bool breaks_invariant(struct own *o) {
 }
 
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) {
-    struct lives *l = &o->lives;
+    struct input_logs *l = &o->lives;
     o->last = (struct cluster_states){0};
     for (uint16_t i = 0; i < l->member_count; i++) {
         uint32_t state = ((const struct stand_in *)n->places[places[i]].live)->state;
         if (l->states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, i + 1u)) o->last.of[i] = state + 1;
         if (l->states[state].phase != OWN_RAISED) continue;
-        struct bytes error = lives_bytes(l, l->states[state].saved);
+        struct bytes error = input_logs_bytes(l, l->states[state].saved);
         buffer_printf(&o->why, "n%u: %.*s", i + 1u, (int)error.size, (const char *)error.data);
         o->why.size = strcspn(buffer_text(&o->why), "\n");
         o->violated = NO_EXCEPTION;
@@ -356,7 +357,7 @@ bool own_say(struct own *o, struct buffer *text) {
     for (uint16_t i = 0; i < o->lives.member_count; i++) {
         if (!o->last.of[i]) continue;
         buffer_clear(&state);
-        class->describe(class->context, lives_node(&o->lives, o->last.of[i] - 1), &state);
+        class->describe(class->context, input_logs_node(&o->lives, o->last.of[i] - 1), &state);
         buffer_printf(text, "\n  n%u: ", i + 1u);
         if (unicode_show(text, bytes_of(state.data, state.size), SHOWN_MAX, 0) < state.size) buffer_printf(text, "...");
     }

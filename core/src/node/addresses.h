@@ -5,15 +5,15 @@
 #include "base/blob.h"
 #include "machine/machine.h"
 
-#define BOOK_TEXT_MAX 256
+#define ADDRESSES_TEXT_MAX 256
 /* In the place of a node's number: the text is the name of the user's own machine whose state this is. Without it, the state is of the
  * machine that the log began with. */
-#define BOOK_MACHINE UINT16_MAX
+#define ADDRESSES_MACHINE UINT16_MAX
 
 /* The same with this text of the node, and without any other of its place; the caller's reference. */
-struct blob *book_with(const struct blob *book, uint16_t node, struct bytes text, uint16_t places);
+struct blob *addresses_with(const struct blob *addresses, uint16_t node, struct bytes text, uint16_t places);
 /* The next in a reader of its bytes; false: there is none, or it is none (in->failed). */
-bool book_next(struct reader *in, uint16_t *node, struct bytes *text);
-bool book_machine(const struct blob *book, char name[MACHINE_NAME_MAX]); /* false: it has none */
+bool addresses_next(struct reader *in, uint16_t *node, struct bytes *text);
+bool addresses_machine(const struct blob *addresses, char name[MACHINE_NAME_MAX]); /* false: it has none */
 /* What a snapshot has of it: all that is left to read. False: it is malformed. */
-bool book_read(struct reader *in, struct blob **book);
+bool addresses_read(struct reader *in, struct blob **addresses);

@@ -31,7 +31,7 @@ static bool polls(const struct host *h) {
 }
 
 static void set_timer(struct host *h, uint32_t id, int64_t delay_ns) {
-    h->port->timer(h->runtime, h, WATCH_GROUP, id, delay_ns);
+    h->port->timer(h->runtime, h, DETECTORS_GROUP, id, delay_ns);
 }
 
 static void set_deadline(struct host *h, const struct watched *w) {
@@ -68,7 +68,7 @@ static void send_sample(struct host *h, uint16_t to) {
     outbox_send(&h->instances[0].service, to, &m, FX_BEFORE_DURABLE, 0, h->watch.sent);
 }
 
-bool watch_wants_sample(const struct host *h, uint32_t id) {
+bool detectors_wants_sample(const struct host *h, uint32_t id) {
     return id == TIMER_BEAT && h->config.watch && h->config.watch->health.on;
 }
 
@@ -110,7 +110,7 @@ static void beat(struct host *h) {
 }
 
 static void meet(struct host *h, struct watched *w, uint16_t node) {
-    const struct watch_config *c = h->config.watch;
+    const struct detectors_config *c = h->config.watch;
     struct error e;
     *w = (struct watched){.node = node};
     CHECK(detector_new(c->kind, &c->options, NULL, &w->detector, &e) == QRT_OK);
@@ -118,9 +118,9 @@ static void meet(struct host *h, struct watched *w, uint16_t node) {
     set_deadline(h, w);
 }
 
-void watch_start(struct host *h) {
-    const struct watch_config *c = h->config.watch;
-    h->watch = (struct watch){.own = SAMPLE_UNKNOWN};
+void detectors_start(struct host *h) {
+    const struct detectors_config *c = h->config.watch;
+    h->watch = (struct detectors){.own = SAMPLE_UNKNOWN};
     if (!c || !c->on) return;
     h->watch.peers = mem_zero(c->peers ? c->peers : h->config.member_count, sizeof *h->watch.peers);
     for (unsigned i = 1; i <= c->peers; i++) meet(h, &h->watch.peers[h->watch.count++], ring_node(h, i));
@@ -136,7 +136,7 @@ static void forget(struct watched *w) {
     health_free(&w->health);
 }
 
-void watch_meet(struct host *h) {
+void detectors_meet(struct host *h) {
     uint16_t at = 0;
     for (uint16_t i = 0; i < h->config.member_count && h->watch.count; i++) {
         if (h->config.members[i] == h->config.node) continue;
@@ -147,10 +147,10 @@ void watch_meet(struct host *h) {
     }
 }
 
-void watch_stop(struct host *h) {
+void detectors_stop(struct host *h) {
     for (uint16_t i = 0; i < h->watch.count; i++) forget(&h->watch.peers[i]);
     free(h->watch.peers);
-    h->watch = (struct watch){0};
+    h->watch = (struct detectors){0};
 }
 
 static void note(const struct host *h, struct watched *w, uint64_t number) {
@@ -166,7 +166,7 @@ static void note(const struct host *h, struct watched *w, uint64_t number) {
         if (late < w->earliest) w->earliest = late;
     }
     w->arrived = h->mono;
-    w->latest[w->arrivals++ % WATCH_LATEST] = late;
+    w->latest[w->arrivals++ % DETECTORS_LATEST] = late;
 }
 
 /* A restarted peer counts from 1 again, and is a new one to detectors that go by numbers. */
@@ -193,7 +193,7 @@ static void receive_sample(struct host *h, struct watched *w, const struct wire_
     set_deadline(h, w);
 }
 
-void watch_receive(struct host *h, const struct message *m) {
+void detectors_receive(struct host *h, const struct message *m) {
     const struct wire_heartbeat *b = &m->as.heartbeat;
     struct watched *w = peer_of(h, m->from);
     struct error e;
@@ -217,7 +217,7 @@ void watch_receive(struct host *h, const struct message *m) {
     set_deadline(h, w);
 }
 
-void watch_timer(struct host *h, uint32_t id) {
+void detectors_timer(struct host *h, uint32_t id) {
     uint32_t place = id - TIMER_PEER;
     if (id == TIMER_BEAT) {
         beat(h);
@@ -235,7 +235,7 @@ void watch_timer(struct host *h, uint32_t id) {
     }
 }
 
-void watch_clone(struct watch *to, const struct watch *from) {
+void detectors_clone(struct detectors *to, const struct detectors *from) {
     *to = *from;
     to->peers = from->peers ? mem_copy(from->peers, from->count * sizeof *from->peers) : NULL;
     for (uint16_t i = 0; i < to->count; i++) {
@@ -244,7 +244,7 @@ void watch_clone(struct watch *to, const struct watch *from) {
     }
 }
 
-uint64_t watch_fingerprint(const struct host *h) {
+uint64_t detectors_fingerprint(const struct host *h) {
     uint64_t f = h->watch.sent;
     for (uint16_t i = 0; i < h->watch.count; i++) {
         const struct watched *w = &h->watch.peers[i];
@@ -255,7 +255,7 @@ uint64_t watch_fingerprint(const struct host *h) {
     return f;
 }
 
-void watch_suspects(const struct host *h, uint64_t *suspects, size_t words) {
+void detectors_suspects(const struct host *h, uint64_t *suspects, size_t words) {
     memset(suspects, 0, words * sizeof *suspects);
     for (uint16_t i = 0; i < h->watch.count; i++) {
         uint16_t place = node_place(h->watch.peers[i].node, h->config.member_count);
@@ -265,17 +265,17 @@ void watch_suspects(const struct host *h, uint64_t *suspects, size_t words) {
 }
 
 static int64_t median_late(const struct watched *w) {
-    int64_t sorted[WATCH_LATEST];
-    if (w->arrivals < WATCH_LATEST) return 0;
-    for (size_t i = 0; i < WATCH_LATEST; i++) {
+    int64_t sorted[DETECTORS_LATEST];
+    if (w->arrivals < DETECTORS_LATEST) return 0;
+    for (size_t i = 0; i < DETECTORS_LATEST; i++) {
         size_t at = i;
         for (; at && sorted[at - 1] > w->latest[i]; at--) sorted[at] = sorted[at - 1];
         sorted[at] = w->latest[i];
     }
-    return sorted[WATCH_LATEST / 2] - w->earliest;
+    return sorted[DETECTORS_LATEST / 2] - w->earliest;
 }
 
-void watch_heard(const struct host *h, struct hearing *of) {
+void detectors_heard(const struct host *h, struct hearing *of) {
     uint16_t own = node_place(h->config.node, h->config.member_count);
     if (h->watch.count && own <= DIAGNOSE_NODES) of[own].lost = (uint8_t)__builtin_popcountll(~h->watch.left);
     for (uint16_t i = 0; i < h->watch.count; i++) {

@@ -10,11 +10,11 @@
 #include "detect/health.h"
 #include "protocol/message.h"
 
-#define WATCH_GROUP UINT16_MAX /* of its timers */
+#define DETECTORS_GROUP UINT16_MAX /* of its timers */
 
 struct host;
 
-struct watch_config {
+struct detectors_config {
     bool on;
     uint16_t peers; /* a node watches so many, the next ones in the ring of the ids; 0: all */
     enum detector_kind kind;
@@ -23,7 +23,7 @@ struct watch_config {
     struct health_config health;
 };
 
-#define WATCH_LATEST 8 /* heartbeats whose lateness is kept */
+#define DETECTORS_LATEST 8 /* heartbeats whose lateness is kept */
 
 struct watched { /* a peer */
     uint16_t node;
@@ -31,10 +31,10 @@ struct watched { /* a peer */
     uint64_t number; /* of its last heartbeat */
     struct detector *detector;
     /* For diagnosis alone: what no detector and no protocol sees. */
-    uint64_t came;                /* bit k: the heartbeat k before the last one */
-    int64_t arrived;              /* that last one */
-    int64_t earliest;             /* arrival - number x interval, the least ever; it gives way as clocks drift apart */
-    int64_t latest[WATCH_LATEST]; /* the same of the last ones, by number of arrival */
+    uint64_t came;    /* bit k: the heartbeat k before the last one */
+    int64_t arrived;  /* that last one */
+    int64_t earliest; /* arrival - number x interval, the least ever; it gives way as clocks drift apart */
+    int64_t latest[DETECTORS_LATEST]; /* the same of the last ones, by number of arrival */
     uint64_t arrivals;
     /* Where nodes send samples. */
     struct health health;
@@ -42,7 +42,7 @@ struct watched { /* a peer */
     double rate;   /* proposals a second, a mean of the latest heartbeats */
 };
 
-struct watch {
+struct detectors {
     struct watched *peers;
     uint16_t count;
     uint64_t sent; /* number of this incarnation's last heartbeat */
@@ -51,17 +51,17 @@ struct watch {
     struct vitals own;
 };
 
-void watch_start(struct host *h);
-void watch_stop(struct host *h);
-void watch_meet(
+void detectors_start(struct host *h);
+void detectors_stop(struct host *h);
+void detectors_meet(
     struct host *h); /* others are in some places of config.members: nothing of who was there before speaks for them */
-void watch_receive(struct host *h, const struct message *m);
-void watch_timer(struct host *h, uint32_t id);
+void detectors_receive(struct host *h, const struct message *m);
+void detectors_timer(struct host *h, uint32_t id);
 /* This timer sends a heartbeat, for which a new sample is wanted. */
-bool watch_wants_sample(const struct host *h, uint32_t id);
-void watch_clone(struct watch *to, const struct watch *from);
-uint64_t watch_fingerprint(const struct host *h);
+bool detectors_wants_sample(const struct host *h, uint32_t id);
+void detectors_clone(struct detectors *to, const struct detectors *from);
+uint64_t detectors_fingerprint(const struct host *h);
 /* Bit i - 1 of the words: who is in place i is suspected. */
-void watch_suspects(const struct host *h, uint64_t *suspects, size_t words);
+void detectors_suspects(const struct host *h, uint64_t *suspects, size_t words);
 /* What it knows of its peers, by place; of others nothing is written. */
-void watch_heard(const struct host *h, struct hearing *of);
+void detectors_heard(const struct host *h, struct hearing *of);

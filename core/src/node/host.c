@@ -78,7 +78,7 @@ void host_free(struct host *h) {
     for (uint16_t i = 0; i < instances_held(h); i++) instance_free(&h->instances[i]);
     free(h->news);
     free(h->instances);
-    watch_stop(h);
+    detectors_stop(h);
     store_free(&h->store);
     *h = (struct host){0};
 }
@@ -111,7 +111,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     to->held_bytes = buffer_clone(&from->held_bytes);
     if (from->machine_state) to->machine_state = from->machine->clone(from->machine_state);
     if (from->sessions) to->sessions = sessions_clone(from->sessions);
-    blob_ref(to->book);
+    blob_ref(to->addresses);
     blob_ref(to->slots);
     to->locks = key_locks_clone(&from->locks);
     tree_clone(&to->slot_sessions, &from->slot_sessions);
@@ -134,7 +134,7 @@ void host_clone(struct host *to, const struct host *from, void *runtime, struct 
     if (from->news) to->news = mem_copy(from->news, (from->config.shards.count + 1u) * sizeof *from->news);
     to->instances = instances_new(from);
     for (uint16_t i = 0; i < instances_held(from); i++) instance_clone(&to->instances[i], &from->instances[i]);
-    watch_clone(&to->watch, &from->watch);
+    detectors_clone(&to->watch, &from->watch);
 }
 
 uint64_t host_state_fingerprint(const struct host *h) {
@@ -144,7 +144,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         f = hash_fold(f, in->protocol->fingerprint(in->state));
         f = hash_fold(f, in->machine->fingerprint(in->machine_state));
         f = hash_fold(f, sessions_fingerprint(in->sessions));
-        if (in->book) f = hash_bytes(in->book->data, in->book->size, f);
+        if (in->addresses) f = hash_bytes(in->addresses->data, in->addresses->size, f);
         if (in->slots)
             f = hash_fold(hash_bytes(in->slots->data, in->slots->size, f), key_locks_fingerprint(&in->locks));
         if (in->slots) f = hash_fold(f, tree_fingerprint(&in->slot_sessions));
@@ -158,7 +158,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         }
     }
     if (h->news && h->up) f = hash_bytes(h->news, (h->config.shards.count + 1u) * sizeof *h->news, f);
-    return h->watch.count ? hash_fold(f, watch_fingerprint(h)) : f;
+    return h->watch.count ? hash_fold(f, detectors_fingerprint(h)) : f;
 }
 
 uint64_t host_fingerprint(const struct host *h) {
@@ -287,7 +287,7 @@ qrt_status host_start(struct host *h, uint8_t how, struct error *e) {
     }
     h->starting = false;
     if (writes && !h->dying && !h->config.inline_store) h->port->persist(h->runtime, h);
-    if (!h->dying) watch_start(h);
+    if (!h->dying) detectors_start(h);
     input_end(h);
     return QRT_OK;
 }
@@ -298,7 +298,7 @@ void host_stop(struct host *h) {
     h->dying = false;
     h->saving = 0;
     h->crash_after = HOST_NO_CRASH;
-    watch_stop(h);
+    detectors_stop(h);
     for (uint16_t i = 0; i < h->instance_count; i++) {
         driver_clear(&h->instances[i]);
         service_clear(&h->instances[i]);
@@ -348,7 +348,7 @@ static void receive_for_node(struct host *h, const struct message *m, struct byt
     h->counts.received++;
     host_emit(h, m->group, QRT_KIND_RECEIVE, m->kind, m->from, 0, 0, m->id, wire_checksum(frame.data));
     if (m->kind == WIRE_HEARTBEAT || m->kind == WIRE_SAMPLE)
-        watch_receive(h, m);
+        detectors_receive(h, m);
     else
         replicas_receive(h, m);
     input_end(h);
@@ -383,7 +383,7 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
     } else if (__builtin_expect(from_client, 0)) {
         leases_on_release(h, in, &m);
     } else if (__builtin_expect(m.kind == WIRE_HEARTBEAT || m.kind == WIRE_SAMPLE, 0)) {
-        watch_receive(h, &m);
+        detectors_receive(h, &m);
     } else {
         struct event event;
         event.kind = EVENT_MESSAGE;
@@ -418,8 +418,8 @@ void host_sample(struct host *h, const struct vitals *s) {
 
 void host_timer(struct host *h, uint16_t group, uint32_t id) {
     struct instance *in = host_instance(h, group);
-    CHECK(in || group == WATCH_GROUP);
-    if (!in && h->port->sample && watch_wants_sample(h, id)) {
+    CHECK(in || group == DETECTORS_GROUP);
+    if (!in && h->port->sample && detectors_wants_sample(h, id)) {
         struct vitals s = SAMPLE_UNKNOWN;
         h->port->sample(h->runtime, h, &s);
         host_sample(h, &s);
@@ -434,7 +434,7 @@ void host_timer(struct host *h, uint16_t group, uint32_t id) {
     else if (in)
         driver_step(h, in, &event);
     else
-        watch_timer(h, id);
+        detectors_timer(h, id);
     input_end(h);
 }
 
@@ -473,7 +473,7 @@ void host_limit_sessions(struct host *h, uint32_t limit) {
 
 void host_place_member(struct host *h, uint16_t node, struct bytes text) {
     struct instance *in = &h->instances[0];
-    CHECK(!h->capture && text.size <= BOOK_TEXT_MAX);
+    CHECK(!h->capture && text.size <= ADDRESSES_TEXT_MAX);
     input_begin(h);
     service_propose(h, in, ENTRY_MEMBER, 0, node, text, 0);
     input_end(h);

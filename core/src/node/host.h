@@ -19,13 +19,13 @@
 #include "machine/machine.h"
 #include "machine/session.h"
 #include "node/addresses.h"
-#include "node/digest.h"
-#include "shard/locks.h"
-#include "node/leases.h"
 #include "node/detectors.h"
+#include "node/digest.h"
+#include "node/leases.h"
 #include "protocol/caches.h"
 #include "protocol/protocol.h"
 #include "shard/layout.h"
+#include "shard/locks.h"
 #include "store/store.h"
 #include "trace/trace.h"
 
@@ -102,9 +102,9 @@ struct instance {
     const struct machine_class *machine;
     void *machine_state;
     struct sessions *sessions;
-    struct blob *book;  /* addresses.h */
-    struct blob *slots; /* slots.h; NULL: there are no shards */
-    uint16_t served;    /* slots that are here */
+    struct blob *addresses; /* addresses.h */
+    struct blob *slots;     /* slots.h; NULL: there are no shards */
+    uint16_t served;        /* slots that are here */
     struct key_locks locks;
     struct tree slot_sessions; /* slot_sessions.h; then `sessions` stays empty */
     struct leases leases;
@@ -134,12 +134,12 @@ struct host_config {
     struct acts *acts; /* see protocol_config */
     const struct machine_class *machine;
     uint32_t sessions_limit;
-    bool inline_store;                /* the store completes inline (memory) */
-    bool bursts;                      /* see protocol_config */
-    bool remembers;                   /* what others have proved: the port is told */
-    const struct watch_config *watch; /* NULL or off: no failure detector */
-    const struct quorum_rule *quorum; /* NULL: majority */
-    struct shards shards;             /* count 0: every node is a member of the one group */
+    bool inline_store;                    /* the store completes inline (memory) */
+    bool bursts;                          /* see protocol_config */
+    bool remembers;                       /* what others have proved: the port is told */
+    const struct detectors_config *watch; /* NULL or off: no failure detector */
+    const struct quorum_rule *quorum;     /* NULL: majority */
+    struct shards shards;                 /* count 0: every node is a member of the one group */
     struct cache_config cache;
 };
 
@@ -176,7 +176,7 @@ struct host {
     struct instance *instances;
     uint16_t instance_count;
     struct shard_news *news; /* by group: replicas.h; NULL: members never change */
-    struct watch watch;
+    struct detectors watch;
     struct host_counts counts;
 };
 

@@ -121,7 +121,7 @@ qrt_status recall_suits(struct store *s, const struct protocol *protocol, const 
     if (!status && protocol->log) status = try_commands(&reading, e);
     machine->destroy(trial.machine_state);
     sessions_free(trial.sessions);
-    blob_unref(&trial.book);
+    blob_unref(&trial.addresses);
     protocol->destroy(reading.state);
     outbox_free(&reading.out);
     return status;

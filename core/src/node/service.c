@@ -316,16 +316,16 @@ static bool apply_command(struct host *h, struct instance *in, const struct entr
 }
 
 static void place_member(const struct host *h, struct instance *in, const struct entry *entry) {
-    if (!entry->sequence || entry->sequence > UINT16_MAX || entry->data.size > BOOK_TEXT_MAX) return;
-    struct blob *old = in->book;
-    in->book = book_with(old, (uint16_t)entry->sequence, entry->data, h->config.member_count);
+    if (!entry->sequence || entry->sequence > UINT16_MAX || entry->data.size > ADDRESSES_TEXT_MAX) return;
+    struct blob *old = in->addresses;
+    in->addresses = addresses_with(old, (uint16_t)entry->sequence, entry->data, h->config.member_count);
     blob_unref(&old);
 }
 
 /* The state is of the machine that the book names. One that knows no earlier version has no such entries. */
 static bool fits_machine(const struct instance *in, struct error *e) {
     char name[MACHINE_NAME_MAX];
-    if (!book_machine(in->book, name) || !strcmp(name, in->machine->name)) return true;
+    if (!addresses_machine(in->addresses, name) || !strcmp(name, in->machine->name)) return true;
     if (in->machine->migrate && machine_succeeds(in->machine->name, name)) return true;
     error_set(e, QRT_EINVAL, "the data is of the state machine %s, and this node runs %s: start it with that version",
               name, in->machine->name);
@@ -340,10 +340,10 @@ static bool upgrade(struct host *h, struct instance *in, const struct entry *ent
     struct error e = {0};
     if (r.failed || was.size >= sizeof from || is.size >= sizeof now) return true;
     text_format(from, sizeof from, "%.*s", (int)was.size, (const char *)was.data);
-    (void)!book_machine(in->book, now);
+    (void)!addresses_machine(in->addresses, now);
     if (strlen(now) == is.size && !memcmp(now, is.data, is.size)) return true;
-    struct blob *old = in->book;
-    in->book = book_with(old, BOOK_MACHINE, is, h->config.member_count);
+    struct blob *old = in->addresses;
+    in->addresses = addresses_with(old, ADDRESSES_MACHINE, is, h->config.member_count);
     blob_unref(&old);
     bool own = strlen(in->machine->name) == is.size && !memcmp(in->machine->name, is.data, is.size);
     if (own ? !in->machine->migrate || !in->machine->migrate(in->machine_state, from, &e) : fits_machine(in, &e))
@@ -411,14 +411,14 @@ struct image {
     const struct machine_class *machine;
     void *state;
     struct sessions *sessions;
-    struct blob *book, *slots;
+    struct blob *addresses, *slots;
     struct key_locks locks;
     struct tree slot_sessions;
 };
 
 /* The instance itself, for as long as it does not change. */
 static struct image image_of(const struct instance *in) {
-    return (struct image){in->machine, in->machine_state, in->sessions,     in->book,
+    return (struct image){in->machine, in->machine_state, in->sessions,     in->addresses,
                           in->slots,   in->locks,         in->slot_sessions};
 }
 
@@ -428,7 +428,7 @@ static struct blob *write_snapshot(const struct image *i, struct error *e) {
     size_t sessions_at = sizeof(struct blob) + 4;
     buffer_extend(&b, sessions_at);
     sessions_snapshot(i->sessions, &b);
-    if (i->book) buffer_append(&b, i->book->data, i->book->size);
+    if (i->addresses) buffer_append(&b, i->addresses->data, i->addresses->size);
     uint32_t sessions_size = (uint32_t)(b.size - sessions_at);
     memcpy(b.data + sizeof(struct blob), &sessions_size, 4);
     if (i->slots) {
@@ -466,7 +466,7 @@ static struct image *image_new(struct host *h, const struct instance *in) {
     struct image image = {machine,
                           state,
                           sessions_clone(in->sessions),
-                          blob_ref(in->book),
+                          blob_ref(in->addresses),
                           blob_ref(in->slots),
                           key_locks_clone(&in->locks),
                           {0}};
@@ -481,7 +481,7 @@ static struct blob *image_take(void *taking) {
     struct blob *blob = write_snapshot(image, &e);
     image->machine->destroy(image->state);
     sessions_free(image->sessions);
-    blob_unref(&image->book);
+    blob_unref(&image->addresses);
     blob_unref(&image->slots);
     key_locks_free(&image->locks);
     tree_free(&image->slot_sessions);
@@ -507,7 +507,7 @@ bool service_load(struct instance *in, struct bytes snapshot, struct error *e) {
         error_set(e, QRT_ECORRUPT, "the snapshot's session table is malformed, or has more sessions");
         return false;
     }
-    if (!book_read(&s, &in->book)) {
+    if (!addresses_read(&s, &in->addresses)) {
         error_set(e, QRT_ECORRUPT, "the snapshot's list of members is malformed");
         return false;
     }
@@ -630,7 +630,7 @@ void service_end(struct instance *in) {
     in->machine_state = NULL;
     sessions_free(in->sessions);
     in->sessions = NULL;
-    blob_unref(&in->book);
+    blob_unref(&in->addresses);
     blob_unref(&in->slots);
     key_locks_free(&in->locks);
     tree_free(&in->slot_sessions);

@@ -90,7 +90,7 @@ void capture_replay_free(struct capture_replay *r) {
     free(r);
 }
 
-bool capture_retell(const char *folder, const char *bug, const struct onlooker *onlooker) {
+bool capture_rerun(const char *folder, const char *bug, const struct onlooker *onlooker) {
     struct error e;
     struct capture_replay *r = capture_replay_new(folder, bug, &e);
     if (!r) return false;

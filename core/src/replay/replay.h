@@ -24,5 +24,5 @@ bool capture_replay_run(struct capture_replay *r, int64_t slice_ns); /* true: do
 /* JSON; see qrt_replay_report. */
 const char *capture_replay_report(struct capture_replay *r);
 /* Runs it again for an onlooker alone. False: it is another capture by now, or there is none. */
-bool capture_retell(const char *folder, const char *bug, const struct onlooker *onlooker);
+bool capture_rerun(const char *folder, const char *bug, const struct onlooker *onlooker);
 void capture_replay_free(struct capture_replay *r);

@@ -347,7 +347,7 @@ static bool is_of_disk(uint16_t kind) {
 
 static bool input_sound(const struct replay_node *n, uint16_t kind, const struct capture_input *in) {
     if (is_of_disk(kind) && !n->host.store) return false; /* of a node that keeps nothing */
-    if (kind == CAPTURE_TIMER) return in->group < n->host.instance_count || in->group == WATCH_GROUP;
+    if (kind == CAPTURE_TIMER) return in->group < n->host.instance_count || in->group == DETECTORS_GROUP;
     return in->group < n->host.instance_count;
 }
 

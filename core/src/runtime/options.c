@@ -117,9 +117,9 @@ static qrt_status refuse_silence(const struct cluster_options *o, struct error *
                      (double)o->detector_timeout / 1e9, (double)o->detector_interval / 1e9);
 }
 
-qrt_status watch_configure(struct watch_config *config, const struct cluster_options *o, struct error *e) {
+qrt_status detectors_configure(struct detectors_config *config, const struct cluster_options *o, struct error *e) {
     struct detector *trial = NULL;
-    *config = (struct watch_config){.on = cluster_options_watch(o), .kind = kind_of(o->detector)};
+    *config = (struct detectors_config){.on = cluster_options_watch(o), .kind = kind_of(o->detector)};
     if (strcmp(o->detector_limits, LIMITS) && strcmp(o->detector, "threshold"))
         return error_set(e, QRT_EINVAL, "detector_limits needs detector=threshold; this cluster has detector=%.20s",
                          o->detector);

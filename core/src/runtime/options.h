@@ -61,7 +61,7 @@ static inline bool cluster_options_watch(const struct cluster_options *o) {
 }
 
 /* From detector, detector_interval, ...; an error says which of them is wrong. */
-qrt_status watch_configure(struct watch_config *config, const struct cluster_options *o, struct error *e);
+qrt_status detectors_configure(struct detectors_config *config, const struct cluster_options *o, struct error *e);
 
 /* The link's delay as a distribution; a profile's figures stand where delay and jitter were left at 0. */
 struct distribution cluster_link_delay(const struct cluster_options *o);

@@ -28,7 +28,7 @@ struct patient {
     uint8_t advice; /* of the user; 0: not asked, or forgotten */
 };
 
-struct mender {
+struct repairer {
     uint8_t policy;              /* qrt_repair */
     bool raised;                 /* the question is new */
     bool relieves;               /* leaders that are ill hand on */
@@ -48,14 +48,14 @@ struct mender {
     uint16_t old, fresh;
     uint64_t others;
     struct patient patients[FAULT_NODES_MAX + 1];
-    struct takeover shards;
+    struct replace_replicas shards;
 };
 
-struct mender *mender_new(const struct runtime_config *c) {
+struct repairer *repair_new(const struct runtime_config *c) {
     const struct cluster_options *o = &c->options;
     if (!o->repair && !c->shards.change) return NULL;
-    struct mender *m = mem_zero(1, sizeof *m);
-    if (c->shards.change) takeover_init(&m->shards, c);
+    struct repairer *m = mem_zero(1, sizeof *m);
+    if (c->shards.change) replace_replicas_init(&m->shards, c);
     m->policy = (uint8_t)o->repair;
     m->relieves = o->repair >= QRT_REPAIR_HAND_OVER && protocol_changes(c->protocol);
     m->places = (uint16_t)(o->nodes + o->spares);
@@ -67,20 +67,20 @@ struct mender *mender_new(const struct runtime_config *c) {
     return m;
 }
 
-struct mender *mender_clone(const struct mender *m) {
+struct repairer *repair_clone(const struct repairer *m) {
     return m ? mem_copy(m, sizeof *m) : NULL;
 }
 
 /* Halved with every half-life, and in a straight line between. */
-static int64_t penalty_now(const struct mender *m, const struct patient *p, int64_t now) {
+static int64_t penalty_now(const struct repairer *m, const struct patient *p, int64_t now) {
     int64_t age = now - p->penalty_at, halvings = age / m->half_life;
     if (halvings >= 32) return 0;
     int64_t left = p->penalty >> halvings;
     return left - left * (age % m->half_life) / m->half_life / 2;
 }
 
-uint64_t mender_fingerprint(const struct mender *m, int64_t now) {
-    if (m->shards.groups) return takeover_fingerprint(&m->shards, now);
+uint64_t repair_fingerprint(const struct repairer *m, int64_t now) {
+    if (m->shards.groups) return replace_replicas_fingerprint(&m->shards, now);
     uint64_t f = hash_fold((uint64_t)m->node << 16 | m->leader, m->ticket ? (uint64_t)(now - m->proposed) : 0);
     f = hash_fold(hash_fold(f, m->voters), (uint64_t)m->old << 16 | m->fresh);
     f = hash_fold(hash_fold(f, m->question.node), m->relieved);
@@ -102,18 +102,18 @@ static bool is_in(uint64_t set, uint16_t node) {
     return node <= 64 && set >> (node - 1) & 1;
 }
 
-static void learn_members(struct mender *m, const struct cluster_seen *seen, uint16_t leader) {
+static void learn_members(struct repairer *m, const struct cluster_seen *seen, uint16_t leader) {
     const struct protocol_status *s = &seen->node[leader].status;
     if (!leader || !s->voters) return; /* nobody says otherwise */
     m->voters = s->voting;
     m->learners = s->learning;
 }
 
-static bool votes(const struct mender *m, uint16_t node) {
+static bool votes(const struct repairer *m, uint16_t node) {
     return !m->voters || is_in(m->voters, node);
 }
 
-static unsigned voter_count(const struct mender *m, const struct cluster_seen *seen) {
+static unsigned voter_count(const struct repairer *m, const struct cluster_seen *seen) {
     return m->voters ? (unsigned)__builtin_popcountll(m->voters) : seen->nodes;
 }
 
@@ -124,7 +124,7 @@ struct opinions { /* who suspects a node, of those that vote */
     unsigned count;
 };
 
-static struct opinions opinions_of(const struct mender *m, uint16_t node, const struct cluster_seen *seen,
+static struct opinions opinions_of(const struct repairer *m, uint16_t node, const struct cluster_seen *seen,
                                    uint64_t suspects[][2]) {
     struct opinions o = {{0}, 0};
     for (uint16_t i = 1; i <= seen->nodes; i++) {
@@ -136,7 +136,7 @@ static struct opinions opinions_of(const struct mender *m, uint16_t node, const 
     return o;
 }
 
-static void examine(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct opinions *of) {
+static void examine(struct repairer *m, int64_t now, const struct cluster_seen *seen, const struct opinions *of) {
     unsigned voters = voter_count(m, seen);
     for (uint16_t i = 1; i <= seen->nodes; i++) {
         struct patient *p = &m->patients[i];
@@ -163,7 +163,7 @@ static bool is_hopeless(const struct patient *p, const struct node_seen *n, int6
 }
 
 /* What the rules have for it; 0: nothing now. */
-static uint8_t remedy(const struct mender *m, uint16_t node, const struct cluster_seen *seen, int64_t now) {
+static uint8_t remedy(const struct repairer *m, uint16_t node, const struct cluster_seen *seen, int64_t now) {
     const struct patient *p = &m->patients[node];
     bool may = m->policy == QRT_REPAIR_REPLACE || m->policy == QRT_REPAIR_ASK;
     bool replaces = may && !m->old && votes(m, node) && seen->nodes < m->places;
@@ -176,17 +176,17 @@ static uint8_t remedy(const struct mender *m, uint16_t node, const struct cluste
 
 /* ---- who is asked ---- */
 
-bool mender_asks(struct mender *m) {
+bool repair_asks(struct repairer *m) {
     bool asks = m->raised;
     m->raised = false;
     return asks;
 }
 
-void mender_question(const struct mender *m, struct complaint *out) {
+void repair_question(const struct repairer *m, struct complaint *out) {
     *out = m->question;
 }
 
-qrt_status mender_answer(struct mender *m, uint16_t node, uint8_t act, int64_t now, struct error *e) {
+qrt_status repair_answer(struct repairer *m, uint16_t node, uint8_t act, int64_t now, struct error *e) {
     if (!node || m->question.node != node)
         return error_set(e, QRT_ENOTFOUND, "the cluster has not asked what to do about n%u", node);
     if (act == QRT_REPAIR_REPLACE && m->there == m->places)
@@ -206,14 +206,14 @@ qrt_status mender_answer(struct mender *m, uint16_t node, uint8_t act, int64_t n
 }
 
 /* It has come to nothing: the node is trusted again, or leads no more. */
-static void drop_question(struct mender *m, uint16_t leader) {
+static void drop_question(struct repairer *m, uint16_t leader) {
     struct complaint *q = &m->question;
     bool ill = q->what == TROUBLE_DEAD ? m->patients[q->node].since != NEVER : q->node == leader && m->worse != NEVER;
     if (!ill) q->node = 0;
 }
 
 /* What is to be done, by the rules or by what the user says. */
-static uint8_t decide(struct mender *m, uint16_t node, uint8_t rules, uint8_t what, bool runs, const char *why) {
+static uint8_t decide(struct repairer *m, uint16_t node, uint8_t rules, uint8_t what, bool runs, const char *why) {
     const struct patient *p = &m->patients[node];
     uint8_t advice = what == TROUBLE_DEAD ? p->advice : m->relieved == node ? QRT_REPAIR_HAND_OVER : 0;
     if (m->policy != QRT_REPAIR_ASK || advice) return advice ? advice : rules;
@@ -237,8 +237,8 @@ static void say_nodes(const struct opinions *of, bool in_vain, struct buffer *ou
     buffer_printf(out, " suspect it%s", in_vain ? ", and restarts did not help" : "");
 }
 
-static void propose(struct mender *m, uint16_t node, uint8_t act, uint16_t leader, const char *why, int64_t now,
-                    const struct mender_means *means, void *context) {
+static void propose(struct repairer *m, uint16_t node, uint8_t act, uint16_t leader, const char *why, int64_t now,
+                    const struct repair_port *means, void *context) {
     struct buffer entry = {0};
     buffer_printf(&entry, "%s n%u: %s", trace_repair_name(act), node, why);
     m->node = node;
@@ -249,8 +249,8 @@ static void propose(struct mender *m, uint16_t node, uint8_t act, uint16_t leade
     buffer_free(&entry);
 }
 
-static void treat(struct mender *m, uint16_t node, uint16_t leader, const struct cluster_seen *seen,
-                  const struct opinions *of, int64_t now, const struct mender_means *means, void *context) {
+static void treat(struct repairer *m, uint16_t node, uint16_t leader, const struct cluster_seen *seen,
+                  const struct opinions *of, int64_t now, const struct repair_port *means, void *context) {
     struct buffer why = {0};
     uint8_t act = remedy(m, node, seen, now);
     if (!act) return;
@@ -263,8 +263,8 @@ static void treat(struct mender *m, uint16_t node, uint16_t leader, const struct
 #define FINDINGS 16
 
 /* The leader works, and so badly that the others notice: every operation waits for it. */
-static void relieve(struct mender *m, uint16_t leader, const struct cluster_seen *seen, int64_t now,
-                    const struct mender_means *means, void *context) {
+static void relieve(struct repairer *m, uint16_t leader, const struct cluster_seen *seen, int64_t now,
+                    const struct repair_port *means, void *context) {
     struct node_report *reports = mem_zero((size_t)seen->nodes + 1, sizeof *reports);
     struct finding *found = mem_zero(FINDINGS, sizeof *found), *ill = NULL;
     for (uint16_t i = 1; i <= seen->nodes; i++)
@@ -283,14 +283,14 @@ static void relieve(struct mender *m, uint16_t leader, const struct cluster_seen
     free(reports);
 }
 
-static void punish(const struct mender *m, struct patient *p, int64_t now) {
+static void punish(const struct repairer *m, struct patient *p, int64_t now) {
     p->penalty = penalty_now(m, p, now) + PENALTY;
     p->penalty_at = now;
     p->damped = p->penalty > PENALTY_CUT;
     p->advice = 0;
 }
 
-static void restart(struct mender *m, int64_t now, const struct node_seen *n, const struct mender_means *means,
+static void restart(struct repairer *m, int64_t now, const struct node_seen *n, const struct repair_port *means,
                     void *context) {
     struct directive d = {
         .verb = FAULT_CRASH, .target = FAULT_NODE, .node = m->node, .disk = QRT_DISK_KEPT, .effect = -1};
@@ -303,8 +303,8 @@ static void restart(struct mender *m, int64_t now, const struct node_seen *n, co
 }
 
 /* Whether the entry is decided; what has healed meanwhile is left alone. */
-static void conclude(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct opinions *of,
-                     const struct mender_means *means, void *context) {
+static void conclude(struct repairer *m, int64_t now, const struct cluster_seen *seen, const struct opinions *of,
+                     const struct repair_port *means, void *context) {
     struct ticket t;
     bool known = means->ticket(context, m->ticket, &t);
     if (known && !t.done && now - m->proposed < PATIENCE_NS) return;
@@ -337,7 +337,7 @@ static void conclude(struct mender *m, int64_t now, const struct cluster_seen *s
 }
 
 /* The next step of a replacement, once the leader has settled the one before; a step that failed is taken again. */
-static void replace(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
+static void replace(struct repairer *m, int64_t now, const struct cluster_seen *seen, const struct repair_port *means,
                     void *context) {
     struct directive d = {.target = FAULT_NODE, .effect = -1};
     uint64_t come = m->learners & ~m->others;
@@ -364,10 +364,10 @@ static void replace(struct mender *m, int64_t now, const struct cluster_seen *se
     means->act(context, &d);
 }
 
-int64_t mender_look(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
+int64_t repair_look(struct repairer *m, int64_t now, const struct cluster_seen *seen, const struct repair_port *means,
                     void *context) {
     if (m->shards.groups) {
-        takeover_look(&m->shards, now, seen, means, context);
+        replace_replicas_look(&m->shards, now, seen, means, context);
         return now + INTERVAL_NS;
     }
     uint64_t suspects[FAULT_NODES_MAX + 1][2] = {{0}};

@@ -18,7 +18,7 @@
 #include "detect/diagnose.h"
 #include "runtime/runtime.h"
 
-struct mender_means {
+struct repair_port {
     /* Whom the node's failure detector suspects: bit i - 1 of the words is node i. */
     void (*suspects)(void *context, uint16_t node, uint64_t who[2]);
     /* An entry that no machine sees; false: it cannot be proposed now. */
@@ -42,17 +42,17 @@ struct complaint { /* about a node */
     char text[DIAGNOSE_TEXT];
 };
 
-struct mender; /* plain data: a copy is another */
+struct repairer; /* plain data: a copy is another */
 
-struct mender *mender_new(const struct runtime_config *c); /* NULL: nothing is to be repaired */
-struct mender *mender_clone(const struct mender *m);
-uint64_t mender_fingerprint(const struct mender *m, int64_t now);
+struct repairer *repair_new(const struct runtime_config *c); /* NULL: nothing is to be repaired */
+struct repairer *repair_clone(const struct repairer *m);
+uint64_t repair_fingerprint(const struct repairer *m, int64_t now);
 /* Whether it has a question that is new since the last call. */
-bool mender_asks(struct mender *m);
+bool repair_asks(struct repairer *m);
 /* The question, or none: node 0. */
-void mender_question(const struct mender *m, struct complaint *out);
+void repair_question(const struct repairer *m, struct complaint *out);
 /* act: qrt_repair, 0: it is to be left alone for now. Refused, with the reason: what cannot be done. */
-qrt_status mender_answer(struct mender *m, uint16_t node, uint8_t act, int64_t now, struct error *e);
+qrt_status repair_answer(struct repairer *m, uint16_t node, uint8_t act, int64_t now, struct error *e);
 /* Does what is due, by how the nodes stand; returns when it wants to look again. */
-int64_t mender_look(struct mender *m, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
+int64_t repair_look(struct repairer *m, int64_t now, const struct cluster_seen *seen, const struct repair_port *means,
                     void *context);

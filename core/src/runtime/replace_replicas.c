@@ -21,12 +21,12 @@ struct survey {
     struct shard shards[SHARDS_MAX + 1];
 };
 
-void takeover_init(struct takeover *t, const struct runtime_config *c) {
-    *t =
-        (struct takeover){.groups = c->shards.count, .replicas = c->shards.replicas, .after = c->options.replace_after};
+void replace_replicas_init(struct replace_replicas *t, const struct runtime_config *c) {
+    *t = (struct replace_replicas){
+        .groups = c->shards.count, .replicas = c->shards.replicas, .after = c->options.replace_after};
 }
 
-uint64_t takeover_fingerprint(const struct takeover *t, int64_t now) {
+uint64_t replace_replicas_fingerprint(const struct replace_replicas *t, int64_t now) {
     uint64_t f = hash_fold_all(t->suspected, t->away, t->groups + 1u);
     for (uint16_t i = 1; i <= SHARD_NODES_MAX; i++)
         if (t->suspected & shards_bit(i)) f = hash_fold(f, (uint64_t)(now - t->since[i]));
@@ -66,7 +66,7 @@ static void survey_shard(struct survey *s, struct shard *g, const struct cluster
     g->suspected |= g->learners & ~s->roomy;
 }
 
-static void survey(struct survey *s, const struct cluster_seen *all, const struct mender_means *means, void *context) {
+static void survey(struct survey *s, const struct cluster_seen *all, const struct repair_port *means, void *context) {
     struct cluster_seen seen;
     struct node_report report;
     for (uint16_t i = 1; i <= all->nodes; i++) {
@@ -84,7 +84,7 @@ static void survey(struct survey *s, const struct cluster_seen *all, const struc
 }
 
 /* The nodes that have been suspected for long enough. */
-static uint64_t overdue(struct takeover *t, const struct survey *s, int64_t now) {
+static uint64_t overdue(struct replace_replicas *t, const struct survey *s, int64_t now) {
     uint64_t suspected = 0, late = 0;
     for (uint16_t group = 1; group <= t->groups; group++) suspected |= s->shards[group].suspected;
     for (uint64_t left = suspected; left; left &= left - 1) {
@@ -123,7 +123,8 @@ static struct wish wish_of(uint8_t what, uint16_t node) {
 }
 
 /* Rules 1 to 3. count 0: none applies, or the shard has to wait. */
-static struct wish next_step(const struct takeover *t, const struct survey *s, const struct shard *g, uint64_t away) {
+static struct wish next_step(const struct replace_replicas *t, const struct survey *s, const struct shard *g,
+                             uint64_t away) {
     if (__builtin_popcountll(g->voters) > t->replicas) return wish_of(CHANGE_REMOVE, leaver(s, g));
     if (g->learners & away) return wish_of(CHANGE_REMOVE, first_of(g->learners & away));
     if (g->learners) return wish_of(CHANGE_PROMOTE, g->learners & g->ready ? first_of(g->learners & g->ready) : 0);
@@ -131,7 +132,7 @@ static struct wish next_step(const struct takeover *t, const struct survey *s, c
 }
 
 /* No shard has anything to do by rules 1 to 3, or may soon have. */
-static bool all_whole(const struct takeover *t, const struct survey *s) {
+static bool all_whole(const struct replace_replicas *t, const struct survey *s) {
     for (uint16_t group = 1; group <= t->groups; group++) {
         const struct shard *g = &s->shards[group];
         bool whole = __builtin_popcountll(g->voters) == t->replicas && !(g->voters & ~g->ready) && !g->suspected;
@@ -141,7 +142,7 @@ static bool all_whole(const struct takeover *t, const struct survey *s) {
 }
 
 /* Rule 4: the shard in which a move evens out the most. Each move lowers the sum of the squares of `held`, so the moves end. */
-static uint16_t most_uneven(const struct takeover *t, const struct survey *s) {
+static uint16_t most_uneven(const struct replace_replicas *t, const struct survey *s) {
     uint16_t best = 0;
     int most = 1;
     for (uint16_t group = 1; group <= t->groups; group++) {
@@ -156,8 +157,8 @@ static uint16_t most_uneven(const struct takeover *t, const struct survey *s) {
 }
 
 /* Rule 5, which ends as rule 4 does. A successor must be trusted by all voters, and have room. */
-static void spread_leaders(struct takeover *t, const struct survey *s, int64_t now, const struct mender_means *means,
-                           void *context) {
+static void spread_leaders(struct replace_replicas *t, const struct survey *s, int64_t now,
+                           const struct repair_port *means, void *context) {
     uint16_t best = 0, successor = 0;
     int most = 1;
     for (uint16_t group = 1; group <= t->groups; group++) {
@@ -176,7 +177,7 @@ static void spread_leaders(struct takeover *t, const struct survey *s, int64_t n
     means->change(context, s->shards[best].leader, best, &w);
 }
 
-static void tell_replaced(const struct survey *s, uint16_t group, uint64_t gone, const struct mender_means *means,
+static void tell_replaced(const struct survey *s, uint16_t group, uint64_t gone, const struct repair_port *means,
                           void *context) {
     const struct shard *g = &s->shards[group];
     for (; gone; gone &= gone - 1)
@@ -190,8 +191,8 @@ static void tell_replaced(const struct survey *s, uint16_t group, uint64_t gone,
                                           .link = accusers(s, g->voters, first_of(gone))});
 }
 
-void takeover_look(struct takeover *t, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
-                   void *context) {
+void replace_replicas_look(struct replace_replicas *t, int64_t now, const struct cluster_seen *seen,
+                           const struct repair_port *means, void *context) {
     struct survey s = {0};
     survey(&s, seen, means, context);
     uint64_t late = overdue(t, &s, now);

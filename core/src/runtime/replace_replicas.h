@@ -15,7 +15,7 @@
 
 #include "runtime/repair.h"
 
-struct takeover { /* plain data */
+struct replace_replicas { /* plain data */
     uint16_t groups, replicas;
     int64_t after;
     int64_t since[SHARD_NODES_MAX + 1]; /* by node: when a majority of one of its shards began to suspect it */
@@ -24,7 +24,7 @@ struct takeover { /* plain data */
     uint64_t away[SHARDS_MAX + 1];      /* by group: voters that were away at the last look */
 };
 
-void takeover_init(struct takeover *t, const struct runtime_config *c);
-uint64_t takeover_fingerprint(const struct takeover *t, int64_t now);
-void takeover_look(struct takeover *t, int64_t now, const struct cluster_seen *seen, const struct mender_means *means,
-                   void *context);
+void replace_replicas_init(struct replace_replicas *t, const struct runtime_config *c);
+uint64_t replace_replicas_fingerprint(const struct replace_replicas *t, int64_t now);
+void replace_replicas_look(struct replace_replicas *t, int64_t now, const struct cluster_seen *seen,
+                           const struct repair_port *means, void *context);

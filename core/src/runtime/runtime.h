@@ -12,7 +12,7 @@
 #include "runtime/options.h"
 
 struct complaint;
-struct site;
+struct hosting;
 
 #define CLIENTS_MAX (UINT16_MAX - QRT_CLIENT) /* that a cluster has at a time: so many ids there are */
 
@@ -29,15 +29,16 @@ struct runtime_config {
     const struct machine_class *machine;
     uint64_t bugs;
     struct acts *acts; /* simulated: numbers what they do (protocol/acts.h); else NULL */
-    struct watch_config watch;
+    struct detectors_config watch;
     struct quorum_rule quorum; /* of the members of one group */
     struct shards shards;
     struct network *network; /* simulated; NULL: none. The cluster above has a reference to it */
     uint16_t founders;       /* how many it begins with, where options.spares may join them; 0: there are no spares */
     uint64_t left;           /* of these, who was replaced since, bit i - 1: node i: clients ask them no more */
     const struct plan *plan; /* may be NULL */
-    const struct site *site; /* live: where its nodes are, when no option says it (runtime/live/hosting.h); else NULL */
-    const void *place;       /* what the site wants to know of them; copied */
+    const struct hosting
+        *hosting;      /* live: where its nodes are, when no option says it (runtime/live/hosting.h); else NULL */
+    const void *place; /* what the site wants to know of them; copied */
     /* NULL: protocol and machine are built-in ones, or may be called anywhere; outlives the runtime. */
     const struct launch *launch;
 };
@@ -97,7 +98,7 @@ struct node_view { /* one node, as people see it */
     /* Live: its first timer to ring later than the protocol's bound, ns late, and when; 0: none. */
     int64_t late, late_at;
     bool denied;  /* of a node by hand: it refuses the key of the client that asks */
-    uint8_t part; /* the same, where members have come and gone: enum hand_part; 0: it votes */
+    uint8_t part; /* the same, where members have come and gone: enum deploy_part; 0: it votes */
     /* Of its own process, in bytes: resident, and the most beside its data; 0: not known. */
     uint64_t memory, memory_budget;
     uint16_t metrics_port; /* live: where its metrics are served; 0: nowhere */
@@ -148,7 +149,7 @@ struct onlooker {
     /* How a node stands behind the step that has that event; at the beginning, how all stand. NULL: it is down. */
     void (*state)(void *context, uint64_t number, uint16_t node, const struct protocol *p, const void *state);
 };
-struct retelling; /* what a run was: enough to run it again, whatever becomes of it */
+struct sim_rerun; /* what a run was: enough to run it again, whatever becomes of it */
 
 /* A frame, and one that is under way. arrives: ns; -1: it waits until its receiver goes on. */
 typedef void frame_fn(void *context, struct bytes frame);
@@ -227,13 +228,13 @@ struct runtime_class {
     void (*under_way)(void *runtime, passing_fn *each, void *context);
     /* Of a run that can be told again, all that this takes; its protocol and machine must outlive it. NULL: it cannot, or its
      * events are not all recorded. */
-    struct retelling *(*retelling)(const void *runtime);
-    bool (*retell)(struct retelling *r,
+    struct sim_rerun *(*retelling)(const void *runtime);
+    bool (*retell)(struct sim_rerun *r,
                    const struct onlooker *onlooker); /* false: it went another way, and ended there */
-    void (*forget_retelling)(struct retelling *r);
+    void (*forget_rerun)(struct sim_rerun *r);
     /* With what it began, and what was done to it. */
-    const struct runtime_config *(*setup)(const struct retelling *r);
-    void (*calls)(const struct retelling *r, call_fn *each, void *context);
+    const struct runtime_config *(*setup)(const struct sim_rerun *r);
+    void (*calls)(const struct sim_rerun *r, call_fn *each, void *context);
 };
 
 /* NULL when this build lacks it (live without libzmq). */

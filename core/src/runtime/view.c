@@ -71,8 +71,8 @@ void view_host(const struct host *h, const char *death, struct node_view *v) {
     v->full = h->full;
     v->reserve = open ? store_reserve(h->store) : 0;
     v->skipped = open ? store_skipped(h->store) : 0;
-    watch_suspects(h, v->suspects, SIM_NODE_WORDS);
-    watch_heard(h, v->heard);
+    detectors_suspects(h, v->suspects, SIM_NODE_WORDS);
+    detectors_heard(h, v->heard);
     v->sample = h->up ? h->watch.own : SAMPLE_UNKNOWN;
     v->clock = h->wall - CLOCK_WALL_EPOCH - h->time;
     v->why_down[0] = 0;

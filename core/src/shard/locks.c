@@ -182,7 +182,7 @@ static qrt_status take_step(struct instance *in, struct lock lock, const struct 
 /* ---- orders ---- */
 
 /* Whether all keys are here, free, and as they should be. Where a slot is elsewhere, the answer is a struct shard_slot, and its number. */
-static qrt_status examine(struct instance *in, const struct transaction_order *o, struct buffer *reply) {
+static qrt_status examine(struct instance *in, const struct txn_command *o, struct buffer *reply) {
     struct transaction_step s;
     struct shard_slot where;
     struct transaction_id holder = o->id;
@@ -226,8 +226,7 @@ static void finish(struct instance *in, uint64_t index, const struct transaction
     buffer_free(&key);
 }
 
-static qrt_status prepare(struct instance *in, uint64_t index, const struct transaction_order *o,
-                          struct buffer *reply) {
+static qrt_status prepare(struct instance *in, uint64_t index, const struct txn_command *o, struct buffer *reply) {
     struct transaction_step s;
     struct lock lock = {.holder = o->id, .since = index};
     struct reader r = reader_of(o->steps);
@@ -254,8 +253,7 @@ static qrt_status finish_slots(struct instance *in, uint64_t index, const struct
 }
 
 /* Commit, abort and forget. */
-static qrt_status coordinate(struct instance *in, uint64_t index, const struct transaction_order *o,
-                             struct buffer *reply) {
+static qrt_status coordinate(struct instance *in, uint64_t index, const struct txn_command *o, struct buffer *reply) {
     struct decision d = {0};
     struct bytes id = bytes_of(&o->id, sizeof o->id), record;
     qrt_status status = QRT_OK;
@@ -277,8 +275,8 @@ static qrt_status coordinate(struct instance *in, uint64_t index, const struct t
     return status;
 }
 
-static qrt_status obey(struct instance *in, uint64_t index, struct transaction_order *o, struct buffer *reply) {
-    switch ((enum transaction_order_kind)o->kind) {
+static qrt_status obey(struct instance *in, uint64_t index, struct txn_command *o, struct buffer *reply) {
+    switch ((enum txn_command_kind)o->kind) {
     case TRANSACTION_OVERDUE: break;
     case TRANSACTION_ALONE:
     case TRANSACTION_PREPARE: return prepare(in, index, o, reply);
@@ -325,10 +323,10 @@ void key_locks_succeed(struct instance *in) {
 
 bool key_locks_answer(struct instance *in, uint64_t index, struct bytes command, bool read, struct buffer *reply,
                       qrt_status *status) {
-    struct transaction_order o;
+    struct txn_command o;
     struct transaction_id holder = {0};
     struct command c;
-    if (transaction_order_read(command, &o)) {
+    if (txn_command_read(command, &o)) {
         *status = !read                           ? obey(in, index, &o, reply)
                   : o.kind == TRANSACTION_OVERDUE ? find_overdue(in, o.number, reply)
                                                   : QRT_EINVAL;

@@ -2,7 +2,7 @@
 
 #define HEAD (1 + 2 + 2 + 4 + 8)
 
-void slot_order_write(const struct slot_order *o, struct buffer *out) {
+void move_command_write(const struct move_command *o, struct buffer *out) {
     struct writer w = writer_of(buffer_extend(out, HEAD), HEAD);
     write_u8(&w, o->kind);
     write_u16(&w, o->slot);
@@ -12,7 +12,7 @@ void slot_order_write(const struct slot_order *o, struct buffer *out) {
     buffer_append(out, o->data.data, o->data.size);
 }
 
-bool slot_order_read(struct bytes command, struct slot_order *o) {
+bool move_command_read(struct bytes command, struct move_command *o) {
     struct reader r = reader_of(command);
     if (command.size < HEAD || *command.data < SLOT_GIVE || *command.data > SLOT_FIND) return false;
     o->kind = read_u8(&r);

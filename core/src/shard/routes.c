@@ -48,7 +48,7 @@ void routes_ask(const struct routes *r, struct random *random, uint16_t silent, 
     struct buffer question = {0};
     struct message m = {.kind = WIRE_CLIENT_REQUEST};
     if (r->shards.count < 2 || slot == KEY_SLOTS) return;
-    slot_order_write(&(struct slot_order){.kind = SLOT_FIND, .slot = slot}, &question);
+    move_command_write(&(struct move_command){.kind = SLOT_FIND, .slot = slot}, &question);
     m.as.client_request.number = number;
     m.as.client_request.operation = CLIENT_STALE;
     m.as.client_request.data = bytes_of(question.data, question.size);

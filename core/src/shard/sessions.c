@@ -33,10 +33,10 @@ static void keep(struct instance *in, const struct last *last, struct bytes answ
 }
 
 static qrt_status execute(struct instance *in, const struct entry *entry) {
-    struct slot_order o;
+    struct move_command o;
     struct error unused;
     qrt_status status;
-    if (slot_order_read(entry->data, &o)) return slots_obey(in, entry, &o, &in->reply);
+    if (move_command_read(entry->data, &o)) return slots_obey(in, entry, &o, &in->reply);
     if (key_locks_answer(in, entry->index, entry->data, false, &in->reply, &status)) return status;
     error_clear(&unused);
     return in->machine->apply(in->machine_state, entry->index, entry->data, &in->reply, &unused);

@@ -92,7 +92,7 @@ static void erase(struct instance *in, uint16_t slot) {
     buffer_free(&key);
 }
 
-static qrt_status give(struct instance *in, const struct slot_order *o, struct buffer *reply) {
+static qrt_status give(struct instance *in, const struct move_command *o, struct buffer *reply) {
     struct shard_slot now = table_of(in)[o->slot];
     bool here = is_here(in, now);
     if (here && o->group != in->group) {
@@ -103,7 +103,7 @@ static qrt_status give(struct instance *in, const struct slot_order *o, struct b
     return here || now.state == SLOT_LEAVES ? QRT_OK : QRT_ENOTLEADER;
 }
 
-static qrt_status export(struct instance *in, const struct slot_order *o, struct buffer *reply) {
+static qrt_status export(struct instance *in, const struct move_command *o, struct buffer *reply) {
     struct shard_slot now = table_of(in)[o->slot];
     uint64_t *counter = counter_of(in), count = counter ? *counter : 0;
     struct tree_cursor c;
@@ -124,7 +124,7 @@ static qrt_status export(struct instance *in, const struct slot_order *o, struct
 }
 
 /* The slot begins to arrive, or goes on to. False: the order is of an older move. */
-static bool arrive(struct instance *in, const struct slot_order *o) {
+static bool arrive(struct instance *in, const struct move_command *o) {
     struct shard_slot now = table_of(in)[o->slot];
     if (o->version < now.version || (o->version == now.version && now.state != SLOT_ARRIVES)) return false;
     if (o->version == now.version) return true;
@@ -133,7 +133,7 @@ static bool arrive(struct instance *in, const struct slot_order *o) {
     return true;
 }
 
-static qrt_status take(struct instance *in, const struct entry *entry, const struct slot_order *o) {
+static qrt_status take(struct instance *in, const struct entry *entry, const struct move_command *o) {
     struct reader r = reader_of(o->data);
     if (!arrive(in, o)) return QRT_OK;
     while (reader_left(&r)) {
@@ -149,7 +149,7 @@ static qrt_status take(struct instance *in, const struct entry *entry, const str
     return QRT_OK;
 }
 
-static qrt_status own(struct instance *in, const struct slot_order *o) {
+static qrt_status own(struct instance *in, const struct move_command *o) {
     uint64_t *counter = counter_of(in);
     if (!arrive(in, o)) return QRT_OK;
     if (counter && *counter < o->counter) *counter = o->counter;
@@ -157,7 +157,7 @@ static qrt_status own(struct instance *in, const struct slot_order *o) {
     return QRT_OK;
 }
 
-static qrt_status drop(struct instance *in, const struct slot_order *o) {
+static qrt_status drop(struct instance *in, const struct move_command *o) {
     struct shard_slot now = table_of(in)[o->slot];
     if (now.state != SLOT_LEAVES || now.version != o->version) return QRT_OK;
     erase(in, o->slot);
@@ -166,16 +166,16 @@ static qrt_status drop(struct instance *in, const struct slot_order *o) {
     return QRT_OK;
 }
 
-static qrt_status tell(struct instance *in, const struct slot_order *o) {
+static qrt_status tell(struct instance *in, const struct move_command *o) {
     struct shard_slot now = table_of(in)[o->slot];
     if (o->version > now.version && now.state == SLOT_HERE && !is_here(in, now))
         change(in, o->slot, (struct shard_slot){.version = o->version, .group = o->group});
     return QRT_OK;
 }
 
-qrt_status slots_obey(struct instance *in, const struct entry *entry, const struct slot_order *o,
+qrt_status slots_obey(struct instance *in, const struct entry *entry, const struct move_command *o,
                       struct buffer *reply) {
-    switch ((enum slot_order_kind)o->kind) {
+    switch ((enum move_command_kind)o->kind) {
     case SLOT_GIVE: return give(in, o, reply);
     case SLOT_TAKE: return take(in, entry, o);
     case SLOT_OWN: return own(in, o);
@@ -189,7 +189,7 @@ qrt_status slots_obey(struct instance *in, const struct entry *entry, const stru
 
 uint16_t slots_wanted(struct bytes command) {
     struct command c;
-    return command_decode(command, &c) ? slot_of_key(c.key) : transaction_order_slot(command);
+    return command_decode(command, &c) ? slot_of_key(c.key) : txn_command_slot(command);
 }
 
 bool slots_refuse(struct instance *in, uint16_t slot, struct buffer *reply) {
@@ -201,9 +201,9 @@ bool slots_refuse(struct instance *in, uint16_t slot, struct buffer *reply) {
 }
 
 bool slots_query(struct instance *in, struct bytes command, struct buffer *reply, qrt_status *status) {
-    struct slot_order o;
+    struct move_command o;
     *status = QRT_ENOTLEADER;
-    if (!slot_order_read(command, &o)) return slots_refuse(in, slots_wanted(command), reply);
+    if (!move_command_read(command, &o)) return slots_refuse(in, slots_wanted(command), reply);
     if (o.kind == SLOT_FIND)
         buffer_append(reply, &table_of(in)[o.slot], sizeof(struct shard_slot));
     else

@@ -11,6 +11,7 @@ bool slots_have(const struct instance *in, uint16_t slot, struct shard_slot *whe
 uint16_t slots_wanted(struct bytes command); /* the slot that it is for; KEY_SLOTS: it is for the group itself */
 /* Whether another group has to serve that slot. Then the reply says which, for the status QRT_ENOTLEADER. */
 bool slots_refuse(struct instance *in, uint16_t slot, struct buffer *reply);
-qrt_status slots_obey(struct instance *in, const struct entry *entry, const struct slot_order *o, struct buffer *reply);
+qrt_status slots_obey(struct instance *in, const struct entry *entry, const struct move_command *o,
+                      struct buffer *reply);
 /* Answers in the machine's place a read that is an order, or is for a key that is not here. False: the machine is to answer it. */
 bool slots_query(struct instance *in, struct bytes command, struct buffer *reply, qrt_status *status);

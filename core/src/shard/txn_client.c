@@ -10,29 +10,29 @@ enum { PATIENCE = 4 }; /* pauses, each twice as long as the one before: then a t
 #define TOO_LARGE "a transaction reads at most 512 KiB from each shard, and a value holds at most 256 KiB"
 
 static struct reader steps_of(struct bytes operation) {
-    struct transaction_order o = {0};
-    transaction_order_read(operation, &o);
+    struct txn_command o = {0};
+    txn_command_read(operation, &o);
     return reader_of(o.steps);
 }
 
-struct errand *errand_new(enum errand_kind kind) {
-    struct errand *e = mem_zero(1, sizeof *e);
+struct txn_client *txn_client_new(enum txn_client_kind kind) {
+    struct txn_client *e = mem_zero(1, sizeof *e);
     e->kind = (uint8_t)kind;
     e->step = TRANSACTION_PREPARE;
     e->result = QRT_MORE;
     return e;
 }
 
-void errand_name(struct errand *e, struct tries *t, uint64_t session, struct bytes operation) {
-    struct transaction_order o = {0};
-    transaction_order_read(operation, &o);
+void txn_client_name(struct txn_client *e, struct tries *t, uint64_t session, struct bytes operation) {
+    struct txn_command o = {0};
+    txn_command_read(operation, &o);
     bool again = o.number && t->refused.session;
     e->id = again ? t->refused : (struct transaction_id){.session = session, .number = ++t->count};
     e->id.attempt++;
     if (again) t->refused = (struct transaction_id){0};
 }
 
-void errand_free(struct errand *e) {
+void txn_client_free(struct txn_client *e) {
     if (!e) return;
     buffer_free(&e->request);
     buffer_free(&e->asked);
@@ -41,9 +41,9 @@ void errand_free(struct errand *e) {
     free(e);
 }
 
-struct errand *errand_clone(const struct errand *e) {
+struct txn_client *txn_client_clone(const struct txn_client *e) {
     if (!e) return NULL;
-    struct errand *to = mem_copy(e, sizeof *e);
+    struct txn_client *to = mem_copy(e, sizeof *e);
     to->request = buffer_copy(&e->request);
     to->asked = buffer_copy(&e->asked);
     to->text = (struct buffer){0};
@@ -51,7 +51,7 @@ struct errand *errand_clone(const struct errand *e) {
     return to;
 }
 
-uint64_t errand_fingerprint(const struct errand *e) {
+uint64_t txn_client_fingerprint(const struct txn_client *e) {
     const uint64_t fields[] = {e->waits, e->frees, e->written, e->kind, e->step, (uint64_t)e->result};
     uint64_t hash = hash_bytes(e->request.data, e->request.size, tree_fingerprint(&e->done));
     hash = hash_bytes(&e->id, sizeof e->id, hash_bytes(&e->holder, sizeof e->holder, hash));
@@ -61,24 +61,24 @@ uint64_t errand_fingerprint(const struct errand *e) {
 
 /* ---- requests ---- */
 
-static void write_freeing(struct errand *e) {
-    struct transaction_order o = {.kind = e->frees, .id = e->holder.id, .number = e->written, .slots = e->unfinished};
+static void write_freeing(struct txn_client *e) {
+    struct txn_command o = {.kind = e->frees, .id = e->holder.id, .number = e->written, .slots = e->unfinished};
     o.slot = e->frees == TRANSACTION_FINISH ? (uint16_t)e->holder.slot : o.id.slot;
-    transaction_order_write(&o, &e->request);
+    txn_command_write(&o, &e->request);
 }
 
-static void write_ending(struct errand *e) {
-    struct transaction_order o = {.kind = e->step, .id = e->id, .number = e->result == QRT_OK, .slots = e->locked};
+static void write_ending(struct txn_client *e) {
+    struct txn_command o = {.kind = e->step, .id = e->id, .number = e->result == QRT_OK, .slots = e->locked};
     o.slot = e->step == TRANSACTION_FINISH ? slot_set_first(&e->locked) : o.id.slot;
-    transaction_order_write(&o, &e->request);
+    txn_command_write(&o, &e->request);
 }
 
 /* Whether a group has prepared the step of that number; found: what it has answered to a read. */
-static bool is_done(const struct errand *e, uint32_t number, struct bytes *found) {
+static bool is_done(const struct txn_client *e, uint32_t number, struct bytes *found) {
     return tree_get(&e->done, bytes_of(&number, sizeof number), found);
 }
 
-static uint64_t groups_missing(const struct errand *e, const struct routes *r, struct reader steps) {
+static uint64_t groups_missing(const struct txn_client *e, const struct routes *r, struct reader steps) {
     struct transaction_step s;
     struct bytes found;
     uint64_t groups = 0;
@@ -89,8 +89,8 @@ static uint64_t groups_missing(const struct errand *e, const struct routes *r, s
 
 /* To the next group that has keys of it; when all have prepared, the decision. Groups are asked in ascending order, so transactions do
  * not wait for each other in a circle. If a move makes them, one is aborted after a while, like one that was left alone. */
-static void write_preparing(struct errand *e, const struct routes *r, struct reader steps) {
-    struct transaction_order o = {0};
+static void write_preparing(struct txn_client *e, const struct routes *r, struct reader steps) {
+    struct txn_command o = {0};
     uint64_t missing = groups_missing(e, r, steps);
     struct buffer theirs = {0};
     struct transaction_step s;
@@ -116,17 +116,17 @@ static void write_preparing(struct errand *e, const struct routes *r, struct rea
     if (first) e->id.slot = o.slot;
     o.id = e->id;
     o.steps = bytes_of(theirs.data, theirs.size);
-    transaction_order_write(&o, &e->request);
+    txn_command_write(&o, &e->request);
     buffer_free(&theirs);
 }
 
-void errand_next(struct errand *e, const struct routes *r, struct bytes operation) {
+void txn_client_next(struct txn_client *e, const struct routes *r, struct bytes operation) {
     buffer_clear(&e->request);
     if (e->frees)
         write_freeing(e);
-    else if (errand_transacts(e) && e->step <= TRANSACTION_PREPARE)
+    else if (txn_client_transacts(e) && e->step <= TRANSACTION_PREPARE)
         write_preparing(e, r, steps_of(operation));
-    else if (errand_transacts(e))
+    else if (txn_client_transacts(e))
         write_ending(e);
 }
 
@@ -140,9 +140,9 @@ static bool read_rest(struct bytes data, struct slot_set *rest) {
 }
 
 /* Of a step that ends another transaction; each can be repeated. */
-static enum errand_turn freed(struct errand *e, qrt_status status, struct bytes data) {
+static enum txn_client_turn freed(struct txn_client *e, qrt_status status, struct bytes data) {
     bool told = read_rest(data, &e->unfinished), here = slot_set_has(&e->unfinished, (uint16_t)e->holder.slot);
-    if (e->frees == TRANSACTION_ABORT && (here || (e->kind == ERRAND_SWEEP && slot_set_any(&e->unfinished)))) {
+    if (e->frees == TRANSACTION_ABORT && (here || (e->kind == TXN_CLIENT_SWEEP && slot_set_any(&e->unfinished)))) {
         if (!here) e->holder.slot = slot_set_first(&e->unfinished);
         e->written = status == QRT_OK;
         e->frees = TRANSACTION_FINISH;
@@ -150,31 +150,31 @@ static enum errand_turn freed(struct errand *e, qrt_status status, struct bytes 
         e->frees = e->frees == TRANSACTION_FINISH && e->written && told ? TRANSACTION_FORGET : 0;
     }
     if (!e->frees) e->holder = (struct transaction_holder){0};
-    return ERRAND_SENDS;
+    return TXN_CLIENT_SENDS;
 }
 
-static enum errand_turn blocked(struct errand *e, const struct transaction_holder *holder) {
+static enum txn_client_turn blocked(struct txn_client *e, const struct transaction_holder *holder) {
     if (e->frees || !transaction_same(&e->holder.id, &holder->id)) e->waits = 0;
     e->frees = 0;
     e->holder = *holder;
-    if (e->waits++ < PATIENCE) return ERRAND_WAITS;
+    if (e->waits++ < PATIENCE) return TXN_CLIENT_WAITS;
     e->frees = TRANSACTION_ABORT;
     e->unfinished = (struct slot_set){0};
     slot_set_add(&e->unfinished, (uint16_t)holder->slot);
-    return ERRAND_SENDS;
+    return TXN_CLIENT_SENDS;
 }
 
-static enum errand_turn wait_longer(struct errand *e) {
+static enum txn_client_turn wait_longer(struct txn_client *e) {
     if (e->waits < PATIENCE) e->waits++;
-    return ERRAND_WAITS;
+    return TXN_CLIENT_WAITS;
 }
 
 /* The try is decided. When all its slots have finished, the transaction has its result, or the next try begins. */
-static enum errand_turn finish_next(struct errand *e) {
+static enum txn_client_turn finish_next(struct txn_client *e) {
     bool told = e->step != TRANSACTION_FINISH; /* the coordinator knows what has finished */
     e->step = slot_set_any(&e->locked) ? TRANSACTION_FINISH : TRANSACTION_FORGET;
-    if (e->step == TRANSACTION_FINISH || (e->result == QRT_OK && !told)) return ERRAND_SENDS;
-    if (e->result != QRT_MORE) return ERRAND_OVER;
+    if (e->step == TRANSACTION_FINISH || (e->result == QRT_OK && !told)) return TXN_CLIENT_SENDS;
+    if (e->result != QRT_MORE) return TXN_CLIENT_OVER;
     e->step = TRANSACTION_PREPARE;
     e->id.attempt++;
     tree_free(&e->done);
@@ -182,7 +182,7 @@ static enum errand_turn finish_next(struct errand *e) {
 }
 
 /* The group has taken the steps that it was asked for. Its answer is what each read has found. */
-static void take_steps(struct errand *e, struct bytes data) {
+static void take_steps(struct txn_client *e, struct bytes data) {
     struct reader answer = reader_of(data), asked = reader_of(bytes_of(e->asked.data, e->asked.size));
     while (reader_left(&asked)) {
         uint32_t number = read_u32(&asked);
@@ -193,48 +193,48 @@ static void take_steps(struct errand *e, struct bytes data) {
     }
 }
 
-static enum errand_turn prepared(struct errand *e, struct routes *r, qrt_status status, struct bytes data) {
+static enum txn_client_turn prepared(struct txn_client *e, struct routes *r, qrt_status status, struct bytes data) {
     struct shard_slot where;
     uint16_t slot;
     if (status == QRT_ENOTLEADER && data.size == sizeof where + sizeof slot) {
         memcpy(&where, data.data, sizeof where);
         memcpy(&slot, data.data + sizeof where, sizeof slot);
-        return slot < KEY_SLOTS && routes_learn(r, slot, where) ? ERRAND_SENDS : wait_longer(e);
+        return slot < KEY_SLOTS && routes_learn(r, slot, where) ? TXN_CLIENT_SENDS : wait_longer(e);
     }
     if (status == QRT_OK) take_steps(e, data);
-    if (status == QRT_OK && e->step == TRANSACTION_PREPARE) return ERRAND_SENDS;
+    if (status == QRT_OK && e->step == TRANSACTION_PREPARE) return TXN_CLIENT_SENDS;
     e->result = status;
-    if (e->step == TRANSACTION_ALONE || !slot_set_any(&e->locked)) return ERRAND_OVER;
+    if (e->step == TRANSACTION_ALONE || !slot_set_any(&e->locked)) return TXN_CLIENT_OVER;
     e->step = TRANSACTION_ABORT;
-    return ERRAND_SENDS;
+    return TXN_CLIENT_SENDS;
 }
 
-static enum errand_turn own_told(struct errand *e, struct routes *r, qrt_status status, struct bytes data) {
+static enum txn_client_turn own_told(struct txn_client *e, struct routes *r, qrt_status status, struct bytes data) {
     if (e->step <= TRANSACTION_PREPARE) return prepared(e, r, status, data);
-    if (e->step == TRANSACTION_FORGET) return ERRAND_OVER;
+    if (e->step == TRANSACTION_FORGET) return TXN_CLIENT_OVER;
     if (e->step == TRANSACTION_COMMIT) e->result = status == QRT_ECONFLICT ? QRT_MORE : status; /* others aborted it */
     read_rest(data, &e->locked);
     return finish_next(e);
 }
 
-enum errand_turn errand_told(struct errand *e, struct routes *r, qrt_status *status, struct bytes data) {
+enum txn_client_turn txn_client_told(struct txn_client *e, struct routes *r, qrt_status *status, struct bytes data) {
     struct transaction_holder holder;
     if (transaction_holds(*status, data, &holder)) return blocked(e, &holder);
     if (e->frees) return freed(e, *status, data);
-    if (!errand_transacts(e)) return ERRAND_OVER;
-    enum errand_turn turn = own_told(e, r, *status, data);
+    if (!txn_client_transacts(e)) return TXN_CLIENT_OVER;
+    enum txn_client_turn turn = own_told(e, r, *status, data);
     *status = e->result;
     return turn;
 }
 
-bool errand_decides(const struct errand *e) {
+bool txn_client_decides(const struct txn_client *e) {
     if (!e) return true;
-    return !e->frees && (!errand_transacts(e) || e->step == TRANSACTION_ALONE || e->step == TRANSACTION_COMMIT);
+    return !e->frees && (!txn_client_transacts(e) || e->step == TRANSACTION_ALONE || e->step == TRANSACTION_COMMIT);
 }
 
 /* ---- what its user and the history are told ---- */
 
-struct bytes errand_answer(struct errand *e, struct bytes operation) {
+struct bytes txn_client_answer(struct txn_client *e, struct bytes operation) {
     struct reader steps = steps_of(operation);
     struct transaction_step s;
     struct bytes found;
@@ -245,7 +245,7 @@ struct bytes errand_answer(struct errand *e, struct bytes operation) {
     return bytes_of(e->request.data, e->request.size);
 }
 
-struct bytes errand_tell(struct errand *e, struct bytes operation) {
+struct bytes txn_client_tell(struct txn_client *e, struct bytes operation) {
     static const char *const functions[] = {[STEP_IS] = "r",     [STEP_ABSENT] = "r", [STEP_PUT] = "w",
                                             [STEP_DELETE] = "d", [STEP_READ] = "r",   [STEP_APPEND] = "append"};
     struct reader steps = steps_of(operation);
@@ -258,7 +258,7 @@ struct bytes errand_tell(struct errand *e, struct bytes operation) {
         if (s.kind == STEP_ABSENT || s.kind == STEP_DELETE) s.value = (struct bytes){0};
         if (s.kind == STEP_READ) s.value = transaction_found_next(&answer);
         if (s.kind == STEP_APPEND && s.value.size) s.value.size--; /* the space after each element */
-        if (answered && e->kind == ERRAND_LISTS)
+        if (answered && e->kind == TXN_CLIENT_LISTS)
             history_print_list(&e->text, s.key, s.value);
         else
             history_print_action(&e->text, functions[s.kind], s.key, s.value);

@@ -2,16 +2,16 @@
  * transaction, and those that free a key which another one has locked. One request after another, each for one slot. */
 #pragma once
 
-#include "shard/routes.h"
 #include "history/history.h"
 #include "machine/tree.h"
+#include "shard/routes.h"
 #include "shard/txn_commands.h"
 
-enum errand_kind {
-    ERRAND_OTHER = 0,       /* the operation is no transaction, and has met a lock */
-    ERRAND_SWEEP = 1,       /* the same, of client/roles/sweeper.h: it ends a committed transaction in all slots */
-    ERRAND_TRANSACTION = 2, /* the operation is one */
-    ERRAND_LISTS = 3,       /* the same, and its values are lists */
+enum txn_client_kind {
+    TXN_CLIENT_OTHER = 0,       /* the operation is no transaction, and has met a lock */
+    TXN_CLIENT_SWEEP = 1,       /* the same, of client/roles/sweeper.h: it ends a committed transaction in all slots */
+    TXN_CLIENT_TRANSACTION = 2, /* the operation is one */
+    TXN_CLIENT_LISTS = 3,       /* the same, and its values are lists */
 };
 
 struct tries { /* what a client remembers of its transactions */
@@ -19,47 +19,47 @@ struct tries { /* what a client remembers of its transactions */
     struct transaction_id refused; /* the last try that met a conflict; session 0: none, or the next try has begun */
 };
 
-struct errand {
+struct txn_client {
     struct buffer request; /* the one under way; empty: that of the operation itself */
 
     struct transaction_holder holder; /* has locked what is wanted; session 0: nobody */
     uint8_t waits;                    /* how often it was given time to end */
-    uint8_t frees;                    /* enum transaction_order_kind: the step that ends it; 0: none yet */
+    uint8_t frees;                    /* enum txn_command_kind: the step that ends it; 0: none yet */
     bool written;                     /* it was committed */
     struct slot_set unfinished;       /* of its slots */
 
-    uint8_t kind; /* enum errand_kind */
-    uint8_t step; /* enum transaction_order_kind */
+    uint8_t kind; /* enum txn_client_kind */
+    uint8_t step; /* enum txn_command_kind */
     struct transaction_id id;
     struct slot_set locked; /* slots that have prepared, and are still to finish */
     qrt_status result;      /* QRT_MORE: not decided, or to be begun again */
     struct buffer asked;    /* of the steps in the request under way: u32 number, u8 kind, u16 slot */
     struct tree done;       /* number of each step that is prepared -> what it has read */
-    struct buffer text;     /* for errand_tell */
+    struct buffer text;     /* for txn_client_tell */
 };
 
-enum errand_turn {
-    ERRAND_OVER = 0,  /* the operation has its answer */
-    ERRAND_SENDS = 1, /* the next request follows */
-    ERRAND_WAITS = 2, /* the same after a pause: somebody else is to go on first */
+enum txn_client_turn {
+    TXN_CLIENT_OVER = 0,  /* the operation has its answer */
+    TXN_CLIENT_SENDS = 1, /* the next request follows */
+    TXN_CLIENT_WAITS = 2, /* the same after a pause: somebody else is to go on first */
 };
 
-static inline bool errand_transacts(const struct errand *e) {
-    return e && e->kind >= ERRAND_TRANSACTION;
+static inline bool txn_client_transacts(const struct txn_client *e) {
+    return e && e->kind >= TXN_CLIENT_TRANSACTION;
 }
-struct errand *errand_new(enum errand_kind kind);
+struct txn_client *txn_client_new(enum txn_client_kind kind);
 /* Gives a transaction its id: a new one, or that of the try before, if the operation says that it is another try. */
-void errand_name(struct errand *e, struct tries *t, uint64_t session, struct bytes operation);
-void errand_free(struct errand *e); /* NULL is allowed, also below */
-struct errand *errand_clone(const struct errand *e);
-uint64_t errand_fingerprint(const struct errand *e);
+void txn_client_name(struct txn_client *e, struct tries *t, uint64_t session, struct bytes operation);
+void txn_client_free(struct txn_client *e); /* NULL is allowed, also below */
+struct txn_client *txn_client_clone(const struct txn_client *e);
+uint64_t txn_client_fingerprint(const struct txn_client *e);
 /* Writes the next request. operation: that of the operation itself. */
-void errand_next(struct errand *e, const struct routes *r, struct bytes operation);
-/* The group has answered. *status: of ERRAND_OVER, how the operation ended. */
-enum errand_turn errand_told(struct errand *e, struct routes *r, qrt_status *status, struct bytes data);
+void txn_client_next(struct txn_client *e, const struct routes *r, struct bytes operation);
+/* The group has answered. *status: of TXN_CLIENT_OVER, how the operation ended. */
+enum txn_client_turn txn_client_told(struct txn_client *e, struct routes *r, qrt_status *status, struct bytes data);
 /* Whether the operation may have been executed if the request under way was. */
-bool errand_decides(const struct errand *e);
+bool txn_client_decides(const struct txn_client *e);
 /* Of a transaction that is over: what its reads have found, one after another (transaction_found_next). */
-struct bytes errand_answer(struct errand *e, struct bytes operation);
+struct bytes txn_client_answer(struct txn_client *e, struct bytes operation);
 /* A transaction as histories have it: [[:r "a" "1"] [:w "a" "2"]]; once it is committed, with what its reads have found. */
-struct bytes errand_tell(struct errand *e, struct bytes operation);
+struct bytes txn_client_tell(struct txn_client *e, struct bytes operation);

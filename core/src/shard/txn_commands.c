@@ -2,7 +2,7 @@
 
 #define HEAD (1 + 2 + 8 + sizeof(struct transaction_id))
 
-void transaction_order_write(const struct transaction_order *o, struct buffer *out) {
+void txn_command_write(const struct txn_command *o, struct buffer *out) {
     struct writer w = writer_of(buffer_extend(out, HEAD - sizeof o->id), HEAD - sizeof o->id);
     write_u8(&w, o->kind);
     write_u16(&w, o->slot);
@@ -14,7 +14,7 @@ void transaction_order_write(const struct transaction_order *o, struct buffer *o
         buffer_append(out, o->steps.data, o->steps.size);
 }
 
-bool transaction_order_read(struct bytes command, struct transaction_order *o) {
+bool txn_command_read(struct bytes command, struct txn_command *o) {
     struct reader r = reader_of(command);
     if (command.size < HEAD || *command.data < TRANSACTION_ALONE || *command.data > TRANSACTION_OVERDUE) return false;
     o->kind = read_u8(&r);
@@ -29,9 +29,9 @@ bool transaction_order_read(struct bytes command, struct transaction_order *o) {
     return o->slot < KEY_SLOTS && o->id.slot < KEY_SLOTS;
 }
 
-uint16_t transaction_order_slot(struct bytes command) {
-    struct transaction_order o;
-    return transaction_order_read(command, &o) && o.kind != TRANSACTION_OVERDUE ? o.slot : KEY_SLOTS;
+uint16_t txn_command_slot(struct bytes command) {
+    struct txn_command o;
+    return txn_command_read(command, &o) && o.kind != TRANSACTION_OVERDUE ? o.slot : KEY_SLOTS;
 }
 
 void transaction_step_write(const struct transaction_step *s, struct buffer *out) {
@@ -52,9 +52,9 @@ bool transaction_step_next(struct reader *steps, struct transaction_step *s) {
 }
 
 bool transaction_is_whole(struct bytes command) {
-    struct transaction_order o;
+    struct txn_command o;
     struct transaction_step s;
-    if (!transaction_order_read(command, &o) || o.kind != TRANSACTION_ALONE || !o.steps.size) return false;
+    if (!txn_command_read(command, &o) || o.kind != TRANSACTION_ALONE || !o.steps.size) return false;
     struct reader steps = reader_of(o.steps);
     while (transaction_step_next(&steps, &s)) continue;
     return !steps.failed;

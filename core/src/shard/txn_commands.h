@@ -24,9 +24,9 @@
 
 #define TRANSACTION_SIZE_MAX (512u * 1024u) /* bytes of its steps, and of what it reads in one group */
 
-/* Beyond enum slot_order_kind. Commit, abort and finish end the transaction in all slots that the group has. They answer with those of
+/* Beyond enum move_command_kind. Commit, abort and finish end the transaction in all slots that the group has. They answer with those of
  * `slots`, or of the decision, that are still to finish: a struct slot_set. Their status is QRT_ECONFLICT if it was aborted. */
-enum transaction_order_kind {
+enum txn_command_kind {
     TRANSACTION_ALONE = 80,   /* all keys are of one group: the same as to prepare and to commit */
     TRANSACTION_PREPARE = 81, /* compare, then lock. Answer: what reads find */
     TRANSACTION_COMMIT = 82,  /* to the coordinator; slots: all of the transaction */
@@ -44,7 +44,7 @@ struct transaction_id {
     uint16_t slot;    /* that keeps the decision of this try */
 };
 
-struct transaction_order {
+struct txn_command {
     uint8_t kind;
     uint16_t slot; /* for which it is: that of the first step, if there are steps */
     struct transaction_id id;
@@ -78,10 +78,10 @@ static inline bool step_writes(uint8_t kind) {
 static inline bool transaction_same(const struct transaction_id *a, const struct transaction_id *b) {
     return !memcmp(a, b, sizeof *a);
 }
-void transaction_order_write(const struct transaction_order *o, struct buffer *out);
-bool transaction_order_read(struct bytes command, struct transaction_order *o); /* false: it is something else */
+void txn_command_write(const struct txn_command *o, struct buffer *out);
+bool txn_command_read(struct bytes command, struct txn_command *o); /* false: it is something else */
 /* KEY_SLOTS: it is for a certain group, or is something else. */
-uint16_t transaction_order_slot(struct bytes command);
+uint16_t txn_command_slot(struct bytes command);
 void transaction_step_write(const struct transaction_step *s, struct buffer *out);
 bool transaction_step_next(struct reader *steps,
                            struct transaction_step *s); /* false: at the end, or malformed, as the reader says */

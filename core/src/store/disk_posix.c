@@ -24,8 +24,8 @@
 #include "base/check.h"
 #include "base/file.h"
 #include "store/disk.h"
-#include "store/restore_deleted.h"
 #include "store/new_file.h"
+#include "store/restore_deleted.h"
 #include "store/zeros.h"
 
 enum {
@@ -54,7 +54,7 @@ struct posix {
     unsigned oldest; /* the handle that is given up next */
     struct zeros ahead;
     struct new_file new;
-    struct kept kept;
+    struct restorable kept;
     bool keeps;         /* what others remove is written again */
     struct buffer told; /* names of what was, by a sync */
 };
@@ -96,7 +96,7 @@ static void handle_forget(struct posix *p, const char *name) {
 /* By ourselves: what was kept of that name is not to come back. */
 static void name_changes(struct posix *p, const char *name) {
     handle_forget(p, name);
-    kept_forget(&p->kept, name);
+    restorable_forget(&p->kept, name);
 }
 
 static int handle_keep(struct posix *p, const char *name, int fd) {
@@ -157,9 +157,9 @@ static bool folder_there(struct posix *p) {
 }
 
 /* All that is kept. 0, or errno. */
-static int posix_mend(struct posix *p) {
+static int posix_restore_deleted(struct posix *p) {
     size_t first = p->told.size;
-    int number = kept_mend(&p->kept, p->folder, &p->told);
+    int number = restorable_restore(&p->kept, p->folder, &p->told);
     for (size_t at = first; at < p->told.size; at += strlen((char *)p->told.data + at) + 1)
         handle_forget(p, (char *)p->told.data + at);
     return number;
@@ -170,7 +170,7 @@ static int handle_get(struct posix *p, const char *name) {
     for (int i = 0; i < HANDLES; i++)
         if (strcmp(p->handles[i].name, name) == 0) return p->handles[i].fd;
     if (p->keeps && !folder_there(p)) return -1;
-    if (p->keeps) posix_mend(p); /* or it would be what others have put there */
+    if (p->keeps) posix_restore_deleted(p); /* or it would be what others have put there */
     int fd = file_open_in(p->folder, name, O_RDWR);
     return fd < 0 ? fd : handle_keep(p, name, fd);
 }
@@ -366,8 +366,8 @@ static qrt_status gone_for_good(const struct posix *p, const char *name, struct 
 
 /* Who goes on in a file that nobody finds any more has made nothing durable. */
 static qrt_status posix_find(struct posix *p, const char *name, int fd, struct error *e) {
-    if (!p->keeps || !kept_gone(p->folder, name, fd)) return QRT_OK;
-    int new = folder_there(p) ? kept_again(p->folder, name, fd) : -1;
+    if (!p->keeps || !file_was_deleted(p->folder, name, fd)) return QRT_OK;
+    int new = folder_there(p) ? file_restore(p->folder, name, fd) : -1;
     if (new < 0) {
         p->broken = true;
         return gone_for_good(p, name, e);
@@ -375,7 +375,7 @@ static qrt_status posix_find(struct posix *p, const char *name, int fd, struct e
     name_changes(p, name);
     handle_keep(p, name, new);
     names_add(&p->told, name);
-    posix_mend(p);
+    posix_restore_deleted(p);
     return QRT_OK;
 }
 
@@ -384,9 +384,9 @@ static qrt_status posix_keep(struct disk *d, const struct buffer *names, struct 
     if (!is_usable(p, e)) return QRT_EIO;
     p->keeps = true;
     if (!folder_there(p)) return gone_for_good(p, "", e);
-    errno = posix_mend(p);
+    errno = posix_restore_deleted(p);
     if (errno) return gone_for_good(p, "", e);
-    for (const char *name = NULL; (name = names_next(names, name));) kept_add(&p->kept, p->folder, name);
+    for (const char *name = NULL; (name = names_next(names, name));) restorable_add(&p->kept, p->folder, name);
     buffer_append(told, p->told.data, p->told.size);
     buffer_clear(&p->told);
     return QRT_OK;
@@ -405,7 +405,7 @@ static qrt_status posix_rename(struct disk *d, const char *from, const char *to,
     struct posix *p = posix_of(d);
     if (!is_usable(p, e)) return QRT_EIO;
     name_changes(p, to);
-    kept_forget(&p->kept, from);
+    restorable_forget(&p->kept, from);
     if (renameat(p->folder, from, p->folder, to)) return posix_fail(p, "renaming", from, errno, e);
     for (int i = 0; i < HANDLES; i++)
         if (strcmp(p->handles[i].name, from) == 0) strcpy(p->handles[i].name, to);
@@ -433,7 +433,7 @@ static void posix_free(struct disk *d) {
     struct posix *p = posix_of(d);
     zeros_abandon(&p->ahead);
     new_file_abandon(&p->new);
-    kept_free(&p->kept);
+    restorable_free(&p->kept);
     buffer_free(&p->told);
     for (int i = 0; i < HANDLES; i++) handle_close(&p->handles[i]);
     unlock(p->lock);

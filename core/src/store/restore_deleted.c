@@ -14,23 +14,23 @@
 
 enum { NAME_SIZE = 64, FILES_MAX = 64, PIECE = 1 << 20 };
 
-struct kept_file {
+struct restorable_file {
     char name[NAME_SIZE];
     int fd;
 };
 
-void kept_add(struct kept *k, int folder, const char *name) {
+void restorable_add(struct restorable *k, int folder, const char *name) {
     for (size_t i = 0; i < k->count; i++)
         if (!strcmp(k->files[i].name, name)) return;
     int fd = k->count < FILES_MAX && strlen(name) < NAME_SIZE ? file_open_in(folder, name, O_RDONLY) : -1;
     if (fd < 0) return;
     k->files = mem_grow(k->files, &k->capacity, k->count + 1, sizeof *k->files);
-    struct kept_file *f = &k->files[k->count++];
+    struct restorable_file *f = &k->files[k->count++];
     memcpy(f->name, name, strlen(name) + 1);
     f->fd = fd;
 }
 
-void kept_forget(struct kept *k, const char *name) {
+void restorable_forget(struct restorable *k, const char *name) {
     for (size_t i = 0; i < k->count; i++) {
         if (strcmp(k->files[i].name, name)) continue;
         close(k->files[i].fd);
@@ -38,7 +38,7 @@ void kept_forget(struct kept *k, const char *name) {
     }
 }
 
-bool kept_gone(int folder, const char *name, int fd) {
+bool file_was_deleted(int folder, const char *name, int fd) {
     struct stat own, there;
     if (fstat(fd, &own)) return false;
     if (fstatat(folder, name, &there, AT_SYMLINK_NOFOLLOW)) return errno == ENOENT;
@@ -61,23 +61,24 @@ static bool copy(int from, int to) {
     return n == 0;
 }
 
-int kept_again(int folder, const char *name, int fd) {
-    int new = file_open_in(folder, KEPT_TEMPORARY, O_RDWR | O_CREAT | O_TRUNC);
+int file_restore(int folder, const char *name, int fd) {
+    int new = file_open_in(folder, RESTORE_TEMPORARY, O_RDWR | O_CREAT | O_TRUNC);
     if (new < 0) return -1;
-    if (copy(fd, new) && !fsync(new) && !renameat(folder, KEPT_TEMPORARY, folder, name) && !fsync(folder)) return new;
+    if (copy(fd, new) && !fsync(new) && !renameat(folder, RESTORE_TEMPORARY, folder, name) && !fsync(folder))
+        return new;
     int number = errno;
     close(new);
-    unlinkat(folder, KEPT_TEMPORARY, 0);
+    unlinkat(folder, RESTORE_TEMPORARY, 0);
     errno = number;
     return -1;
 }
 
-int kept_mend(struct kept *k, int folder, struct buffer *told) {
+int restorable_restore(struct restorable *k, int folder, struct buffer *told) {
     int number = 0;
     for (size_t i = 0; i < k->count; i++) {
-        struct kept_file *f = &k->files[i];
-        if (!kept_gone(folder, f->name, f->fd)) continue;
-        int new = kept_again(folder, f->name, f->fd);
+        struct restorable_file *f = &k->files[i];
+        if (!file_was_deleted(folder, f->name, f->fd)) continue;
+        int new = file_restore(folder, f->name, f->fd);
         if (new < 0) {
             number = errno;
             continue;
@@ -89,8 +90,8 @@ int kept_mend(struct kept *k, int folder, struct buffer *told) {
     return number;
 }
 
-void kept_free(struct kept *k) {
+void restorable_free(struct restorable *k) {
     for (size_t i = 0; i < k->count; i++) close(k->files[i].fd);
     free(k->files);
-    *k = (struct kept){0};
+    *k = (struct restorable){0};
 }

@@ -6,22 +6,22 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 
-#define KEPT_TEMPORARY "kept.new"
+#define RESTORE_TEMPORARY "kept.new"
 
-struct kept { /* all zero: none */
-    struct kept_file *files;
+struct restorable { /* all zero: none */
+    struct restorable_file *files;
     size_t count, capacity;
 };
 
 /* From now on that file too, if it is there and there are not too many. */
-void kept_add(struct kept *k, int folder, const char *name);
+void restorable_add(struct restorable *k, int folder, const char *name);
 /* It is not as it was any more, by right. */
-void kept_forget(struct kept *k, const char *name);
+void restorable_forget(struct restorable *k, const char *name);
 /* Writes those again that are gone, and appends their names to `told`, each with its zero byte. 0, or errno of one that cannot be. */
-int kept_mend(struct kept *k, int folder, struct buffer *told);
-void kept_free(struct kept *k);
+int restorable_restore(struct restorable *k, int folder, struct buffer *told);
+void restorable_free(struct restorable *k);
 
 /* The folder has no such file, or another one than fd's. */
-bool kept_gone(int folder, const char *name, int fd);
+bool file_was_deleted(int folder, const char *name, int fd);
 /* Writes what fd has under that name, durably. A descriptor of the new file, to read and write; -1 and errno. */
-int kept_again(int folder, const char *name, int fd);
+int file_restore(int folder, const char *name, int fd);

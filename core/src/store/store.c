@@ -24,8 +24,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "store/checkpoint.h"
-#include "store/restore_deleted.h"
 #include "store/repair.h"
+#include "store/restore_deleted.h"
 #include "store/root.h"
 #include "store/wal.h"
 
@@ -85,7 +85,7 @@ struct folder {
 };
 
 static const char *const leftover_names[LEFTOVERS] = {ROOT_TEMPORARY, WAL_TEMPORARY, CHECKPOINT_TEMPORARY,
-                                                      KEPT_TEMPORARY};
+                                                      RESTORE_TEMPORARY};
 
 static void folder_see(void *context, const char *name, uint64_t size) {
     struct folder *f = context;

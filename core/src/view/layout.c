@@ -62,7 +62,7 @@ static void label_message(struct layout *l, struct layout_label *label, const st
     bool lost = s->part == PART_MISSES;
     while (label->sent < l->count && l->of.numbers[label->sent] != s->sent) label->sent++;
     if (s->told)
-        texts_copy(&l->of.run->tale->texts, s->told->says, out, MESSAGE_SAYS_MAX);
+        texts_copy(&l->of.run->rerun->texts, s->told->says, out, MESSAGE_SAYS_MAX);
     else
         text_format(out, size, "%s", label->sent < l->count ? l->labels[label->sent].says : lost ? "" : s->words.says);
     if (!lost) return;

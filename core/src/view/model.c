@@ -185,7 +185,7 @@ static void add_event(struct model *m, uint64_t number, int64_t *time, const str
     add(m, PEER, e->peer);
     add(m, FROM, (int64_t)back);
     add(m, TOPIC, m->topics[position]);
-    const struct tale_message *told = s->part == PART_MISSES ? NULL : s->told; /* there it is said why */
+    const struct rerun_message *told = s->part == PART_MISSES ? NULL : s->told; /* there it is said why */
     add(m, SAYS, told ? told->says : texts_number(m->texts, w->says));
     add(m, ALL, told ? told->all : texts_number(m->texts, w->all));
     add(m, LOOK, w->look);
@@ -235,10 +235,10 @@ static void add_events(struct model *m) {
 
 /* The nodes' own fields, if the run was told again. */
 static void add_own(struct model *m) {
-    const struct tale *t = m->run->tale;
+    const struct rerun *t = m->run->rerun;
     uint64_t at = m->first;
     for (size_t i = 0; t && i < t->change_count; i++) {
-        const struct tale_change *c = &t->changes[i];
+        const struct rerun_change *c = &t->changes[i];
         if (c->event < m->first || c->event >= m->end) continue;
         add(m, OWN_AT, (int64_t)(c->event - at));
         add(m, OWN_NODE, c->node);
@@ -454,7 +454,7 @@ static void finish(struct model *m) {
 
 void view_model(const struct trace *t, const struct view_run *run, uint64_t most, struct buffer *out) {
     struct model m = {.trace = t, .run = run, .out = out};
-    m.texts = run->tale ? &run->tale->texts : &m.own;
+    m.texts = run->rerun ? &run->rerun->texts : &m.own;
     view_range(t, run, most, &m.first, &m.end);
     prepare(&m);
     buffer_append(out, "{", 1);

@@ -13,8 +13,8 @@
 
 #define SHOWN_MAX 48 /* characters of a value */
 
-bool tale_event(void *tale, const qrt_event *e, uint64_t number) {
-    const struct tale *t = tale;
+bool rerun_event(void *rerun, const qrt_event *e, uint64_t number) {
+    const struct rerun *t = rerun;
     const qrt_event *then = trace_at(t->trace, number);
     return !then || !memcmp(then, e, sizeof *e);
 }
@@ -92,10 +92,10 @@ static const char *order_word(struct bytes command) {
     static const char *const moves[] = {"give slot", "export slot",    "take keys", "own slot",
                                         "drop slot", "slot has moved", "find slot"};
     static const char *const steps[] = {"transaction", "prepare", "commit", "abort", "finish", "forget", "sweep"};
-    struct slot_order slot;
-    struct transaction_order transaction;
-    if (slot_order_read(command, &slot)) return moves[slot.kind - SLOT_GIVE];
-    return transaction_order_read(command, &transaction) ? steps[transaction.kind - TRANSACTION_ALONE] : NULL;
+    struct move_command slot;
+    struct txn_command transaction;
+    if (move_command_read(command, &slot)) return moves[slot.kind - SLOT_GIVE];
+    return txn_command_read(command, &transaction) ? steps[transaction.kind - TRANSACTION_ALONE] : NULL;
 }
 
 /* What a client asks a node for, and what that node answers. */
@@ -104,7 +104,7 @@ static void say_client(struct sentence *s, const struct message *m) {
     uint8_t operation = m->as.client_request.operation;
     const char *asks = operation == CLIENT_OPEN ? "opens a session" : operation == CLIENT_WRITE ? "write" : "read";
     const char *order = m->group && m->kind == WIRE_CLIENT_REQUEST ? order_word(m->as.client_request.data) : NULL;
-    struct transaction_order o;
+    struct txn_command o;
     if (order) asks = order;
     s->said = 0;
     *s->says = 0;
@@ -114,7 +114,7 @@ static void say_client(struct sentence *s, const struct message *m) {
         text_format(s->name, sizeof s->name, "ask n%u", reply->leader);
     else
         text_format(s->name, sizeof s->name, "answer");
-    if (order && transaction_order_read(m->as.client_request.data, &o) && o.id.session)
+    if (order && txn_command_read(m->as.client_request.data, &o) && o.id.session)
         text_format(s->says, sizeof s->says, " c%u.%u try %u", session_client(o.id.session) - QRT_CLIENT, o.id.number,
                     o.id.attempt);
 }
@@ -135,16 +135,16 @@ static void say_fields(struct sentence *s, const struct message *m) {
     }
 }
 
-const struct tale_message *tale_message(const struct tale *t, uint64_t id) {
+const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id) {
     for (struct probe p = lookup_probe(&t->places, hash_fold(0, id)); lookup_next(&p);)
         if (t->messages[p.place].id == id) return &t->messages[p.place];
     return NULL;
 }
 
-void tale_frame(void *tale, struct bytes frame) {
-    struct tale *t = tale;
+void rerun_frame(void *rerun, struct bytes frame) {
+    struct rerun *t = rerun;
     struct message m = {0};
-    if (!codec_decode(frame, &m) || !m.id || tale_message(t, m.id)) return;
+    if (!codec_decode(frame, &m) || !m.id || rerun_message(t, m.id)) return;
     struct sentence s = {.used = 0};
     text_format(s.name, sizeof s.name, "%s", wire_kind_label(m.kind));
     if (m.kind == WIRE_SCRIPT)
@@ -159,21 +159,21 @@ void tale_frame(void *tale, struct bytes frame) {
     if (m.group) text_format(says + used, sizeof says - used, ", shard %u", m.group);
     t->messages = mem_grow(t->messages, &t->message_capacity, t->message_count + 1, sizeof *t->messages);
     t->messages[t->message_count] =
-        (struct tale_message){m.id, texts_number(&t->texts, says), texts_number(&t->texts, s.all)};
+        (struct rerun_message){m.id, texts_number(&t->texts, says), texts_number(&t->texts, s.all)};
     lookup_add(&t->places, hash_fold(0, m.id), t->message_count++);
 }
 
 /* ---- states ---- */
 
-static void change(struct tale *t, struct tale_field *f, uint32_t value) {
+static void change(struct rerun *t, struct rerun_field *f, uint32_t value) {
     if (f->value == value) return;
     f->value = value;
     t->changes = mem_grow(t->changes, &t->change_capacity, t->change_count + 1, sizeof *t->changes);
-    t->changes[t->change_count++] = (struct tale_change){t->event, f->name, value, t->node};
+    t->changes[t->change_count++] = (struct rerun_change){t->event, f->name, value, t->node};
 }
 
 /* Fields mostly come in the order of the last time. */
-static struct tale_field *field_of(struct tale_node *n, uint32_t name) {
+static struct rerun_field *field_of(struct rerun_node *n, uint32_t name) {
     for (size_t i = 0; i < n->count; i++) {
         size_t at = (n->at + i) % n->count;
         if (n->fields[at].name != name) continue;
@@ -181,20 +181,20 @@ static struct tale_field *field_of(struct tale_node *n, uint32_t name) {
         return &n->fields[at];
     }
     n->fields = mem_grow(n->fields, &n->capacity, n->count + 1, sizeof *n->fields);
-    n->fields[n->count] = (struct tale_field){.name = name};
+    n->fields[n->count] = (struct rerun_field){.name = name};
     return &n->fields[n->count++];
 }
 
-static void take_field(void *tale, const char *name, const char *value) {
-    struct tale *t = tale;
-    struct tale_field *f = field_of(&t->nodes[t->node], texts_number(&t->texts, name));
+static void take_field(void *rerun, const char *name, const char *value) {
+    struct rerun *t = rerun;
+    struct rerun_field *f = field_of(&t->nodes[t->node], texts_number(&t->texts, name));
     f->seen = t->nodes[t->node].looks;
     change(t, f, texts_number(&t->texts, value));
 }
 
-void tale_state(void *tale, uint64_t number, uint16_t node, const struct protocol *p, const void *state) {
-    struct tale *t = tale;
-    struct tale_node *n = &t->nodes[node];
+void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state) {
+    struct rerun *t = rerun;
+    struct rerun_node *n = &t->nodes[node];
     t->event = number;
     t->node = node;
     n->looks++;
@@ -210,7 +210,7 @@ void tale_state(void *tale, uint64_t number, uint16_t node, const struct protoco
     }
 }
 
-void tale_free(struct tale *t) {
+void rerun_free(struct rerun *t) {
     if (!t) return;
     texts_free(&t->texts);
     free(t->messages);

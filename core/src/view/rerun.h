@@ -9,44 +9,44 @@
 
 #define MESSAGE_TEXT_MAX 400
 
-struct tale_message {
+struct rerun_message {
     uint64_t id;
     uint32_t says, all; /* texts */
 };
 
-struct tale_change { /* a node's own field, behind that event */
+struct rerun_change { /* a node's own field, behind that event */
     uint64_t event;
     uint32_t field, value; /* texts; "": it is gone */
     uint16_t node;
 };
 
-struct tale_field {
+struct rerun_field {
     uint32_t name, value;
     uint64_t seen; /* the number of the last look at the node that found it */
 };
 
-struct tale_node {
-    struct tale_field *fields;
+struct rerun_node {
+    struct rerun_field *fields;
     size_t count, capacity, at;
     uint64_t looks;
 };
 
-struct tale {
+struct rerun {
     const struct trace *trace; /* the run's */
     struct texts texts;        /* the page's */
-    struct tale_message *messages;
+    struct rerun_message *messages;
     size_t message_count, message_capacity;
     struct lookup places; /* of messages, by id */
-    struct tale_change *changes;
+    struct rerun_change *changes;
     size_t change_count, change_capacity;
-    struct tale_node nodes[SIM_NODES_MAX + 1]; /* by id */
-    uint64_t event;                            /* of the look under way */
+    struct rerun_node nodes[SIM_NODES_MAX + 1]; /* by id */
+    uint64_t event;                             /* of the look under way */
     uint16_t node;
 };
 
-void tale_free(struct tale *t);
-bool tale_event(void *tale, const qrt_event *e, uint64_t number);
-void tale_frame(void *tale, struct bytes frame);
-void tale_state(void *tale, uint64_t number, uint16_t node, const struct protocol *p, const void *state);
+void rerun_free(struct rerun *t);
+bool rerun_event(void *rerun, const qrt_event *e, uint64_t number);
+void rerun_frame(void *rerun, struct bytes frame);
+void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state);
 /* NULL: it was not heard. */
-const struct tale_message *tale_message(const struct tale *t, uint64_t id);
+const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id);

@@ -106,7 +106,7 @@ static void find_arrow(struct scene *s, const qrt_event *e, uint64_t number, str
     uint64_t *sent = sending_of(s, e->link);
     bool own = !e->peer || e->peer == e->node;
     out->side = (own ? e->node > 1 : e->peer < e->node) ? -1 : 1;
-    if (s->run->tale) out->told = tale_message(s->run->tale, e->link);
+    if (s->run->rerun) out->told = rerun_message(s->run->rerun, e->link);
     if (out->part != PART_SENDS) {
         if (sent) out->sent = *sent;
         return;

@@ -31,8 +31,8 @@ extern const char *const scene_parts[SCENE_PARTS], *const scene_lives[SCENE_LIVE
 
 struct scene_event {
     struct event_words words;
-    const struct tale_message *told; /* the message in its own words; NULL: nobody knows them */
-    uint64_t step;                   /* the number of the first event of its step */
+    const struct rerun_message *told; /* the message in its own words; NULL: nobody knows them */
+    uint64_t step;                    /* the number of the first event of its step */
     uint64_t sent; /* of a message that arrives, the number of its sending; EXPLAIN_NONE: that was not asked for */
     uint8_t part;
     uint8_t life; /* from here on. A guest may not vote; a client asks until it is answered */

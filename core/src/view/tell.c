@@ -20,11 +20,11 @@ static void put_message(struct buffer *out, uint64_t id) {
 }
 
 /* A message in its own words, where it was heard; else in these. */
-static void put_words(struct buffer *out, const struct tale *tale, const struct tale_message *told, const char *says,
+static void put_words(struct buffer *out, const struct rerun *rerun, const struct rerun_message *told, const char *says,
                       const char *all) {
     char text[2][MESSAGE_TEXT_MAX];
-    if (told) texts_copy(&tale->texts, told->says, text[0], sizeof text[0]);
-    if (told) texts_copy(&tale->texts, told->all, text[1], sizeof text[1]);
+    if (told) texts_copy(&rerun->texts, told->says, text[0], sizeof text[0]);
+    if (told) texts_copy(&rerun->texts, told->all, text[1], sizeof text[1]);
     put_text(out, "says", told ? text[0] : says);
     put_text(out, "all", told ? text[1] : all);
 }
@@ -43,7 +43,7 @@ static void tell_event(struct scene *scene, uint64_t number, struct buffer *out)
                   view_topics[topic_of(run, e)], scene_looks[s.words.look], scene_lives[s.life]);
     buffer_printf(out, ",\"step\":%" PRIu64 ",\"part\":\"%s\",\"side\":%d", s.step, scene_parts[s.part], s.side);
     if (kind_in(e->kind, KIND(SEND) | KIND(RECEIVE) | KIND(DROP) | KIND(LIE))) put_message(out, e->link);
-    put_words(out, run->tale, s.part == PART_SENDS ? s.told : NULL, s.words.says, s.words.all);
+    put_words(out, run->rerun, s.part == PART_SENDS ? s.told : NULL, s.words.says, s.words.all);
     size_t count = states_of(run, e, s.words.says, changes);
     buffer_printf(out, ",\"fields\":{");
     for (size_t i = 0; i < count; i++) {
@@ -79,7 +79,7 @@ void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t
     struct view_under_way *u = under_way;
     struct buffer *out = u->out;
     const qrt_event *sent = sending_of(u->trace, wire_id(frame.data));
-    tale_frame(u->tale, frame);
+    rerun_frame(u->rerun, frame);
     buffer_printf(out, "%s{\"from\":%u,\"to\":%u,", out->size > 1 ? ",\n" : "", from, to);
     if (sent)
         put_time(out, "sent", sent->time);
@@ -91,7 +91,7 @@ void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t
     else
         buffer_printf(out, "\"arrives\":null");
     put_message(out, wire_id(frame.data));
-    put_words(out, u->tale, tale_message(u->tale, wire_id(frame.data)), wire_kind_label(frame.data[9]),
+    put_words(out, u->rerun, rerun_message(u->rerun, wire_id(frame.data)), wire_kind_label(frame.data[9]),
               wire_kind_name(frame.data[9]));
     buffer_printf(out, "}");
 }

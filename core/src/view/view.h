@@ -31,7 +31,7 @@
 #define VIEW_OTHER_EVENTS 1000 /* of another run, from where it parts */
 #define VIEW_OTHER_BEFORE 100  /* and so many before that */
 
-struct tale;
+struct rerun;
 
 struct view_history { /* that is not linearizable */
     const struct history *all;
@@ -76,7 +76,7 @@ struct view_run { /* what the events do not say */
     const struct view_play *play;       /* the same */
     uint64_t begin; /* of that other: its page has what comes from there on; 0: what is around the focus */
     /* The run told again, from `from` to `to` of view_range; its texts become the page's. NULL: it is not. */
-    struct tale *tale;
+    struct rerun *rerun;
 };
 
 /* Which events a page of `most` events has: all, or so many around the focus (0: VIEW_EVENTS_MAX). */
@@ -116,7 +116,7 @@ void view_tell(const struct trace *t, const struct view_run *run, uint64_t first
 /* The same of messages that are under way, each told in turn (runtime/runtime.h), as entries of a list that is begun. */
 struct view_under_way {
     const struct trace *trace;
-    struct tale *tale;
+    struct rerun *rerun;
     struct buffer *out;
 };
 void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives);

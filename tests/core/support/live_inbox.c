@@ -8,9 +8,9 @@
 #include <zmq.h>
 #include <cmocka.h>
 
+#include "runtime/live/hosting.h"
 #include "runtime/live/net/auth.h"
 #include "runtime/live/process/share.h"
-#include "runtime/live/hosting.h"
 
 static const struct option_spec specs[] = {
     {"max_pending_bytes", OPTION_SIZE, 0, 0, 1e9, "0", NULL, ""},
@@ -23,7 +23,7 @@ void inbox_begin(struct inbox *f, int32_t transport, bool curve) {
     struct error e = {0};
     memset(f, 0, sizeof *f);
     struct live *l = &f->live;
-    l->site = &threads_site;
+    l->hosting = &threads_hosting;
     l->config.options.nodes = INBOX_NODES;
     l->config.options.transport = transport;
     f->protocol.options = inbox_options;

@@ -482,7 +482,7 @@ bool net_agreed(struct net *n) {
     for (uint16_t i = 1; i <= n->count; i++) {
         if (!n->nodes[i].up) continue;
         const struct raft *r = net_raft(n, i);
-        int slot = members_slot(&l->members, i);
+        int slot = members_index(&l->members, i);
         if (slot < 0 || !set_has(&all, slot)) continue;
         if (n->nodes[i].applied != l->log.last || r->term != l->term || r->recovering) return false;
     }

@@ -127,7 +127,7 @@ struct linear *linear_new(const struct history *h, const struct linear_options *
     return l;
 }
 
-static void kept_free(struct part *part) {
+static void restorable_free(struct part *part) {
     if (part->kept) partition_free(part->kept);
     free(part->kept);
     part->kept = NULL;
@@ -139,7 +139,7 @@ void linear_free(struct linear *l) {
     history_free(&l->history);
     free(l->initial);
     free(l->numbers);
-    for (size_t i = 0; i < l->part_count; i++) kept_free(&l->parts[i]);
+    for (size_t i = 0; i < l->part_count; i++) restorable_free(&l->parts[i]);
     free(l->parts);
     free(l->returns);
     free(l->result.prefix);
@@ -244,7 +244,7 @@ static bool partition_begin(struct linear *l, enum stage stage, uint64_t until) 
         part->kept = NULL;
         return true;
     }
-    kept_free(part);
+    restorable_free(part);
     if (!partition_read(&l->partition, &l->history, &l->task, &l->options, &l->budget)) return false;
     if (stage == STAGE_SEARCH && !part->zoned && !l->options.search && zones_init(&l->zones, &l->partition))
         l->stage = STAGE_ZONES;

@@ -16,14 +16,14 @@ struct mover *mover_new(const struct shards *s, uint16_t slot, uint16_t to) {
 }
 
 void mover_next(struct mover *m, struct buffer *request) {
-    struct slot_order o = {.kind = m->step, .slot = m->slot, .group = m->from, .version = m->now.version};
+    struct move_command o = {.kind = m->step, .slot = m->slot, .group = m->from, .version = m->now.version};
     if (!m->step) o.kind = m->step = SLOT_GIVE;
     if (m->step == SLOT_GIVE) o.group = m->to;
     if (m->step == SLOT_TELL) o.group = m->now.group;
     if (m->step == SLOT_EXPORT) o.data = bytes_of(m->last.data, m->last.size);
     if (m->step == SLOT_TAKE) o.data = bytes_of(m->items.data, m->items.size);
     if (m->step == SLOT_OWN) o.counter = m->counter;
-    slot_order_write(&o, request);
+    move_command_write(&o, request);
     bool arrives = m->step == SLOT_TAKE || m->step == SLOT_OWN;
     m->group = arrives ? m->now.group : m->step == SLOT_TELL ? (uint16_t)(m->told + 1) : m->from;
 }
@@ -75,7 +75,7 @@ static void tell_next(struct mover *m) {
 
 bool mover_told(struct mover *m, bool answered, qrt_status status, struct bytes data) {
     if (!answered && m->step != SLOT_TELL) return false; /* the same again */
-    switch ((enum slot_order_kind)m->step) {
+    switch ((enum move_command_kind)m->step) {
     case SLOT_GIVE: return given(m, status, data);
     case SLOT_EXPORT: exported(m, status, data); break;
     case SLOT_TAKE: m->step = SLOT_EXPORT; break;

@@ -9,7 +9,7 @@ struct mover {
     uint16_t from;         /* the group that is believed to have it */
     uint16_t group;        /* whose the request under way is */
     uint16_t groups, told; /* how many there are; those up to it know */
-    uint8_t step;          /* enum slot_order_kind; 0: none yet */
+    uint8_t step;          /* enum move_command_kind; 0: none yet */
     uint8_t slowed;        /* how often its client's times are doubled now */
     struct shard_slot now; /* as it was given away */
     uint64_t counter;

@@ -13,10 +13,10 @@ void sweeper_workload(struct workload *w, uint16_t groups, int64_t retry_ns) {
 }
 
 uint8_t sweeper_next(const struct tree *seen, uint16_t group, struct buffer *request) {
-    struct transaction_order o = {.kind = TRANSACTION_OVERDUE};
+    struct txn_command o = {.kind = TRANSACTION_OVERDUE};
     struct bytes index;
     if (tree_get(seen, bytes_of(&group, sizeof group), &index)) memcpy(&o.number, index.data, sizeof o.number);
-    transaction_order_write(&o, request);
+    txn_command_write(&o, request);
     return CLIENT_READ;
 }
 

@@ -19,7 +19,7 @@ enum {
 };
 #define AUDIT_SHARE 0.25
 
-struct bytes teller_key(const struct workload *w, uint64_t number, char room[48]) {
+struct bytes txn_workload_key(const struct workload *w, uint64_t number, char room[48]) {
     if (w->transactions == WORKLOAD_BANK)
         return bytes_of(room, text_format(room, 48, "account%" PRIu64 "of%" PRIu32, number + 1, w->keys));
     return bytes_of(room, text_format(room, 48, "%s%" PRIu64, w->transactions ? "list" : "k", number));
@@ -40,12 +40,12 @@ static void add_step(struct buffer *request, uint8_t kind, struct bytes key, str
     transaction_step_write(&(struct transaction_step){kind, key, value}, request);
 }
 
-static void add_read(const struct teller *t, uint64_t number, struct buffer *request) {
+static void add_read(const struct txn_workload *t, uint64_t number, struct buffer *request) {
     char room[48];
-    add_step(request, STEP_READ, teller_key(t->workload, number, room), bytes_text(""));
+    add_step(request, STEP_READ, txn_workload_key(t->workload, number, room), bytes_text(""));
 }
 
-static void draw_reads(const struct teller *t, struct buffer *request) {
+static void draw_reads(const struct txn_workload *t, struct buffer *request) {
     uint32_t accounts = t->workload->keys;
     if (random_chance(t->random, AUDIT_SHARE)) {
         for (uint32_t i = 0; i < accounts; i++) add_read(t, i, request);
@@ -56,7 +56,7 @@ static void draw_reads(const struct teller *t, struct buffer *request) {
     add_read(t, other == one ? (one + 1) % accounts : other, request);
 }
 
-static void draw_transfer(const struct teller *t, struct buffer *request) {
+static void draw_transfer(const struct txn_workload *t, struct buffer *request) {
     int64_t amount = random_between(t->random, 1, AMOUNT_MAX);
     struct tree_cursor c;
     struct bytes key, found;
@@ -73,7 +73,7 @@ static void draw_transfer(const struct teller *t, struct buffer *request) {
     tree_free(t->seen);
 }
 
-static void draw_lists(const struct teller *t, struct buffer *request) {
+static void draw_lists(const struct txn_workload *t, struct buffer *request) {
     const struct workload *w = t->workload;
     uint64_t first = t->begun * w->clients / ((uint64_t)LIST_TRANSACTIONS * w->keys) * w->keys;
     char key[48], element[48];
@@ -84,12 +84,12 @@ static void draw_lists(const struct teller *t, struct buffer *request) {
             continue;
         }
         size_t size = text_format(element, sizeof element, "c%u-%" PRIu64 " ", t->client, ++*t->written);
-        add_step(request, STEP_APPEND, teller_key(w, number, key), bytes_of(element, size));
+        add_step(request, STEP_APPEND, txn_workload_key(w, number, key), bytes_of(element, size));
     }
 }
 
-uint8_t teller_draw(const struct teller *t, struct buffer *request) {
-    transaction_order_write(&(struct transaction_order){.kind = TRANSACTION_ALONE}, request);
+uint8_t txn_workload_draw(const struct txn_workload *t, struct buffer *request) {
+    txn_command_write(&(struct txn_command){.kind = TRANSACTION_ALONE}, request);
     if (t->workload->transactions == WORKLOAD_LISTS)
         draw_lists(t, request);
     else if (t->seen->count)
@@ -99,10 +99,10 @@ uint8_t teller_draw(const struct teller *t, struct buffer *request) {
     return CLIENT_WRITE;
 }
 
-void teller_see(const struct workload *w, struct tree *seen, struct bytes request, struct bytes answer) {
-    struct transaction_order o = {0};
+void txn_workload_see(const struct workload *w, struct tree *seen, struct bytes request, struct bytes answer) {
+    struct txn_command o = {0};
     struct transaction_step s;
-    if (w->transactions != WORKLOAD_BANK || !transaction_order_read(request, &o)) return;
+    if (w->transactions != WORKLOAD_BANK || !txn_command_read(request, &o)) return;
     struct reader steps = reader_of(o.steps), found = reader_of(answer);
     while (transaction_step_next(&steps, &s) && s.kind == STEP_READ) {
         const uint8_t *begin = found.at;
@@ -128,13 +128,13 @@ static bool audit_total(struct bytes transaction, uint32_t *accounts, int64_t *t
         bool text = action[1].kind == EDN_STRING && (action[2].kind == EDN_STRING || action[2].kind == EDN_NIL);
         if (!text || !edn_is(&action[0], ":r")) return false;
         struct bytes key = action[1].text, value = action[2].text; /* in quotes */
-        if (!bytes_equal(bytes_of(key.data + 1, key.size - 2), teller_key(&bank, i, room))) return false;
+        if (!bytes_equal(bytes_of(key.data + 1, key.size - 2), txn_workload_key(&bank, i, room))) return false;
         *total += balance_of(action[2].kind == EDN_NIL ? (struct bytes){0} : bytes_of(value.data + 1, value.size - 2));
     }
     return bank.keys > 1;
 }
 
-struct audits teller_audits(const struct history *h) {
+struct audits txn_workload_audits(const struct history *h) {
     struct audits a = {.wrong = SIZE_MAX};
     for (size_t i = 0; i < h->count; i++) {
         const struct history_operation *op = &h->operations[i];

@@ -10,9 +10,9 @@
 #include "client/workload.h"
 #include "history/history.h"
 
-#define TELLER_ACCOUNTS_MAX 1000
+#define TXN_WORKLOAD_ACCOUNTS_MAX 1000
 
-struct teller { /* what a client lends for a draw */
+struct txn_workload { /* what a client lends for a draw */
     const struct workload *workload;
     struct random *random;
     uint16_t client;
@@ -22,15 +22,15 @@ struct teller { /* what a client lends for a draw */
 };
 
 /* Returns the kind of the request: enum client_operation. */
-uint8_t teller_draw(const struct teller *t, struct buffer *request);
+uint8_t txn_workload_draw(const struct txn_workload *t, struct buffer *request);
 /* The transaction was committed, and has read that. */
-void teller_see(const struct workload *w, struct tree *seen, struct bytes request, struct bytes answer);
+void txn_workload_see(const struct workload *w, struct tree *seen, struct bytes request, struct bytes answer);
 /* The key of that number, also of workloads without transactions. There are more lists than `keys`: full ones are left. */
-struct bytes teller_key(const struct workload *w, uint64_t number, char room[48]);
+struct bytes txn_workload_key(const struct workload *w, uint64_t number, char room[48]);
 
 struct audits {
     size_t count; /* committed reads of all accounts of a bank */
     size_t wrong; /* the first operation that has read another total; SIZE_MAX: none has */
     int64_t found, expected;
 };
-struct audits teller_audits(const struct history *h);
+struct audits txn_workload_audits(const struct history *h);

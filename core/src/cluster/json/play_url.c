@@ -173,8 +173,8 @@ static bool put_call(void *touches, const struct call *call, struct bytes data, 
     return false;
 }
 
-qrt_status cluster_touches(const struct runtime_class *class, const struct retelling *r, struct buffer *out,
-                           struct error *e) {
+qrt_status cluster_play_url(const struct runtime_class *class, const struct sim_rerun *r, struct buffer *out,
+                            struct error *e) {
     const struct runtime_config *setup = class->setup(r);
     struct touches t = {.setup = setup, .out = out, .e = e};
     buffer_printf(out, "protocol=%s", setup->protocol->name);

@@ -1,11 +1,11 @@
 /* What users read, as JSON: the verdicts of a check, the table of nodes, one node's fields, a workload's figures. */
 #include "check/linear/committed.h"
 #include "cluster/json/availability.h"
+#include "cluster/json/values.h"
+#include "cluster/json/work.h"
 #include "cluster/timeout_advice.h"
 #include "cluster/transaction.h"
-#include "cluster/json/values.h"
 #include "cluster/versioned.h"
-#include "cluster/json/work.h"
 
 #include <jansson.h>
 #include <stdio.h>
@@ -229,7 +229,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     json_object_set_new(root, "availability", availability_value(c, note, sizeof note));
     if (!judged) json_array_append_new(notes, json_string(NOTHING_JUDGED));
     if (report_assumption(c, root, note, sizeof note)) json_array_append_new(notes, json_string(note));
-    if (fitting_note(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (timeout_advice_note(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_byzantine(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_late(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_missed(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));

@@ -49,7 +49,7 @@ struct caller {    /* of the message in hand */
     uint16_t node; /* 0: a client */
     int64_t key;   /* guard_key; -1: none */
     uint8_t role;
-    char name[HAND_NAME_MAX];
+    char name[DEPLOY_NAME_MAX];
     struct bytes route;
     int fd;
 };
@@ -61,38 +61,38 @@ struct routes *routes_new(void) {
 /* ---- who is it? ---- */
 
 static bool same_key(const char *a, const char *b) {
-    return *b && !memcmp(a, b, HAND_KEY_TEXT);
+    return *b && !memcmp(a, b, DEPLOY_KEY_TEXT);
 }
 
-bool hand_knows(struct net *n, const char *public_key, char user[USER_TEXT]) {
+bool deploy_knows(struct net *n, const char *public_key, char user[USER_TEXT]) {
     const struct live *l = live_of(n);
     bool known = false;
-    pthread_mutex_lock(&hand_of(l)->mutex);
-    const struct hand_config *c = hand_of(l)->config;
+    pthread_mutex_lock(&deploy_of(l)->mutex);
+    const struct deploy_config *c = deploy_of(l)->config;
     for (uint16_t i = 1; i <= c->last && !known; i++)
         if ((known = same_key(public_key, c->nodes[i].public_key))) snprintf(user, USER_TEXT, "%s%u", public_key, i);
     for (size_t i = 0; i < c->client_count && !known; i++)
         if ((known = same_key(public_key, c->clients[i].public_key)))
             snprintf(user, USER_TEXT, "%s=%s", public_key, c->clients[i].name);
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     return known;
 }
 
 /* 0: there is nobody of that name with that key. */
-static uint8_t role_of(struct hand *h, const char *name, const char *key) {
+static uint8_t role_of(struct deploy *h, const char *name, const char *key) {
     uint8_t role = 0;
     pthread_mutex_lock(&h->mutex);
     for (size_t i = 0; i < h->config->client_count && !role; i++) {
-        const struct hand_client *c = &h->config->clients[i];
+        const struct deploy_client *c = &h->config->clients[i];
         if (!strcmp(c->name, name) && same_key(key, c->public_key)) role = c->role;
     }
     pthread_mutex_unlock(&h->mutex);
     return role;
 }
 
-static bool is_node(struct hand *h, uint16_t node, const char *key) {
+static bool is_node(struct deploy *h, uint16_t node, const char *key) {
     pthread_mutex_lock(&h->mutex);
-    const struct hand_config *c = h->config;
+    const struct deploy_config *c = h->config;
     bool known = node >= 1 && node <= c->last && same_key(key, c->nodes[node].public_key);
     pthread_mutex_unlock(&h->mutex);
     return known;
@@ -100,18 +100,18 @@ static bool is_node(struct hand *h, uint16_t node, const char *key) {
 
 /* Who says it, by the name and the key that were let in. The key may have gone since. */
 static bool recognize(struct actor *a, const char *user, struct caller *c) {
-    const size_t size = HAND_KEY_TEXT - 1;
+    const size_t size = DEPLOY_KEY_TEXT - 1;
     struct live *l = a->live;
-    char key[HAND_KEY_TEXT] = "";
+    char key[DEPLOY_KEY_TEXT] = "";
     memcpy(key, user, size);
     c->key = guard_key(key);
     if (user[size] == '=') {
         snprintf(c->name, sizeof c->name, "%.63s", user + size + 1);
-        c->role = role_of(hand_of(l), c->name, key);
+        c->role = role_of(deploy_of(l), c->name, key);
         return c->role != 0;
     }
     c->node = (uint16_t)strtoul(user + size, NULL, 10);
-    return c->node != a->id && is_node(hand_of(l), c->node, key);
+    return c->node != a->id && is_node(deploy_of(l), c->node, key);
 }
 
 /* False: nobody that the node knows (any more). */
@@ -119,12 +119,12 @@ static bool identify(struct actor *a, zmq_msg_t *m, const struct envelope *head,
     struct live *l = a->live;
     if (!l->net.peers.curve) {
         c->node = head->from < QRT_CLIENT ? head->from : 0;
-        c->role = HAND_ADMIN;
+        c->role = DEPLOY_ADMIN;
         snprintf(c->name, sizeof c->name, "without a key");
         return c->node <= live_node_count(l) && c->node != a->id;
     }
     const char *user = zmq_msg_gets(m, "User-Id");
-    if (!user || strlen(user) < HAND_KEY_TEXT) return false;
+    if (!user || strlen(user) < DEPLOY_KEY_TEXT) return false;
     bool known = recognize(a, user, c);
     if (!known) auth_expel(&l->net, c->key);
     return known;
@@ -208,15 +208,15 @@ static bool frame_send(struct actor *a, const struct route *r, struct envelope h
     return route_message(a, bytes_of(r->id, r->size), &m);
 }
 
-void hand_reply(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size) {
+void deploy_reply(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size) {
     size_t place = (size_t)(head->to - QRT_CLIENT - 1);
-    struct route *r = place < BUCKETS * PLACES ? &hand_of(a->live)->routes->routes[place] : NULL;
+    struct route *r = place < BUCKETS * PLACES ? &deploy_of(a->live)->routes->routes[place] : NULL;
     if (r && r->used && frame_send(a, r, *head, frame, size)) return;
     actor_drop(a, head->from, head->to, QRT_DROP_DOWN, wire_id(frame));
 }
 
-void hand_answer(struct actor *a, struct order *o) {
-    struct envelope head = {a->id, 0, HAND_CONTROL, a->time};
+void deploy_answer(struct actor *a, struct order *o) {
+    struct envelope head = {a->id, 0, DEPLOY_CONTROL, a->time};
     size_t at = sizeof(int) + 1, size = o->data.size > at ? o->data.data[at - 1] : 0;
     int fd;
     if (o->data.size < at + size) return;
@@ -233,7 +233,7 @@ static void refuse(struct actor *a, const struct caller *c, const struct message
     struct envelope head = {a->id, asked->from, 0, live_now(a->live)};
     struct buffer frame = {0};
     char why[ERROR_TEXT_MAX];
-    snprintf(why, sizeof why, "%s has the role %s; this request needs write", c->name, hand_role_name(c->role));
+    snprintf(why, sizeof why, "%s has the role %s; this request needs write", c->name, deploy_role_name(c->role));
     m.as.client_reply.number = asked->as.client_request.number;
     m.as.client_reply.status = (uint32_t)(int32_t)QRT_EDENIED;
     m.as.client_reply.data = bytes_text(why);
@@ -255,11 +255,11 @@ static bool admit_client(struct actor *a, const struct caller *c, struct arrival
     if (!wire_decode(in->frame, a->live->net.cluster_id, &m) || m.kind != WIRE_CLIENT_REQUEST || m.from != in->from ||
         m.to != live_number(a->live, a->id) || m.from <= QRT_CLIENT)
         return false;
-    if (c->role < HAND_WRITE && !reads(m.as.client_request.operation)) {
+    if (c->role < DEPLOY_WRITE && !reads(m.as.client_request.operation)) {
         refuse(a, c, &m);
         return false;
     }
-    in->from = alias_of(hand_of(a->live)->routes, c, m.from);
+    in->from = alias_of(deploy_of(a->live)->routes, c, m.from);
     memcpy(frame + WIRE_FROM, &in->from, sizeof in->from);
     wire_seal(frame, in->frame.size, id, a->live->net.cluster_id);
     return true;
@@ -268,7 +268,7 @@ static bool admit_client(struct actor *a, const struct caller *c, struct arrival
 static bool admit_node(const struct actor *a, const struct caller *c, const struct arrival *in) {
     uint16_t inside;
     if (in->from != c->node || in->to != a->id || in->frame.size < WIRE_HEADER) return false;
-    if (!join_trusts(hand_of(a->live), c->node, c->route)) return false;
+    if (!join_trusts(deploy_of(a->live), c->node, c->route)) return false;
     memcpy(&inside, in->frame.data + WIRE_FROM, sizeof inside);
     return inside == live_number(a->live, in->from) || !wire_is_sealed(in->frame, a->live->net.cluster_id);
 }
@@ -281,8 +281,8 @@ static bool take_request(struct live *l, const struct caller *c, struct bytes te
     memcpy(r->route, c->route.data, c->route.size);
     r->route_size = c->route.size;
     r->fd = c->fd;
-    if (text.size <= HAND_CONTROL_MAX) buffer_append(&r->text, text.data, text.size);
-    return hand_queue(hand_of(l), r);
+    if (text.size <= DEPLOY_CONTROL_MAX) buffer_append(&r->text, text.data, text.size);
+    return deploy_queue(deploy_of(l), r);
 }
 
 /* Then a clock is neither drawn forward, which would end a lease early, nor may one reading do for a burst: the host may have slept
@@ -318,7 +318,7 @@ static bool next_arrival(struct actor *a, zmq_msg_t *route, zmq_msg_t *m, struct
             *in = (struct arrival){head.from, head.to, head.sent, bytes_of(data + sizeof head, size - sizeof head)};
             if (head.sent > live_now(a->live) + AHEAD_NS || head.sent < 0 || !c.node) in->sent = 0;
             if (leases(a->live)) in->sent = a->time;
-            if (head.kind == HAND_CONTROL && take_request(a->live, &c, in->frame)) continue;
+            if (head.kind == DEPLOY_CONTROL && take_request(a->live, &c, in->frame)) continue;
             sound = head.kind == 0 && (c.node ? admit_node(a, &c, in) : admit_client(a, &c, in, data + sizeof head));
         }
         if (sound) return true;
@@ -330,8 +330,8 @@ static bool next_arrival(struct actor *a, zmq_msg_t *route, zmq_msg_t *m, struct
 /* ---- while paused ---- */
 
 static void park(struct live_node *n, const struct arrival *in) {
-    struct hand *h = hand_of(n->actor.live);
-    if (h->parked_count == HAND_WAITING_MAX || h->parked_bytes + in->frame.size > LIVE_DELAYED_BYTES) {
+    struct deploy *h = deploy_of(n->actor.live);
+    if (h->parked_count == DEPLOY_WAITING_MAX || h->parked_bytes + in->frame.size > LIVE_DELAYED_BYTES) {
         n->actor.time = journal_open(&n->actor.journal, n->actor.live, in->sent);
         actor_drop(&n->actor, in->from, in->to, QRT_DROP_FULL, wire_id(in->frame.data));
         journal_close(&n->actor.journal);
@@ -348,7 +348,7 @@ static void park(struct live_node *n, const struct arrival *in) {
     h->parked_bytes += in->frame.size;
 }
 
-static struct parked *unpark(struct hand *h) {
+static struct parked *unpark(struct deploy *h) {
     struct parked *p = h->parked;
     if (!p) return NULL;
     h->parked = p->next;
@@ -358,11 +358,11 @@ static struct parked *unpark(struct hand *h) {
     return p;
 }
 
-void hand_unpark(struct hand *h) {
+void deploy_unpark(struct deploy *h) {
     for (struct parked *p; (p = unpark(h));) free(p);
 }
 
-bool hand_park(struct live_node *n) {
+bool deploy_park(struct live_node *n) {
     struct arrival in;
     zmq_msg_t route, m;
     size_t seen = 0;
@@ -375,12 +375,12 @@ bool hand_park(struct live_node *n) {
     return seen > 0;
 }
 
-size_t hand_arrivals(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self) {
+size_t deploy_arrivals(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self) {
     struct arrival in;
     zmq_msg_t route, m;
     size_t seen = 0;
     if (!a->sockets.inbox) return 0;
-    for (struct parked *p; (p = unpark(hand_of(a->live))); seen++) {
+    for (struct parked *p; (p = unpark(deploy_of(a->live))); seen++) {
         each(self, &p->arrival);
         free(p);
     }

@@ -89,7 +89,7 @@ static qrt_status begin_file(struct taking *t, struct error *e) {
 
 static qrt_status ask_saved(struct cluster *c, struct taking *t, struct error *e) {
     json_t *answer =
-        hand_asked(c->runtime, t->node, json_pack("{s:s, s:I}", "ask", "copy", "index", (json_int_t)t->index), e);
+        deploy_asked(c->runtime, t->node, json_pack("{s:s, s:I}", "ask", "copy", "index", (json_int_t)t->index), e);
     qrt_status status = answer ? QRT_OK : e->status;
     bool ready = json_is_true(json_object_get(answer, "ready"));
     t->about.node = t->node;
@@ -105,9 +105,9 @@ static qrt_status ask_saved(struct cluster *c, struct taking *t, struct error *e
 static qrt_status fetch(struct cluster *c, struct taking *t, struct error *e) {
     char file[CHECKPOINT_NAME_SIZE];
     checkpoint_name(file, &t->about.checkpoint);
-    json_t *answer = hand_asked(c->runtime, t->node,
-                                json_pack("{s:s, s:s, s:I}", "ask", "copy", "file", file, "at", (json_int_t)t->at), e);
-    struct bytes part = hand_brought(c->runtime);
+    json_t *answer = deploy_asked(
+        c->runtime, t->node, json_pack("{s:s, s:s, s:I}", "ask", "copy", "file", file, "at", (json_int_t)t->at), e);
+    struct bytes part = deploy_brought(c->runtime);
     qrt_status status = answer ? QRT_OK : e->status;
     if (!status && (!part.size || part.size > t->about.size - t->at))
         status = error_set(e, QRT_ECORRUPT, "n%u: its answer is invalid", t->node);
@@ -175,8 +175,8 @@ static qrt_status take(struct cluster *c, struct taking *t, int64_t slice_ns, st
     return finish(t, e);
 }
 
-qrt_status hand_backup(struct cluster *c, const char *path, uint64_t *progress, int64_t slice_ns, struct error *e) {
-    struct taking **taking = hand_taking(c->runtime);
+qrt_status deploy_backup(struct cluster *c, const char *path, uint64_t *progress, int64_t slice_ns, struct error *e) {
+    struct taking **taking = deploy_taking(c->runtime);
     qrt_status status = QRT_OK;
     if (*taking && (*taking)->inside)
         return error_set(e, QRT_EBUSY,

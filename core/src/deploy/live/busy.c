@@ -18,7 +18,7 @@ static int64_t election_timeout(const struct live *l) {
 }
 
 void busy_look(struct live_node *n) {
-    struct hand *h = hand_of(n->actor.live);
+    struct deploy *h = deploy_of(n->actor.live);
     int64_t now = live_now(n->actor.live), before = h->awake, busy = now - before - AWAKE_NS;
     h->awake = now;
     if (busy <= 0 || !before || !n->host.up || !n->host.instances->skipping || now < h->told_busy) return;

@@ -1,7 +1,7 @@
 /* quorate member: a client of the cluster that adds or removes a node, waits until that is done, and brings the cluster file up to
  * date. What is said twice is done once, so each question may be asked again when a leader goes meanwhile.
  *
- * Two at a time: those in one folder wait for each other (hand_lock). Elsewhere another admin may have taken the number that is next by
+ * Two at a time: those in one folder wait for each other (deploy_lock). Elsewhere another admin may have taken the number that is next by
  * this file; the key says whose node it is. A key is made once: whoever tries again after a failure has the one that the cluster may
  * have learned of. */
 #include <stdio.h>
@@ -20,16 +20,16 @@
 #define SHOWN_NS INT64_C(1000000000)
 #define LOCK_NS INT64_C(10000000000)
 
-struct errand {
+struct txn_client {
     const char *path;
-    struct hand_file *file;
-    struct hand_config *known; /* what the cluster says */
+    struct deploy_file *file;
+    struct deploy_config *known; /* what the cluster says */
     struct cluster *cluster;
     int64_t until;
     uint16_t leader;
 };
 
-static bool late(const struct errand *c) {
+static bool late(const struct txn_client *c) {
     return cluster_now(c->cluster) >= c->until;
 }
 
@@ -38,22 +38,22 @@ static void pause_shortly(void) {
 }
 
 /* Who is a member, as that node has it. */
-static qrt_status ask(struct errand *c, uint16_t node, struct error *e) {
-    const char *text = hand_ask(c->cluster->runtime, node, "{\"ask\": \"members\"}", e);
+static qrt_status ask(struct txn_client *c, uint16_t node, struct error *e) {
+    const char *text = deploy_ask(c->cluster->runtime, node, "{\"ask\": \"members\"}", e);
     if (!text) return e->status;
     struct roster *r = mem_alloc(sizeof *r);
     json_t *answer = text_to_json(text, strlen(text), 0, NULL);
     if (!roster_read(json_object_get(answer, "roster"), r))
         error_set(e, QRT_ECORRUPT, "n%u: its answer is invalid", node);
     else if (r->since >= c->known->since)
-        hand_merge(c->known, r);
+        deploy_merge(c->known, r);
     json_decref(answer);
     free(r);
     return e->status;
 }
 
 /* Who is a member, as the leader has it. */
-static qrt_status look(struct errand *c, struct error *e) {
+static qrt_status look(struct txn_client *c, struct error *e) {
     for (;; pause_shortly()) {
         *e = (struct error){0};
         if (!cluster_leader(c->cluster, &c->leader, e) && !ask(c, c->leader, e)) return QRT_OK;
@@ -63,7 +63,7 @@ static qrt_status look(struct errand *c, struct error *e) {
 }
 
 /* The same without a leader: what the nodes that answer know. */
-static qrt_status look_around(struct errand *c, struct error *e) {
+static qrt_status look_around(struct txn_client *c, struct error *e) {
     struct error why = *e;
     bool answered = false;
     for (uint16_t i = 1; i <= c->cluster->config.options.nodes; i++) {
@@ -82,24 +82,24 @@ static bool passes(qrt_status status) {
 }
 
 /* Whether the member of that number is the one that was to be added, and not another admin's. */
-static bool is_ours(const struct errand *c, const struct hand_node *new) {
-    const struct hand_node *there = &c->known->nodes[hand_place(c->known, new->node)];
+static bool is_ours(const struct txn_client *c, const struct deploy_node *new) {
+    const struct deploy_node *there = &c->known->nodes[deploy_place(c->known, new->node)];
     return !strcmp(there->public_key, new->public_key) && !strcmp(there->endpoint, new->endpoint);
 }
 
 /* Until the cluster says that the node is that. */
-static qrt_status carry_out(struct errand *c, json_t *question, uint16_t node, bool adds, struct error *e) {
+static qrt_status carry_out(struct txn_client *c, json_t *question, uint16_t node, bool adds, struct error *e) {
     char *text = text_of_json(question, JSON_COMPACT);
     struct error refusal = {0};
     bool asked = false, done = false;
     int64_t shown_at = 0; /* by then the leader shows whom another admin has just added, for whom it refuses ours */
     while (!look(c, e)) {
-        const struct hand_node *there = &c->known->nodes[hand_place(c->known, node)];
-        uint8_t part = there->node == node ? there->part : there->node > node ? HAND_REMOVED : HAND_NOBODY;
-        done = adds ? part == HAND_LEARNER || part == HAND_VOTER : part == HAND_REMOVED;
+        const struct deploy_node *there = &c->known->nodes[deploy_place(c->known, node)];
+        uint8_t part = there->node == node ? there->part : there->node > node ? DEPLOY_REMOVED : DEPLOY_NOBODY;
+        done = adds ? part == DEPLOY_LEARNER || part == DEPLOY_VOTER : part == DEPLOY_REMOVED;
         if (done || late(c)) break;
         struct error why = {0};
-        bool taken = hand_ask(c->cluster->runtime, c->leader, text, &why) != NULL;
+        bool taken = deploy_ask(c->cluster->runtime, c->leader, text, &why) != NULL;
         bool refused = !taken && !asked && !passes(why.status);
         if (refused && !shown_at) shown_at = cluster_now(c->cluster) + SHOWN_NS;
         if (refused && (!adds || why.status != QRT_EINVAL || cluster_now(c->cluster) >= shown_at)) {
@@ -117,58 +117,59 @@ static qrt_status carry_out(struct errand *c, json_t *question, uint16_t node, b
                      adds ? "a member" : "removed");
 }
 
-static qrt_status write_file(const struct errand *c, struct error *e) {
+static qrt_status write_file(const struct txn_client *c, struct error *e) {
     struct buffer text = {0};
-    qrt_status status = hand_list(c->known, c->path, &text, e);
-    if (!status) status = hand_text_write(c->path, &text, e);
+    qrt_status status = deploy_list(c->known, c->path, &text, e);
+    if (!status) status = deploy_text_write(c->path, &text, e);
     buffer_free(&text);
     return status;
 }
 
 /* The file as it will be is read first: what is wrong with the new one's address is found before anybody is asked. */
-static qrt_status check_file(struct errand *c, const struct hand_node *new, struct error *e) {
-    struct hand_config *with = mem_copy(c->known, sizeof *with);
+static qrt_status check_file(struct txn_client *c, const struct deploy_node *new, struct error *e) {
+    struct deploy_config *with = mem_copy(c->known, sizeof *with);
     struct buffer text = {0};
-    uint16_t place = hand_place(with, new->node);
+    uint16_t place = deploy_place(with, new->node);
     with->nodes[place] = *new;
-    if (with->curve) memset(with->nodes[place].public_key, 'x', HAND_KEY_TEXT - 1); /* instead of its key */
+    if (with->curve) memset(with->nodes[place].public_key, 'x', DEPLOY_KEY_TEXT - 1); /* instead of its key */
     if (place > with->last) with->last = place;
-    qrt_status status = hand_list(with, c->path, &text, e);
+    qrt_status status = deploy_list(with, c->path, &text, e);
     buffer_free(&text);
     free(with);
     return status;
 }
 
 /* The member with that address that an earlier attempt has added without seeing it, so that the file lacks it; 0: there is none. */
-static uint16_t added_before(const struct errand *c, const char *endpoint) {
+static uint16_t added_before(const struct txn_client *c, const char *endpoint) {
     for (uint16_t i = 1; i <= c->known->last; i++) {
-        const struct hand_node *n = &c->known->nodes[i];
-        if (hand_is_member(c->known, i) && !c->file->config.nodes[i].line && !strcmp(n->endpoint, endpoint))
+        const struct deploy_node *n = &c->known->nodes[i];
+        if (deploy_is_member(c->known, i) && !c->file->config.nodes[i].line && !strcmp(n->endpoint, endpoint))
             return n->node;
     }
     return 0;
 }
 
 /* With its key. QRT_OK and *taken: another admin has added a node of that number. */
-static qrt_status add_as(struct errand *c, struct hand_node *new, bool *taken, struct error *e) {
+static qrt_status add_as(struct txn_client *c, struct deploy_node *new, bool *taken, struct error *e) {
     char name[16];
     bool made = false;
     *taken = false;
     if (check_file(c, new, e)) return e->status;
     snprintf(name, sizeof name, "n%u", new->node);
-    if (c->known->curve && hand_key_make(c->path, c->known->cluster, name, new->public_key, &made, e)) return e->status;
+    if (c->known->curve && deploy_key_make(c->path, c->known->cluster, name, new->public_key, &made, e))
+        return e->status;
     json_t *question = json_pack("{s:s, s:s, s:i, s:s, s:s}", "ask", "member", "do", "add", "node", new->node,
                                  "endpoint", new->endpoint, "key", new->public_key);
     qrt_status status = carry_out(c, question, new->node, true, e);
     json_decref(question);
     *taken = !status && !is_ours(c, new);
     bool refused = status && !passes(status) && status != QRT_ETIMEOUT;
-    if (made && (*taken || refused)) hand_key_unmake(c->path, name);
+    if (made && (*taken || refused)) deploy_key_unmake(c->path, name);
     return status;
 }
 
-static qrt_status add(struct errand *c, const char *endpoint, uint16_t *node, struct error *e) {
-    struct hand_node new = {.part = HAND_LEARNER};
+static qrt_status add(struct txn_client *c, const char *endpoint, uint16_t *node, struct error *e) {
+    struct deploy_node new = {.part = DEPLOY_LEARNER};
     uint16_t wanted = *node, before = added_before(c, endpoint);
     bool taken = true;
     if (strlen(endpoint) >= sizeof new.endpoint || strpbrk(endpoint, "\"\\\n"))
@@ -176,19 +177,20 @@ static qrt_status add(struct errand *c, const char *endpoint, uint16_t *node, st
     text_format(new.endpoint, sizeof new.endpoint, "%s", endpoint);
     if (!wanted) wanted = before;
     while (taken) {
-        *node = new.node = wanted ? wanted : hand_next(c->known);
+        *node = new.node = wanted ? wanted : deploy_next(c->known);
         if (!*node)
-            return error_set(e, QRT_EFULL, "there are %d members, which is the maximum: remove one first", HAND_PLACES);
-        if (*node != before && hand_is_member(c->known, hand_find(c->known, *node)))
+            return error_set(e, QRT_EFULL, "there are %d members, which is the maximum: remove one first",
+                             DEPLOY_PLACES);
+        if (*node != before && deploy_is_member(c->known, deploy_find(c->known, *node)))
             return error_set(e, QRT_EINVAL, "n%u is a member already", *node);
-        if (hand_refuses(c->known, *node, e) || add_as(c, &new, &taken, e)) return e->status;
+        if (deploy_refuses(c->known, *node, e) || add_as(c, &new, &taken, e)) return e->status;
         if (taken && wanted)
             return error_set(e, QRT_EINVAL, "n%u is a member already: another command has added it", *node);
     }
     return QRT_OK;
 }
 
-static qrt_status take_away(struct errand *c, uint16_t node, struct error *e) {
+static qrt_status take_away(struct txn_client *c, uint16_t node, struct error *e) {
     json_t *question = json_pack("{s:s, s:s, s:i}", "ask", "member", "do", "remove", "node", node);
     qrt_status status = carry_out(c, question, node, false, e);
     json_decref(question);
@@ -196,12 +198,12 @@ static qrt_status take_away(struct errand *c, uint16_t node, struct error *e) {
 }
 
 /* Whoever is a member, with how he stands. */
-static void tell(const struct errand *c, struct buffer *out) {
+static void tell(const struct txn_client *c, struct buffer *out) {
     json_t *nodes = json_array();
-    for (uint16_t node = 1, i; node <= hand_latest(c->known); node++) {
+    for (uint16_t node = 1, i; node <= deploy_latest(c->known); node++) {
         struct node_view v = {0};
-        if (!(i = hand_find(c->known, node)) || !hand_is_member(c->known, i)) continue;
-        const struct hand_node *n = &c->known->nodes[i];
+        if (!(i = deploy_find(c->known, node)) || !deploy_is_member(c->known, i)) continue;
+        const struct deploy_node *n = &c->known->nodes[i];
         if (i <= c->cluster->class->size(c->cluster->runtime)) v = cluster_view(c->cluster, i);
         json_array_append_new(nodes, json_pack("{s:i, s:s, s:b, s:b, s:s}", "node", node, "part", roster_part(n->part),
                                                "up", v.up, "leads", node == c->leader, "endpoint", n->endpoint));
@@ -209,26 +211,27 @@ static void tell(const struct errand *c, struct buffer *out) {
     print_value(nodes, JSON_INDENT(1), out);
 }
 
-static qrt_status begin(struct errand *c, const char *key, enum hand_change what, int64_t patience, struct error *e) {
-    if (hand_file_read(c->file, c->path, true, e) || hand_identity(c->file, c->path, 0, key, e)) return e->status;
+static qrt_status begin(struct txn_client *c, const char *key, enum deploy_change what, int64_t patience,
+                        struct error *e) {
+    if (deploy_file_read(c->file, c->path, true, e) || deploy_identity(c->file, c->path, 0, key, e)) return e->status;
     c->known = mem_copy(&c->file->config, sizeof *c->known);
-    c->cluster = hand_cluster(c->file, e);
+    c->cluster = deploy_cluster(c->file, e);
     if (!c->cluster) return e->status;
     int64_t now = cluster_now(c->cluster);
     if (patience <= 0) patience = c->cluster->config.options.timeout;
-    c->until = now + (what == HAND_LIST && patience > ELECTION_NS ? ELECTION_NS : patience);
-    return look(c, e) && passes(e->status) && what == HAND_LIST ? look_around(c, e) : e->status;
+    c->until = now + (what == DEPLOY_LIST && patience > ELECTION_NS ? ELECTION_NS : patience);
+    return look(c, e) && passes(e->status) && what == DEPLOY_LIST ? look_around(c, e) : e->status;
 }
 
-qrt_status hand_member(const char *path, const char *key, enum hand_change what, const char *whom, int64_t patience,
-                       uint16_t *node, struct buffer *out, struct error *e) {
-    struct errand c = {.path = path, .file = mem_zero(1, sizeof *c.file)};
+qrt_status deploy_member(const char *path, const char *key, enum deploy_change what, const char *whom, int64_t patience,
+                         uint16_t *node, struct buffer *out, struct error *e) {
+    struct txn_client c = {.path = path, .file = mem_zero(1, sizeof *c.file)};
     int lock = -1;
-    qrt_status status = what == HAND_LIST ? QRT_OK : hand_lock(path, patience > 0 ? patience : LOCK_NS, &lock, e);
+    qrt_status status = what == DEPLOY_LIST ? QRT_OK : deploy_lock(path, patience > 0 ? patience : LOCK_NS, &lock, e);
     if (!status) status = begin(&c, key, what, patience, e);
-    if (!status && what == HAND_ADD) status = add(&c, whom, node, e);
-    if (!status && what == HAND_REMOVE) status = take_away(&c, *node, e);
-    if (!status && what != HAND_LIST) status = write_file(&c, e);
+    if (!status && what == DEPLOY_ADD) status = add(&c, whom, node, e);
+    if (!status && what == DEPLOY_REMOVE) status = take_away(&c, *node, e);
+    if (!status && what != DEPLOY_LIST) status = write_file(&c, e);
     if (!status) tell(&c, out);
     cluster_free(c.cluster);
     if (lock >= 0) close(lock);

@@ -3,7 +3,7 @@
  * The clients are the same actors on the same thread as in every live cluster; here each node is reached over one DEALER,
  * and answers come back over it. What an owner sees of its nodes in shared memory is asked for: their statuses, every POLL_NS.
  * A node that has not answered for SILENT_NS counts as down, with the reason as far as the connection tells it (reach.c).
- * The handle's thread asks single questions by hand_ask; the clients' thread sends them and wakes it with the answer.
+ * The handle's thread asks single questions by deploy_ask; the clients' thread sends them and wakes it with the answer.
  *
  * Requests are numbered from a random number on, so that an answer meant for an earlier client of the same id is known. */
 #include <jansson.h>
@@ -33,7 +33,7 @@
 #define END_LOOK_NS 5000000
 
 struct remote {
-    struct hand_config *config;        /* the clients' thread's, once that runs */
+    struct deploy_config *config;      /* the clients' thread's, once that runs */
     bool awaited[FAULT_NODES_MAX + 1]; /* by the beginning */
     int64_t polled, pause; /* the next time is POLL_NS behind the first; the pause until then, which grows */
     int64_t heard[FAULT_NODES_MAX + 1];
@@ -59,14 +59,14 @@ static struct remote *remote_of(const struct live *l) {
     return l->own;
 }
 
-struct taking **hand_taking(struct live *l) {
+struct taking **deploy_taking(struct live *l) {
     return &remote_of(l)->taking;
 }
 
 /* ---- sending ---- */
 
 bool control_send(struct actor *a, uint16_t from, uint16_t node, const char *text, size_t size) {
-    struct envelope head = {from, node, HAND_CONTROL, 0};
+    struct envelope head = {from, node, DEPLOY_CONTROL, 0};
     zmq_msg_t m;
     if (!a->sockets.out[node] || zmq_msg_init_size(&m, sizeof head + size)) return false;
     uint8_t *data = zmq_msg_data(&m);
@@ -85,10 +85,10 @@ static void send_question(struct actor *a, struct order *o) {
 
 static void show_silent(struct actor *a, uint16_t node) {
     struct shown *shown = a->live->nodes[node].shown;
-    const struct hand_node *who = &remote_of(a->live)->config->nodes[node];
+    const struct deploy_node *who = &remote_of(a->live)->config->nodes[node];
     enum reach_state state = reach_state(&a->sockets, node);
     struct node_view v = {.node = who->node, .denied = state == REACH_REFUSED, .part = who->part};
-    if (v.part == HAND_REMOVED)
+    if (v.part == DEPLOY_REMOVED)
         text_format(v.why_down, sizeof v.why_down, "it was removed from the cluster");
     else
         reach_why(&a->sockets, node, v.why_down, sizeof v.why_down);
@@ -122,22 +122,22 @@ static int64_t tick(struct actor *a) {
 /* ---- answers ---- */
 
 /* Bit i - 1: nobody need ask who is in place i. */
-static uint64_t places_left(const struct hand_config *c) {
+static uint64_t places_left(const struct deploy_config *c) {
     uint64_t left = 0;
-    for (uint16_t i = 1; i <= c->last && i <= HAND_PLACES; i++) left |= (uint64_t)!hand_is_member(c, i) << (i - 1);
+    for (uint16_t i = 1; i <= c->last && i <= DEPLOY_PLACES; i++) left |= (uint64_t)!deploy_is_member(c, i) << (i - 1);
     return left;
 }
 
 /* Members have come and gone since the cluster file was written, or since the last time. */
 static void hear_members(struct actor *a, const json_t *answer) {
     struct live *l = a->live;
-    struct hand_config *c = remote_of(l)->config;
+    struct deploy_config *c = remote_of(l)->config;
     struct roster *r = mem_alloc(sizeof *r);
     struct error e = {0};
-    bool room = live_node_count(l) >= HAND_PLACES; /* else its file is another than theirs */
+    bool room = live_node_count(l) >= DEPLOY_PLACES; /* else its file is another than theirs */
     if (room && roster_read(json_object_get(answer, "roster"), r) && r->since > c->since) {
-        hand_merge(c, r);
-        hand_connect(a, c, &e);
+        deploy_merge(c, r);
+        deploy_connect(a, c, &e);
         if (c->last > live_there(l)) live_fault_grow(l, c->last);
         l->config.left = places_left(c);
         for (size_t i = 0; i < l->clients.count; i++) {
@@ -179,7 +179,7 @@ static json_t *json_of(struct bytes text) {
     return text.size ? text_to_json(text.data, strnlen((const char *)text.data, text.size), 0, NULL) : NULL;
 }
 
-struct bytes hand_brought(struct live *l) {
+struct bytes deploy_brought(struct live *l) {
     const struct buffer *text = &remote_of(l)->text;
     size_t size = text->size ? strnlen((const char *)text->data, text->size) + 1 : 1;
     return size < text->size ? bytes_of(text->data + size, text->size - size) : (struct bytes){0};
@@ -218,7 +218,7 @@ static bool take(struct actor *a, uint16_t node, struct bytes message, void (*ea
     memcpy(&head, message.data, sizeof head);
     struct bytes body = bytes_of(message.data + sizeof head, message.size - sizeof head);
     if (head.from != node) return false;
-    if (head.kind == HAND_CONTROL) return on_control(a, node, body);
+    if (head.kind == DEPLOY_CONTROL) return on_control(a, node, body);
     if (head.kind || body.size < WIRE_HEADER || head.to <= QRT_CLIENT) return false;
     each(self, &(struct arrival){node, head.to, 0, body});
     return true;
@@ -254,7 +254,7 @@ static qrt_status silent(struct live *l, uint16_t node, struct error *e) {
     uint16_t place = live_place(l, node);
     struct node_view v;
     live_class.view(l, place, &v);
-    if (v.part == HAND_REMOVED)
+    if (v.part == DEPLOY_REMOVED)
         return error_set(e, QRT_EDOWN, "n%u was removed from the cluster: stop its process on its host", node);
     reach_why(&a->sockets, place, why, sizeof why);
     return error_set(e, reach_state(&a->sockets, place) == REACH_REFUSED ? QRT_EDENIED : QRT_EDOWN, "n%u: %s", node,
@@ -297,8 +297,8 @@ static qrt_status ask(struct live *l, uint16_t node, json_t *question, struct er
     question_enlist(r, &q);
     json_object_set_new(question, "number", json_integer((json_int_t)q.number));
     print_value(question, JSON_COMPACT, &o.data);
-    if (o.data.size > HAND_CONTROL_MAX)
-        o.status = error_set(e, QRT_ETOOLARGE, "a question to a node holds at most %d bytes", HAND_CONTROL_MAX);
+    if (o.data.size > DEPLOY_CONTROL_MAX)
+        o.status = error_set(e, QRT_ETOOLARGE, "a question to a node holds at most %d bytes", DEPLOY_CONTROL_MAX);
     else
         order_wait(&l->clients.actor, &o);
     buffer_free(&o.data);
@@ -309,7 +309,7 @@ static qrt_status ask(struct live *l, uint16_t node, json_t *question, struct er
     return answered || o.status == QRT_ETOOLARGE ? o.status : silent(l, node, e);
 }
 
-json_t *hand_asked(struct live *l, uint16_t node, json_t *question, struct error *e) {
+json_t *deploy_asked(struct live *l, uint16_t node, json_t *question, struct error *e) {
     struct remote *r = remote_of(l);
     uint16_t place = node <= NODE_LAST ? live_place(l, node) : 0;
     if (!place || place > live_there(l) || number_of(l, place) != node) {
@@ -349,7 +349,7 @@ static qrt_status await_end(struct live *l, uint16_t node, struct error *e) {
     return QRT_OK;
 }
 
-const char *hand_ask(void *runtime, uint16_t node, const char *json, struct error *e) {
+const char *deploy_ask(void *runtime, uint16_t node, const char *json, struct error *e) {
     struct live *l = runtime;
     struct buffer *out = &remote_of(l)->text;
     json_t *question = text_to_json(json, strlen(json), 0, NULL);
@@ -360,7 +360,7 @@ const char *hand_ask(void *runtime, uint16_t node, const char *json, struct erro
         json_decref(question);
         return NULL;
     }
-    json_t *answer = hand_asked(l, node, question, e);
+    json_t *answer = deploy_asked(l, node, question, e);
     if (!answer) return NULL;
     buffer_clear(out);
     print_value(answer, JSON_INDENT(1), out);
@@ -372,8 +372,8 @@ static void order_holds(struct live *l, uint16_t place, struct order *o) {
     struct error e = {0};
     struct buffer digits = {0};
     text_print_hex(&digits, bytes_of(o->data.data, o->data.size));
-    json_t *answer = hand_asked(l, number_of(l, place),
-                                json_pack("{s:s, s:s}", "ask", "holds", "question", buffer_text(&digits)), &e);
+    json_t *answer = deploy_asked(l, number_of(l, place),
+                                  json_pack("{s:s, s:s}", "ask", "holds", "question", buffer_text(&digits)), &e);
     const char *held = json_string_value(json_object_get(answer, "held")), *why = strchr(e.text, ' '); /* "n1: why" */
     buffer_clear(&o->data);
     o->status = e.status ? e.status : (qrt_status)json_integer_value(json_object_get(answer, "outcome"));
@@ -390,7 +390,7 @@ static void order(struct live *l, uint16_t place, struct order *o) {
         return;
     }
     struct error e = {0};
-    json_t *answer = hand_asked(l, number_of(l, place), json_pack("{s:s}", "ask", "inspect"), &e), *value;
+    json_t *answer = deploy_asked(l, number_of(l, place), json_pack("{s:s}", "ask", "inspect"), &e), *value;
     const char *name;
     json_object_foreach(json_object_get(answer, "fields"), name, value) {
         buffer_append(&o->data, name, strlen(name) + 1);
@@ -444,7 +444,7 @@ static qrt_status tell_all(struct live *l, const struct plan *plan, json_t *ques
     uint16_t told = 0, named = 0;
     for (uint16_t i = 1; i <= live_there(l); i++) {
         if (!number_of(l, i)) continue;
-        json_t *answer = hand_asked(l, number_of(l, i), json_incref(question), e);
+        json_t *answer = deploy_asked(l, number_of(l, i), json_incref(question), e);
         told = (uint16_t)(told + (answer != NULL));
         json_decref(answer);
         if (answer) continue;
@@ -522,9 +522,9 @@ static qrt_status start(struct live *l, struct error *e) {
     l->clients.first = draw(l);
     l->net.spread = l->net.hears = true;
     for (uint16_t i = 1; i <= r->config->last; i++) {
-        r->awaited[i] = hand_is_member(r->config, i);
+        r->awaited[i] = deploy_is_member(r->config, i);
         /* By the file it was added, and so it votes by now, unless a node says otherwise. */
-        if (r->config->nodes[i].part == HAND_LEARNER) r->config->nodes[i].part = HAND_VOTER;
+        if (r->config->nodes[i].part == DEPLOY_LEARNER) r->config->nodes[i].part = DEPLOY_VOTER;
     }
     l->config.left = places_left(r->config);
     if (r->config->last > live_there(l)) live_fault_grow(l, r->config->last);
@@ -537,7 +537,7 @@ static qrt_status start(struct live *l, struct error *e) {
     }
     qrt_status status = net_open(&l->net, n + 16, e);
     if (!status) status = actor_init(a, l, 0, NULL, NULL, -1, e);
-    if (!status) status = hand_connect(a, r->config, e);
+    if (!status) status = deploy_connect(a, r->config, e);
     if (!status) status = clients_start(&l->clients, e);
     int64_t until = live_now(l) + FIRST_NS;
     while (!status && !settled(l) && live_now(l) < until) nanosleep(&(struct timespec){0, 1000000}, NULL);
@@ -563,7 +563,7 @@ static void stop(struct live *l) {
     free(r);
 }
 
-const struct site hand_client_site = {
+const struct hosting deploy_client_hosting = {
     .remote = true,
     .start = start,
     .stop = stop,

@@ -42,7 +42,7 @@ struct question {
 
 static void ask_status(struct question *q) {
     struct node_view v;
-    live_class.view(q->live, hand_of(q->live)->self, &v);
+    live_class.view(q->live, deploy_of(q->live)->self, &v);
     v.refused = atomic_load(&q->live->net.refused); /* its thread shows them with its next input only */
     v.shut = atomic_load(&q->live->net.shut);
     v.unaccepted = atomic_load(&q->live->net.unaccepted);
@@ -54,7 +54,7 @@ static void ask_status(struct question *q) {
     injected_show(q->live, &v);
     members_answer(q->live, q->asked, q->answer);
     json_object_set_new(q->answer, "version", json_string(version_text()));
-    json_object_set_new(q->answer, "cluster", json_string(hand_of(q->live)->config->cluster));
+    json_object_set_new(q->answer, "cluster", json_string(deploy_of(q->live)->config->cluster));
     json_object_set_new(q->answer, "node", view_write(&v, live_there(q->live)));
 }
 
@@ -64,7 +64,7 @@ static void add_field(void *fields, const char *name, const char *value) {
 
 static void ask_inspect(struct question *q) {
     json_t *fields = json_object();
-    if (!live_class.inspect(q->live, hand_of(q->live)->self, add_field, fields))
+    if (!live_class.inspect(q->live, deploy_of(q->live)->self, add_field, fields))
         error_set(&q->error, QRT_EDOWN, "the node is down");
     json_object_set_new(q->answer, "fields", fields);
 }
@@ -73,7 +73,7 @@ static void ask_holds(struct question *q) {
     struct buffer question = {0}, held = {0}, digits = {0};
     const char *asked = json_string_value(json_object_get(q->asked, "question"));
     (void)!text_parse_hex(bytes_text(asked ? asked : ""), &question); /* what is no question has no answer */
-    qrt_status s = live_class.holds(q->live, hand_of(q->live)->self, bytes_of(question.data, question.size), &held);
+    qrt_status s = live_class.holds(q->live, deploy_of(q->live)->self, bytes_of(question.data, question.size), &held);
     text_print_hex(&digits, bytes_of(held.data, held.size));
     json_object_set_new(q->answer, "outcome", json_integer(s));
     json_object_set_new(q->answer, "held", json_string(buffer_text(&digits)));
@@ -134,9 +134,9 @@ static void ask_fault(struct question *q) {
 }
 
 static void ask_members(struct question *q) {
-    const struct hand_config *c = hand_of(q->live)->config;
-    json_object_set_new(q->answer, "leader", json_integer(c->nodes[q->live->site->leader(q->live)].node));
-    json_object_set_new(q->answer, "roster", roster_write(hand_of(q->live)->config));
+    const struct deploy_config *c = deploy_of(q->live)->config;
+    json_object_set_new(q->answer, "leader", json_integer(c->nodes[q->live->hosting->leader(q->live)].node));
+    json_object_set_new(q->answer, "roster", roster_write(deploy_of(q->live)->config));
 }
 
 static void ask_member(struct question *q) {
@@ -148,7 +148,7 @@ static void ask_copy(struct question *q) {
 }
 
 static void ask_stop(struct question *q) {
-    hand_of(q->live)->stops = live_now(q->live) + LAST_WORD_NS;
+    deploy_of(q->live)->stops = live_now(q->live) + LAST_WORD_NS;
 }
 
 static const struct {
@@ -156,9 +156,9 @@ static const struct {
     uint8_t role;
     void (*answer)(struct question *q);
 } questions[] = {
-    {"status", HAND_READ, ask_status},  {"inspect", HAND_READ, ask_inspect}, {"trace", HAND_READ, ask_trace},
-    {"fault", HAND_ADMIN, ask_fault},   {"stop", HAND_ADMIN, ask_stop},      {"members", HAND_READ, ask_members},
-    {"member", HAND_ADMIN, ask_member}, {"holds", HAND_READ, ask_holds},     {"copy", HAND_ADMIN, ask_copy},
+    {"status", DEPLOY_READ, ask_status},  {"inspect", DEPLOY_READ, ask_inspect}, {"trace", DEPLOY_READ, ask_trace},
+    {"fault", DEPLOY_ADMIN, ask_fault},   {"stop", DEPLOY_ADMIN, ask_stop},      {"members", DEPLOY_READ, ask_members},
+    {"member", DEPLOY_ADMIN, ask_member}, {"holds", DEPLOY_READ, ask_holds},     {"copy", DEPLOY_ADMIN, ask_copy},
 };
 
 /* ---- */
@@ -171,15 +171,15 @@ static void answer(struct question *q) {
         if (r->role >= questions[i].role)
             questions[i].answer(q);
         else
-            error_set(&q->error, QRT_EDENIED, "%s has the role %s; %s needs %s", r->name, hand_role_name(r->role), name,
-                      hand_role_name(questions[i].role));
+            error_set(&q->error, QRT_EDENIED, "%s has the role %s; %s needs %s", r->name, deploy_role_name(r->role),
+                      name, deploy_role_name(questions[i].role));
         return;
     }
     error_set(&q->error, QRT_EUNSUPPORTED, "this node has version %s, which does not know this request",
               version_text());
 }
 
-void hand_serve(struct live *l, struct request *r) {
+void deploy_serve(struct live *l, struct request *r) {
     if (r->node) {
         join_hear(l, r);
         return;
@@ -195,22 +195,22 @@ void hand_serve(struct live *l, struct request *r) {
     json_object_set(q.answer, "number", json_object_get(q.asked, "number"));
     json_object_set_new(q.answer, "status", json_integer(q.error.status));
     if (q.error.status) json_object_set_new(q.answer, "error", words_value(q.error.text));
-    hand_reply_to(l, r, q.answer);
+    deploy_reply_to(l, r, q.answer);
     json_decref(q.answer);
     json_decref(q.asked);
 }
 
-void hand_reply_to(struct live *l, const struct request *r, const json_t *answer) {
+void deploy_reply_to(struct live *l, const struct request *r, const json_t *answer) {
     char *text = text_of_json(answer, JSON_COMPACT);
     struct order *o = mem_zero(1, sizeof *o);
     uint8_t size = (uint8_t)r->route_size;
     o->kind = ORDER_CALL;
-    o->call = hand_answer;
+    o->call = deploy_answer;
     buffer_append(&o->data, &r->fd, sizeof r->fd);
     buffer_append(&o->data, &size, 1);
     buffer_append(&o->data, r->route, r->route_size);
     buffer_append(&o->data, text, strlen(text) + (r->bytes.size > 0));
     buffer_append(&o->data, r->bytes.data, r->bytes.size);
     free(text);
-    order_give(&l->nodes[hand_of(l)->self].actor, o);
+    order_give(&l->nodes[deploy_of(l)->self].actor, o);
 }

@@ -21,16 +21,16 @@ void copy_close(struct copy *c) {
 }
 
 void copy_tick(struct live *l) {
-    struct copy *c = &hand_of(l)->copy;
+    struct copy *c = &deploy_of(l)->copy;
     if (c->fd > 0 && live_now(l) > c->asked + UNWANTED_NS) copy_close(c);
 }
 
 /* False: it is not there, or not any more. */
 static bool open_file(struct live *l, const char *file) {
-    struct copy *c = &hand_of(l)->copy;
+    struct copy *c = &deploy_of(l)->copy;
     if (c->fd > 0 && !strcmp(c->file, file)) return true;
-    char folder[HAND_FOLDER_MAX];
-    hand_folder(hand_of(l)->config, hand_own(hand_of(l)->config), "", folder);
+    char folder[DEPLOY_FOLDER_MAX];
+    deploy_folder(deploy_of(l)->config, deploy_own(deploy_of(l)->config), "", folder);
     char *path = mem_format("%s/%s", folder, file);
     int fd = file_high(file_open(path, O_RDONLY, 0));
     free(path);
@@ -53,16 +53,17 @@ static bool open_checkpoint(struct live *l, uint64_t index) {
 
 /* What the log began with is in the folder, and not in the cluster file. */
 static void describe(struct live *l, json_t *answer) {
-    const struct hand_config *c = hand_of(l)->config;
-    const struct copy *copy = &hand_of(l)->copy;
+    const struct deploy_config *c = deploy_of(l)->config;
+    const struct copy *copy = &deploy_of(l)->copy;
     struct backup *b = mem_zero(1, sizeof *b);
     struct member *m = mem_zero(1, sizeof *m);
     struct stat about = {0};
-    char folder[HAND_FOLDER_MAX];
-    hand_folder(c, hand_own(c), "", folder);
+    char folder[DEPLOY_FOLDER_MAX];
+    deploy_folder(c, deploy_own(c), "", folder);
     text_format(b->cluster, sizeof b->cluster, "%s", c->cluster);
     b->terms = c->terms;
-    if (member_read(folder, m)) terms_put(&b->terms, TERM_SESSIONS, terms_value(&m->terms, TERM_SESSIONS));
+    if (member_read(folder, m))
+        fixed_options_put(&b->terms, FIXED_OPTION_SESSIONS, fixed_options_value(&m->terms, FIXED_OPTION_SESSIONS));
     b->life = m->standing.life;
     checkpoint_parse(copy->file, &b->checkpoint);
     fstat(copy->fd, &about);
@@ -74,7 +75,7 @@ static void describe(struct live *l, json_t *answer) {
 
 static void begin(struct live *l, uint64_t index, json_t *answer, struct error *e) {
     struct node_view v;
-    live_class.view(l, hand_of(l)->self, &v);
+    live_class.view(l, deploy_of(l)->self, &v);
     const struct protocol_status *st = &v.status;
     bool ready = st->saved >= index && st->saved && open_checkpoint(l, st->saved);
     json_object_set_new(answer, "ready", json_boolean(ready));
@@ -87,7 +88,7 @@ static void begin(struct live *l, uint64_t index, json_t *answer, struct error *
             e, QRT_EFULL,
             "its disk had no room for its newest checkpoint: free some space, and try again after the next write");
     else if (st->applied >= index && !st->saving)
-        hand_wish(l, CHANGE_CHECKPOINT, e);
+        deploy_wish(l, CHANGE_CHECKPOINT, e);
 }
 
 static void give_part(struct live *l, const char *file, uint64_t at, struct buffer *part, struct error *e) {
@@ -98,7 +99,7 @@ static void give_part(struct live *l, const char *file, uint64_t at, struct buff
     }
     uint8_t *to = buffer_extend(part, COPY_PART);
     ssize_t size;
-    do size = pread(hand_of(l)->copy.fd, to, COPY_PART, (off_t)at);
+    do size = pread(deploy_of(l)->copy.fd, to, COPY_PART, (off_t)at);
     while (size < 0 && errno == EINTR);
     if (size < 0) error_set(e, QRT_EIO, "reading its checkpoint failed: %s", strerror(errno));
     part->size = size > 0 ? (size_t)size : 0;
@@ -114,5 +115,5 @@ void copy_answer(struct live *l, const json_t *asked, json_t *answer, struct buf
         give_part(l, file, (uint64_t)at, part, e);
     else
         begin(l, (uint64_t)index, answer, e);
-    hand_of(l)->copy.asked = live_now(l);
+    deploy_of(l)->copy.asked = live_now(l);
 }

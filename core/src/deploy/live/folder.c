@@ -41,13 +41,13 @@ static qrt_status make_folder(const char *data, struct error *e) {
 }
 
 /* What the store says names files only, and no way on. */
-static qrt_status say_where(const struct hand_config *c, struct error *e) {
+static qrt_status say_where(const struct deploy_config *c, struct error *e) {
     struct error said = *e;
     const char *advice = strstr(said.text, "empty folder") ? ", with --lost-data"
                          : strstr(said.text, "has no peers")
                              ? ", or start a new cluster from the intact part: quorate rebuild"
                              : "";
-    return error_set(e, said.status, "%.140s/n%u: %.310s%s", c->data, hand_own(c), said.text, advice);
+    return error_set(e, said.status, "%.140s/n%u: %.310s%s", c->data, deploy_own(c), said.text, advice);
 }
 
 /* ---- format ---- */
@@ -64,7 +64,7 @@ static qrt_status leave_mark(struct disk *disk, struct error *e) {
     return status ? status : disk->class->sync(disk, MARK, e);
 }
 
-static qrt_status leave_number(const struct hand_config *c, const char *path, struct error *e) {
+static qrt_status leave_number(const struct deploy_config *c, const char *path, struct error *e) {
     struct member *m = mem_zero(1, sizeof *m);
     struct member_file *file;
     qrt_status status = member_open(&file, path, true, m, e);
@@ -77,12 +77,12 @@ static qrt_status leave_number(const struct hand_config *c, const char *path, st
 }
 
 /* The mark comes first: a store without one has lived. So none may come to a store that is there, which refuses the format. */
-qrt_status hand_format(const struct hand_config *c, struct error *e) {
-    char path[HAND_FOLDER_MAX];
+qrt_status deploy_format(const struct deploy_config *c, struct error *e) {
+    char path[DEPLOY_FOLDER_MAX];
     struct store *store = NULL;
     struct found found = {0};
     bool wiped;
-    hand_folder(c, hand_own(c), "", path);
+    deploy_folder(c, deploy_own(c), "", path);
     struct disk *disk = make_folder(c->data, e) ? NULL : disk_posix_new(path, e);
     if (!disk) return e->status;
     qrt_status status = disk->class->list(disk, see_file, &found, e);
@@ -92,7 +92,7 @@ qrt_status hand_format(const struct hand_config *c, struct error *e) {
         disk->class->free(disk);
         return status;
     }
-    status = store_open(&store, disk, (struct store_identity){c->cluster_id, hand_own(c)}, true, &wiped, e);
+    status = store_open(&store, disk, (struct store_identity){c->cluster_id, deploy_own(c)}, true, &wiped, e);
     store_free(&store);
     return status ? say_where(c, e) : QRT_OK;
 }
@@ -100,27 +100,27 @@ qrt_status hand_format(const struct hand_config *c, struct error *e) {
 /* ---- whose it is ---- */
 
 /* Whoever joined a running cluster takes all from it, the first time as after the loss of its disk: it need not say which. */
-static bool may_be_empty(const struct hand_config *c) {
-    return c->begin == HAND_LOST || hand_own(c) > c->node_count;
+static bool may_be_empty(const struct deploy_config *c) {
+    return c->begin == DEPLOY_LOST || deploy_own(c) > c->node_count;
 }
 
-static qrt_status refuse_empty(const struct hand_config *c, struct error *e) {
+static qrt_status refuse_empty(const struct deploy_config *c, struct error *e) {
     return error_set(e, QRT_ENOTFOUND,
                      "%s/n%u has no data of node %u. If the data is elsewhere, set `data` in the cluster file. If the "
                      "cluster is new, format the node once: quorate-node format FILE %u. If its data was lost, run it "
                      "with --lost-data: it catches up from the others before it votes",
-                     c->data, hand_own(c), hand_own(c), hand_own(c));
+                     c->data, deploy_own(c), deploy_own(c), deploy_own(c));
 }
 
 /* A cluster may get another name, and its data stays. That it is the same one is said by the node's key, or by its address where there
  * are no keys. */
-static qrt_status check_owner(const struct hand_config *c, const struct member *m, struct error *e) {
+static qrt_status check_owner(const struct deploy_config *c, const struct member *m, struct error *e) {
     bool same = c->curve ? !strcmp(m->public_key, c->public_key) : !strcmp(m->endpoint, c->nodes[c->self].endpoint);
     if (!*m->cluster || !strcmp(m->cluster, c->cluster) || same) return QRT_OK;
     return error_set(e, QRT_EFOREIGN,
                      "%s/n%u has data of the cluster %s, but the cluster file is for %s: give each cluster its own "
                      "data folder; to rename %s, keep its nodes' %s until they have been up with the new name",
-                     c->data, hand_own(c), m->cluster, c->cluster, m->cluster, c->curve ? "keys" : "addresses");
+                     c->data, deploy_own(c), m->cluster, c->cluster, m->cluster, c->curve ? "keys" : "addresses");
 }
 
 static const char *advice_for(const char *name) {
@@ -130,41 +130,41 @@ static const char *advice_for(const char *name) {
     return "it affects what the nodes answer, so it cannot change while there is data: restore it";
 }
 
-bool folder_suits(const struct hand_config *c, const char *machine) {
-    const char *own = terms_value(&c->terms, TERM_MACHINE);
+bool folder_suits(const struct deploy_config *c, const char *machine) {
+    const char *own = fixed_options_value(&c->terms, FIXED_OPTION_MACHINE);
     return machine && own && (!strcmp(own, machine) || (c->upgrades && machine_succeeds(own, machine)));
 }
 
 /* Those of this life: the file's, but for what the log began with. */
-static qrt_status take_terms(const struct hand_config *c, struct member *m, struct error *e) {
+static qrt_status take_terms(const struct deploy_config *c, struct member *m, struct error *e) {
     char ours[OPTION_TEXT_MAX + 64], theirs[OPTION_TEXT_MAX + 64];
-    struct terms *old = mem_copy(&m->terms, sizeof m->terms);
-    const struct term *was, *now = NULL;
+    struct fixed_options *old = mem_copy(&m->terms, sizeof m->terms);
+    const struct fixed_option *was, *now = NULL;
     m->terms = c->terms;
     if (m->standing.begun) {
-        const char *machine = terms_value(old, TERM_MACHINE);
-        terms_put(&m->terms, TERM_SESSIONS, terms_value(old, TERM_SESSIONS));
-        if (folder_suits(c, machine)) terms_put(&m->terms, TERM_MACHINE, machine);
-        now = terms_differ(&m->terms, old, &was);
+        const char *machine = fixed_options_value(old, FIXED_OPTION_MACHINE);
+        fixed_options_put(&m->terms, FIXED_OPTION_SESSIONS, fixed_options_value(old, FIXED_OPTION_SESSIONS));
+        if (folder_suits(c, machine)) fixed_options_put(&m->terms, FIXED_OPTION_MACHINE, machine);
+        now = fixed_options_differ(&m->terms, old, &was);
         m->unproven = !old->count;
     }
-    if (now) term_text(was, theirs, sizeof theirs);
+    if (now) fixed_option_text(was, theirs, sizeof theirs);
     free(old);
     if (!now) return QRT_OK;
-    term_text(now, ours, sizeof ours);
+    fixed_option_text(now, ours, sizeof ours);
     return error_set(e, QRT_EINVAL, "%s %.150s, but the data in %.100s/n%u was created with %.100s; %s",
-                     now->line ? "the cluster file says" : "this node has", ours, c->data, hand_own(c), theirs,
+                     now->line ? "the cluster file says" : "this node has", ours, c->data, deploy_own(c), theirs,
                      advice_for(now->name));
 }
 
 /* ---- opening ---- */
 
 /* What a node of an earlier version has left says less: it has taken part unless the mark is there. */
-static qrt_status read_member(const struct hand_config *c, const struct found *found, struct folder *f,
+static qrt_status read_member(const struct deploy_config *c, const struct found *found, struct folder *f,
                               struct error *e) {
-    char path[HAND_FOLDER_MAX];
+    char path[DEPLOY_FOLDER_MAX];
     struct member *m = &f->member;
-    hand_folder(c, hand_own(c), "", path);
+    deploy_folder(c, deploy_own(c), "", path);
     qrt_status status = member_open(&f->file, path, true, m, e);
     if (status == QRT_EFULL) {
         error_clear(e);
@@ -175,14 +175,14 @@ static qrt_status read_member(const struct hand_config *c, const struct found *f
     if (!m->standing.number) m->standing.number = draw_number();
     f->marked = found->mark;
     bool empty = !found->root && !found->log;
-    f->lost = (c->begin == HAND_LOST && (found->mark || empty)) || (may_be_empty(c) && empty && !found->mark);
+    f->lost = (c->begin == DEPLOY_LOST && (found->mark || empty)) || (may_be_empty(c) && empty && !found->mark);
     m->standing.begun = !f->marked && !f->lost;
     if (f->lost) m->standing = (struct standing){.number = draw_number()};
     if (!status) status = check_owner(c, m, e);
     return status ? status : take_terms(c, m, e);
 }
 
-static qrt_status open_disk(struct live *l, struct live_node *n, const struct hand_config *c, struct disk *disk,
+static qrt_status open_disk(struct live *l, struct live_node *n, const struct deploy_config *c, struct disk *disk,
                             struct folder *f, struct error *e) {
     struct found found = {0};
     qrt_status status = disk->class->list(disk, see_file, &found, e);
@@ -197,7 +197,7 @@ static qrt_status open_disk(struct live *l, struct live_node *n, const struct ha
     return status ? say_where(c, e) : QRT_OK;
 }
 
-qrt_status folder_open(struct live *l, struct live_node *n, const struct hand_config *c, struct folder *f,
+qrt_status folder_open(struct live *l, struct live_node *n, const struct deploy_config *c, struct folder *f,
                        struct error *e) {
     struct disk *disk = make_folder(c->data, e) ? NULL : live_disk(l, c->self, e);
     if (!disk) return e->status;
@@ -227,7 +227,7 @@ static void say_removed(const struct live *l, uint16_t node, struct buffer *name
 }
 
 int64_t folder_keep(struct actor *a) {
-    struct hand *h = hand_of(a->live);
+    struct deploy *h = deploy_of(a->live);
     const struct host *host = &a->live->nodes[a->id].host;
     struct buffer names = {0};
     struct error e = {0};

@@ -13,8 +13,8 @@ struct folder {
 
 /* The node's store and `start`, as its disk has them. What the cluster file says otherwise than the folder is refused, with its line. */
 /* Whether this node's machine can go on with the data of that one. */
-bool folder_suits(const struct hand_config *c, const char *machine);
-qrt_status folder_open(struct live *l, struct live_node *n, const struct hand_config *c, struct folder *f,
+bool folder_suits(const struct deploy_config *c, const char *machine);
+qrt_status folder_open(struct live *l, struct live_node *n, const struct deploy_config *c, struct folder *f,
                        struct error *e);
 /* The mark goes: from now on the node has taken part. Before its host starts. */
 qrt_status folder_begin(struct live_node *n, struct folder *f, struct error *e);

@@ -7,7 +7,7 @@
 
 /* The director's orders to the node itself; everything else stands in the fault engine. */
 void injected_order(struct live *l, uint16_t node, struct order *o) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     if (node == h->self && (o->kind == ORDER_CRASH || o->kind == ORDER_PAUSE)) {
         atomic_store(&h->disk, o->detail);
         atomic_store(&h->struck, o->time);
@@ -51,7 +51,7 @@ static void add(const struct live *l, const struct directive *standing, int64_t 
 
 /* True: a plan has more to come. */
 static bool describe(struct live *l, const struct node_view *v, struct buffer *out) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct fault_standing s;
     struct directive own = {.verb = v->up ? FAULT_PAUSE : FAULT_CRASH, .target = FAULT_NODE, .node = h->self};
     int64_t struck = atomic_load(&h->struck);
@@ -69,7 +69,7 @@ static bool describe(struct live *l, const struct node_view *v, struct buffer *o
 }
 
 void injected_tick(struct live *l, const struct node_view *v) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct buffer words = {0};
     char text[INJECTED_MAX];
     bool more = describe(l, v, &words), repeats = more && h->more;
@@ -83,7 +83,7 @@ void injected_tick(struct live *l, const struct node_view *v) {
 }
 
 void injected_show(const struct live *l, struct node_view *v) {
-    const struct hand *h = hand_of(l);
+    const struct deploy *h = deploy_of(l);
     memcpy(v->injected, h->injected, sizeof v->injected);
     if (!v->up && !*v->why_down && *h->injected)
         text_format(v->why_down, sizeof v->why_down, "an injected fault: %s", h->injected);

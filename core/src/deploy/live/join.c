@@ -55,13 +55,13 @@ struct voice { /* a connection by which a node speaks */
 
 struct join {
     struct folder folder;
-    struct joining joining;
+    struct join_facts joining;
     struct recall recall;
     int64_t began, told, synced, said_why;
     int64_t doubled_until;                 /* that long at least another process was this node; 0: none was */
     int64_t answered[FAULT_NODES_MAX + 1]; /* when; 0: never */
     uint64_t known[FAULT_NODES_MAX + 1];   /* of our incarnation, by each */
-    struct joining_verdict verdict, logged;
+    struct join_verdict verdict, logged;
     char why[ERROR_TEXT_MAX]; /* it does not take part */
     char differs[ERROR_TEXT_MAX];
     uint16_t rebuilt; /* a peer whose cluster was made anew, without what is in our folder; 0: none */
@@ -98,12 +98,12 @@ static void say_founders(json_t *o, const struct standing *s, uint16_t members) 
 
 /* whole: also what matters only to one who does not take part yet. */
 static json_t *say(const struct live *l, bool whole) {
-    const struct join *j = hand_of(l)->join;
+    const struct join *j = deploy_of(l)->join;
     const struct member *m = &j->folder.member;
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     json_t *o = json_object();
     json_object_set_new(o, "incarnation", hash_value(j->phase == ASKS ? 0 : m->standing.incarnation));
-    json_object_set_new(o, "node", json_integer(hand_own(c)));
+    json_object_set_new(o, "node", json_integer(deploy_own(c)));
     json_object_set_new(o, "caught_up", hash_value(m->caught_up));
     json_object_set_new(o, "cluster", json_string(c->cluster));
     if (m->standing.life) json_object_set_new(o, "life", hash_value(m->standing.life));
@@ -119,14 +119,14 @@ static json_t *say(const struct live *l, bool whole) {
     verify_say_lineage(l, o);
     json_object_set_new(o, "store", hash_value(m->store));
     json_object_set_new(o, "number", hash_value(m->standing.number));
-    json_t *terms = terms_write(&m->terms);
-    if (upgrade_done(l)) json_object_set_new(terms, TERM_MACHINE, json_string(l->config.machine->name));
+    json_t *terms = fixed_options_write(&m->terms);
+    if (upgrade_done(l)) json_object_set_new(terms, FIXED_OPTION_MACHINE, json_string(l->config.machine->name));
     json_object_set_new(o, "terms", terms);
     return o;
 }
 
 void join_tell(struct live *l) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct join *j = h->join;
     json_t *o = say(l, j->phase != TAKES_PART);
     json_object_set_new(o, "ask", json_string("join"));
@@ -154,49 +154,49 @@ static void hear_standing(const json_t *o, struct standing *s) {
 /* Who had the place before may still run, or our roster may be older than who has it now. */
 static bool is_who_we_mean(const struct live *l, uint16_t place, const json_t *o) {
     const json_t *node = json_object_get(o, "node"); /* earlier versions do not say it, and are what they were */
-    return hand_of(l)->config->nodes[place].node == (node ? json_integer_value(node) : place);
+    return deploy_of(l)->config->nodes[place].node == (node ? json_integer_value(node) : place);
 }
 
 /* Two clusters of one name and one set of keys are formatted on two sets of folders, by a slip in `data`, say, and the hosts start on
  * either. Members of one cluster have the same founders, and those of two have none in common. */
 static void hear_founders(const struct live *l, uint16_t node, const json_t *o) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     const struct standing *own = &j->folder.member.standing;
     struct standing *theirs = mem_alloc(sizeof *theirs);
     bool common = false;
     hear_standing(o, theirs);
-    for (uint16_t i = 1; i <= hand_of(l)->config->node_count; i++)
+    for (uint16_t i = 1; i <= deploy_of(l)->config->node_count; i++)
         common = common || theirs->founders[i] == own->founders[i];
     bool both = own->begun && own->founded && theirs->begun && theirs->founded;
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     j->alien[node] = both && !common && theirs->life == own->life;
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     free(theirs);
 }
 
 /* What its folder has applied stands against what ours has; only who does not take part yet says it. */
 static void hear_lineage(const struct live *l, uint16_t node, const json_t *o) {
-    if (json_is_true(json_object_get(o, "whole"))) hand_of(l)->join->parted[node] = verify_parts(l, o);
+    if (json_is_true(json_object_get(o, "whole"))) deploy_of(l)->join->parted[node] = verify_parts(l, o);
 }
 
 /* A node of before the cluster was made anew may still run, with the old name: what it says of members is of others. */
 static bool is_of_ours(const struct live *l, uint16_t node, const json_t *o) {
-    const struct standing *own = &hand_of(l)->join->folder.member.standing;
+    const struct standing *own = &deploy_of(l)->join->folder.member.standing;
     const char *cluster = json_string_value(json_object_get(o, "cluster"));
-    if (hand_of(l)->join->alien[node] || hand_of(l)->join->parted[node]) return false;
+    if (deploy_of(l)->join->alien[node] || deploy_of(l)->join->parted[node]) return false;
     if (own->begun) return hash_at(o, "life") == own->life;
-    return !cluster || !strcmp(cluster, hand_of(l)->config->cluster);
+    return !cluster || !strcmp(cluster, deploy_of(l)->config->cluster);
 }
 
 /* Of two that have taken part, in different lives of the cluster, one has data that does not count. The higher life is that of a restore
  * or a rebuild. It counts where it runs: somebody may have brought such a folder to one node of a cluster that goes on with its own. */
 static bool same_life(const struct live *l, uint16_t node, const json_t *o) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     const struct standing *own = &j->folder.member.standing;
     const char *cluster = json_string_value(json_object_get(o, "cluster"));
     uint64_t life = hash_at(o, "life");
-    uint16_t who = hand_of(l)->config->nodes[node].node;
-    bool runs = hash_at(o, "incarnation") && cluster && !strcmp(cluster, hand_of(l)->config->cluster);
+    uint16_t who = deploy_of(l)->config->nodes[node].node;
+    bool runs = hash_at(o, "incarnation") && cluster && !strcmp(cluster, deploy_of(l)->config->cluster);
     if (!own->begun || !json_is_true(json_object_get(o, "begun")) || life == own->life) return true;
     if (life > own->life && runs) j->rebuilt = who;
     if (life > own->life)
@@ -219,20 +219,22 @@ static bool same_life(const struct live *l, uint16_t node, const json_t *o) {
 
 /* Whether we can be of one cluster; what stands against it is kept for people. */
 static bool agrees(const struct live *l, uint16_t node, const json_t *o) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     struct member *m = &j->folder.member;
-    const struct hand_config *c = hand_of(l)->config;
-    struct terms *theirs = mem_alloc(sizeof *theirs);
+    const struct deploy_config *c = deploy_of(l)->config;
+    struct fixed_options *theirs = mem_alloc(sizeof *theirs);
     char said[OPTION_TEXT_MAX + 64], heard[OPTION_TEXT_MAX + 64];
     const char *cluster = json_string_value(json_object_get(o, "cluster"));
-    const struct term *other, *own;
-    terms_read(json_object_get(o, "terms"), theirs);
-    const char *machine = terms_value(theirs, TERM_MACHINE);
+    const struct fixed_option *other, *own;
+    fixed_options_read(json_object_get(o, "terms"), theirs);
+    const char *machine = fixed_options_value(theirs, FIXED_OPTION_MACHINE);
     bool follows = !m->standing.begun && json_is_true(json_object_get(o, "begun")), suits = folder_suits(c, machine);
-    if (follows) terms_put(&m->terms, TERM_SESSIONS, terms_value(theirs, TERM_SESSIONS)); /* what the log began with */
-    if (follows && suits) terms_put(&m->terms, TERM_MACHINE, machine);
-    if (suits) terms_put(theirs, TERM_MACHINE, terms_value(&m->terms, TERM_MACHINE));
-    own = terms_differ(&m->terms, theirs, &other);
+    if (follows)
+        fixed_options_put(&m->terms, FIXED_OPTION_SESSIONS,
+                          fixed_options_value(theirs, FIXED_OPTION_SESSIONS)); /* what the log began with */
+    if (follows && suits) fixed_options_put(&m->terms, FIXED_OPTION_MACHINE, machine);
+    if (suits) fixed_options_put(theirs, FIXED_OPTION_MACHINE, fixed_options_value(&m->terms, FIXED_OPTION_MACHINE));
+    own = fixed_options_differ(&m->terms, theirs, &other);
     bool renamed = cluster && strcmp(cluster, c->cluster);
     if (renamed) {
         snprintf(j->differs, sizeof j->differs,
@@ -240,8 +242,8 @@ static bool agrees(const struct live *l, uint16_t node, const json_t *o) {
                  "cluster file",
                  c->nodes[node].node, cluster, c->cluster);
     } else if (own) {
-        term_text(own, said, sizeof said);
-        term_text(other, heard, sizeof heard);
+        fixed_option_text(own, said, sizeof said);
+        fixed_option_text(other, heard, sizeof heard);
         snprintf(j->differs, sizeof j->differs,
                  "%s %.160s, and n%u %.160s: copy the right cluster file to both, and restart them",
                  own->line ? "the cluster file of this node says" : "this node has", said, c->nodes[node].node, heard);
@@ -251,23 +253,23 @@ static bool agrees(const struct live *l, uint16_t node, const json_t *o) {
 }
 
 static bool same_founders(const struct live *l, uint16_t node) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     if (!j->alien[node]) return true;
     snprintf(j->differs, sizeof j->differs,
              "n%u has data of another cluster with the same name, which was formatted separately: check the folder "
              "`data` on each host, and start all nodes on the right folders",
-             hand_of(l)->config->nodes[node].node);
+             deploy_of(l)->config->nodes[node].node);
     return false;
 }
 
 static bool same_lineage(const struct live *l, uint16_t node) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     if (!j->parted[node]) return true;
     snprintf(
         j->differs, sizeof j->differs,
         "its data differs from that of n%u since entry %llu, because a copy of the cluster ran on its own, or disks "
         "lost writes: decide which data is right, move the other folder away, and start that node with --lost-data",
-        hand_of(l)->config->nodes[node].node, (unsigned long long)j->parted[node]);
+        deploy_of(l)->config->nodes[node].node, (unsigned long long)j->parted[node]);
     return false;
 }
 
@@ -276,22 +278,22 @@ static bool same_lineage(const struct live *l, uint16_t node) {
 /* It has another address than we send to: somebody has not brought us the file. */
 static bool is_elsewhere(const struct live *l, uint16_t node, const json_t *o) {
     const char *at = json_string_value(json_object_get(o, "endpoint"));
-    return at && strcmp(at, hand_of(l)->config->nodes[node].endpoint) != 0;
+    return at && strcmp(at, deploy_of(l)->config->nodes[node].endpoint) != 0;
 }
 
 /* It says that it is that node, with that start; what comes of it. */
 static void hear_start(struct live *l, uint16_t node, const json_t *o, uint64_t start) {
-    struct join *j = hand_of(l)->join;
-    const struct hand_node *n = &hand_of(l)->config->nodes[node];
+    struct join *j = deploy_of(l)->join;
+    const struct deploy_node *n = &deploy_of(l)->config->nodes[node];
     struct holder *h = &j->holders[node];
     bool elsewhere = is_elsewhere(l, node, o);
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     bool later = start > h->start, taken = holder_hear(h, start, elsewhere && h->there != start, live_now(l));
     if (taken && j->folder.file) member_started(j->folder.file, node, start, hash_at(o, "caught_up"));
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     if (taken && later) j->doubled[node] = 0;
     if (taken && elsewhere && !j->moved[node])
-        log_line(l->log, LOG_WARN, hand_of(l)->self,
+        log_line(l->log, LOG_WARN, deploy_of(l)->self,
                  "n%u reports its address as %.128s, but this node's cluster file has %.128s: copy the new file here, "
                  "and restart this node",
                  n->node, json_string_value(json_object_get(o, "endpoint")), n->endpoint);
@@ -300,52 +302,52 @@ static void hear_start(struct live *l, uint16_t node, const json_t *o, uint64_t 
 
 /* Who answers at its address. */
 static void hear_holder(struct live *l, uint16_t node, const json_t *o) {
-    struct holder *h = &hand_of(l)->join->holders[node];
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    struct holder *h = &deploy_of(l)->join->holders[node];
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     h->there = hash_at(o, "incarnation");
     h->answered = live_now(l);
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     if (h->there && is_of_ours(l, node, o)) hear_start(l, node, o, h->there);
 }
 
 static void hurry(struct actor *a, struct order *o) {
     (void)o;
-    hand_of(a->live)->join->next = 0;
+    deploy_of(a->live)->join->next = 0;
 }
 
 /* Somebody begins as that node: who answers at its address says whether the process that was it has gone. */
 static void look_there(struct live *l, uint16_t node) {
-    pthread_mutex_lock(&hand_of(l)->mutex);
-    hand_of(l)->join->hurries[node] = true;
-    pthread_mutex_unlock(&hand_of(l)->mutex);
-    hand_call(l, hurry);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
+    deploy_of(l)->join->hurries[node] = true;
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
+    deploy_call(l, hurry);
 }
 
 /* While another process is that node, whoever asks has to wait. */
 static bool is_doubled(struct live *l, uint16_t node) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     int64_t now = live_now(l), *since = &j->doubled[node];
     if (!holder_is_up(&j->holders[node], now)) *since = 0;
     if (!holder_is_up(&j->holders[node], now)) return false;
     if (!*since) *since = now;
     if (*since < 0 || now - *since < HOLDER_NS) return true;
     *since = -1;
-    log_line(l->log, LOG_WARN, hand_of(l)->self,
+    log_line(l->log, LOG_WARN, deploy_of(l)->self,
              "a second process wants to run as n%u, with the same key, and has to wait: look for a copy of that node's "
              "host or folder",
-             hand_of(l)->config->nodes[node].node);
+             deploy_of(l)->config->nodes[node].node);
     return true;
 }
 
 /* ---- questions and answers --------------------------------------------------------------- */
 
 static void hear_answer(struct live *l, uint16_t node, const json_t *o) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     if (!is_who_we_mean(l, node, o)) return;
     hear_founders(l, node, o);
     hear_lineage(l, node, o);
     hear_holder(l, node, o);
-    struct joining_answer *a = &j->joining.answers[node];
+    struct join_answer *a = &j->joining.answers[node];
     const json_t *you = json_object_get(o, "you");
     struct proof p = {hash_at(you, "term"), hash_at(you, "index"), hash_at(you, "hash")};
     j->answered[node] = live_now(l);
@@ -363,41 +365,41 @@ static void hear_answer(struct live *l, uint16_t node, const json_t *o) {
     a->doubled = json_is_true(json_object_get(you, "doubled"));
     a->misses = hash_at(you, "reached_in") >= j->folder.member.caught_up && p.term && !recall_holds(&j->recall, &p);
     bool same = same_founders(l, node) && same_life(l, node, o) && same_lineage(l, node) && agrees(l, node, o);
-    j->joining.state[node] = same ? JOINING_HEARD : JOINING_DIFFERS;
+    j->joining.state[node] = same ? JOIN_HEARD : JOIN_DIFFERS;
 }
 
 /* By which connection a start of the node speaks. */
 static void hear_voice(struct live *l, const struct request *r, uint64_t incarnation) {
-    struct voice *v = hand_of(l)->join->voices[r->node], new = {hash_bytes(r->route, r->route_size, 0), incarnation};
+    struct voice *v = deploy_of(l)->join->voices[r->node], new = {hash_bytes(r->route, r->route_size, 0), incarnation};
     size_t at = VOICES - 1;
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     for (size_t i = 0; i < VOICES; i++)
         if (v[i].route == new.route) at = i;
     memmove(v + 1, v, at * sizeof *v);
     v[0] = new;
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
 }
 
 static void hear_question(struct live *l, const struct request *r, const json_t *o) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     if (is_who_we_mean(l, r->node, o)) hear_founders(l, r->node, o);
     if (is_who_we_mean(l, r->node, o)) hear_lineage(l, r->node, o);
     bool ours = is_of_ours(l, r->node, o) && is_who_we_mean(l, r->node, o);
     uint64_t incarnation = ours ? hash_at(o, "incarnation") : 0;
     struct heard heard = {0};
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     j->mute[r->node] = false;
     j->open[r->node] = live_now(l);
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     if (incarnation) hear_voice(l, r, incarnation);
     if (incarnation) hear_start(l, r->node, o, incarnation);
     if (ours) sessions_hear(l, r->node, o);
     if (ours) upgrade_hear(l, r->node, o);
     if (ours) skips_hear(l, r->node, o);
     if (ours) members_hear(l, r->node, o);
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     if (j->folder.file && is_who_we_mean(l, r->node, o)) heard = member_heard(j->folder.file, r->node);
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     if (!heard.incarnation) heard.incarnation = j->holders[r->node].start; /* there was no room for the file */
     json_t *answer = say(l, json_is_true(json_object_get(o, "whole"))), *you = json_object();
     json_object_set_new(you, "incarnation", hash_value(heard.incarnation));
@@ -410,7 +412,7 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     json_object_set_new(answer, "you", you);
     verify_say(l, answer);
     members_answer(l, o, answer);
-    hand_reply_to(l, r, answer);
+    deploy_reply_to(l, r, answer);
     json_decref(answer);
 }
 
@@ -426,57 +428,57 @@ void join_hear(struct live *l, struct request *r) {
 /* ---- who is there ------------------------------------------------------------------------ */
 
 static void look_at_peers(struct live *l, int64_t now) {
-    struct join *j = hand_of(l)->join;
-    const struct sockets *s = &l->nodes[hand_of(l)->self].actor.sockets;
-    for (uint16_t i = 1; i <= hand_of(l)->config->last; i++) {
+    struct join *j = deploy_of(l)->join;
+    const struct sockets *s = &l->nodes[deploy_of(l)->self].actor.sockets;
+    for (uint16_t i = 1; i <= deploy_of(l)->config->last; i++) {
         uint8_t *state = &j->joining.state[i];
-        if (!hand_is_member(hand_of(l)->config, i)) continue;
+        if (!deploy_is_member(deploy_of(l)->config, i)) continue;
         enum reach_state reach = reach_state(s, i);
-        if (i == hand_of(l)->self || (j->answered[i] && now - j->answered[i] < PATIENCE_NS)) continue;
-        pthread_mutex_lock(&hand_of(l)->mutex);
+        if (i == deploy_of(l)->self || (j->answered[i] && now - j->answered[i] < PATIENCE_NS)) continue;
+        pthread_mutex_lock(&deploy_of(l)->mutex);
         bool mute = j->mute[i];
-        pthread_mutex_unlock(&hand_of(l)->mutex);
-        *state = reach == REACH_ABSENT ? JOINING_ABSENT : mute ? JOINING_SILENT : JOINING_UNHEARD;
+        pthread_mutex_unlock(&deploy_of(l)->mutex);
+        *state = reach == REACH_ABSENT ? JOIN_ABSENT : mute ? JOIN_SILENT : JOIN_UNHEARD;
     }
 }
 
 /* As far as this node has heard. */
 static void see_members(const struct live *l) {
-    struct joining *j = &hand_of(l)->join->joining;
-    const struct hand_config *c = hand_of(l)->config;
+    struct join_facts *j = &deploy_of(l)->join->joining;
+    const struct deploy_config *c = deploy_of(l)->config;
     j->members = c->last;
     j->added = (uint16_t)(c->last - c->node_count);
     memset(j->gone, 0, sizeof j->gone);
     memset(j->voters, 0, sizeof j->voters);
     for (uint16_t i = 1; i <= c->last; i++) {
         uint64_t bit = UINT64_C(1) << (i - 1) % 64;
-        if (!hand_is_member(c, i)) j->gone[(i - 1) / 64] |= bit;
-        if (c->since && c->nodes[i].part == HAND_VOTER) j->voters[(i - 1) / 64] |= bit;
+        if (!deploy_is_member(c, i)) j->gone[(i - 1) / 64] |= bit;
+        if (c->since && c->nodes[i].part == DEPLOY_VOTER) j->voters[(i - 1) / 64] |= bit;
     }
 }
 
 bool join_met(const struct live *l, uint16_t node) {
-    const struct join *j = hand_of(l)->join;
+    const struct join *j = deploy_of(l)->join;
     return j->folder.file && member_heard(j->folder.file, node).incarnation;
 }
 
 const char *join_machine(const struct live *l) {
-    return terms_value(&hand_of(l)->join->folder.member.terms, TERM_MACHINE);
+    return fixed_options_value(&deploy_of(l)->join->folder.member.terms, FIXED_OPTION_MACHINE);
 }
 
 void join_meet(struct live *l, uint16_t place, uint16_t node) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     j->answered[place] = 0;
     j->known[place] = 0;
-    j->joining.state[place] = JOINING_UNHEARD;
-    j->joining.answers[place] = (struct joining_answer){0};
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    j->joining.state[place] = JOIN_UNHEARD;
+    j->joining.answers[place] = (struct join_answer){0};
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     memset(j->voices[place], 0, sizeof j->voices[place]);
     j->holders[place] = (struct holder){0};
     j->mute[place] = j->moved[place] = false;
     j->parted[place] = 0;
     if (j->folder.file) member_meet(j->folder.file, place, node);
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
 }
 
 /* ---- taking part ------------------------------------------------------------------------- */
@@ -487,16 +489,16 @@ static qrt_status save(struct join *j, struct error *e) {
 
 /* As many as it takes to elect go on with them. So a wrong file of the first start leaves no trace. */
 static void prove_terms(struct live *l) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     struct error ignored;
-    if (!j->folder.member.unproven || !(l->site->leader(l) || l->config.protocol->leaderless)) return;
+    if (!j->folder.member.unproven || !(l->hosting->leader(l) || l->config.protocol->leaderless)) return;
     j->folder.member.unproven = false;
     j->folder.member.unproven = save(j, &ignored) != QRT_OK;
 }
 
 static qrt_status confirm(struct live *l, struct error *e) {
-    struct join *j = hand_of(l)->join;
-    joining_founders(&j->joining, &j->folder.member.standing);
+    struct join *j = deploy_of(l)->join;
+    join_founders(&j->joining, &j->folder.member.standing);
     qrt_status status = save(j, e);
     j->joining.own = j->folder.member.standing;
     join_tell(l);
@@ -505,91 +507,91 @@ static qrt_status confirm(struct live *l, struct error *e) {
 
 /* Its protocol must be able to take back what is lost. */
 static qrt_status fall_behind(struct live *l, const char *why, struct error *e) {
-    struct live_node *n = &l->nodes[hand_of(l)->self];
+    struct live_node *n = &l->nodes[deploy_of(l)->self];
     const struct protocol *p = l->config.protocol;
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     if (!p->model->crash_wipes)
         return error_set(e, QRT_EDENIED,
                          "%.160s/n%u: %s; %s does not tolerate a lost disk, so this node cannot catch up: restore the "
                          "newest copy of the folder",
-                         c->data, hand_own(c), why, p->name);
-    log_line(l->log, LOG_WARN, hand_of(l)->self, "%s: it catches up before it votes", why);
+                         c->data, deploy_own(c), why, p->name);
+    log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s: it catches up before it votes", why);
     return store_mark(n->host.store, why, &n->start, e);
 }
 
 /* For people. */
-static struct joining_verdict named(const struct live *l, struct joining_verdict v) {
-    v.who = hand_of(l)->config->nodes[v.who].node;
+static struct join_verdict named(const struct live *l, struct join_verdict v) {
+    v.who = deploy_of(l)->config->nodes[v.who].node;
     return v;
 }
 
 /* What it is from now on is written down, then told. */
-static qrt_status decide(struct live *l, struct joining_verdict v, struct error *e) {
-    struct join *j = hand_of(l)->join;
+static qrt_status decide(struct live *l, struct join_verdict v, struct error *e) {
+    struct join *j = deploy_of(l)->join;
     struct member *m = &j->folder.member;
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     uint16_t random = 0;
     char why[ERROR_TEXT_MAX / 2];
-    joining_text(named(l, v), why, sizeof why);
+    join_text(named(l, v), why, sizeof why);
     /* Where the store has found damage, it has said so, and what. */
-    bool damaged = start_forgot(l->nodes[hand_of(l)->self].start);
-    if (v.step == JOINING_BEHIND && !damaged && fall_behind(l, why, e)) return e->status;
+    bool damaged = start_forgot(l->nodes[deploy_of(l)->self].start);
+    if (v.step == JOIN_BEHIND && !damaged && fall_behind(l, why, e)) return e->status;
     if (getrandom(&random, sizeof random, 0) != sizeof random) random = (uint16_t)live_now(l);
-    joining_founders(&j->joining, &m->standing);
-    uint64_t next = joining_incarnation(&j->joining, random);
+    join_founders(&j->joining, &m->standing);
+    uint64_t next = join_incarnation(&j->joining, random);
     if (!j->claimed || next >> 16 > m->standing.incarnation >> 16) m->standing.incarnation = next;
     j->claimed = true;
     m->standing.begun = true;
-    if (v.step == JOINING_BEHIND || damaged) m->caught_up = m->standing.incarnation;
+    if (v.step == JOIN_BEHIND || damaged) m->caught_up = m->standing.incarnation;
     text_format(m->cluster, sizeof m->cluster, "%s", c->cluster);
     text_format(m->endpoint, sizeof m->endpoint, "%s", c->nodes[c->self].endpoint);
     text_format(m->public_key, sizeof m->public_key, "%s", c->public_key);
     if (save(j, e)) return e->status;
     if (!j->folder.file) m->standing.incarnation = 0; /* nobody is told what is not written down */
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     j->phase = TELLS;
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     j->told = live_now(l);
     join_tell(l);
     return QRT_OK;
 }
 
 /* With what is known of whom it waits for. */
-static void say_wait(const struct live *l, struct joining_verdict v, char *out, size_t size) {
-    const struct sockets *s = &l->nodes[hand_of(l)->self].actor.sockets;
+static void say_wait(const struct live *l, struct join_verdict v, char *out, size_t size) {
+    const struct sockets *s = &l->nodes[deploy_of(l)->self].actor.sockets;
     char why[ERROR_TEXT_MAX / 2];
-    joining_text(named(l, v), out, size);
+    join_text(named(l, v), out, size);
     size_t length = strlen(out);
-    if (!v.who || hand_of(l)->join->joining.state[v.who] == JOINING_HEARD) return;
+    if (!v.who || deploy_of(l)->join->joining.state[v.who] == JOIN_HEARD) return;
     reach_why(s, v.who, why, sizeof why);
-    snprintf(out + length, size - length, "; n%u: %s", hand_of(l)->config->nodes[v.who].node, why);
+    snprintf(out + length, size - length, "; n%u: %s", deploy_of(l)->config->nodes[v.who].node, why);
 }
 
 static qrt_status refuse_rebuilt(const struct live *l, struct error *e) {
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     return error_set(e, QRT_EDENIED,
                      "the data in %.200s/n%u is from before the cluster was rebuilt, as n%u knows: move that folder "
                      "away, and start this node with --lost-data",
-                     c->data, hand_own(c), hand_of(l)->join->rebuilt);
+                     c->data, deploy_own(c), deploy_of(l)->join->rebuilt);
 }
 
 void join_contradicted(struct live *l, const char *why) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     struct error e = {0};
     text_format(j->folder.member.contradicted, sizeof j->folder.member.contradicted, "%s", why);
-    if (save(j, &e)) log_line(l->log, LOG_ERROR, hand_of(l)->self, "cannot save the reason: %s", e.text);
+    if (save(j, &e)) log_line(l->log, LOG_ERROR, deploy_of(l)->self, "cannot save the reason: %s", e.text);
 }
 
 /* The process stays, so that the status can say why. */
 static qrt_status stay_out(const struct live *l) {
-    struct join *j = hand_of(l)->join;
-    if (!*j->why) log_line(l->log, LOG_ERROR, hand_of(l)->self, "stays out: %s", j->folder.member.contradicted);
+    struct join *j = deploy_of(l)->join;
+    if (!*j->why) log_line(l->log, LOG_ERROR, deploy_of(l)->self, "stays out: %s", j->folder.member.contradicted);
     text_format(j->why, sizeof j->why, "%s", j->folder.member.contradicted);
     return QRT_OK;
 }
 
 static qrt_status ask(struct live *l, int64_t now, struct error *e) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     if (*j->folder.member.contradicted) return stay_out(l);
     if (j->rebuilt) return refuse_rebuilt(l, e);
     if (members_fit(l, e)) return e->status;
@@ -600,21 +602,21 @@ static qrt_status ask(struct live *l, int64_t now, struct error *e) {
     see_members(l);
     bool patient = now - j->began < PATIENCE_NS;
     look_at_peers(l, now);
-    struct joining_verdict v = joining_judge(&j->joining, patient), was = j->verdict;
-    if (v.why == JOINING_DOUBLED) j->doubled_until = now;
+    struct join_verdict v = join_judge(&j->joining, patient), was = j->verdict;
+    if (v.why == JOIN_DOUBLED) j->doubled_until = now;
     /* Who knew the other process may be down, and who has just started may not have heard it yet. */
-    if (v.why == JOINING_OLDER && j->doubled_until && now - j->doubled_until < 2 * HOLDER_NS) return QRT_OK;
-    if (v.step == JOINING_CONFIRMS) return confirm(l, e);
-    if (v.step != JOINING_WAITS) return decide(l, v, e);
+    if (v.why == JOIN_OLDER && j->doubled_until && now - j->doubled_until < 2 * HOLDER_NS) return QRT_OK;
+    if (v.step == JOIN_CONFIRMS) return confirm(l, e);
+    if (v.step != JOIN_WAITS) return decide(l, v, e);
     if (v.why == was.why && v.who == was.who && *j->why && now - j->said_why < TELL_NS) return QRT_OK;
     j->said_why = now;
     j->verdict = v;
-    if (v.why == JOINING_DISAGREES)
+    if (v.why == JOIN_DISAGREES)
         snprintf(j->why, sizeof j->why, "it does not take part: %.480s", j->differs);
     else
         say_wait(l, v, j->why, sizeof j->why);
     bool news = !patient && (v.why != j->logged.why || v.who != j->logged.who);
-    if (news) log_line(l->log, LOG_WARN, hand_of(l)->self, "%s", j->why);
+    if (news) log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s", j->why);
     if (news) j->logged = v;
     return QRT_OK;
 }
@@ -626,15 +628,15 @@ struct echo {
 };
 
 static struct echo hear_echo(const struct live *l) {
-    const struct join *j = hand_of(l)->join;
+    const struct join *j = deploy_of(l)->join;
     uint64_t own = j->folder.member.standing.incarnation;
     struct echo e = {0};
-    for (uint16_t i = 1; i <= hand_of(l)->config->last && own; i++) {
-        if (!hand_is_member(hand_of(l)->config, i)) continue;
+    for (uint16_t i = 1; i <= deploy_of(l)->config->last && own; i++) {
+        if (!deploy_is_member(deploy_of(l)->config, i)) continue;
         e.members++;
-        if (i == hand_of(l)->self) continue;
+        if (i == deploy_of(l)->self) continue;
         if (j->known[i] > own) e.later++, e.who = i;
-        if (j->joining.state[i] != JOINING_HEARD) continue;
+        if (j->joining.state[i] != JOIN_HEARD) continue;
         if (j->known[i] == own) e.known++;
         if (j->known[i] != own) e.refused++;
     }
@@ -645,47 +647,47 @@ static qrt_status superseded(const struct live *l, uint16_t by, struct error *e)
     return error_set(e, QRT_EDENIED,
                      "another process was started as n%u after this one, as n%u knows, and the other nodes accept only "
                      "that one: stop the process on the wrong host, and start the right one again",
-                     hand_own(hand_of(l)->config), hand_of(l)->config->nodes[by].node);
+                     deploy_own(deploy_of(l)->config), deploy_of(l)->config->nodes[by].node);
 }
 
 /* The node's thread. */
 static void begin(struct actor *a, struct order *o) {
     (void)o;
     struct live_node *n = &a->live->nodes[a->id];
-    n->actor.counts.restarts = joining_restarts(hand_of(a->live)->join->folder.member.standing.incarnation);
+    n->actor.counts.restarts = join_restarts(deploy_of(a->live)->join->folder.member.standing.incarnation);
     node_begin(n);
 }
 
 static qrt_status take_part(struct live *l, struct error *e) {
-    struct join *j = hand_of(l)->join;
-    struct live_node *n = &l->nodes[hand_of(l)->self];
+    struct join *j = deploy_of(l)->join;
+    struct live_node *n = &l->nodes[deploy_of(l)->self];
     if (j->folder.marked && !start_forgot(n->start)) n->start = QRT_START_FORMAT;
     if (folder_begin(n, &j->folder, e)) return e->status;
-    const char *sessions = terms_value(&j->folder.member.terms, TERM_SESSIONS);
+    const char *sessions = fixed_options_value(&j->folder.member.terms, FIXED_OPTION_SESSIONS);
     if (sessions) n->host.config.sessions_limit = (uint32_t)strtoul(sessions, NULL, 10);
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     j->phase = TAKES_PART;
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     *j->why = 0;
     join_tell(l);
-    hand_call(l, begin);
+    deploy_call(l, begin);
     return QRT_OK;
 }
 
 /* The others have not taken this start: it asks anew, as what it knows grows old. */
 static qrt_status ask_again(struct live *l) {
-    struct join *j = hand_of(l)->join;
-    const struct hand_config *c = hand_of(l)->config;
+    struct join *j = deploy_of(l)->join;
+    const struct deploy_config *c = deploy_of(l)->config;
     snprintf(j->why, sizeof j->why,
              "it waits, because the other nodes do not reach it at %.128s: check `endpoint`, `bind` and firewalls; if "
              "this host is a copy of another, stop this node",
              c->nodes[c->self].endpoint);
-    if (!j->unreached) log_line(l->log, LOG_WARN, hand_of(l)->self, "%s", j->why);
+    if (!j->unreached) log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s", j->why);
     j->unreached = true;
     j->joining.own.incarnation = j->folder.member.standing.incarnation; /* some may have taken it */
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     j->phase = ASKS;
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     join_tell(l);
     return QRT_OK;
 }
@@ -693,12 +695,12 @@ static qrt_status ask_again(struct live *l) {
 /* Who is there may have hung since, so that patience ends; and one connection that fails keeps nobody out. */
 static qrt_status tell(struct live *l, const struct echo *echo, int64_t now, struct error *e) {
     if (!echo->refused) return take_part(l, e);
-    if (now - hand_of(l)->join->told < PATIENCE_NS) return QRT_OK;
+    if (now - deploy_of(l)->join->told < PATIENCE_NS) return QRT_OK;
     return 2 * (echo->known + 1) > echo->members ? take_part(l, e) : ask_again(l);
 }
 
 qrt_status join_tick(struct live *l, struct error *e) {
-    struct join *j = hand_of(l)->join;
+    struct join *j = deploy_of(l)->join;
     int64_t now = live_now(l);
     if (j->phase == ASKS) return ask(l, now, e);
     struct echo echo = hear_echo(l);
@@ -715,15 +717,15 @@ qrt_status join_tick(struct live *l, struct error *e) {
     struct error ignored; /* a power cut may cost what was heard since; the store says what is wrong with the disk */
     (void)!member_sync(j->folder.file, &ignored);
     if (!member_gone(j->folder.file)) return QRT_OK;
-    pthread_mutex_lock(&hand_of(l)->mutex);
+    pthread_mutex_lock(&deploy_of(l)->mutex);
     (void)!member_again(j->folder.file, &ignored);
-    pthread_mutex_unlock(&hand_of(l)->mutex);
+    pthread_mutex_unlock(&deploy_of(l)->mutex);
     members_again(l);
     return QRT_OK;
 }
 
 void join_show(const struct live *l, struct node_view *v) {
-    const struct join *j = hand_of(l)->join;
+    const struct join *j = deploy_of(l)->join;
     if (j->phase != TAKES_PART && !v->up) text_format(v->why_down, sizeof v->why_down, "%s", j->why);
 }
 
@@ -732,18 +734,18 @@ void join_show(const struct live *l, struct node_view *v) {
 /* Version 0.1.0 has not written down with what the data was made: so it is tried, before anything changes. */
 static qrt_status try_file(const struct live *l, const struct live_node *n, const struct protocol_config *config,
                            struct error *e) {
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     struct error why = {0};
     uint32_t sessions = (uint32_t)l->config.options.sessions;
     if (!recall_suits(n->host.store, l->config.protocol, config, l->config.machine, sessions, &why)) return QRT_OK;
     return error_set(e, QRT_EINVAL,
                      "the data in %.160s/n%u was created with another cluster file: %.200s; restore the old values of "
                      "`machine` and `sessions`",
-                     c->data, hand_own(c), why.text);
+                     c->data, deploy_own(c), why.text);
 }
 
 static qrt_status read_store(struct live *l, struct live_node *n, struct join *j, struct error *e) {
-    const struct protocol_config config = {.node = hand_own(hand_of(l)->config),
+    const struct protocol_config config = {.node = deploy_own(deploy_of(l)->config),
                                            .members = l->members,
                                            .member_count = live_node_count(l),
                                            .spares = l->config.founders ? (uint16_t)l->config.options.spares : 0,
@@ -758,17 +760,17 @@ static qrt_status read_store(struct live *l, struct live_node *n, struct join *j
 }
 
 qrt_status join_new(struct live *l, struct error *e) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct live_node *n = &l->nodes[h->self];
     struct join *j = h->join = mem_zero(1, sizeof *j);
     qrt_status status = folder_open(l, n, h->config, &j->folder, e);
     if (!status) status = read_store(l, n, j, e);
     if (status) return status;
-    char folder[HAND_FOLDER_MAX];
-    hand_folder(h->config, hand_own(h->config), "", folder);
+    char folder[DEPLOY_FOLDER_MAX];
+    deploy_folder(h->config, deploy_own(h->config), "", folder);
     verify_load(l, folder, j->recall.last);
     j->joining.self = h->self;
-    j->joining.joins = hand_own(h->config) > h->config->node_count;
+    j->joining.joins = deploy_own(h->config) > h->config->node_count;
     for (uint16_t i = 1; i <= h->config->last && j->folder.file; i++)
         member_meet(j->folder.file, i, h->config->nodes[i].node);
     see_members(l);
@@ -782,7 +784,7 @@ qrt_status join_new(struct live *l, struct error *e) {
     return QRT_OK;
 }
 
-void join_free(struct hand *h) {
+void join_free(struct deploy *h) {
     struct join *j = h->join;
     if (!j) return;
     member_close(&j->folder.file);
@@ -808,8 +810,8 @@ static bool hear_answers(struct actor *a, uint16_t peer) {
         struct request *r = mem_zero(1, sizeof *r);
         r->node = peer;
         buffer_append(&r->text, data + sizeof head, size - sizeof head);
-        if (head.kind == HAND_CONTROL)
-            any |= hand_queue(hand_of(l), r);
+        if (head.kind == DEPLOY_CONTROL)
+            any |= deploy_queue(deploy_of(l), r);
         else
             request_free(r);
     }
@@ -831,7 +833,7 @@ static bool is_mute(struct join *j, uint16_t peer, bool open, int64_t now) {
 }
 
 int64_t join_speak(struct actor *a) {
-    struct hand *h = hand_of(a->live);
+    struct deploy *h = deploy_of(a->live);
     struct join *j = h->join;
     int64_t now = live_now(a->live);
     if (now < j->next) return j->next;
@@ -865,7 +867,7 @@ int64_t join_speak(struct actor *a) {
     return j->next = now + (waits ? LISTEN_NS : TELL_NS / 4);
 }
 
-bool join_trusts(struct hand *h, uint16_t node, struct bytes route) {
+bool join_trusts(struct deploy *h, uint16_t node, struct bytes route) {
     struct join *j = h->join;
     uint64_t own = hash_bytes(route.data, route.size, 0);
     pthread_mutex_lock(&h->mutex);
@@ -878,7 +880,7 @@ bool join_trusts(struct hand *h, uint16_t node, struct bytes route) {
 }
 
 void join_proved(struct live *l, uint16_t peer, const struct proof *p) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct join *j = h->join;
     pthread_mutex_lock(&h->mutex);
     if (j->folder.file) {

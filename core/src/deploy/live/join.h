@@ -10,7 +10,7 @@ struct join;
 
 /* Opens the node's folder. The node's thread may start; its host does when the others have answered. */
 qrt_status join_new(struct live *l, struct error *e);
-void join_free(struct hand *h);
+void join_free(struct deploy *h);
 /* To be called often. An error: the node can or must not take part. */
 qrt_status join_tick(struct live *l, struct error *e);
 void join_hear(struct live *l, struct request *r); /* of a node */
@@ -30,4 +30,4 @@ void join_show(const struct live *l, struct node_view *v);
 int64_t join_speak(struct actor *a); /* asks and tells, and takes answers; when it wants to again */
 void join_proved(struct live *l, uint16_t peer, const struct proof *p);
 /* Whether what comes by this connection is of the node's latest start, as far as is known. */
-bool join_trusts(struct hand *h, uint16_t node, struct bytes route);
+bool join_trusts(struct deploy *h, uint16_t node, struct bytes route);

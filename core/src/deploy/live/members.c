@@ -36,8 +36,8 @@ struct seen { /* by the node's thread */
     struct { /* by place */
         uint16_t node;
         uint8_t part;
-    } at[HAND_PLACES + 1];
-    struct blob *book;
+    } at[DEPLOY_PLACES + 1];
+    struct blob *addresses;
 };
 
 struct members {
@@ -50,7 +50,7 @@ struct members {
     bool stopped;
     struct peer {
         bool said, can; /* what it says of itself */
-        bool far;       /* the same: it knows numbers above HAND_PLACES */
+        bool far;       /* the same: it knows numbers above DEPLOY_PLACES */
         uint64_t since; /* it knows who is a member by that entry */
         int64_t spoke;
     } peers[FAULT_NODES_MAX + 1]; /* by place */
@@ -63,7 +63,7 @@ struct members {
 };
 
 static struct members *members_of(const struct live *l) {
-    return hand_of(l)->members;
+    return deploy_of(l)->members;
 }
 
 /* ---- the node's thread ------------------------------------------------------------------- */
@@ -72,7 +72,7 @@ static void read_nodes(struct seen *s, const char *text, uint8_t part) {
     for (char *end; *text; text = end) {
         unsigned long node = strtoul(text, &end, 10);
         if (end == text || node < 1 || node > NODE_LAST) break;
-        uint16_t place = node_place((uint16_t)node, HAND_PLACES);
+        uint16_t place = node_place((uint16_t)node, DEPLOY_PLACES);
         s->at[place].node = (uint16_t)node;
         s->at[place].part = part;
     }
@@ -80,14 +80,14 @@ static void read_nodes(struct seen *s, const char *text, uint8_t part) {
 
 static void on_field(void *seen, const char *name, const char *value) {
     struct seen *s = seen;
-    if (!strcmp(name, "removed")) read_nodes(s, value, HAND_REMOVED);
-    if (!strcmp(name, "learners")) read_nodes(s, value, HAND_LEARNER);
-    if (!strcmp(name, "voters")) read_nodes(s, value, HAND_VOTER);
+    if (!strcmp(name, "removed")) read_nodes(s, value, DEPLOY_REMOVED);
+    if (!strcmp(name, "learners")) read_nodes(s, value, DEPLOY_LEARNER);
+    if (!strcmp(name, "voters")) read_nodes(s, value, DEPLOY_VOTER);
     if (!strcmp(name, "members_since")) s->since = strtoull(value, NULL, 10);
 }
 
 int64_t members_look(struct actor *a) {
-    struct hand *h = hand_of(a->live);
+    struct deploy *h = deploy_of(a->live);
     struct members *m = h->members;
     const struct live_node *n = &a->live->nodes[a->id];
     int64_t now = live_now(a->live);
@@ -100,9 +100,9 @@ int64_t members_look(struct actor *a) {
     in->protocol->inspect(in->state, on_field, &s);
     if (s.since <= m->last || s.since > in->applied) return m->next;
     m->last = s.since;
-    s.book = blob_ref(in->book);
+    s.addresses = blob_ref(in->addresses);
     pthread_mutex_lock(&h->mutex);
-    blob_unref(&m->seen.book);
+    blob_unref(&m->seen.addresses);
     m->seen = s;
     m->news = true;
     pthread_mutex_unlock(&h->mutex);
@@ -111,32 +111,32 @@ int64_t members_look(struct actor *a) {
 
 /* ---- taking over ------------------------------------------------------------------------- */
 
-static void tell_people(const struct live *l, const struct hand_config *old, const struct hand_config *new) {
+static void tell_people(const struct live *l, const struct deploy_config *old, const struct deploy_config *new) {
     static const char *const says[] = {"", "votes", "receives all data, and does not vote yet", "was removed"};
     for (uint16_t i = 1; i <= new->last; i++) {
-        const struct hand_node *n = &new->nodes[i], *was = &old->nodes[i];
+        const struct deploy_node *n = &new->nodes[i], *was = &old->nodes[i];
         if (i == new->self || (n->part == was->part && n->node == was->node)) continue;
         log_line(l->log, LOG_WARN, new->self, "n%u %s%s%s", n->node, says[n->part],
-                 n->part == HAND_REMOVED ? "" : ", at ", n->part == HAND_REMOVED ? "" : n->endpoint);
+                 n->part == DEPLOY_REMOVED ? "" : ", at ", n->part == DEPLOY_REMOVED ? "" : n->endpoint);
     }
 }
 
 static void leave(struct live *l) {
     struct members *m = members_of(l);
-    const struct hand_config *c = hand_of(l)->config;
-    if (*m->gone || c->nodes[c->self].part != HAND_REMOVED) return;
+    const struct deploy_config *c = deploy_of(l)->config;
+    if (*m->gone || c->nodes[c->self].part != DEPLOY_REMOVED) return;
     text_format(m->gone, sizeof m->gone,
                 "n%u was removed from %s: stop it; its data folder is no longer needed, and its id is not reused",
-                hand_own(c), c->cluster);
+                deploy_own(c), c->cluster);
     m->gone_at = live_now(l);
     log_line(l->log, LOG_ERROR, c->self, "stops: %s", m->gone);
 }
 
 /* What was known of who had a place before does not speak for who has it now. */
-static void meet_successors(struct live *l, const struct hand_config *old, const struct hand_config *new) {
+static void meet_successors(struct live *l, const struct deploy_config *old, const struct deploy_config *new) {
     for (uint16_t i = 1; i <= new->last; i++) {
         if (i == new->self || !old->nodes[i].node || new->nodes[i].node == old->nodes[i].node) continue;
-        hand_of(l)->members->peers[i] = (struct peer){0};
+        deploy_of(l)->members->peers[i] = (struct peer){0};
         sessions_hear(l, i, NULL);
         verify_hear(l, i, NULL);
         join_meet(l, i, new->nodes[i].node);
@@ -144,52 +144,52 @@ static void meet_successors(struct live *l, const struct hand_config *old, const
 }
 
 static void take_over(struct live *l, const struct roster *r) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct members *m = h->members;
     struct error e = {0};
     if (r->since <= m->roster.since) return;
     m->differs = !m->can;
     if (m->differs) return;
-    struct hand_config *new = mem_copy(h->config, sizeof *new), *old = h->config;
+    struct deploy_config *new = mem_copy(h->config, sizeof *new), *old = h->config;
     m->roster = *r;
-    hand_merge(new, r);
+    deploy_merge(new, r);
     tell_people(l, old, new);
     meet_successors(l, old, new);
     if (roster_save(m->folder, new, &e)) log_line(l->log, LOG_ERROR, h->self, "%s", e.text);
-    hand_take(l, new);
+    deploy_take(l, new);
     leave(l);
 }
 
 void members_again(const struct live *l) {
-    const struct members *m = hand_of(l)->members;
+    const struct members *m = deploy_of(l)->members;
     struct error ignored;
-    if (m->roster.since) (void)!roster_save(m->folder, hand_of(l)->config, &ignored);
+    if (m->roster.since) (void)!roster_save(m->folder, deploy_of(l)->config, &ignored);
 }
 
-static struct roster roster_of(const struct hand_config *c, const struct seen *s) {
+static struct roster roster_of(const struct deploy_config *c, const struct seen *s) {
     struct roster r = {.since = s->since};
-    struct reader in = reader_of(blob_bytes(s->book));
+    struct reader in = reader_of(blob_bytes(s->addresses));
     struct bytes text;
     uint16_t node;
-    for (uint16_t i = 1; i <= HAND_PLACES; i++) {
+    for (uint16_t i = 1; i <= DEPLOY_PLACES; i++) {
         if (s->at[i].node == c->nodes[i].node) r.nodes[i] = c->nodes[i];
         r.nodes[i].node = s->at[i].node;
         r.nodes[i].part = s->at[i].part;
     }
-    while (book_next(&in, &node, &text)) {
-        struct hand_node *n = &r.nodes[node_place(node, HAND_PLACES)];
+    while (addresses_next(&in, &node, &text)) {
+        struct deploy_node *n = &r.nodes[node_place(node, DEPLOY_PLACES)];
         if (n->node == node && node > c->node_count) (void)!roster_placed(text, n);
     }
     return r;
 }
 
 static void take_seen(struct live *l) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct members *m = h->members;
     pthread_mutex_lock(&h->mutex);
     struct seen s = m->seen;
     bool news = m->news;
-    if (news) m->seen.book = NULL;
+    if (news) m->seen.addresses = NULL;
     m->news = false;
     pthread_mutex_unlock(&h->mutex);
     if (!news) return;
@@ -197,7 +197,7 @@ static void take_seen(struct live *l) {
     *r = roster_of(h->config, &s);
     take_over(l, r);
     free(r);
-    blob_unref(&s.book);
+    blob_unref(&s.addresses);
 }
 
 /* ---- among nodes ------------------------------------------------------------------------- */
@@ -211,7 +211,7 @@ void members_say(const struct live *l, json_t *o) {
 }
 
 void members_answer(const struct live *l, const json_t *asked, json_t *answer) {
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     if (c->since > hash_at(asked, SINCE)) json_object_set_new(answer, "roster", roster_write(c));
 }
 
@@ -247,7 +247,7 @@ static void carry_out(struct actor *a, struct order *o) {
     o->status = e.status;
     buffer_clear(&o->data);
     buffer_append(&o->data, e.text, strlen(e.text));
-    hand_of(a->live)->members->next = 0;
+    deploy_of(a->live)->members->next = 0;
 }
 
 static qrt_status wish_for(struct live *l, uint8_t what, uint16_t node, const char *place, struct error *e) {
@@ -255,16 +255,16 @@ static qrt_status wish_for(struct live *l, uint8_t what, uint16_t node, const ch
     struct wish w = {.what = what, .count = 1, .nodes = {node}};
     buffer_append(&o.data, &w, sizeof w);
     buffer_append(&o.data, place, strlen(place));
-    return hand_order(l, &o, e);
+    return deploy_order(l, &o, e);
 }
 
 /* A majority of those who vote has it in their folders where it is. */
 static bool is_known(const struct live *l) {
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     const struct members *m = members_of(l);
     unsigned voters = 0, know = 0;
     for (uint16_t i = 1; i <= c->last; i++) {
-        if (c->nodes[i].part != HAND_VOTER) continue;
+        if (c->nodes[i].part != DEPLOY_VOTER) continue;
         voters++;
         know += i == c->self || m->peers[i].since >= m->roster.since;
     }
@@ -273,14 +273,14 @@ static bool is_known(const struct live *l) {
 
 /* Who has come is to vote: the protocol waits until he has all data, and calls it off where he does not get on. */
 static void promote(struct live *l, int64_t now) {
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     struct members *m = members_of(l);
     struct error ignored;
-    if (now - m->promoted < PROMOTE_NS || l->site->leader(l) != c->self || !is_known(l)) return;
+    if (now - m->promoted < PROMOTE_NS || l->hosting->leader(l) != c->self || !is_known(l)) return;
     m->promoted = now;
     for (uint16_t i = 1; i <= c->last; i++) {
         bool there = m->peers[i].spoke && now - m->peers[i].spoke < RECENT_NS;
-        if (c->nodes[i].part == HAND_LEARNER && there && !wish_for(l, CHANGE_PROMOTE, c->nodes[i].node, "", &ignored))
+        if (c->nodes[i].part == DEPLOY_LEARNER && there && !wish_for(l, CHANGE_PROMOTE, c->nodes[i].node, "", &ignored))
             return;
     }
 }
@@ -293,10 +293,10 @@ static void stop_host(struct actor *a, struct order *o) {
 
 static void stop(struct live *l, int64_t now) {
     struct members *m = members_of(l);
-    bool leads = l->site->leader(l) == hand_of(l)->self;
+    bool leads = l->hosting->leader(l) == deploy_of(l)->self;
     if (!*m->gone || m->stopped || (leads && now - m->gone_at < FAREWELL_NS)) return;
     m->stopped = true;
-    hand_call(l, stop_host);
+    deploy_call(l, stop_host);
 }
 
 void members_tick(struct live *l) {
@@ -308,9 +308,9 @@ void members_tick(struct live *l) {
 
 /* ---- what admins want -------------------------------------------------------------------- */
 
-/* Every member must know the entries. `leaves`, a place, need not. far: also numbers above HAND_PLACES. */
+/* Every member must know the entries. `leaves`, a place, need not. far: also numbers above DEPLOY_PLACES. */
 static qrt_status all_can(const struct live *l, uint16_t leaves, bool far, struct error *e) {
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     const struct members *m = members_of(l);
     const struct protocol *protocol = l->config.protocol;
     if (!protocol_changes_by_hand(protocol))
@@ -320,12 +320,12 @@ static qrt_status all_can(const struct live *l, uint16_t leaves, bool far, struc
                          "this cluster cannot change its members: that needs quorum = \"majority\" and no `capture`");
     for (uint16_t i = 1; i <= c->last; i++) {
         const struct peer *p = &m->peers[i];
-        if (!hand_is_member(c, i) || i == c->self || i == leaves || (p->can && (p->far || !far))) continue;
+        if (!deploy_is_member(c, i) || i == c->self || i == leaves || (p->can && (p->far || !far))) continue;
         if (far && (p->can || !p->said))
             return error_set(e, QRT_EDOWN,
                              "n%u is down, or has an earlier version, which does not know numbers above %d: start it "
                              "with this version, or remove it first",
-                             c->nodes[i].node, HAND_PLACES);
+                             c->nodes[i].node, DEPLOY_PLACES);
         if (p->said)
             return error_set(e, QRT_EUNSUPPORTED, "the cluster file of n%u has `capture`, so the members cannot change",
                              c->nodes[i].node);
@@ -347,17 +347,17 @@ static bool is_plain(const char *text, size_t least, size_t most) {
 }
 
 static qrt_status add(struct live *l, uint16_t node, const json_t *asked, struct error *e) {
-    const struct hand_config *c = hand_of(l)->config;
+    const struct deploy_config *c = deploy_of(l)->config;
     const char *endpoint = json_string_value(json_object_get(asked, "endpoint")),
                *key = json_string_value(json_object_get(asked, "key"));
-    struct hand_node new = {0};
+    struct deploy_node new = {0};
     char place[ROSTER_TEXT_MAX];
-    size_t key_size = c->curve ? HAND_KEY_TEXT - 1 : 0;
+    size_t key_size = c->curve ? DEPLOY_KEY_TEXT - 1 : 0;
     if (!is_plain(endpoint, 1, sizeof new.endpoint - 1) || !is_plain(key, key_size, key_size))
         return error_set(e, QRT_EINVAL, "a new member needs an endpoint, and a key if the others have keys");
-    if (hand_refuses(c, node, e)) return e->status;
+    if (deploy_refuses(c, node, e)) return e->status;
     for (uint16_t i = 1; i <= c->last; i++)
-        if (hand_is_member(c, i) && c->nodes[i].node != node && !strcmp(c->nodes[i].endpoint, endpoint))
+        if (deploy_is_member(c, i) && c->nodes[i].node != node && !strcmp(c->nodes[i].endpoint, endpoint))
             return error_set(e, QRT_EINVAL, "n%u already has the address %s: remove that node first", c->nodes[i].node,
                              endpoint);
     text_format(new.endpoint, sizeof new.endpoint, "%s", endpoint);
@@ -372,8 +372,8 @@ qrt_status members_change(struct live *l, const json_t *asked, struct error *e) 
     bool adds = what && !strcmp(what, "add"), removes = what && !strcmp(what, "remove");
     if ((!adds && !removes) || node < 1 || node > NODE_LAST)
         return error_set(e, QRT_EINVAL, "a member's number is from 1 to %d", NODE_LAST);
-    uint16_t leaves = removes ? hand_find(hand_of(l)->config, (uint16_t)node) : 0;
-    if (all_can(l, leaves, adds && node > HAND_PLACES, e)) return e->status;
+    uint16_t leaves = removes ? deploy_find(deploy_of(l)->config, (uint16_t)node) : 0;
+    if (all_can(l, leaves, adds && node > DEPLOY_PLACES, e)) return e->status;
     return adds ? add(l, (uint16_t)node, asked, e) : wish_for(l, CHANGE_REMOVE, (uint16_t)node, "", e);
 }
 
@@ -388,14 +388,14 @@ void members_show(const struct live *l, struct node_view *v) {
 }
 
 qrt_status members_new(struct live *l, const char *folder, struct error *e) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct members *m = h->members = mem_zero(1, sizeof *m);
     m->can = l->config.founders != 0;
     m->folder = mem_string(folder);
     roster_load(folder, &m->roster);
     m->differs = m->roster.since && !m->can;
     if (members_fit(l, e)) return e->status;
-    hand_merge(h->config, &m->roster);
+    deploy_merge(h->config, &m->roster);
     if (h->config->last > live_there(l)) live_fault_grow(l, h->config->last);
     leave(l);
     return QRT_OK;
@@ -406,17 +406,17 @@ qrt_status members_fit(const struct live *l, struct error *e) {
     return error_set(
         e, QRT_EDENIED,
         "the members of %s have changed, which does not work with `capture`: remove it from the cluster file",
-        hand_of(l)->config->cluster);
+        deploy_of(l)->config->cluster);
 }
 
-void members_merge(const struct live *l, struct hand_config *c) {
-    hand_merge(c, &members_of(l)->roster);
+void members_merge(const struct live *l, struct deploy_config *c) {
+    deploy_merge(c, &members_of(l)->roster);
 }
 
-void members_free(struct hand *h) {
+void members_free(struct deploy *h) {
     struct members *m = h->members;
     if (!m) return;
-    blob_unref(&m->seen.book);
+    blob_unref(&m->seen.addresses);
     free(m->folder);
     free(m);
     h->members = NULL;

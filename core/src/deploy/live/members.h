@@ -10,11 +10,11 @@ struct members;
 
 /* With what the node's folder knows; before its sockets connect. */
 qrt_status members_new(struct live *l, const char *folder, struct error *e);
-void members_free(struct hand *h);
+void members_free(struct deploy *h);
 /* Refused where there are others than this node has room for: it must not take part. */
 qrt_status members_fit(const struct live *l, struct error *e);
 /* Into a file that was read anew. */
-void members_merge(const struct live *l, struct hand_config *c);
+void members_merge(const struct live *l, struct deploy_config *c);
 void members_tick(struct live *l);
 void members_again(const struct live *l); /* somebody has removed what the folder knew of them */
 /* With a question and an answer among nodes: how much the speaker knows, and whether he can have other members at all. */

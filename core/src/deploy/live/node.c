@@ -34,13 +34,13 @@
 
 /* ---- keys ---- */
 
-qrt_status hand_key_new(char public_key[HAND_KEY_TEXT], char secret_key[HAND_KEY_TEXT], struct error *e) {
+qrt_status deploy_key_new(char public_key[DEPLOY_KEY_TEXT], char secret_key[DEPLOY_KEY_TEXT], struct error *e) {
     if (!zmq_curve_keypair(public_key, secret_key)) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED, "this libzmq cannot create CURVE keys (%s): install one that can",
                      zmq_strerror(zmq_errno()));
 }
 
-bool hand_key_public(const char *secret_key, char public_key[HAND_KEY_TEXT]) {
+bool deploy_key_public(const char *secret_key, char public_key[DEPLOY_KEY_TEXT]) {
     return !zmq_curve_public(public_key, secret_key);
 }
 
@@ -52,20 +52,20 @@ static void put_text(char *place, const char *text, size_t size) {
 }
 
 /* Takes over addresses and keys; who is no member has none. */
-static void take_peers(struct live *l, const struct hand_config *c) {
+static void take_peers(struct live *l, const struct deploy_config *c) {
     if (l->net.peers.curve != c->curve) l->net.peers.curve = c->curve;
     put_text(l->net.peers.secret_key, c->secret_key, KEY_TEXT);
     put_text(l->net.peers.public_keys[0], c->public_key, KEY_TEXT);
     for (uint16_t i = 1; i <= c->last; i++) {
-        const struct hand_node *n = &c->nodes[i];
-        const char *endpoint = i == c->self ? n->bind : hand_is_member(c, i) ? n->endpoint : "";
+        const struct deploy_node *n = &c->nodes[i];
+        const char *endpoint = i == c->self ? n->bind : deploy_is_member(c, i) ? n->endpoint : "";
         if (n->node) l->members[i - 1] = n->node;
         put_text(l->net.peers.public_keys[i], n->public_key, KEY_TEXT);
         put_text(l->net.peers.endpoints[i], endpoint, ENDPOINT_MAX);
     }
 }
 
-qrt_status hand_connect(struct actor *a, const struct hand_config *c, struct error *e) {
+qrt_status deploy_connect(struct actor *a, const struct deploy_config *c, struct error *e) {
     struct live *l = a->live;
     struct peers *p = &l->net.peers, *old = mem_copy(p, sizeof *p);
     qrt_status status = QRT_OK;
@@ -114,18 +114,18 @@ static qrt_status say_unbound(const struct live *l, int why, struct error *e) {
                          : why == EADDRNOTAVAIL || why == ENODEV
                              ? "; this host does not have that address: set `bind` to the address to listen on"
                              : "";
-    return error_set(e, QRT_EIO, "node %u cannot listen on %s: %s%s", hand_own(hand_of(l)->config),
-                     l->net.peers.endpoints[hand_of(l)->self], zmq_strerror(why), advice);
+    return error_set(e, QRT_EIO, "node %u cannot listen on %s: %s%s", deploy_own(deploy_of(l)->config),
+                     l->net.peers.endpoints[deploy_of(l)->self], zmq_strerror(why), advice);
 }
 
 /* What people should know of it at once: nobody looks at a node's states. */
 static void say_stands(struct net *n, uint16_t peer, uint8_t state) {
     const struct live *l = live_of(n);
     if (state == REACH_REFUSED)
-        log_line(l->log, LOG_WARN, hand_of(l)->self,
+        log_line(l->log, LOG_WARN, deploy_of(l)->self,
                  "n%u refuses this node's key: its cluster file has a different one", live_number(l, peer));
     if (state == REACH_STRANGE)
-        log_line(l->log, LOG_WARN, hand_of(l)->self, "the process at %s does not show the key of n%u, or is stopped",
+        log_line(l->log, LOG_WARN, deploy_of(l)->self, "the process at %s does not show the key of n%u, or is stopped",
                  n->peers.endpoints[peer], live_number(l, peer));
 }
 
@@ -137,7 +137,7 @@ static qrt_status begin_log(struct live *l, uint16_t self, struct error *e) {
 }
 
 static qrt_status begin(struct live *l, struct error *e) {
-    uint16_t self = hand_of(l)->self;
+    uint16_t self = deploy_of(l)->self;
     struct live_node *n = &l->nodes[self];
     qrt_status status = begin_log(l, self, e);
     if (!status) status = net_open(&l->net, live_node_count(l) + 16, e);
@@ -152,8 +152,8 @@ static qrt_status begin(struct live *l, struct error *e) {
     n->clock->mono_at = live_now(l);
     log_attach(n);
     /* Whom it lets in: a member whose key it refuses tries again after seconds only. */
-    char folder[HAND_FOLDER_MAX];
-    hand_folder(hand_of(l)->config, hand_own(hand_of(l)->config), "", folder);
+    char folder[DEPLOY_FOLDER_MAX];
+    deploy_folder(deploy_of(l)->config, deploy_own(deploy_of(l)->config), "", folder);
     if (!status) status = members_new(l, folder, e);
     /* Its address before its folder: a start that is refused changes nothing there. */
     if (!status && somebody_listens(l->net.peers.endpoints[self])) status = say_unbound(l, EADDRINUSE, e);
@@ -163,7 +163,7 @@ static qrt_status begin(struct live *l, struct error *e) {
                  "listens on every address of this host: the name in %s has only loopback addresses here",
                  l->net.peers.endpoints[self]);
     if (!status) status = join_new(l, e);
-    if (!status) status = hand_connect(&n->actor, hand_of(l)->config, e);
+    if (!status) status = deploy_connect(&n->actor, deploy_of(l)->config, e);
     if (status) return status;
     if (*l->config.options.capture) capture_bury(l->config.options.capture, self, NULL); /* of a run that was killed */
     node_prepare(n);
@@ -176,7 +176,7 @@ static qrt_status begin(struct live *l, struct error *e) {
 }
 
 static qrt_status start(struct live *l, struct error *e) {
-    struct hand *h = l->own = mem_zero(1, sizeof *h);
+    struct deploy *h = l->own = mem_zero(1, sizeof *h);
     h->config = mem_copy(l->config.place, sizeof *h->config);
     h->self = h->config->self;
     h->routes = routes_new();
@@ -185,7 +185,7 @@ static qrt_status start(struct live *l, struct error *e) {
     pthread_mutex_init(&h->mutex, NULL);
     l->net.owed = mem_zero(GUARD_DESCRIPTORS, sizeof *l->net.owed);
     l->net.spread = l->net.answers = true;
-    l->net.knows = hand_knows;
+    l->net.knows = deploy_knows;
     l->net.stands = say_stands;
     l->net.cluster_id = h->config->cluster_id;
     l->client_bytes = LIVE_LINK_BYTES * h->config->client_count;
@@ -194,7 +194,7 @@ static qrt_status start(struct live *l, struct error *e) {
     return h->wake < 0 ? error_set(e, QRT_EIO, "no event descriptor: %s", strerror(errno)) : begin(l, e);
 }
 
-static struct request *next_request(struct hand *h) {
+static struct request *next_request(struct deploy *h) {
     pthread_mutex_lock(&h->mutex);
     struct request *r = h->requests;
     if (r) {
@@ -212,9 +212,9 @@ void request_free(struct request *r) {
     free(r);
 }
 
-bool hand_queue(struct hand *h, struct request *r) {
+bool deploy_queue(struct deploy *h, struct request *r) {
     pthread_mutex_lock(&h->mutex);
-    bool taken = h->request_count < HAND_WAITING_MAX && r->text.size;
+    bool taken = h->request_count < DEPLOY_WAITING_MAX && r->text.size;
     if (taken) {
         *(h->last ? &h->last->next : &h->requests) = r;
         h->last = r;
@@ -230,7 +230,7 @@ bool hand_queue(struct hand *h, struct request *r) {
 
 /* The inbox's monitor ends before its socket does; of the other sockets, which are closed later, nobody wants to hear. */
 static void stop(struct live *l) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     void *inbox = l->nodes[h->self].actor.sockets.inbox;
     if (inbox) auth_stop(&l->net, inbox);
     l->net.stands = NULL;
@@ -239,7 +239,7 @@ static void stop(struct live *l) {
     join_free(h);
     members_free(h);
     verify_free(h);
-    hand_unpark(h);
+    deploy_unpark(h);
     for (uint16_t i = 1; i <= live_node_count(l); i++)
         if (i != h->self) journal_free(&l->nodes[i].actor.journal);
     journal_free(&l->clients.actor.journal);
@@ -252,54 +252,54 @@ static void stop(struct live *l) {
 
 /* ---- the main thread ---- */
 
-void hand_call(struct live *l, void (*call)(struct actor *a, struct order *o)) {
+void deploy_call(struct live *l, void (*call)(struct actor *a, struct order *o)) {
     struct order *o = mem_zero(1, sizeof *o);
     o->kind = ORDER_CALL;
     o->call = call;
-    order_give(&l->nodes[hand_of(l)->self].actor, o);
+    order_give(&l->nodes[deploy_of(l)->self].actor, o);
 }
 
-qrt_status hand_order(struct live *l, struct order *o, struct error *e) {
-    order_wait(&l->nodes[hand_of(l)->self].actor, o);
+qrt_status deploy_order(struct live *l, struct order *o, struct error *e) {
+    order_wait(&l->nodes[deploy_of(l)->self].actor, o);
     if (o->status) error_set(e, o->status, "%s", buffer_text(&o->data));
     buffer_free(&o->data);
     return o->status;
 }
 
-qrt_status hand_wish(struct live *l, uint8_t what, struct error *e) {
+qrt_status deploy_wish(struct live *l, uint8_t what, struct error *e) {
     struct order o = {.kind = ORDER_CHANGE};
     buffer_append(&o.data, &(struct wish){.what = what}, sizeof(struct wish));
-    return hand_order(l, &o, e);
+    return deploy_order(l, &o, e);
 }
 
-int hand_wake(void *runtime) {
-    return hand_of(runtime)->wake;
+int deploy_wake(void *runtime) {
+    return deploy_of(runtime)->wake;
 }
 
 /* Whom this node takes for it. */
 static uint16_t leader(struct live *l) {
-    struct live_node *n = &l->nodes[hand_of(l)->self];
+    struct live_node *n = &l->nodes[deploy_of(l)->self];
     robust_lock(&n->shown->mutex);
     uint16_t leader = n->shown->view.up ? n->shown->view.status.leader : 0;
     pthread_mutex_unlock(&n->shown->mutex);
     return live_place(l, leader);
 }
 
-enum hand_state hand_tick(void *runtime, struct error *e) {
+enum deploy_state deploy_tick(void *runtime, struct error *e) {
     struct live *l = runtime;
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct live_node *n = &l->nodes[h->self];
     struct node_view v;
     eventfd_t wakes;
     eventfd_read(h->wake, &wakes);
     live_merge(l, false);
     for (struct request *r; (r = next_request(h));) {
-        hand_serve(l, r);
+        deploy_serve(l, r);
         request_free(r);
     }
     members_tick(l);
     copy_tick(l);
-    if (join_tick(l, e)) return HAND_DEAD;
+    if (join_tick(l, e)) return DEPLOY_DEAD;
     robust_lock(&n->shown->mutex);
     v = n->shown->view;
     pthread_mutex_unlock(&n->shown->mutex);
@@ -310,20 +310,20 @@ enum hand_state hand_tick(void *runtime, struct error *e) {
     pthread_mutex_unlock(&h->mutex);
     if (!dead && !v.up && v.why_down[0])
         dead = error_set(e, n->life.death ? n->life.death : QRT_EIO, "%.500s", v.why_down);
-    return dead ? HAND_DEAD : h->stops && live_now(l) >= h->stops ? HAND_STOPS : HAND_RUNS;
+    return dead ? DEPLOY_DEAD : h->stops && live_now(l) >= h->stops ? DEPLOY_STOPS : DEPLOY_RUNS;
 }
 
 #define LEAVE_NS INT64_C(2000000000)
 
-bool hand_leaves(void *runtime) {
+bool deploy_leaves(void *runtime) {
     struct live *l = runtime;
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct node_view v;
     live_class.view(l, h->self, &v);
     const struct protocol_status *st = &v.status;
     bool leads = v.up && !v.paused && st->role == QRT_ROLE_LEADER;
     if (!h->leaves) {
-        if (!leads || hand_wish(l, CHANGE_LEADER, NULL)) return false;
+        if (!leads || deploy_wish(l, CHANGE_LEADER, NULL)) return false;
         h->leaves = live_now(l) + LEAVE_NS;
         return true;
     }
@@ -335,44 +335,44 @@ bool hand_leaves(void *runtime) {
 
 /* ---- other keys ---- */
 
-static bool key_known(const struct hand_config *c, const char *key) {
+static bool key_known(const struct deploy_config *c, const char *key) {
     bool known = false;
     for (uint16_t i = 1; i <= c->last; i++) known = known || !strcmp(c->nodes[i].public_key, key);
     for (size_t i = 0; i < c->client_count; i++) known = known || !strcmp(c->clients[i].public_key, key);
     return known;
 }
 
-static void expel_unknown(struct live *l, const struct hand_config *c, const char *key) {
+static void expel_unknown(struct live *l, const struct deploy_config *c, const char *key) {
     if (*key && !key_known(c, key)) auth_expel(&l->net, guard_key(key));
 }
 
 /* Who was let in and would not be any more. */
-static void expel_gone(struct live *l, const struct hand_config *old, const struct hand_config *new) {
+static void expel_gone(struct live *l, const struct deploy_config *old, const struct deploy_config *new) {
     for (uint16_t i = 1; i <= old->last; i++) expel_unknown(l, new, old->nodes[i].public_key);
     for (size_t i = 0; i < old->client_count; i++) expel_unknown(l, new, old->clients[i].public_key);
 }
 
 /* The node's thread: sockets belong to it. */
 static void reconnect(struct actor *a, struct order *o) {
-    struct hand *h = hand_of(a->live);
+    struct deploy *h = deploy_of(a->live);
     struct live_node *n = &a->live->nodes[a->id];
     struct error e = {0};
     (void)o;
     pthread_mutex_lock(&h->mutex);
-    struct hand_config *c = mem_copy(h->config, sizeof *c);
+    struct deploy_config *c = mem_copy(h->config, sizeof *c);
     pthread_mutex_unlock(&h->mutex);
-    qrt_status status = hand_connect(a, c, &e);
+    qrt_status status = deploy_connect(a, c, &e);
     free(c);
-    if (n->host.up) watch_meet(&n->host);
+    if (n->host.up) detectors_meet(&n->host);
     if (!status) return;
     pthread_mutex_lock(&h->mutex);
     h->death = e;
     pthread_mutex_unlock(&h->mutex);
 }
 
-void hand_take(struct live *l, struct hand_config *new) {
-    struct hand *h = hand_of(l);
-    struct hand_config *old = h->config;
+void deploy_take(struct live *l, struct deploy_config *new) {
+    struct deploy *h = deploy_of(l);
+    struct deploy_config *old = h->config;
     pthread_mutex_lock(&h->mutex);
     h->config = new;
     pthread_mutex_unlock(&h->mutex);
@@ -381,31 +381,31 @@ void hand_take(struct live *l, struct hand_config *new) {
     join_tell(l);
     expel_gone(l, old, new);
     free(old);
-    hand_call(l, reconnect);
+    deploy_call(l, reconnect);
 }
 
-static bool same_members(const struct hand_config *a, const struct hand_config *b) {
+static bool same_members(const struct deploy_config *a, const struct deploy_config *b) {
     bool same = a->node_count == b->node_count && a->curve == b->curve && !strcmp(a->cluster, b->cluster);
     for (uint16_t i = 1; same && i <= a->last; i++) {
-        const struct hand_node *one = &a->nodes[i], *other = &b->nodes[i];
+        const struct deploy_node *one = &a->nodes[i], *other = &b->nodes[i];
         bool both = one->node == other->node && *one->endpoint && *other->endpoint;
         same = !both || (!strcmp(one->endpoint, other->endpoint) && !strcmp(one->bind, other->bind));
     }
     return same;
 }
 
-qrt_status hand_reload(void *runtime, const struct hand_config *config, struct error *e) {
+qrt_status deploy_reload(void *runtime, const struct deploy_config *config, struct error *e) {
     struct live *l = runtime;
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     if (!same_members(h->config, config))
         return error_set(
             e, QRT_EUNSUPPORTED,
             "more than keys and roles has changed: restart the node to apply the cluster's name, nodes or endpoints");
     if (strcmp(h->config->public_key, config->nodes[config->self].public_key))
         return error_set(e, QRT_EUNSUPPORTED, "the node's own key has changed: restart it with its new secret key");
-    struct hand_config *new = mem_copy(config, sizeof *config);
+    struct deploy_config *new = mem_copy(config, sizeof *config);
     members_merge(l, new);
-    hand_take(l, new);
+    deploy_take(l, new);
     return QRT_OK;
 }
 
@@ -420,17 +420,17 @@ static int64_t tick(struct actor *a) {
     return look < speaks ? look : speaks;
 }
 
-const struct site hand_node_site = {
+const struct hosting deploy_node_hosting = {
     .start = start,
     .stop = stop,
     .order = injected_order,
     .leader = leader,
-    .arrivals = hand_arrivals,
+    .arrivals = deploy_arrivals,
     .down = live_down,
-    .reply = hand_reply,
+    .reply = deploy_reply,
     .tick = tick,
     .answer = live_answer,
     .begin = prepare,
-    .pause = hand_park,
+    .pause = deploy_park,
     .proved = join_proved,
 };

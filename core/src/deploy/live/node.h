@@ -13,7 +13,7 @@
  * no two clients are taken for one, whatever ids they gave themselves.
  *
  * Two kinds of message share the connections: frames, as everywhere, and control, JSON behind an envelope of kind
- * HAND_CONTROL: {"number": 7, "ask": "status"} and {"number": 7, "status": 0, ...}. Control never reaches a protocol. */
+ * DEPLOY_CONTROL: {"number": 7, "ask": "status"} and {"number": 7, "status": 0, ...}. Control never reaches a protocol. */
 #pragma once
 
 #include <jansson.h>
@@ -22,9 +22,9 @@
 #include "deploy/live/copy.h"
 #include "runtime/live/hosting.h"
 
-#define HAND_CONTROL 0x4c525443u
-#define HAND_CONTROL_MAX 65536 /* bytes of a request */
-#define HAND_WAITING_MAX \
+#define DEPLOY_CONTROL 0x4c525443u
+#define DEPLOY_CONTROL_MAX 65536 /* bytes of a request */
+#define DEPLOY_WAITING_MAX \
     256 /* requests, and messages while paused (of LIVE_DELAYED_BYTES at most); more are dropped and counted */
 
 struct request { /* of a client to the process: from the node's thread to the main one */
@@ -34,12 +34,12 @@ struct request { /* of a client to the process: from the node's thread to the ma
     size_t route_size;
     int fd; /* the connection's */
     uint8_t role;
-    char name[HAND_NAME_MAX];
+    char name[DEPLOY_NAME_MAX];
     struct buffer text;
     struct buffer bytes; /* what the answer brings behind its JSON and a zero */
 };
 
-struct hand_sessions {                    /* sessions.h */
+struct deploy_sessions {                  /* sessions.h */
     uint32_t wanted[FAULT_NODES_MAX + 1]; /* by the cluster file of each; 0: it has not said */
     atomic_uint now;                      /* how many there may be; 0: nobody has looked */
     uint32_t said;                        /* the log has told people that this is to come */
@@ -48,7 +48,7 @@ struct hand_sessions {                    /* sessions.h */
 /* What each node tells the others of its machine, as indices of the log. */
 enum { SKIPS_HALTED = 0, SKIPS_APPLIED = 1, SKIPS_ANSWERED = 2, SKIPS_INDICES = 3 };
 
-struct hand_skips {                          /* skips.h */
+struct deploy_skips {                        /* skips.h */
     atomic_uint_fast64_t own[SKIPS_INDICES]; /* the node's thread says so */
     uint64_t command;                        /* at which it stands still, */
     int64_t since, next;                     /* and since when; when something may be done about it again */
@@ -60,15 +60,15 @@ struct hand_skips {                          /* skips.h */
 
 enum upgrade_state { UPGRADE_UNKNOWN = 0, UPGRADE_WAITS = 1, UPGRADE_DONE = 2 };
 
-struct hand_upgrade {                /* upgrade.h */
+struct deploy_upgrade {              /* upgrade.h */
     atomic_int state;                /* enum upgrade_state: the node's thread says so */
     int was;                         /* the last time that the main thread looked */
     bool ready[FAULT_NODES_MAX + 1]; /* it runs this node's version */
 };
 
-struct hand {
+struct deploy {
     uint16_t self;
-    struct hand_config *config; /* another one after a reload: with `mutex`, but for the main thread, which reloads */
+    struct deploy_config *config; /* another one after a reload: with `mutex`, but for the main thread, which reloads */
     pthread_mutex_t mutex;
     int wake;
     struct request *requests, *last;
@@ -79,9 +79,9 @@ struct hand {
     uint64_t owes;  /* it ends once it has applied so much, of which it may have clients to tell; 0: not known yet */
     struct join *join;     /* join.h */
     struct verify *verify; /* verify.h; NULL: its protocol does not promise that replicas are alike */
-    struct hand_sessions sessions;
-    struct hand_skips skips;
-    struct hand_upgrade upgrade;
+    struct deploy_sessions sessions;
+    struct deploy_skips skips;
+    struct deploy_upgrade upgrade;
     struct members *members; /* members.h */
     struct copy copy;
     char injected[INJECTED_MAX]; /* injected.c: what stands */
@@ -97,47 +97,47 @@ struct hand {
     bool keeps_badly;         /* the last time it could not write again what somebody had removed */
 };
 
-static inline struct hand *hand_of(const struct live *l) {
+static inline struct deploy *deploy_of(const struct live *l) {
     return l->own;
 }
 
 /* The sockets' thread: connects to whom the config has now, anew where an address or a key is another. */
-qrt_status hand_connect(struct actor *a, const struct hand_config *c, struct error *e);
+qrt_status deploy_connect(struct actor *a, const struct deploy_config *c, struct error *e);
 /* From now on that is the node's config; it owns it. */
-void hand_take(struct live *l, struct hand_config *new);
+void deploy_take(struct live *l, struct deploy_config *new);
 /* The main thread: the node's is to do that. */
-void hand_call(struct live *l, void (*call)(struct actor *a, struct order *o));
+void deploy_call(struct live *l, void (*call)(struct actor *a, struct order *o));
 /* The same with any order; waits for what has become of it, and frees its data. */
-qrt_status hand_order(struct live *l, struct order *o, struct error *e);
+qrt_status deploy_order(struct live *l, struct order *o, struct error *e);
 /* The same with a change of the cluster itself (enum change) that the protocol may refuse; waits until it has said so. */
-qrt_status hand_wish(struct live *l, uint8_t what, struct error *e);
+qrt_status deploy_wish(struct live *l, uint8_t what, struct error *e);
 /* Takes the request; false: too many wait, or it says nothing. Any thread. */
-bool hand_queue(struct hand *h, struct request *r);
+bool deploy_queue(struct deploy *h, struct request *r);
 void request_free(struct request *r);
 
 /* access.c: who may send what, and how answers go back */
 struct routes *routes_new(void);
-void hand_unpark(struct hand *h); /* forgets what waits */
-/* As of struct net and struct site. User-Id is the key, then "3" for node 3 or "=alice" for a client. */
-bool hand_knows(struct net *n, const char *public_key, char user[USER_TEXT]);
-size_t hand_arrivals(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self);
-bool hand_park(struct live_node *n); /* while paused: requests are taken, all else waits in order */
-void hand_reply(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size);
-void hand_answer(struct actor *a, struct order *o); /* ORDER_CALL: int fd, u8 size, route, text */
+void deploy_unpark(struct deploy *h); /* forgets what waits */
+/* As of struct net and struct hosting. User-Id is the key, then "3" for node 3 or "=alice" for a client. */
+bool deploy_knows(struct net *n, const char *public_key, char user[USER_TEXT]);
+size_t deploy_arrivals(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self);
+bool deploy_park(struct live_node *n); /* while paused: requests are taken, all else waits in order */
+void deploy_reply(struct actor *a, const struct envelope *head, const uint8_t *frame, uint32_t size);
+void deploy_answer(struct actor *a, struct order *o); /* ORDER_CALL: int fd, u8 size, route, text */
 
 /* control.c: what clients may ask of the process */
-void hand_serve(struct live *l, struct request *r);
-void hand_reply_to(struct live *l, const struct request *r, const json_t *answer);
+void deploy_serve(struct live *l, struct request *r);
+void deploy_reply_to(struct live *l, const struct request *r, const json_t *answer);
 
 /* injected.c: the faults that people have injected */
-void injected_order(struct live *l, uint16_t node, struct order *o); /* `order` of struct site */
+void injected_order(struct live *l, uint16_t node, struct order *o); /* `order` of struct hosting */
 void injected_tick(struct live *l, const struct node_view *v);       /* tells the log what is new */
 void injected_show(const struct live *l, struct node_view *v);       /* behind all that say why the node is down */
 
 /* client.c: an answer, to be released; NULL: e says why. Takes the question. */
-json_t *hand_asked(struct live *l, uint16_t node, json_t *question, struct error *e);
-struct bytes hand_brought(struct live *l); /* the bytes behind its JSON; until the next question */
+json_t *deploy_asked(struct live *l, uint16_t node, json_t *question, struct error *e);
+struct bytes deploy_brought(struct live *l); /* the bytes behind its JSON; until the next question */
 struct taking;
-struct taking **hand_taking(struct live *l); /* the backup that is under way; NULL inside: none is */
+struct taking **deploy_taking(struct live *l); /* the backup that is under way; NULL inside: none is */
 /* To a node, over the connection to it. False: there is none, or it is full. */
 bool control_send(struct actor *a, uint16_t from, uint16_t node, const char *text, size_t size);

@@ -22,7 +22,7 @@
 
 struct process {
     const char *path;
-    struct hand_file *file;
+    struct deploy_file *file;
     struct cluster *cluster;
     struct sigaction before[4];
     struct stat about; /* of the file, when it was last read */
@@ -31,15 +31,15 @@ struct process {
 };
 
 static void say(const struct process *p, const char *what) {
-    fprintf(stderr, "quorate-node: n%u of %s: %s\n", hand_own(&p->file->config), p->file->config.cluster, what);
+    fprintf(stderr, "quorate-node: n%u of %s: %s\n", deploy_own(&p->file->config), p->file->config.cluster, what);
 }
 
 static void say_begun(const struct process *p) {
-    const struct hand_config *c = &p->file->config;
-    char text[2 * HAND_ENDPOINT_MAX + OPTION_TEXT_MAX + 64];
+    const struct deploy_config *c = &p->file->config;
+    char text[2 * DEPLOY_ENDPOINT_MAX + OPTION_TEXT_MAX + 64];
     struct node_view v = cluster_view(p->cluster, c->self);
     snprintf(text, sizeof text, "%s, listening on %s, %s, data in %s/n%u, memory beside that at most %llu MiB",
-             p->file->protocol, c->nodes[c->self].bind, c->curve ? "keys" : "no keys", c->data, hand_own(c),
+             p->file->protocol, c->nodes[c->self].bind, c->curve ? "keys" : "no keys", c->data, deploy_own(c),
              (unsigned long long)(v.memory_budget >> 20));
     say(p, text);
     const char *doubt = warning_take(); /* of a value in the file */
@@ -86,17 +86,18 @@ static void add_name(struct buffer *names, bool changed, const char *name) {
     if (changed) buffer_printf(names, "%s%s", names->size ? ", " : "", name);
 }
 
-static void add_changed(struct buffer *names, const struct hand_file *one, const struct hand_file *other, bool gone) {
+static void add_changed(struct buffer *names, const struct deploy_file *one, const struct deploy_file *other,
+                        bool gone) {
     for (size_t i = 0; i < one->setting_count; i++) {
-        const struct hand_setting *s = &one->settings[i];
-        if (!strcmp(s->name, TERM_SESSIONS)) continue; /* needs none */
-        const struct hand_setting *theirs = hand_setting_named(other, s->name);
+        const struct deploy_setting *s = &one->settings[i];
+        if (!strcmp(s->name, FIXED_OPTION_SESSIONS)) continue; /* needs none */
+        const struct deploy_setting *theirs = deploy_setting_named(other, s->name);
         add_name(names, !theirs || (!gone && strcmp(s->value, theirs->value)), s->name);
     }
 }
 
 /* What the file says otherwise than the node was started with, beside keys and roles. */
-static void names_changed(const struct hand_file *old, const struct hand_file *new, struct buffer *names) {
+static void names_changed(const struct deploy_file *old, const struct deploy_file *new, struct buffer *names) {
     add_name(names, strcmp(old->protocol, new->protocol) != 0, "protocol");
     add_name(names, strcmp(old->config.data, new->config.data) != 0, "data");
     add_changed(names, new, old, false);
@@ -105,16 +106,16 @@ static void names_changed(const struct hand_file *old, const struct hand_file *n
 
 /* With the secret that it has: a reload changes whom it admits, not who it is. */
 static void reload(struct process *p) {
-    struct hand_file *new = mem_zero(1, sizeof *new);
+    struct deploy_file *new = mem_zero(1, sizeof *new);
     struct buffer names = {0};
     struct error e = {0};
     char text[ERROR_TEXT_MAX + 64];
-    qrt_status status = hand_file_read(new, p->path, true, &e);
+    qrt_status status = deploy_file_read(new, p->path, true, &e);
     new->config.self = p->file->config.self;
     new->config.begin = p->file->config.begin;
-    memcpy(new->config.public_key, p->file->config.public_key, HAND_KEY_TEXT);
-    memcpy(new->config.secret_key, p->file->config.secret_key, HAND_KEY_TEXT);
-    if (!status) status = hand_reload(p->cluster->runtime, &new->config, &e);
+    memcpy(new->config.public_key, p->file->config.public_key, DEPLOY_KEY_TEXT);
+    memcpy(new->config.secret_key, p->file->config.secret_key, DEPLOY_KEY_TEXT);
+    if (!status) status = deploy_reload(p->cluster->runtime, &new->config, &e);
     if (!status) names_changed(p->file, new, &names);
     if (status)
         snprintf(text, sizeof text, "the cluster file is not applied: %s", e.text);
@@ -165,28 +166,28 @@ static int died(const struct process *p, struct error *e) {
     char text[ERROR_TEXT_MAX];
     bool denied = e->status == QRT_EDENIED;
     snprintf(text, sizeof text, "%s", e->text);
-    error_set(e, e->status, "n%u of %s: %.340s%s", hand_own(&p->file->config), p->file->config.cluster, text,
+    error_set(e, e->status, "n%u of %s: %.340s%s", deploy_own(&p->file->config), p->file->config.cluster, text,
               denied ? "" : "; fix this, and start the node again: everything that it had acknowledged is on its disk");
-    return denied ? HAND_USAGE : HAND_FAILED;
+    return denied ? DEPLOY_USAGE : DEPLOY_FAILED;
 }
 
 static int serve(struct process *p, struct error *e) {
-    struct pollfd waits[] = {{rung, POLLIN, 0}, {hand_wake(p->cluster->runtime), POLLIN, 0}};
-    for (unsigned tick = 1; !p->quit || hand_leaves(p->cluster->runtime); tick++) {
+    struct pollfd waits[] = {{rung, POLLIN, 0}, {deploy_wake(p->cluster->runtime), POLLIN, 0}};
+    for (unsigned tick = 1; !p->quit || deploy_leaves(p->cluster->runtime); tick++) {
         poll(waits, 2, TICK_MS);
         hear_signals(p);
         if (tick % LOOKS == 0) look_at_log(p);
         if (tick % LOOKS == 0 && file_changed(p)) reload(p);
-        enum hand_state state = hand_tick(p->cluster->runtime, e);
-        if (state == HAND_DEAD) return died(p, e);
-        p->quit = p->quit || state == HAND_STOPS;
+        enum deploy_state state = deploy_tick(p->cluster->runtime, e);
+        if (state == DEPLOY_DEAD) return died(p, e);
+        p->quit = p->quit || state == DEPLOY_STOPS;
     }
-    return HAND_FINE;
+    return DEPLOY_FINE;
 }
 
 /* The machine of a program is none that a file can name: its name is a term of the cluster all the same. */
-static qrt_status bring_machine(struct hand_file *f, const struct machine_class *machine, struct error *e) {
-    const struct hand_setting *named = hand_setting_named(f, "machine");
+static qrt_status bring_machine(struct deploy_file *f, const struct machine_class *machine, struct error *e) {
+    const struct deploy_setting *named = deploy_setting_named(f, "machine");
     if (!machine) return QRT_OK;
     if (named)
         return error_set(e, QRT_EINVAL,
@@ -195,35 +196,35 @@ static qrt_status bring_machine(struct hand_file *f, const struct machine_class 
                          named->value, machine->name);
     f->machine = machine;
     f->config.upgrades = machine->migrate != NULL;
-    terms_put(&f->config.terms, "machine", machine->name);
+    fixed_options_put(&f->config.terms, "machine", machine->name);
     return QRT_OK;
 }
 
 static int end_code(const struct error *e) {
     bool disk = e->status == QRT_EIO || e->status == QRT_EFULL || e->status == QRT_ECORRUPT;
-    return !e->status ? HAND_FINE : disk || e->status == QRT_EBUSY ? HAND_FAILED : HAND_USAGE;
+    return !e->status ? DEPLOY_FINE : disk || e->status == QRT_EBUSY ? DEPLOY_FAILED : DEPLOY_USAGE;
 }
 
 static int run(struct process *p, uint16_t node, const char *key, uint8_t begin, const struct machine_class *machine,
                struct error *e) {
     stat(p->path, &p->about);
-    if (hand_file_read(p->file, p->path, true, e) || hand_identity(p->file, p->path, node, key, e) ||
+    if (deploy_file_read(p->file, p->path, true, e) || deploy_identity(p->file, p->path, node, key, e) ||
         bring_machine(p->file, machine, e))
-        return HAND_USAGE; /* whatever it was that was wrong with file or key */
+        return DEPLOY_USAGE; /* whatever it was that was wrong with file or key */
     p->file->config.begin = begin;
-    p->cluster = hand_cluster(p->file, e);
+    p->cluster = deploy_cluster(p->file, e);
     if (!p->cluster) return end_code(e);
     say_begun(p);
     int code = serve(p, e);
     cluster_free(p->cluster); /* which ends what is under way and closes the store */
-    if (code == HAND_FINE) say(p, "stopped");
+    if (code == DEPLOY_FINE) say(p, "stopped");
     return code;
 }
 
-int hand_run(const char *path, uint16_t node, const char *key, uint8_t begin, const struct machine_class *machine,
-             struct error *e) {
+int deploy_run(const char *path, uint16_t node, const char *key, uint8_t begin, const struct machine_class *machine,
+               struct error *e) {
     struct process p = {.path = path};
-    if (take_signals(&p, machine != NULL, e)) return HAND_FAILED;
+    if (take_signals(&p, machine != NULL, e)) return DEPLOY_FAILED;
     p.file = mem_zero(1, sizeof *p.file);
     int code = run(&p, node, key, begin, machine, e);
     leave_signals(&p);
@@ -231,7 +232,7 @@ int hand_run(const char *path, uint16_t node, const char *key, uint8_t begin, co
     return code;
 }
 
-int hand_ended(const struct error *e) {
+int deploy_ended(const struct error *e) {
     if (e->status) fprintf(stderr, "quorate-node: %s\n", e->text);
     return end_code(e);
 }

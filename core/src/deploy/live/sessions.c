@@ -6,24 +6,24 @@
 #include "machine/session.h"
 #include "runtime/live/log.h"
 
-static uint32_t wanted_by(const struct hand_config *c) {
-    const char *value = terms_value(&c->terms, TERM_SESSIONS);
+static uint32_t wanted_by(const struct deploy_config *c) {
+    const char *value = fixed_options_value(&c->terms, FIXED_OPTION_SESSIONS);
     return value ? (uint32_t)strtoul(value, NULL, 10) : 0;
 }
 
 void sessions_say(const struct live *l, json_t *o) {
-    json_object_set_new(o, TERM_SESSIONS, json_integer(wanted_by(hand_of(l)->config)));
+    json_object_set_new(o, FIXED_OPTION_SESSIONS, json_integer(wanted_by(deploy_of(l)->config)));
 }
 
 void sessions_hear(struct live *l, uint16_t node, const json_t *o) {
-    json_int_t wanted = json_integer_value(json_object_get(o, TERM_SESSIONS));
-    hand_of(l)->sessions.wanted[node] = wanted > 0 && wanted <= SESSIONS_MAX ? (uint32_t)wanted : 0;
+    json_int_t wanted = json_integer_value(json_object_get(o, FIXED_OPTION_SESSIONS));
+    deploy_of(l)->sessions.wanted[node] = wanted > 0 && wanted <= SESSIONS_MAX ? (uint32_t)wanted : 0;
 }
 
 /* The node's thread. */
 static void look(struct actor *a, struct order *o) {
     struct live_node *n = &a->live->nodes[a->id];
-    struct hand_sessions *s = &hand_of(a->live)->sessions;
+    struct deploy_sessions *s = &deploy_of(a->live)->sessions;
     struct protocol_status status;
     uint32_t wanted = (uint32_t)o->operations;
     if (!n->host.up || n->life.paused) return;
@@ -40,20 +40,20 @@ static void order_look(struct live *l, uint32_t wanted, bool all) {
     o->call = look;
     o->detail = all;
     o->operations = wanted;
-    order_give(&l->nodes[hand_of(l)->self].actor, o);
+    order_give(&l->nodes[deploy_of(l)->self].actor, o);
 }
 
 /* The first member whose file wants another number, or that has not said; 0: all want ours. */
 static uint16_t first_other(const struct live *l, uint32_t wanted) {
-    const struct hand *h = hand_of(l);
+    const struct deploy *h = deploy_of(l);
     for (uint16_t i = 1; i <= h->config->last; i++)
-        if (i != h->self && hand_is_member(h->config, i) && h->sessions.wanted[i] != wanted) return i;
+        if (i != h->self && deploy_is_member(h->config, i) && h->sessions.wanted[i] != wanted) return i;
     return 0;
 }
 
 void sessions_tick(struct live *l) {
-    struct hand *h = hand_of(l);
-    struct hand_sessions *s = &h->sessions;
+    struct deploy *h = deploy_of(l);
+    struct deploy_sessions *s = &h->sessions;
     const struct protocol *p = l->config.protocol;
     uint32_t wanted = wanted_by(h->config), now = atomic_load(&s->now);
     if (!p->log || p->values || !wanted) return;

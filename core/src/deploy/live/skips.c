@@ -22,7 +22,7 @@ void skips_begin(struct live_node *n) {
 }
 
 void skips_look(struct live_node *n) {
-    struct hand_skips *s = &hand_of(n->actor.live)->skips;
+    struct deploy_skips *s = &deploy_of(n->actor.live)->skips;
     const struct instance *in = n->host.instances;
     if (!in->skipping) return;
     uint64_t halted = in->skipping->halted, before = atomic_load(&s->own[SKIPS_HALTED]);
@@ -63,13 +63,13 @@ static void end(struct actor *a, struct order *o) {
 void skips_say(const struct live *l, json_t *o) {
     json_t *list = json_array();
     for (int i = 0; i < SKIPS_INDICES; i++)
-        json_array_append_new(list, json_integer((json_int_t)atomic_load(&hand_of(l)->skips.own[i])));
+        json_array_append_new(list, json_integer((json_int_t)atomic_load(&deploy_of(l)->skips.own[i])));
     json_object_set_new(o, NAME, list);
 }
 
 /* Of what a node has applied and answered, the most that it ever said: its questions are older than its answers. */
 void skips_hear(struct live *l, uint16_t node, const json_t *o) {
-    struct hand_skips *s = &hand_of(l)->skips;
+    struct deploy_skips *s = &deploy_of(l)->skips;
     const json_t *list = json_object_get(o, NAME);
     s->others[node].earlier = !list;
     for (size_t i = 0; i < SKIPS_INDICES; i++) {
@@ -80,11 +80,11 @@ void skips_hear(struct live *l, uint16_t node, const json_t *o) {
 
 /* What becomes of the command at which this node's machine stands still; NULL: that is not known yet. */
 static void (*decide(const struct live *l, uint64_t command, int64_t waits))(struct actor *a, struct order *o) {
-    const struct hand *h = hand_of(l);
+    const struct deploy *h = deploy_of(l);
     unsigned members = 0, same = 0, executed = 0, answered = 0, earlier = 0;
     for (uint16_t i = 1; i <= h->config->last; i++) {
         const uint64_t *at = h->skips.others[i].at;
-        if (!hand_is_member(h->config, i)) continue;
+        if (!deploy_is_member(h->config, i)) continue;
         members++;
         same += i == h->self || at[SKIPS_HALTED] == command;
         executed += i != h->self && at[SKIPS_APPLIED] >= command;
@@ -96,7 +96,7 @@ static void (*decide(const struct live *l, uint64_t command, int64_t waits))(str
 }
 
 void skips_tick(struct live *l) {
-    struct hand_skips *s = &hand_of(l)->skips;
+    struct deploy_skips *s = &deploy_of(l)->skips;
     uint64_t command = atomic_load(&s->own[SKIPS_HALTED]);
     int64_t now = live_now(l);
     if (command != s->command) {
@@ -113,11 +113,11 @@ void skips_tick(struct live *l) {
     o->call = call;
     o->operations = command;
     o->detail = now - s->since <= PATIENCE_NS; /* an end before that has its reason in the others */
-    order_give(&l->nodes[hand_of(l)->self].actor, o);
+    order_give(&l->nodes[deploy_of(l)->self].actor, o);
 }
 
 void skips_show(const struct live *l, struct node_view *v) {
-    uint64_t halted = atomic_load(&hand_of(l)->skips.own[SKIPS_HALTED]);
+    uint64_t halted = atomic_load(&deploy_of(l)->skips.own[SKIPS_HALTED]);
     if (halted && v->up)
         text_format(v->differs, sizeof v->differs,
                     "its machine failed at the command at index %" PRIu64

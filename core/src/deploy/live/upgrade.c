@@ -12,11 +12,11 @@ void upgrade_say(const struct live *l, json_t *o) {
 
 void upgrade_hear(struct live *l, uint16_t node, const json_t *o) {
     const char *name = json_string_value(json_object_get(o, NAME));
-    hand_of(l)->upgrade.ready[node] = name && !strcmp(name, l->config.machine->name);
+    deploy_of(l)->upgrade.ready[node] = name && !strcmp(name, l->config.machine->name);
 }
 
 bool upgrade_done(const struct live *l) {
-    return atomic_load(&hand_of(l)->upgrade.state) == UPGRADE_DONE;
+    return atomic_load(&deploy_of(l)->upgrade.state) == UPGRADE_DONE;
 }
 
 /* The node's thread. The order's data is what the log began with. */
@@ -26,24 +26,24 @@ static void look(struct actor *a, struct order *o) {
     char name[MACHINE_NAME_MAX];
     if (!n->host.up || n->life.paused) return;
     const struct instance *in = n->host.instances;
-    if (!book_machine(in->book, name)) text_format(name, sizeof name, "%s", buffer_text(&o->data));
+    if (!addresses_machine(in->addresses, name)) text_format(name, sizeof name, "%s", buffer_text(&o->data));
     bool done = !strcmp(name, in->machine->name);
-    atomic_store(&hand_of(a->live)->upgrade.state, done ? UPGRADE_DONE : UPGRADE_WAITS);
+    atomic_store(&deploy_of(a->live)->upgrade.state, done ? UPGRADE_DONE : UPGRADE_WAITS);
     in->protocol->status(in->state, &status);
     if (o->detail && !done && status.role == QRT_ROLE_LEADER) host_upgrade(&n->host, name);
 }
 
 /* The first member that does not run this version, or has not said; 0: all do. */
 static uint16_t first_other(const struct live *l) {
-    const struct hand *h = hand_of(l);
+    const struct deploy *h = deploy_of(l);
     for (uint16_t i = 1; i <= h->config->last; i++)
-        if (i != h->self && hand_is_member(h->config, i) && !h->upgrade.ready[i]) return i;
+        if (i != h->self && deploy_is_member(h->config, i) && !h->upgrade.ready[i]) return i;
     return 0;
 }
 
 void upgrade_tick(struct live *l) {
-    struct hand *h = hand_of(l);
-    struct hand_upgrade *u = &h->upgrade;
+    struct deploy *h = deploy_of(l);
+    struct deploy_upgrade *u = &h->upgrade;
     const char *began = join_machine(l), *name = l->config.machine->name;
     int state = atomic_load(&u->state), was = u->was;
     if (!l->config.machine->migrate || !began || !strcmp(began, name)) return;

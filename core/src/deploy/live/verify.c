@@ -27,7 +27,7 @@ struct verify {
     struct lineage applied;
     bool stopped;
     /* The main thread's. */
-    char folder[HAND_FOLDER_MAX];
+    char folder[DEPLOY_FOLDER_MAX];
     uint64_t saved, saved_news; /* what its file has applied, and lineage_news of that */
     int64_t saves;              /* not again before that time, but for news */
     struct digests all[FAULT_NODES_MAX + 1];
@@ -40,7 +40,7 @@ struct verify {
 /* ---- the main thread ---- */
 
 void verify_say(const struct live *l, json_t *answer) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     char text[80];
     if (!h->verify) return;
     pthread_mutex_lock(&h->mutex);
@@ -56,7 +56,7 @@ void verify_say(const struct live *l, json_t *answer) {
 }
 
 static void stop_host(struct actor *a, struct order *o) {
-    struct hand *h = hand_of(a->live);
+    struct deploy *h = deploy_of(a->live);
     (void)o;
     a->live->nodes[a->id].barred = true;
     life_crash(&a->live->nodes[a->id].life, QRT_DISK_KEPT, false);
@@ -68,35 +68,35 @@ static void stop_host(struct actor *a, struct order *o) {
 
 /* For people. */
 static void say(const struct live *l, struct replicas_verdict v, char *out, size_t size) {
-    v.who = hand_of(l)->config->nodes[v.who].node;
+    v.who = deploy_of(l)->config->nodes[v.who].node;
     const struct machine_class *machine = l->config.machine;
     replicas_text(&v, machine_find(machine->name) == machine ? NULL : machine->name, out, size);
 }
 
 static void act(struct live *l, const struct replicas_verdict *v) {
-    struct verify *c = hand_of(l)->verify;
+    struct verify *c = deploy_of(l)->verify;
     char text[ERROR_TEXT_MAX / 2];
     say(l, *v, text, sizeof text);
     if (v->step != REPLICAS_SELF) {
-        log_line(l->log, LOG_WARN, hand_of(l)->self, "%s", text);
+        log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s", text);
         return;
     }
-    log_line(l->log, LOG_ERROR, hand_of(l)->self, "stops: %s", text);
+    log_line(l->log, LOG_ERROR, deploy_of(l)->self, "stops: %s", text);
     memcpy(c->why, text, sizeof text);
     join_contradicted(l, text);
-    hand_call(l, stop_host);
+    deploy_call(l, stop_host);
 }
 
 static void judge(struct live *l) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct verify *c = h->verify;
     pthread_mutex_lock(&h->mutex);
     c->all[h->self] = c->shown;
     pthread_mutex_unlock(&h->mutex);
     uint16_t members = 0, last = (uint16_t)(h->config->last - protocol_overseers(l->config.protocol));
     for (uint16_t i = 1; i <= last; i++) {
-        members = (uint16_t)(members + hand_is_member(h->config, i));
-        if (!hand_is_member(h->config, i)) c->all[i] = (struct digests){0};
+        members = (uint16_t)(members + deploy_is_member(h->config, i));
+        if (!deploy_is_member(h->config, i)) c->all[i] = (struct digests){0};
     }
     struct replicas_verdict v = replicas_judge(c->all, last, members, h->self), was = c->verdict;
     int64_t now = live_now(l);
@@ -111,7 +111,7 @@ static void judge(struct live *l) {
 }
 
 void verify_hear(struct live *l, uint16_t node, const json_t *answer) {
-    struct verify *c = hand_of(l)->verify;
+    struct verify *c = deploy_of(l)->verify;
     const json_t *list = json_object_get(answer, NAME), *one;
     size_t i;
     if (!c) return;
@@ -128,10 +128,10 @@ void verify_hear(struct live *l, uint16_t node, const json_t *answer) {
 /* ---- what its folder has applied ---- */
 
 void verify_load(const struct live *l, const char *folder, uint64_t last) {
-    struct verify *c = hand_of(l)->verify;
+    struct verify *c = deploy_of(l)->verify;
     if (!c) return;
     text_format(c->folder, sizeof c->folder, "%s", folder);
-    kin_load(folder, &c->lineage);
+    lineage_file_load(folder, &c->lineage);
     lineage_cut(&c->lineage, last);
     c->applied = c->lineage;
     c->saved = c->lineage.to;
@@ -139,7 +139,7 @@ void verify_load(const struct live *l, const char *folder, uint64_t last) {
 }
 
 static struct lineage *applied(const struct live *l) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     pthread_mutex_lock(&h->mutex);
     struct lineage *copy = mem_copy(&h->verify->applied, sizeof *copy);
     pthread_mutex_unlock(&h->mutex);
@@ -147,7 +147,7 @@ static struct lineage *applied(const struct live *l) {
 }
 
 void verify_save(const struct live *l) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     struct verify *c = h->verify;
     int64_t time = live_now(l);
     if (!c) return;
@@ -156,28 +156,28 @@ void verify_save(const struct live *l) {
     pthread_mutex_unlock(&h->mutex);
     if (!due) return;
     struct lineage *now = applied(l);
-    if (kin_save(c->folder, now)) c->saved = now->to;
+    if (lineage_file_save(c->folder, now)) c->saved = now->to;
     c->saved_news = lineage_news(now);
     c->saves = time + LOOK_NS;
     free(now);
 }
 
 void verify_say_lineage(const struct live *l, json_t *o) {
-    struct lineage *now = hand_of(l)->verify ? applied(l) : NULL;
-    if (now) kin_say(now, o);
+    struct lineage *now = deploy_of(l)->verify ? applied(l) : NULL;
+    if (now) lineage_to_json(now, o);
     free(now);
 }
 
 uint64_t verify_parts(const struct live *l, const json_t *o) {
-    struct lineage *own = hand_of(l)->verify ? applied(l) : NULL, *theirs = mem_alloc(sizeof *theirs);
-    uint64_t parts = own && kin_hear(o, theirs) ? lineage_parts(own, theirs) : 0;
+    struct lineage *own = deploy_of(l)->verify ? applied(l) : NULL, *theirs = mem_alloc(sizeof *theirs);
+    uint64_t parts = own && lineage_from_json(o, theirs) ? lineage_parts(own, theirs) : 0;
     free(theirs);
     free(own);
     return parts;
 }
 
 void verify_show(const struct live *l, struct node_view *v) {
-    struct hand *h = hand_of(l);
+    struct deploy *h = deploy_of(l);
     const struct verify *c = h->verify;
     if (!c) return;
     pthread_mutex_lock(&h->mutex);
@@ -190,7 +190,7 @@ void verify_show(const struct live *l, struct node_view *v) {
 /* ---- the node's thread ---- */
 
 void verify_begin(struct live_node *n) {
-    struct verify *c = hand_of(n->actor.live)->verify;
+    struct verify *c = deploy_of(n->actor.live)->verify;
     if (!c) return;
     n->host.digests = &c->own;
     n->host.lineage = &c->lineage;
@@ -198,7 +198,7 @@ void verify_begin(struct live_node *n) {
 
 /* Soon, because who asks after a copy ran on its own is held against it. A node that has restarted applies its log again: until it is as
  * far as before, what it had applied stands. */
-static void show_lineage(struct hand *h, int64_t now) {
+static void show_lineage(struct deploy *h, int64_t now) {
     struct verify *c = h->verify;
     if (now < c->shows || c->lineage.to <= c->applied.to) return;
     pthread_mutex_lock(&h->mutex);
@@ -208,7 +208,7 @@ static void show_lineage(struct hand *h, int64_t now) {
 }
 
 int64_t verify_tick(struct actor *a) {
-    struct hand *h = hand_of(a->live);
+    struct deploy *h = deploy_of(a->live);
     struct verify *c = h->verify;
     const struct host *host = &a->live->nodes[a->id].host;
     int64_t now = live_now(a->live);
@@ -232,9 +232,9 @@ struct verify *verify_new(const struct live *l) {
     return text_lists(judged, "replicated-log") ? mem_zero(1, sizeof(struct verify)) : NULL;
 }
 
-void verify_free(struct hand *h) {
+void verify_free(struct deploy *h) {
     struct verify *c = h->verify;
-    if (c && *c->folder && c->lineage.to > c->saved) (void)!kin_save(c->folder, &c->lineage);
+    if (c && *c->folder && c->lineage.to > c->saved) (void)!lineage_file_save(c->folder, &c->lineage);
     free(h->verify);
     h->verify = NULL;
 }

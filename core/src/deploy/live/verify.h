@@ -8,7 +8,7 @@ struct verify;
 
 /* NULL where the protocol does not promise that replicas are alike: nothing of this is done then. */
 struct verify *verify_new(const struct live *l);
-void verify_free(struct hand *h);
+void verify_free(struct deploy *h);
 
 /* ---- the main thread ---- */
 

@@ -89,10 +89,10 @@ static void tell(const struct waiting *w, struct buffer *out) {
                 JSON_INDENT(1), out);
 }
 
-qrt_status hand_wait(const char *path, const char *key, int64_t patience, struct buffer *out, struct error *e) {
-    struct hand_file *f = mem_zero(1, sizeof *f);
+qrt_status deploy_wait(const char *path, const char *key, int64_t patience, struct buffer *out, struct error *e) {
+    struct deploy_file *f = mem_zero(1, sizeof *f);
     struct waiting w = {0};
-    if (!hand_file_read(f, path, true, e) && !hand_identity(f, path, 0, key, e)) w.cluster = hand_cluster(f, e);
+    if (!deploy_file_read(f, path, true, e) && !deploy_identity(f, path, 0, key, e)) w.cluster = deploy_cluster(f, e);
     free(f);
     if (!w.cluster) return e->status;
     int64_t until = cluster_now(w.cluster) + patience;

@@ -13,7 +13,7 @@ enum { RECORD_ACCEPTOR = 1 };
 #define RECORD_ACCEPTOR_SIZE 25u /* kind, instance, promised, accepted; the value follows */
 
 bool paxos_ballot_fits(const struct paxos *p, uint64_t ballot) {
-    int slot = members_slot(&p->base.members, (uint16_t)ballot);
+    int slot = members_index(&p->base.members, (uint16_t)ballot);
     return slot >= 0 && slot < p->proposers && paxos_round(ballot) >= 1 && paxos_round(ballot) < PAXOS_ROUND_MAX;
 }
 

@@ -64,7 +64,7 @@ void become_backup(struct primary *p, uint64_t epoch, uint16_t leader) {
 /* Whoever hears the primary promises nothing, so that a node that was cut off cannot depose one that works. */
 static bool hears_primary(const struct primary *p) {
     if (primary_leads(p)) return true;
-    int slot = p->leader ? members_slot(&p->members, p->leader) : -1;
+    int slot = p->leader ? members_index(&p->members, p->leader) : -1;
     if (slot < 0 || p->peers[slot].suspected) return false;
     return p->now - p->contact_mono < p->options.election_timeout;
 }

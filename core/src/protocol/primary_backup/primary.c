@@ -233,7 +233,7 @@ static void primary_step(void *state, const struct event *e, struct outbox *out)
     case EVENT_RECORD: on_record(p, e->as.record.data); break;
     case EVENT_START: on_start(p, e->as.start.how); break;
     case EVENT_OPINION:
-        primary_on_opinion(p, members_slot(&p->members, e->as.opinion.peer), e->as.opinion.suspected);
+        primary_on_opinion(p, members_index(&p->members, e->as.opinion.peer), e->as.opinion.suspected);
         break;
     case EVENT_LOCAL:
     case EVENT_ROOM:

@@ -178,7 +178,7 @@ static bool follow(struct primary *p, uint64_t epoch, uint16_t from) {
     if (epoch > p->epoch || p->role != QRT_ROLE_FOLLOWER || p->leader != from) become_backup(p, epoch, from);
     p->contact_mono = p->now;
     silence_begin(&p->silence, p->now);
-    p->peers[members_slot(&p->members, from)].suspected = false;
+    p->peers[members_index(&p->members, from)].suspected = false;
     return true;
 }
 

@@ -43,13 +43,13 @@ static void choose_heard(struct raft *r) {
 }
 
 /* Nothing that was known of who had the slot before speaks for who has it now. */
-static void seat(struct raft *r, uint16_t slot, uint16_t node) {
-    struct raft_peer *p = &r->peers[slot];
-    r->members.ids[slot] = node;
-    set_remove(&r->granted, slot);
-    set_remove(&r->refused, slot);
-    set_remove(&r->active, slot);
-    set_remove(&r->recover_answered, slot);
+static void seat(struct raft *r, uint16_t member_index, uint16_t node) {
+    struct raft_peer *p = &r->peers[member_index];
+    r->members.ids[member_index] = node;
+    set_remove(&r->granted, member_index);
+    set_remove(&r->refused, member_index);
+    set_remove(&r->active, member_index);
+    set_remove(&r->recover_answered, member_index);
     raft_snapshot_unref(&p->transfer);
     *p = (struct raft_peer){.flow = RAFT_PROBE, .next = r->log.last + 1};
 }
@@ -93,15 +93,16 @@ void raft_config_led(struct raft *r) {
 /* ---- who may do what ---- */
 
 bool raft_may_stand(const struct raft *r) {
-    return configurations_let_lead(&r->configs, r->slot, r->node, r->commit);
+    return configurations_let_lead(&r->configs, r->member_index, r->node, r->commit);
 }
 
 static bool has_newer_log(const struct raft *r, const struct wire_vote_request *q) {
     return q->last_term != r->log.last_term ? q->last_term > r->log.last_term : q->last_index > r->log.last;
 }
 
-bool raft_ignores(const struct raft *r, const struct message *m, int slot) {
-    if (!set_has(&r->config.gone, slot) || configuration_votes(&r->config, slot) || r->config.index > r->commit)
+bool raft_ignores(const struct raft *r, const struct message *m, int member_index) {
+    if (!set_has(&r->config.gone, member_index) || configuration_votes(&r->config, member_index) ||
+        r->config.index > r->commit)
         return false;
     switch (m->kind) {
     case WIRE_VOTE_REQUEST: return !r->members.returns || !has_newer_log(r, &m->as.vote_request);
@@ -113,12 +114,12 @@ bool raft_ignores(const struct raft *r, const struct message *m, int slot) {
 }
 
 bool raft_ignores_stranger(const struct raft *r, const struct message *m) {
-    int slot = members_place(&r->members, m->from);
+    int member_index = members_place(&r->members, m->from);
     switch (m->kind) {
     case WIRE_APPEND_REQUEST:
     case WIRE_SNAPSHOT_CHUNK:
-    case WIRE_HAND_OVER: return slot < 0;
-    case WIRE_VOTE_REQUEST: return slot < 0 || m->from < r->members.ids[slot];
+    case WIRE_HAND_OVER: return member_index < 0;
+    case WIRE_VOTE_REQUEST: return member_index < 0 || m->from < r->members.ids[member_index];
     default: return true;
     }
 }
@@ -147,7 +148,7 @@ void raft_maybe_change(struct raft *r) {
     struct member_set answered = {0};
     uint64_t slowest = UINT64_MAX;
     for (uint16_t i = 0; i < r->members.count; i++) {
-        if (i == r->slot || r->peers[i].round >= r->wish.round) set_add(&answered, i);
+        if (i == r->member_index || r->peers[i].round >= r->wish.round) set_add(&answered, i);
         if (set_has(&r->wish.who, i) && r->peers[i].counted < slowest) slowest = r->peers[i].counted;
     }
     if (!change_is_backed(&c, &answered)) return;
@@ -201,7 +202,7 @@ void raft_settle(struct raft *r) {
         r->settled_mono = r->now;
         raft_heartbeat_all(r); /* which tells who was removed */
     }
-    bool leaves = raft_leads(r) && !set_has(&r->config.voters, r->slot);
+    bool leaves = raft_leads(r) && !set_has(&r->config.voters, r->member_index);
     if (leaves && !r->yields) raft_hand_on(r, 0);
     if (leaves || (raft_leads(r) && r->now - r->settled_mono < FAREWELL_TIMEOUTS * r->options.election_timeout)) return;
     r->settling = false;

@@ -67,7 +67,7 @@ void become_follower(struct raft *r, uint64_t term, uint16_t leader) {
 static void ask_for_votes(struct raft *r) {
     bool pre = r->role == QRT_ROLE_PRE_CANDIDATE;
     for (uint16_t i = 0; i < r->members.count; i++) {
-        if (i == r->slot || set_has(&r->granted, i) || set_has(&r->refused, i)) continue;
+        if (i == r->member_index || set_has(&r->granted, i) || set_has(&r->refused, i)) continue;
         if (!set_has(&r->config.voters, i) && !set_has(&r->config.before, i)) continue;
         struct message m = {.kind = WIRE_VOTE_REQUEST};
         m.as.vote_request.term = pre ? r->term + 1 : r->term;
@@ -110,7 +110,7 @@ static enum quorum_result tally(const struct raft *r) {
 
 static void become_pre_candidate(struct raft *r) {
     begin_candidacy(r, QRT_ROLE_PRE_CANDIDATE);
-    set_add(&r->granted, r->slot);
+    set_add(&r->granted, r->member_index);
     if (tally(r) == QUORUM_WON)
         become_candidate(r);
     else
@@ -150,14 +150,14 @@ void raft_on_candidate_timer(struct raft *r) {
 }
 
 void raft_on_own_vote_stored(struct raft *r) {
-    set_add(&r->granted, r->slot);
+    set_add(&r->granted, r->member_index);
     if (tally(r) == QUORUM_WON) become_leader(r);
 }
 
 /* Check-quorum: a leader that a majority no longer answers makes room, so that its clients look elsewhere. */
 void raft_on_quorum_timer(struct raft *r) {
     if (!raft_leads(r)) return;
-    set_add(&r->active, r->slot);
+    set_add(&r->active, r->member_index);
     bool heard = raft_met(r, QUORUM_WRITE, &r->active);
     r->active = (struct member_set){0};
     if (!heard)
@@ -223,7 +223,7 @@ void raft_on_vote_request(struct raft *r, const struct message *m) {
     answer_vote(r, m->from, r->term, false, granted);
 }
 
-void raft_on_vote_reply(struct raft *r, const struct message *m, int slot) {
+void raft_on_vote_reply(struct raft *r, const struct message *m, int member_index) {
     const struct wire_vote_reply *a = &m->as.vote_reply;
     bool corrupt = a->term > RAFT_NUMBER_MAX || a->pre > 1 || a->granted > 1;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
@@ -234,9 +234,9 @@ void raft_on_vote_reply(struct raft *r, const struct message *m, int slot) {
     uint8_t asked = a->pre ? QRT_ROLE_PRE_CANDIDATE : QRT_ROLE_CANDIDATE;
     if (r->role != asked) return;
     if (a->granted && a->term == (a->pre ? r->term + 1 : r->term))
-        set_add(&r->granted, slot);
+        set_add(&r->granted, member_index);
     else if (!a->granted && (a->pre || a->term == r->term))
-        set_add(&r->refused, slot);
+        set_add(&r->refused, member_index);
     else
         return; /* an answer to an older candidacy */
     enum quorum_result result = tally(r);

@@ -26,7 +26,7 @@ qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e
     if (!raft_leads(r)) return error_set(e, QRT_ENOTLEADER, "n%u is not the leader", r->node);
     if (change_refused(&leader, w, e)) return e->status;
     uint16_t successor = w->what == CHANGE_LEADER && w->count ? w->nodes[0] : 0;
-    if (successor && r->peers[members_slot(&r->members, successor)].full)
+    if (successor && r->peers[members_index(&r->members, successor)].full)
         return error_set(e, QRT_EFULL, "the disk of n%u is full: as the leader it could not accept proposals",
                          successor);
     return QRT_OK;
@@ -46,14 +46,15 @@ static void hand_over(struct raft *r, uint16_t to) {
     m.as.hand_over.to = to;
     become_follower(r, r->term, 0);
     for (uint16_t i = 0; i < r->members.count; i++) /* all that it says was durable when it was elected */
-        if (i != r->slot && (!r->members.returns || set_has(&r->heard, i)))
+        if (i != r->member_index && (!r->members.returns || set_has(&r->heard, i)))
             outbox_send(r->out, r->members.ids[i], &m, FX_BEFORE_DURABLE, r->term, r->log.last);
 }
 
-void raft_maybe_hand_over(struct raft *r, uint16_t slot) {
-    const struct raft_peer *p = &r->peers[slot];
-    uint16_t node = r->members.ids[slot];
-    if (!raft_leads(r) || r->barred || (r->successor && r->successor != node) || !set_has(&r->config.voters, slot))
+void raft_maybe_hand_over(struct raft *r, uint16_t member_index) {
+    const struct raft_peer *p = &r->peers[member_index];
+    uint16_t node = r->members.ids[member_index];
+    if (!raft_leads(r) || r->barred || (r->successor && r->successor != node) ||
+        !set_has(&r->config.voters, member_index))
         return;
     if (p->round >= r->yields_round && p->counted == r->log.last && !p->full) hand_over(r, node);
 }

@@ -17,9 +17,9 @@
  * falls. */
 #include "protocol/raft/raft.h"
 
-static struct raft_flight *flight_at(const struct raft *r, uint16_t slot, uint32_t i) {
-    uint32_t window = (uint32_t)r->options.max_in_flight, at = r->peers[slot].flight_head + i;
-    return &r->flights[(size_t)slot * window + (at >= window ? at - window : at)];
+static struct raft_flight *flight_at(const struct raft *r, uint16_t member_index, uint32_t i) {
+    uint32_t window = (uint32_t)r->options.max_in_flight, at = r->peers[member_index].flight_head + i;
+    return &r->flights[(size_t)member_index * window + (at >= window ? at - window : at)];
 }
 
 static void flights_clear(struct raft_peer *p) {
@@ -27,10 +27,10 @@ static void flights_clear(struct raft_peer *p) {
     p->flight_bytes = 0;
 }
 
-static void flights_acknowledge(struct raft *r, uint16_t slot, uint64_t match) {
-    struct raft_peer *p = &r->peers[slot];
+static void flights_acknowledge(struct raft *r, uint16_t member_index, uint64_t match) {
+    struct raft_peer *p = &r->peers[member_index];
     while (p->flight_count) {
-        const struct raft_flight *f = flight_at(r, slot, 0);
+        const struct raft_flight *f = flight_at(r, member_index, 0);
         if (f->last > match) return;
         p->flight_bytes -= f->bytes;
         p->flight_count--;
@@ -39,8 +39,8 @@ static void flights_acknowledge(struct raft *r, uint16_t slot, uint64_t match) {
 }
 
 /* Entries next..to, or none when to is next - 1. What stands before next must be known. */
-HOT static uint64_t send_append(struct raft *r, uint16_t slot, uint64_t to) {
-    struct raft_peer *p = &r->peers[slot];
+HOT static uint64_t send_append(struct raft *r, uint16_t member_index, uint64_t to) {
+    struct raft_peer *p = &r->peers[member_index];
     struct message m; /* cleared as far as it is read */
     struct wire_append_request *q = &m.as.append_request;
     m.kind = WIRE_APPEND_REQUEST;
@@ -54,7 +54,7 @@ HOT static uint64_t send_append(struct raft *r, uint16_t slot, uint64_t to) {
         q->count = (uint32_t)(to - p->next + 1);
         q->entries = log_slice(&r->log, p->next, to, &r->scratch);
     }
-    outbox_send(r->out, r->members.ids[slot], &m, FX_BEFORE_DURABLE, r->term, to);
+    outbox_send(r->out, r->members.ids[member_index], &m, FX_BEFORE_DURABLE, r->term, to);
     return q->entries.size;
 }
 
@@ -70,40 +70,40 @@ static bool window_is_open(const struct raft *r, const struct raft_peer *p) {
            p->flight_bytes < (uint64_t)r->options.max_in_flight_bytes;
 }
 
-static void send_pipeline(struct raft *r, uint16_t slot) {
-    struct raft_peer *p = &r->peers[slot];
+static void send_pipeline(struct raft *r, uint16_t member_index) {
+    struct raft_peer *p = &r->peers[member_index];
     while (p->next <= r->log.last && window_is_open(r, p)) {
         uint64_t to = message_end(r, p->next);
-        uint64_t bytes = send_append(r, slot, to);
-        *flight_at(r, slot, p->flight_count++) = (struct raft_flight){to, bytes};
+        uint64_t bytes = send_append(r, member_index, to);
+        *flight_at(r, member_index, p->flight_count++) = (struct raft_flight){to, bytes};
         p->flight_bytes += bytes;
         p->next = to + 1;
     }
 }
 
-static void send_probe(struct raft *r, uint16_t slot) {
-    struct raft_peer *p = &r->peers[slot];
+static void send_probe(struct raft *r, uint16_t member_index) {
+    struct raft_peer *p = &r->peers[member_index];
     if (p->probe_sent) return;
     p->probe_sent = true;
     uint64_t to = p->next - 1;
     if (p->next <= r->log.last) to = message_end(r, p->next);
-    send_append(r, slot, to);
+    send_append(r, member_index, to);
 }
 
-HOT static void replicate(struct raft *r, uint16_t slot) {
-    struct raft_peer *p = &r->peers[slot];
+HOT static void replicate(struct raft *r, uint16_t member_index) {
+    struct raft_peer *p = &r->peers[member_index];
     if (p->flow == RAFT_SNAPSHOT || raft_spares(r, p)) return; /* driven by the answers to its chunks; full */
     if (p->next <= r->log.base)
-        raft_send_snapshot(r, slot);
+        raft_send_snapshot(r, member_index);
     else if (p->flow == RAFT_PIPELINE)
-        send_pipeline(r, slot);
+        send_pipeline(r, member_index);
     else
-        send_probe(r, slot);
+        send_probe(r, member_index);
 }
 
 void raft_replicate_all(struct raft *r) {
     for (uint16_t i = 0; i < r->members.count; i++)
-        if (i != r->slot && set_has(&r->heard, i)) replicate(r, i);
+        if (i != r->member_index && set_has(&r->heard, i)) replicate(r, i);
 }
 
 void raft_replicate_soon(struct raft *r) {
@@ -120,19 +120,19 @@ void raft_on_gather_timer(struct raft *r) {
     if (raft_leads(r)) raft_replicate_all(r);
 }
 
-static void send_heartbeat(struct raft *r, uint16_t slot) {
-    struct raft_peer *p = &r->peers[slot];
+static void send_heartbeat(struct raft *r, uint16_t member_index) {
+    struct raft_peer *p = &r->peers[member_index];
     if (p->flow == RAFT_SNAPSHOT)
-        raft_nudge_snapshot(r, slot);
+        raft_nudge_snapshot(r, member_index);
     else if (p->next <= r->log.base)
-        raft_send_snapshot(r, slot);
+        raft_send_snapshot(r, member_index);
     else
-        send_append(r, slot, p->next - 1);
+        send_append(r, member_index, p->next - 1);
 }
 
 void raft_heartbeat_all(struct raft *r) {
     for (uint16_t i = 0; i < r->members.count; i++)
-        if (i != r->slot && set_has(&r->heard, i)) send_heartbeat(r, i);
+        if (i != r->member_index && set_has(&r->heard, i)) send_heartbeat(r, i);
 }
 
 void raft_on_heartbeat_timer(struct raft *r) {
@@ -159,7 +159,7 @@ void raft_lead(struct raft *r) {
     r->granted = r->refused = r->active = (struct member_set){0};
     for (uint16_t i = 0; i < r->members.count; i++)
         r->peers[i] = (struct raft_peer){.flow = RAFT_PROBE, .next = r->log.last + 1};
-    r->peers[r->slot].counted = r->durable;
+    r->peers[r->member_index].counted = r->durable;
     raft_config_led(r);
     raft_lease_begin(r);
     raft_append(r, ENTRY_NOOP, 0, 0, (struct bytes){0}, 0);
@@ -184,20 +184,20 @@ void raft_advance_commit(struct raft *r) {
     if (r->timed) raft_lease_committed(r);
 }
 
-void raft_peer_answered(struct raft *r, uint16_t slot, uint64_t round, bool counts) {
-    struct raft_peer *p = &r->peers[slot];
+void raft_peer_answered(struct raft *r, uint16_t member_index, uint64_t round, bool counts) {
+    struct raft_peer *p = &r->peers[member_index];
     if (!counts) return;
-    set_add(&r->active, slot);
+    set_add(&r->active, member_index);
     if (round <= p->round || round > r->round) return;
     p->round = round;
     raft_advance_round(r);
 }
 
-void raft_agrees(struct raft *r, uint16_t slot, uint64_t match, bool counts) {
-    struct raft_peer *p = &r->peers[slot];
+void raft_agrees(struct raft *r, uint16_t member_index, uint64_t match, bool counts) {
+    struct raft_peer *p = &r->peers[member_index];
     if (match > p->match) p->match = match;
     if (p->flow == RAFT_PIPELINE) {
-        flights_acknowledge(r, slot, match);
+        flights_acknowledge(r, member_index, match);
         if (p->next <= match) p->next = match + 1;
     } else if (p->flow == RAFT_PROBE ? match + 1 >= p->next : match >= r->log.base) {
         raft_probe_from(r, p, match + 1);
@@ -207,23 +207,23 @@ void raft_agrees(struct raft *r, uint16_t slot, uint64_t match, bool counts) {
         p->counted = match;
         if (match > r->commit) raft_advance_commit(r);
     }
-    if (!r->gathering) replicate(r, slot);
+    if (!r->gathering) replicate(r, member_index);
 }
 
 /* 3.5: the follower lacks what stands before our entries, or has something else there. Both sides skip a
  * whole term at a time: the place to try next is the last of our entries, up to its hint, that is not of a
  * later term. */
-static void on_refusal(struct raft *r, uint16_t slot, const struct wire_append_reply *a) {
-    struct raft_peer *p = &r->peers[slot];
+static void on_refusal(struct raft *r, uint16_t member_index, const struct wire_append_reply *a) {
+    struct raft_peer *p = &r->peers[member_index];
     bool stale = p->flow == RAFT_PROBE ? a->refused != p->next - 1 : a->refused < p->match || a->refused >= p->next;
     if (p->flow == RAFT_SNAPSHOT || stale || a->match >= a->refused) return;
     uint64_t place = a->match;
     if (place >= r->log.base) place = log_find_term(&r->log, place, a->conflict_term);
     raft_probe_from(r, p, place + 1);
-    replicate(r, slot);
+    replicate(r, member_index);
 }
 
-void raft_on_append_reply(struct raft *r, const struct message *m, int slot) {
+void raft_on_append_reply(struct raft *r, const struct message *m, int member_index) {
     const struct wire_append_reply *a = &m->as.append_reply;
     bool corrupt = a->term > RAFT_NUMBER_MAX || a->match > RAFT_NUMBER_MAX || a->success > 1 || a->counts > 3;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
@@ -234,13 +234,13 @@ void raft_on_append_reply(struct raft *r, const struct message *m, int slot) {
     if (a->term < r->term || !raft_leads(r)) return;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, a->success && a->match > r->log.last)) return;
     bool counts = a->counts & RAFT_COUNTS;
-    r->peers[slot].full = a->counts & RAFT_FULL;
-    r->squeezed |= r->peers[slot].full;
-    raft_peer_answered(r, (uint16_t)slot, a->round, counts);
+    r->peers[member_index].full = a->counts & RAFT_FULL;
+    r->squeezed |= r->peers[member_index].full;
+    raft_peer_answered(r, (uint16_t)member_index, a->round, counts);
     if (a->success)
-        raft_agrees(r, (uint16_t)slot, a->match, counts);
+        raft_agrees(r, (uint16_t)member_index, a->match, counts);
     else
-        on_refusal(r, (uint16_t)slot, a);
+        on_refusal(r, (uint16_t)member_index, a);
     if (__builtin_expect(r->wish.what, 0)) raft_maybe_change(r);
-    if (__builtin_expect(r->yields, 0)) raft_maybe_hand_over(r, (uint16_t)slot);
+    if (__builtin_expect(r->yields, 0)) raft_maybe_hand_over(r, (uint16_t)member_index);
 }

@@ -45,7 +45,7 @@ static struct raft_end end_of(const struct raft *r) {
 
 /* What the others send brings this member forward, or a new leader has just been found, or may yet be. */
 static bool is_served(struct raft *r) {
-    struct raft_muster *u = &r->muster;
+    struct raft_majority_recovery *u = &r->majority_recovery;
     uint64_t progress = r->commit + r->incoming.stream.size;
     bool led = u->votes && r->leader && r->now - r->contact_mono < r->options.election_timeout;
     if (led || progress != u->progress) u->since_mono = r->now;
@@ -68,35 +68,35 @@ static struct wire_muster report(const struct raft *r, uint64_t nonce) {
 }
 
 static void ask(struct raft *r, const struct member_set *voters) {
-    struct raft_answers *a = &r->muster.now;
+    struct raft_answers *a = &r->majority_recovery.now;
     if (!a->nonce) *a = (struct raft_answers){.nonce = (random_u64(&r->random) ^ random_mix((uint64_t)r->now)) | 1};
     struct message m = {.kind = WIRE_MUSTER, .as.muster = report(r, a->nonce)};
     members_send(&r->members, voters, r->out, &m, r->term, r->log.last);
 }
 
-void raft_muster_ask(struct raft *r) {
+void raft_majority_recovery_ask(struct raft *r) {
     struct member_set voters = set_union(&r->config.voters, &r->config.before), others = voters;
     for (uint16_t i = 0; i < r->members.count; i++)
-        if (i == r->slot || set_has(&r->muster.asks, i)) set_remove(&others, i);
-    if (!set_has(&voters, r->slot) || raft_met(r, QUORUM_WRITE, &others) || is_served(r)) return;
+        if (i == r->member_index || set_has(&r->majority_recovery.asks, i)) set_remove(&others, i);
+    if (!set_has(&voters, r->member_index) || raft_met(r, QUORUM_WRITE, &others) || is_served(r)) return;
     ask(r, &voters);
 }
 
-static void count_in(struct raft *r, int slot, const struct wire_muster *from) {
-    struct raft_answers *a = &r->muster.now;
+static void count_in(struct raft *r, int member_index, const struct wire_muster *from) {
+    struct raft_answers *a = &r->majority_recovery.now;
     struct raft_end end = {from->last_term, from->last_index};
-    set_add(&a->heard, slot);
-    if (!from->life) set_add(&a->counts, slot);
+    set_add(&a->heard, member_index);
+    if (!from->life) set_add(&a->counts, member_index);
     if (from->config != r->config.index || !end.index) a->unfit = true;
     if (from->term > a->term) a->term = from->term;
-    a->sum += hash_fold(hash_fold(hash_fold((uint64_t)slot + 1, end.term), end.index), from->life);
+    a->sum += hash_fold(hash_fold(hash_fold((uint64_t)member_index + 1, end.term), end.index), from->life);
     if (a->who && reaches(a->best, end)) return;
     a->best = end;
-    a->who = r->members.ids[slot];
+    a->who = r->members.ids[member_index];
 }
 
 static void set_floor(struct raft *r) {
-    struct raft_muster *u = &r->muster;
+    struct raft_majority_recovery *u = &r->majority_recovery;
     u->votes = true;
     u->floor = u->now.best;
     u->since_mono = r->now;
@@ -106,10 +106,10 @@ static void set_floor(struct raft *r) {
 
 /* All others have answered. */
 static void conclude(struct raft *r, const struct member_set *voters) {
-    struct raft_muster *u = &r->muster;
+    struct raft_majority_recovery *u = &r->majority_recovery;
     struct wire_muster own = report(r, 0);
     uint64_t before = u->before;
-    count_in(r, r->slot, &own);
+    count_in(r, r->member_index, &own);
     u->now.nonce = u->before = 0;
     if (u->now.unfit || is_restoring(r) || raft_met(r, QUORUM_WRITE, &u->now.counts)) return;
     if (u->now.sum == before) {
@@ -135,29 +135,29 @@ static void answer(struct raft *r, const struct message *m) {
     outbox_send(r->out, m->from, &a, 0, r->term, r->log.last);
 }
 
-void raft_on_muster(struct raft *r, const struct message *m, int slot) {
+void raft_on_log_end_request(struct raft *r, const struct message *m, int member_index) {
     const struct wire_muster *a = &m->as.muster;
     bool corrupt = a->term > RAFT_NUMBER_MAX || a->last_index > RAFT_NUMBER_MAX || a->last_term > a->term ||
                    a->config > a->last_index || a->answer > 1;
-    if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt) || slot < 0) return;
+    if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt) || member_index < 0) return;
     if (!a->answer) {
         answer(r, m);
         return;
     }
     struct member_set voters = set_union(&r->config.voters, &r->config.before), missing = voters;
-    bool asked = r->recovering && a->nonce == r->muster.now.nonce;
-    if (!asked || !set_has(&voters, slot) || set_has(&r->muster.now.heard, slot)) return;
-    count_in(r, slot, a);
-    set_remove(&missing, r->slot);
-    if (set_holds(&r->muster.now.heard, &missing)) conclude(r, &voters);
+    bool asked = r->recovering && a->nonce == r->majority_recovery.now.nonce;
+    if (!asked || !set_has(&voters, member_index) || set_has(&r->majority_recovery.now.heard, member_index)) return;
+    count_in(r, member_index, a);
+    set_remove(&missing, r->member_index);
+    if (set_holds(&r->majority_recovery.now.heard, &missing)) conclude(r, &voters);
 }
 
 bool raft_may_vote(const struct raft *r, const struct wire_vote_request *q) {
-    return !r->recovering ||
-           (r->muster.votes && reaches((struct raft_end){q->last_term, q->last_index}, r->muster.floor));
+    return !r->recovering || (r->majority_recovery.votes &&
+                              reaches((struct raft_end){q->last_term, q->last_index}, r->majority_recovery.floor));
 }
 
 bool raft_has_floor(const struct raft *r) {
-    return r->muster.votes && !r->restoring && log_knows(&r->log, r->durable) &&
-           log_term(&r->log, r->durable) >= r->muster.cut;
+    return r->majority_recovery.votes && !r->restoring && log_knows(&r->log, r->durable) &&
+           log_term(&r->log, r->durable) >= r->majority_recovery.cut;
 }

@@ -226,7 +226,7 @@ static void on_stored(struct raft *r) {
         raft_on_own_vote_stored(r);
     else if (r->role == QRT_ROLE_LEADER && longer) {
         outbox_note(r->out, QRT_KIND_ACK, 0, r->node, r->term, r->durable, 0, 0);
-        r->peers[r->slot].counted = r->durable;
+        r->peers[r->member_index].counted = r->durable;
         raft_advance_commit(r);
     } else if (r->recovering) {
         raft_maybe_caught_up(r);
@@ -258,28 +258,28 @@ static void on_timer(struct raft *r, uint32_t id) {
 }
 
 /* slot: the sender's; -1 where he has none, and what he says needs none. */
-static bool hears(const struct raft *r, const struct message *m, int *slot) {
-    *slot = -1;
-    if (r->members.succession && members_slot(&r->members, m->from) < 0) return !raft_ignores_stranger(r, m);
-    *slot = members_sender(&r->members, r->out, m);
-    return *slot >= 0 && (__builtin_expect(r->config.index == 0, 1) || !raft_ignores(r, m, *slot));
+static bool hears(const struct raft *r, const struct message *m, int *member_index) {
+    *member_index = -1;
+    if (r->members.succession && members_index(&r->members, m->from) < 0) return !raft_ignores_stranger(r, m);
+    *member_index = members_sender(&r->members, r->out, m);
+    return *member_index >= 0 && (__builtin_expect(r->config.index == 0, 1) || !raft_ignores(r, m, *member_index));
 }
 
 HOT static void on_message(struct raft *r, const struct message *m) {
-    int slot;
-    if (!hears(r, m, &slot)) return;
+    int member_index;
+    if (!hears(r, m, &member_index)) return;
     switch (m->kind) {
     case WIRE_APPEND_REQUEST: raft_on_append_request(r, m); break;
-    case WIRE_APPEND_REPLY: raft_on_append_reply(r, m, slot); break;
+    case WIRE_APPEND_REPLY: raft_on_append_reply(r, m, member_index); break;
     case WIRE_VOTE_REQUEST: raft_on_vote_request(r, m); break;
-    case WIRE_VOTE_REPLY: raft_on_vote_reply(r, m, slot); break;
+    case WIRE_VOTE_REPLY: raft_on_vote_reply(r, m, member_index); break;
     case WIRE_SNAPSHOT_CHUNK: raft_on_snapshot_chunk(r, m); break;
-    case WIRE_SNAPSHOT_REPLY: raft_on_snapshot_reply(r, m, slot); break;
-    case WIRE_RECOVER_REQUEST: raft_on_recover_request(r, m, slot); break;
-    case WIRE_RECOVER_REPLY: raft_on_recover_reply(r, m, slot); break;
-    case WIRE_MUSTER: raft_on_muster(r, m, slot); break;
+    case WIRE_SNAPSHOT_REPLY: raft_on_snapshot_reply(r, m, member_index); break;
+    case WIRE_RECOVER_REQUEST: raft_on_recover_request(r, m, member_index); break;
+    case WIRE_RECOVER_REPLY: raft_on_recover_reply(r, m, member_index); break;
+    case WIRE_MUSTER: raft_on_log_end_request(r, m, member_index); break;
     case WIRE_HAND_OVER: raft_on_hand_over(r, m); break;
-    case WIRE_READ_POINT: raft_on_read_point(r, m, slot); break;
+    case WIRE_READ_POINT: raft_on_read_point(r, m, member_index); break;
     default: outbox_reject(r->out, m, QRT_DROP_FOREIGN); break;
     }
 }
@@ -330,7 +330,7 @@ static void *raft_create(const struct protocol_config *c) {
     if (r->options.heartbeat_interval > r->options.election_timeout / 2)
         r->options.heartbeat_interval = r->options.election_timeout / 2;
     r->second = c->second;
-    r->slot = members_init(&r->members, c);
+    r->member_index = members_init(&r->members, c);
     raft_config_begin(r);
     r->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);
     r->peers = mem_zero(c->member_count, sizeof *r->peers);

@@ -135,10 +135,10 @@ struct raft_answers {         /* to a question that went to all voters */
     uint64_t sum;             /* a hash of all */
 };
 
-struct raft_muster {        /* of a recovering member: majority_recovery.c */
-    struct member_set asks; /* members that are recovering too: they have asked us */
-    uint64_t progress;      /* what we had received when we looked last, */
-    int64_t since_mono;     /* and since when it is no more */
+struct raft_majority_recovery { /* of a recovering member: majority_recovery.c */
+    struct member_set asks;     /* members that are recovering too: they have asked us */
+    uint64_t progress;          /* what we had received when we looked last, */
+    int64_t since_mono;         /* and since when it is no more */
     struct raft_answers now;
     uint64_t before; /* the sum of the answers to the question before; 0: this is the first */
     uint64_t cut;    /* the term that we have asked all voters to enter */
@@ -147,7 +147,7 @@ struct raft_muster {        /* of a recovering member: majority_recovery.c */
 };
 
 struct raft {
-    uint16_t node, slot;
+    uint16_t node, member_index;
     uint64_t bugs;
     struct acts *acts;
     struct raft_options options;
@@ -221,7 +221,7 @@ struct raft {
     bool recall_ends;   /* while starting: a recalled record ended a recovery */
     uint64_t caught_up; /* for the record that ends the recovery */
     struct member_set recover_answered;
-    struct raft_muster muster;
+    struct raft_majority_recovery majority_recovery;
 
     struct buffer scratch;
 };
@@ -265,7 +265,7 @@ void raft_on_opinion(struct raft *r, uint16_t peer, bool suspected);
 void raft_on_suspect_timer(struct raft *r);
 void raft_on_quorum_timer(struct raft *r);
 void raft_on_vote_request(struct raft *r, const struct message *m);
-void raft_on_vote_reply(struct raft *r, const struct message *m, int slot);
+void raft_on_vote_reply(struct raft *r, const struct message *m, int member_index);
 void raft_on_own_vote_stored(struct raft *r);
 bool raft_is_sticky(const struct raft *r); /* it keeps to a leader that works */
 void raft_set_role(struct raft *r, uint8_t role);
@@ -277,12 +277,12 @@ void raft_replicate_soon(struct raft *r); /* at the end of the burst, where the 
 void raft_on_gather_timer(struct raft *r);
 void raft_heartbeat_all(struct raft *r);
 void raft_on_heartbeat_timer(struct raft *r);
-HOT void raft_on_append_reply(struct raft *r, const struct message *m, int slot);
+HOT void raft_on_append_reply(struct raft *r, const struct message *m, int member_index);
 HOT void raft_advance_commit(struct raft *r);
 void raft_probe_from(struct raft *r, struct raft_peer *p, uint64_t next);
 /* A follower's log agrees with ours up to match, durably; it goes on from there. */
-HOT void raft_agrees(struct raft *r, uint16_t slot, uint64_t match, bool counts);
-void raft_peer_answered(struct raft *r, uint16_t slot, uint64_t round, bool counts);
+HOT void raft_agrees(struct raft *r, uint16_t member_index, uint64_t match, bool counts);
+void raft_peer_answered(struct raft *r, uint16_t member_index, uint64_t round, bool counts);
 
 /* follower.c */
 HOT void raft_on_append_request(struct raft *r, const struct message *m);
@@ -300,14 +300,14 @@ void raft_want_checkpoint(struct raft *r); /* now, or as soon as another is dura
 static inline bool raft_owes_checkpoint(const struct raft *r) {
     return r->wanted > r->saved;
 }
-void raft_send_snapshot(struct raft *r, uint16_t slot);
-void raft_nudge_snapshot(struct raft *r, uint16_t slot);
+void raft_send_snapshot(struct raft *r, uint16_t member_index);
+void raft_nudge_snapshot(struct raft *r, uint16_t member_index);
 void raft_on_snapshot_chunk(struct raft *r, const struct message *m);
-void raft_on_snapshot_reply(struct raft *r, const struct message *m, int slot);
+void raft_on_snapshot_reply(struct raft *r, const struct message *m, int member_index);
 
 /* read.c */
 void raft_on_read(struct raft *r, uint64_t token, uint8_t how);
-void raft_on_read_point(struct raft *r, const struct message *m, int slot);
+void raft_on_read_point(struct raft *r, const struct message *m, int member_index);
 void raft_ask_again(struct raft *r); /* follower: what it asked, or the answer, may be lost */
 void raft_forget_questions(struct raft *r);
 void raft_begin_round(struct raft *r);
@@ -335,8 +335,8 @@ bool raft_spares(const struct raft *r, const struct raft_peer *p);
 bool raft_grows(const struct message *m);
 
 /* majority_recovery.c */
-void raft_muster_ask(struct raft *r);
-void raft_on_muster(struct raft *r, const struct message *m, int slot);
+void raft_majority_recovery_ask(struct raft *r);
+void raft_on_log_end_request(struct raft *r, const struct message *m, int member_index);
 /* It counts, or its floor allows this vote. Whether the candidate's log is as far as its own is another question. */
 bool raft_may_vote(const struct raft *r, const struct wire_vote_request *q);
 /* It votes by a floor, and holds what a leader has added since. */
@@ -345,7 +345,7 @@ bool raft_has_floor(const struct raft *r);
 /* hand_over.c */
 qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e);
 void raft_hand_on(struct raft *r, uint16_t successor);
-void raft_maybe_hand_over(struct raft *r, uint16_t slot); /* this one has answered */
+void raft_maybe_hand_over(struct raft *r, uint16_t member_index); /* this one has answered */
 void raft_on_hand_over(struct raft *r, const struct message *m);
 
 /* configuration.c */
@@ -360,7 +360,7 @@ void raft_config_restored(struct raft *r, const struct configuration *c);
 void raft_config_led(struct raft *r); /* from now on by this node */
 bool raft_may_stand(const struct raft *r);
 /* Who is gone for good, its removal being committed, neither asks for votes nor deposes by its term. */
-bool raft_ignores(const struct raft *r, const struct message *m, int slot);
+bool raft_ignores(const struct raft *r, const struct message *m, int member_index);
 /* The same of one who has no slot, as another has followed in his, or as we have not heard yet that he has it. */
 bool raft_ignores_stranger(const struct raft *r, const struct message *m);
 static inline bool raft_is_changing(const struct raft *r) {
@@ -375,8 +375,8 @@ void raft_settle(struct raft *r); /* behind every step while there is something 
 /* recover.c */
 void raft_recover_begin(struct raft *r);
 void raft_on_recover_timer(struct raft *r);
-void raft_on_recover_request(struct raft *r, const struct message *m, int slot);
-void raft_on_recover_reply(struct raft *r, const struct message *m, int slot);
+void raft_on_recover_request(struct raft *r, const struct message *m, int member_index);
+void raft_on_recover_reply(struct raft *r, const struct message *m, int member_index);
 void raft_maybe_caught_up(struct raft *r);
 void raft_count_again(struct raft *r, uint64_t index); /* the recovery ends: its log is whole up to there */
 

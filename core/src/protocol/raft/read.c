@@ -52,7 +52,7 @@ static bool answer_questions(struct raft *r) {
 
 void raft_advance_round(struct raft *r) {
     uint64_t echoed[MEMBERS_MAX];
-    r->peers[r->slot].round = r->round;
+    r->peers[r->member_index].round = r->round;
     for (uint16_t i = 0; i < r->members.count; i++) echoed[i] = r->peers[i].round;
     /* Whoever is elected later has met one of these, and they answered before that. */
     uint64_t confirmed = raft_reached(r, echoed);
@@ -119,8 +119,8 @@ static void on_answer(struct raft *r, const struct wire_read_point *a) {
 
 /* ---- at the leader ---- */
 
-static void on_question(struct raft *r, const struct wire_read_point *q, int slot) {
-    struct raft_peer *p = &r->peers[slot];
+static void on_question(struct raft *r, const struct wire_read_point *q, int member_index) {
+    struct raft_peer *p = &r->peers[member_index];
     if (q->term != r->term || p->question == q->number) return;
     p->question = q->number;
     p->point = read_index(r);
@@ -130,7 +130,7 @@ static void on_question(struct raft *r, const struct wire_read_point *q, int slo
     raft_advance_round(r);
 }
 
-void raft_on_read_point(struct raft *r, const struct message *m, int slot) {
+void raft_on_read_point(struct raft *r, const struct message *m, int member_index) {
     const struct wire_read_point *p = &m->as.read_point;
     if (!p->term || p->term > RAFT_NUMBER_MAX || !p->number || p->number > RAFT_NUMBER_MAX ||
         p->index > RAFT_NUMBER_MAX)
@@ -138,7 +138,7 @@ void raft_on_read_point(struct raft *r, const struct message *m, int slot) {
     else if (p->index && !raft_leads(r))
         on_answer(r, p);
     else if (!p->index && raft_leads(r))
-        on_question(r, p, slot);
+        on_question(r, p, member_index);
 }
 
 void raft_on_read(struct raft *r, uint64_t token, uint8_t how) {

@@ -67,22 +67,22 @@ void raft_recover_begin(struct raft *r) {
     raft_set_role(r, QRT_ROLE_RECOVERING);
     r->unsaved = true;
     raft_save(r);
-    r->muster = (struct raft_muster){.since_mono = r->now};
+    r->majority_recovery = (struct raft_majority_recovery){.since_mono = r->now};
     ask_anew(r);
 }
 
 void raft_on_recover_timer(struct raft *r) {
     if (!r->recovering) return;
     ask(r);
-    raft_muster_ask(r);
+    raft_majority_recovery_ask(r);
 }
 
-void raft_on_recover_request(struct raft *r, const struct message *m, int slot) {
+void raft_on_recover_request(struct raft *r, const struct message *m, int member_index) {
     if (r->recovering) {
-        if (slot >= 0) set_add(&r->muster.asks, slot);
+        if (member_index >= 0) set_add(&r->majority_recovery.asks, member_index);
         return;
     }
-    struct raft_peer *p = &r->peers[slot];
+    struct raft_peer *p = &r->peers[member_index];
     uint64_t nonce = m->as.recover_request.nonce, last = r->log.last;
     if (raft_leads(r)) {
         if (p->recover_nonce != nonce) {
@@ -104,12 +104,12 @@ void raft_on_recover_request(struct raft *r, const struct message *m, int slot) 
     outbox_send(r->out, m->from, &a, 0, r->term, last);
 }
 
-void raft_on_recover_reply(struct raft *r, const struct message *m, int slot) {
+void raft_on_recover_reply(struct raft *r, const struct message *m, int member_index) {
     const struct wire_recover_reply *a = &m->as.recover_reply;
     bool corrupt = a->term > RAFT_NUMBER_MAX || a->last_index > RAFT_NUMBER_MAX || a->leader > 1;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
     if (!r->recovering || a->nonce != r->recover_nonce) return;
-    set_add(&r->recover_answered, slot);
+    set_add(&r->recover_answered, member_index);
     if (a->term > r->term) {
         become_follower(r, a->term, 0);
         raft_save(r);

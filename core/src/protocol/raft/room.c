@@ -19,7 +19,7 @@ bool raft_has_room(const struct raft *r) {
     if (__builtin_expect(!r->squeezed, 1)) return true;
     struct member_set roomy = {0};
     for (uint16_t i = 0; i < r->members.count; i++)
-        if (!(i == r->slot ? r->full : r->peers[i].full)) set_add(&roomy, i);
+        if (!(i == r->member_index ? r->full : r->peers[i].full)) set_add(&roomy, i);
     return raft_met(r, QUORUM_WRITE, &roomy);
 }
 
@@ -27,7 +27,7 @@ void raft_yield(struct raft *r) {
     struct member_set roomy = {0};
     if (!r->full || r->role != QRT_ROLE_LEADER) return;
     for (uint16_t i = 0; i < r->members.count; i++)
-        if (i != r->slot && set_has(&r->active, i) && !r->peers[i].full) set_add(&roomy, i);
+        if (i != r->member_index && set_has(&r->active, i) && !r->peers[i].full) set_add(&roomy, i);
     bool may_lead = raft_met(r, QUORUM_WRITE, &roomy) && raft_met(r, QUORUM_READ, &roomy);
     if (may_lead) become_follower(r, r->term, 0);
 }

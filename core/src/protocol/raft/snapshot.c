@@ -263,8 +263,8 @@ void raft_on_checkpoint(struct raft *r, const struct event *e) {
 
 /* Sending */
 
-static void send_chunk(struct raft *r, uint16_t slot, bool empty) {
-    struct raft_peer *p = &r->peers[slot];
+static void send_chunk(struct raft *r, uint16_t member_index, bool empty) {
+    struct raft_peer *p = &r->peers[member_index];
     const struct raft_snapshot *s = p->transfer;
     uint64_t left = s->total - p->chunk_offset, size = (uint64_t)r->options.chunk_size;
     if (size > left) size = left;
@@ -286,34 +286,34 @@ static void send_chunk(struct raft *r, uint16_t slot, bool empty) {
                                                        .checksum = s->checksum,
                                                        .round = r->round,
                                                        .data = bytes_of(r->scratch.data, (size_t)size)};
-    outbox_send(r->out, r->members.ids[slot], &m, FX_BEFORE_DURABLE, r->term, s->index);
+    outbox_send(r->out, r->members.ids[member_index], &m, FX_BEFORE_DURABLE, r->term, s->index);
     if (!empty) p->chunk_stalled = false;
 }
 
-void raft_send_snapshot(struct raft *r, uint16_t slot) {
-    struct raft_peer *p = &r->peers[slot];
+void raft_send_snapshot(struct raft *r, uint16_t member_index) {
+    struct raft_peer *p = &r->peers[member_index];
     CHECK(r->snapshot && r->snapshot->index >= r->log.base);
     raft_snapshot_unref(&p->transfer);
     p->transfer = raft_snapshot_ref(r->snapshot);
     p->flow = RAFT_SNAPSHOT;
     p->chunk_offset = 0;
-    send_chunk(r, slot, false);
+    send_chunk(r, member_index, false);
 }
 
-void raft_nudge_snapshot(struct raft *r, uint16_t slot) {
-    r->peers[slot].chunk_stalled = true;
-    send_chunk(r, slot, true);
+void raft_nudge_snapshot(struct raft *r, uint16_t member_index) {
+    r->peers[member_index].chunk_stalled = true;
+    send_chunk(r, member_index, true);
 }
 
-static void on_progress(struct raft *r, uint16_t slot, uint64_t offset) {
-    struct raft_peer *p = &r->peers[slot];
+static void on_progress(struct raft *r, uint16_t member_index, uint64_t offset) {
+    struct raft_peer *p = &r->peers[member_index];
     if (offset > p->transfer->total) return;
     if (offset == p->chunk_offset && !p->chunk_stalled) return; /* it answers the empty chunk of a heartbeat */
     p->chunk_offset = offset;
-    if (offset < p->transfer->total) send_chunk(r, slot, false);
+    if (offset < p->transfer->total) send_chunk(r, member_index, false);
 }
 
-void raft_on_snapshot_reply(struct raft *r, const struct message *m, int slot) {
+void raft_on_snapshot_reply(struct raft *r, const struct message *m, int member_index) {
     const struct wire_snapshot_reply *a = &m->as.snapshot_reply;
     bool corrupt = a->term > RAFT_NUMBER_MAX || a->done > 1 || a->counts > 1;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, corrupt)) return;
@@ -322,14 +322,14 @@ void raft_on_snapshot_reply(struct raft *r, const struct message *m, int slot) {
         return;
     }
     if (a->term < r->term || !raft_leads(r)) return;
-    struct raft_peer *p = &r->peers[slot];
-    raft_peer_answered(r, (uint16_t)slot, a->round, a->counts);
+    struct raft_peer *p = &r->peers[member_index];
+    raft_peer_answered(r, (uint16_t)member_index, a->round, a->counts);
     if (p->flow != RAFT_SNAPSHOT || a->index != p->transfer->index) return;
     if (a->done) {
         raft_probe_from(r, p, a->index + 1);
-        raft_agrees(r, (uint16_t)slot, a->index, a->counts);
+        raft_agrees(r, (uint16_t)member_index, a->index, a->counts);
     } else {
-        on_progress(r, (uint16_t)slot, a->offset);
+        on_progress(r, (uint16_t)member_index, a->offset);
     }
 }
 

@@ -69,7 +69,7 @@ static const char *flow_name(uint8_t flow) {
 static void inspect_peers(const struct raft *r, inspect_fn *field, void *context) {
     for (uint16_t i = 0; i < r->members.count; i++) {
         bool spare = r->members.count > r->quorum.nodes && !set_has(&r->heard, i);
-        if (i == r->slot || spare) continue;
+        if (i == r->member_index || spare) continue;
         const struct raft_peer *p = &r->peers[i];
         uint16_t node = r->members.ids[i];
         char name[48];
@@ -109,12 +109,13 @@ static inline void sum_add(struct sum *s, uint64_t value) {
     s->total += hash_fold(s->place, value);
 }
 
-static uint64_t sum_peer(const struct raft *r, uint16_t slot) {
-    const struct raft_peer *p = &r->peers[slot];
+static uint64_t sum_peer(const struct raft *r, uint16_t member_index) {
+    const struct raft_peer *p = &r->peers[member_index];
     struct sum s = {0};
-    sum_add(&s, (uint64_t)p->flow | (uint64_t)p->probe_sent << 8 | (uint64_t)set_has(&r->granted, slot) << 9 |
-                    (uint64_t)set_has(&r->refused, slot) << 10 | (uint64_t)set_has(&r->active, slot) << 11 |
-                    (uint64_t)p->chunk_stalled << 13 | (uint64_t)p->full << 14);
+    sum_add(&s, (uint64_t)p->flow | (uint64_t)p->probe_sent << 8 | (uint64_t)set_has(&r->granted, member_index) << 9 |
+                    (uint64_t)set_has(&r->refused, member_index) << 10 |
+                    (uint64_t)set_has(&r->active, member_index) << 11 | (uint64_t)p->chunk_stalled << 13 |
+                    (uint64_t)p->full << 14);
     sum_add(&s, p->match);
     sum_add(&s, p->next);
     sum_add(&s, p->counted);
@@ -125,7 +126,7 @@ static uint64_t sum_peer(const struct raft *r, uint16_t slot) {
     uint32_t window = (uint32_t)r->options.max_in_flight;
     uint64_t flights = 0;
     for (uint32_t i = 0, at = p->flight_head; i < p->flight_count; i++, at = at + 1 == window ? 0 : at + 1) {
-        const struct raft_flight *flight = &r->flights[slot * window + at];
+        const struct raft_flight *flight = &r->flights[member_index * window + at];
         flights += hash_fold(i ^ flight->bytes << 32, flight->last);
     }
     sum_add(&s, flights);
@@ -199,7 +200,7 @@ static uint64_t sum_config(const struct raft *r) {
     return r->wish.what ? set_fold(hash_fold(hash_fold(sum, r->wish.round), r->wish.target), &r->wish.who) : sum;
 }
 
-static uint64_t sum_muster(const struct raft_muster *u) {
+static uint64_t sum_majority_recovery(const struct raft_majority_recovery *u) {
     uint64_t sum = set_fold(set_fold(set_fold(u->progress, &u->asks), &u->now.heard), &u->now.counts);
     sum = hash_fold(hash_fold(hash_fold(sum, u->now.sum), u->now.term), u->now.unfit);
     sum = hash_fold(hash_fold(hash_fold(sum, u->before), u->cut), u->votes);
@@ -232,7 +233,8 @@ uint64_t raft_fingerprint(const void *state) {
     if (r->yields) sum_add(&s, hash_fold(r->successor, r->yields_round));
     if (r->config.index || r->wish.what) sum_add(&s, sum_config(r));
     if (r->asks || r->asked) sum_add(&s, sum_questions(r));
-    if (r->recovering && (r->muster.now.nonce || r->muster.votes)) sum_add(&s, sum_muster(&r->muster));
+    if (r->recovering && (r->majority_recovery.now.nonce || r->majority_recovery.votes))
+        sum_add(&s, sum_majority_recovery(&r->majority_recovery));
     if (r->options.lease) sum_add(&s, hash_fold(r->timed, (uint64_t)r->leased | (uint64_t)r->barred << 1));
     return s.total;
 }
@@ -242,7 +244,7 @@ uint64_t raft_fingerprint(const void *state) {
 static bool peer_invariants(const struct raft *r, struct error *e) {
     for (uint16_t i = 0; i < r->members.count; i++) {
         const struct raft_peer *p = &r->peers[i];
-        if (i == r->slot) continue;
+        if (i == r->member_index) continue;
         HOLDS(p->next >= 1 && p->next <= r->log.last + 1);
         HOLDS(p->counted <= r->log.last);
         HOLDS(p->match < p->next || p->flow == RAFT_SNAPSHOT);

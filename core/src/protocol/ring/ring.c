@@ -17,7 +17,7 @@
 
 enum stage { STAGE_ELECTION = 1, STAGE_ELECTED = 2 };
 enum arrangement { ARRANGED_ASCENDING = 0, ARRANGED_DESCENDING = 1, ARRANGED_SHUFFLED = 2 };
-enum timer { TIMER_WATCH = 1, TIMER_FLIGHT = 16 }; /* TIMER_FLIGHT + i: of flight i */
+enum timer { TIMER_DETECTORS = 1, TIMER_FLIGHT = 16 }; /* TIMER_FLIGHT + i: of flight i */
 
 /* Messages that the neighbour has not confirmed; one too many is lost, and the watch sees to it. */
 #define FLIGHTS_MAX 16
@@ -94,7 +94,7 @@ static void on_confirmed(struct ring *r, uint64_t number) {
 /* ---- the algorithm ---- */
 
 static void watch(struct ring *r) {
-    outbox_timer(r->base.out, TIMER_WATCH, (2 * r->base.members.count + 2) * r->base.timeout);
+    outbox_timer(r->base.out, TIMER_DETECTORS, (2 * r->base.members.count + 2) * r->base.timeout);
 }
 
 static void take_part(struct ring *r, bool own) {
@@ -125,7 +125,7 @@ static void win(struct ring *r) {
 
 static void settle(struct ring *r, uint64_t epoch, uint16_t leader) {
     r->participant = r->candidate = r->announcing = false;
-    outbox_timer(r->base.out, TIMER_WATCH, INT64_MAX);
+    outbox_timer(r->base.out, TIMER_DETECTORS, INT64_MAX);
     election_decide(&r->base, epoch, leader);
 }
 
@@ -173,7 +173,7 @@ static void receive(struct ring *r, uint8_t stage, uint16_t who, uint64_t epoch,
 
 static bool is_sound(const struct ring *r, const struct wire_ring *q) {
     return q->epoch <= ELECTION_NUMBER_MAX && (q->stage == STAGE_ELECTION || q->stage == STAGE_ELECTED) &&
-           members_slot(&r->base.members, q->candidate) >= 0 && q->hops > 0 && q->hops <= 2 * MEMBERS_MAX &&
+           members_index(&r->base.members, q->candidate) >= 0 && q->hops > 0 && q->hops <= 2 * MEMBERS_MAX &&
            (q->epoch > 0 || q->stage != STAGE_ELECTED);
 }
 
@@ -208,7 +208,7 @@ static void seek(void *state) {
 
 static void on_timer(void *state, uint32_t id) {
     struct ring *r = state;
-    if (id == TIMER_WATCH)
+    if (id == TIMER_DETECTORS)
         on_watch(r);
     else if (id >= TIMER_FLIGHT)
         on_flight_timer(r, id - TIMER_FLIGHT);

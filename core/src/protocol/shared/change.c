@@ -58,7 +58,7 @@ static qrt_status refuse_members(const struct change_leader *l, const struct wis
 }
 
 static qrt_status refuse_successor(const struct change_leader *l, uint16_t node, struct error *e) {
-    int slot = node ? members_slot(l->members, node) : -1;
+    int slot = node ? members_index(l->members, node) : -1;
     if (node && slot < 0) return error_set(e, QRT_ENOTFOUND, "n%u is not a member", node);
     if (node == l->node) return error_set(e, QRT_EINVAL, "n%u is already the leader", node);
     if (set_count(&l->config->voters) == 1)

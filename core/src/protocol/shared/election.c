@@ -77,7 +77,7 @@ static void on_record(struct election *e, struct bytes data) {
     struct reader in = reader_of(data);
     uint64_t epoch = read_u64(&in);
     uint16_t node = read_u16(&in);
-    if (in.failed || reader_left(&in) || epoch > ELECTION_NUMBER_MAX || members_slot(&e->members, node) < 0) {
+    if (in.failed || reader_left(&in) || epoch > ELECTION_NUMBER_MAX || members_index(&e->members, node) < 0) {
         outbox_reject(e->out, NULL, QRT_DROP_CORRUPT);
         e->damaged = true;
         return;
@@ -165,7 +165,7 @@ uint64_t election_fold(const struct election *e) {
 bool election_invariants(const void *state, struct error *error) {
     const struct election *e = state;
     bool sound = e->epoch <= e->seen && (e->role != QRT_ROLE_LEADER || e->leader == e->node) &&
-                 (!e->leader || members_slot(&e->members, e->leader) >= 0);
+                 (!e->leader || members_index(&e->members, e->leader) >= 0);
     if (!sound)
         error_set(error, QRT_EINTERNAL, "election, node %u: its leader and epochs do not fit together", e->node);
     return sound;

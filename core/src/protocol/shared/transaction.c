@@ -75,7 +75,7 @@ static bool read_parts(struct bytes data, const struct members *members, uint16_
         uint16_t node = read_u16(&r);
         uint8_t vote = read_u8(&r);
         read_bytes(&r);
-        int at = members_slot(members, node);
+        int at = members_index(members, node);
         if (r.failed || at < 0 || node <= before || !vote_is_known(vote)) return false;
         set_add(&out->participants, at);
         if (vote != QRT_VOTE_READ_ONLY) set_add(&out->writers, at);

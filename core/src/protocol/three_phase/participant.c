@@ -23,7 +23,7 @@
 
 /* How many participants come before this one, the coordinator left out. */
 static unsigned rank_of(const struct three_phase *t, const struct three_phase_live *x, int slot) {
-    int leader = members_slot(&t->base.members, transaction_node(x->id));
+    int leader = members_index(&t->base.members, transaction_node(x->id));
     unsigned rank = 0;
     for (int i = 0; i < slot; i++) rank += set_has(&x->writers, i) && i != leader;
     return rank;
@@ -39,7 +39,7 @@ static void vote_yes(struct three_phase *t, const struct message *m, const struc
     struct three_phase_live *x = commit_take(&t->base, m->as.commit_prepare.transaction);
     if (!x) return; /* too many under way: silence is a no */
     x->everyone = x->writers = what->writers;
-    set_add(&x->everyone, members_slot(&t->base.members, m->from));
+    set_add(&x->everyone, members_index(&t->base.members, m->from));
     three_phase_prepare(t, x, m->as.commit_prepare.data);
     commit_vote(&t->base, x->id, QRT_VOTE_YES);
     wait_for_others(t, x);
@@ -170,7 +170,7 @@ void three_phase_on_state_request(struct three_phase *t, const struct message *m
     uint64_t id = m->as.commit_state_request.transaction;
     struct three_phase_live *x = commit_find(&t->base, id);
     enum transaction_outcome known = commit_outcome(&t->base, id);
-    if (members_slot(&t->base.members, transaction_node(id)) < 0 || !transaction_sequence(id) ||
+    if (members_index(&t->base.members, transaction_node(id)) < 0 || !transaction_sequence(id) ||
         m->as.commit_state_request.recovering > 1) {
         outbox_reject(t->base.out, m, QRT_DROP_FOREIGN);
     } else if (known) {

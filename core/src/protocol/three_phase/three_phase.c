@@ -66,7 +66,7 @@ static bool recall_prepared(struct three_phase *t, struct reader *in) {
     uint64_t id = read_u64(in);
     struct bytes data = {in->at, (uint32_t)reader_left(in)};
     struct transaction what;
-    int taker = members_slot(&t->base.members, transaction_node(id));
+    int taker = members_index(&t->base.members, transaction_node(id));
     if (in->failed || taker < 0 || commit_find(&t->base, id) || !commit_read(&t->base, data, &what)) return false;
     struct three_phase_live *x = commit_take(&t->base, id);
     if (!x) return false;
@@ -80,7 +80,7 @@ static bool recall_prepared(struct three_phase *t, struct reader *in) {
 static bool recall_decided(struct three_phase *t, struct reader *in) {
     uint64_t id = read_u64(in);
     bool commit = read_u8(in) != 0;
-    if (in->failed || members_slot(&t->base.members, transaction_node(id)) < 0) return false;
+    if (in->failed || members_index(&t->base.members, transaction_node(id)) < 0) return false;
     struct three_phase_live *x = commit_find(&t->base, id);
     if (x) commit_forget(&t->base, x);
     commit_remember(&t->base, id, commit);

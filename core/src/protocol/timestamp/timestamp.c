@@ -145,7 +145,7 @@ static void on_result(struct timestamp *t, uint16_t from, uint64_t epoch, uint16
 static bool is_sound(const struct timestamp *t, const struct wire_timestamp_election *q) {
     if (q->epoch == 0 || q->epoch > ELECTION_NUMBER_MAX || q->stage < STAGE_REQUEST || q->stage > STAGE_CONFIRMED)
         return false;
-    return q->stage != STAGE_RESULT || members_slot(&t->base.members, q->leader) >= 0;
+    return q->stage != STAGE_RESULT || members_index(&t->base.members, q->leader) >= 0;
 }
 
 static void on_message(void *state, const struct message *m, int slot) {

@@ -126,7 +126,7 @@ static void initiate(struct two_phase *t, struct two_phase_live *x, const struct
 static bool may_begin(const struct two_phase *t, const struct transaction *what) {
     if (t->options.form != FORM_PARTICIPANT) return true;
     if (what->vote == 0 || what->vote == QRT_VOTE_READ_ONLY) return false;
-    return !t->options.manager || members_slot(&t->base.members, (uint16_t)t->options.manager) >= 0;
+    return !t->options.manager || members_index(&t->base.members, (uint16_t)t->options.manager) >= 0;
 }
 
 void two_phase_on_propose(struct two_phase *t, const struct event *e) {
@@ -147,7 +147,7 @@ void two_phase_on_begin(struct two_phase *t, const struct message *m) {
     uint64_t id = m->as.commit_begin.transaction;
     struct bytes data = m->as.commit_begin.data;
     struct transaction what;
-    int from = members_slot(&t->base.members, m->from);
+    int from = members_index(&t->base.members, m->from);
     bool mine = t->options.form == FORM_PARTICIPANT && commit_manager(&t->base, id) == t->base.node;
     bool foreign = !mine || transaction_node(id) != m->from || from < 0 || !transaction_sequence(id) ||
                    !commit_read(&t->base, data, &what) || !set_has(&what.writers, from);

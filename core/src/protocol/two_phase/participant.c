@@ -14,7 +14,7 @@
 
 struct member_set two_phase_peers(const struct two_phase *t, uint64_t id, const struct transaction *what) {
     struct member_set peers = what->writers;
-    int manager = members_slot(&t->base.members, commit_manager(&t->base, id));
+    int manager = members_index(&t->base.members, commit_manager(&t->base, id));
     set_remove(&peers, t->base.slot);
     if (manager >= 0) set_remove(&peers, manager);
     return t->options.cooperative ? peers : (struct member_set){0};
@@ -51,7 +51,7 @@ static bool prepare_is_sound(const struct two_phase *t, const struct message *m,
     const struct wire_commit_prepare *p = &m->as.commit_prepare;
     uint64_t sequence = transaction_sequence(p->transaction);
     return m->from == commit_manager(&t->base, p->transaction) && sequence && p->settled <= sequence &&
-           members_slot(&t->base.members, transaction_node(p->transaction)) >= 0 &&
+           members_index(&t->base.members, transaction_node(p->transaction)) >= 0 &&
            commit_read(&t->base, p->data, what) && what->vote;
 }
 
@@ -88,7 +88,7 @@ static bool second_look_refuses(const struct two_phase *t, const struct two_phas
            two_phase_errs(t, TWO_PHASE_REFUSE_AFTER_YES);
 }
 
-static void conclude(struct two_phase *t, struct two_phase_live *x, bool commit, uint16_t teller) {
+static void conclude(struct two_phase *t, struct two_phase_live *x, bool commit, uint16_t txn_workload) {
     uint64_t id = x->id, token = x->token;
     bool forced = two_phase_acknowledged(t, commit);
     if (commit && second_look_refuses(t, x)) commit = false;
@@ -97,7 +97,7 @@ static void conclude(struct two_phase *t, struct two_phase_live *x, bool commit,
     commit_remember(&t->base, id, commit);
     commit_end(&t->base, x);
     commit_decided(&t->base, id, commit, token, 0);
-    if (forced && teller == commit_manager(&t->base, id)) acknowledge(t, teller, id);
+    if (forced && txn_workload == commit_manager(&t->base, id)) acknowledge(t, txn_workload, id);
 }
 
 /* Told again, or of what it never prepared: its acknowledgement was lost, or it had none to give. */
@@ -117,7 +117,7 @@ static void told_again(struct two_phase *t, const struct message *m, uint64_t id
 void two_phase_on_decision(struct two_phase *t, const struct message *m) {
     uint64_t id = m->as.commit_decision.transaction;
     uint8_t outcome = m->as.commit_decision.outcome;
-    bool foreign = members_slot(&t->base.members, transaction_node(id)) < 0 ||
+    bool foreign = members_index(&t->base.members, transaction_node(id)) < 0 ||
                    commit_manager(&t->base, id) == t->base.node ||
                    (outcome != OUTCOME_COMMIT && outcome != OUTCOME_ABORT);
     if (outbox_rejects(t->base.out, m, QRT_DROP_FOREIGN, foreign)) return;
@@ -160,7 +160,7 @@ static void peer_asked(struct two_phase *t, const struct message *m) {
 
 void two_phase_on_inquiry(struct two_phase *t, const struct message *m) {
     uint64_t id = m->as.commit_inquiry.transaction;
-    bool known = members_slot(&t->base.members, transaction_node(id)) >= 0 && transaction_sequence(id);
+    bool known = members_index(&t->base.members, transaction_node(id)) >= 0 && transaction_sequence(id);
     if (!known)
         outbox_reject(t->base.out, m, QRT_DROP_FOREIGN);
     else if (commit_manager(&t->base, id) == t->base.node)

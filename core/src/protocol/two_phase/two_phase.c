@@ -66,7 +66,7 @@ static bool recall_prepared(struct two_phase *t, struct reader *in) {
     uint64_t id = read_u64(in), settled = read_u64(in);
     struct bytes data = read_bytes(in);
     struct transaction what;
-    int taker = members_slot(&t->base.members, transaction_node(id));
+    int taker = members_index(&t->base.members, transaction_node(id));
     if (in->failed || taker < 0 || commit_find(&t->base, id) || !commit_read(&t->base, data, &what)) return false;
     struct two_phase_live *x = commit_take(&t->base, id);
     if (!x) return false;
@@ -83,7 +83,7 @@ static bool recall_decided(struct two_phase *t, struct reader *in) {
     bool commit = read_u8(in) != 0;
     struct member_set owed;
     for (int i = 0; i < 2; i++) owed.words[i] = read_u64(in);
-    if (in->failed || members_slot(&t->base.members, transaction_node(id)) < 0) return false;
+    if (in->failed || members_index(&t->base.members, transaction_node(id)) < 0) return false;
     struct two_phase_live *x = commit_find(&t->base, id);
     if (set_is_empty(&owed)) {
         if (x) commit_forget(&t->base, x);

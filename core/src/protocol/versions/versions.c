@@ -26,7 +26,7 @@ static void on_read(struct versions *v, const struct wire_versions_read *r, uint
 }
 
 static void on_repair(struct versions *v, const struct message *m) {
-    int behind = members_slot(&v->members, m->as.versions_repair.behind);
+    int behind = members_index(&v->members, m->as.versions_repair.behind);
     struct place p = place_of(v, m->as.versions_repair.key);
     if (outbox_rejects(v->out, m, QRT_DROP_CORRUPT, behind < 0 || behind == v->slot)) return;
     if (copy_of(v, &p).set.size) send_copy(v, (uint32_t)behind, &p, 0);

@@ -73,17 +73,17 @@ static uint16_t peer_of(uint16_t to) {
 }
 
 static void queue_message(struct actor *a, uint16_t peer, const struct parcel *p) {
-    const struct site *site = a->live->site;
+    const struct hosting *hosting = a->live->hosting;
     const struct envelope *head = &p->head;
-    if (!peer && site->reply) {
-        site->reply(a, head, p->frame, p->size);
+    if (!peer && hosting->reply) {
+        hosting->reply(a, head, p->frame, p->size);
         return;
     }
     if (sockets_send(&a->sockets, peer, p)) {
         a->departed++;
         return;
     }
-    bool down = site->down && (sockets_greet(&a->sockets, peer) || site->down(a->live, peer));
+    bool down = hosting->down && (sockets_greet(&a->sockets, peer) || hosting->down(a->live, peer));
     actor_drop(a, head->from, head->to, down ? QRT_DROP_DOWN : QRT_DROP_FULL, wire_id(p->frame));
 }
 

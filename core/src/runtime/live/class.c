@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "runtime/live/load.h"
 #include "runtime/live/hosting.h"
+#include "runtime/live/load.h"
 
 #define SYNCED_NS INT64_C(10000000000)
 #define BASE_BYTES (24u << 20) /* program, libraries, memory shared with the owner, ZeroMQ at rest */
@@ -82,9 +82,9 @@ static void view(void *runtime, uint16_t node, struct node_view *v) {
     struct live_node *n = &l->nodes[node];
     robust_lock(&n->shown->mutex);
     *v = n->shown->view;
-    if (!l->site->remote) view_more(l, n->shown, v);
+    if (!l->hosting->remote) view_more(l, n->shown, v);
     pthread_mutex_unlock(&n->shown->mutex);
-    if (l->site->remote || !l->net.apart) return;
+    if (l->hosting->remote || !l->net.apart) return;
     v->memory = memory_of(v->pid);
     v->memory_budget = live_budget(l);
 }
@@ -97,7 +97,7 @@ static bool cut(void *runtime, uint16_t from, uint16_t to) {
 static bool inspect(void *runtime, uint16_t node, inspect_fn *field, void *context) {
     struct live *l = runtime;
     struct order o = {.kind = ORDER_INSPECT};
-    l->site->order(l, node, &o);
+    l->hosting->order(l, node, &o);
     for (size_t at = 0; at < o.data.size;) {
         const char *name = (char *)o.data.data + at, *value = name + strlen(name) + 1;
         field(context, name, value);
@@ -111,7 +111,7 @@ static qrt_status holds(void *runtime, uint16_t node, struct bytes question, str
     struct live *l = runtime;
     struct order o = {.kind = ORDER_HOLDS};
     buffer_append(&o.data, question.data, question.size);
-    l->site->order(l, node, &o);
+    l->hosting->order(l, node, &o);
     buffer_append(answer, o.data.data, o.data.size);
     buffer_free(&o.data);
     return o.status;
@@ -119,7 +119,7 @@ static qrt_status holds(void *runtime, uint16_t node, struct bytes question, str
 
 qrt_status live_give(struct live *l, uint16_t node, const struct order *what, struct bytes data, uint64_t *ticket) {
     struct node_view v;
-    if (l->site->propose) return l->site->propose(l, data, ticket);
+    if (l->hosting->propose) return l->hosting->propose(l, data, ticket);
     view(l, node, &v);
     if (!v.up || v.paused) return QRT_EDOWN;
     struct order *o = mem_copy(what, sizeof *what);
@@ -127,7 +127,7 @@ qrt_status live_give(struct live *l, uint16_t node, const struct order *what, st
     pthread_mutex_lock(&l->ticket_mutex);
     *ticket = o->ticket = tickets_add(&l->tickets, node, live_now(l));
     pthread_mutex_unlock(&l->ticket_mutex);
-    l->site->order(l, node, o);
+    l->hosting->order(l, node, o);
     return QRT_OK;
 }
 
@@ -229,7 +229,7 @@ static void withdraw(void *runtime, uint64_t number) {
     struct live *l = runtime;
     struct ticket t;
     struct bytes data;
-    if (!l->site->remote || !ticket(l, number, &t, &data) || t.done) return;
+    if (!l->hosting->remote || !ticket(l, number, &t, &data) || t.done) return;
     struct order o = {.kind = ORDER_WITHDRAW, .client = t.node, .ticket = number};
     order_wait(&l->clients.actor, &o);
 }
@@ -242,7 +242,7 @@ static void stop_clients(void *runtime) {
 /* What is due at once has been done when this returns. */
 static qrt_status fault(void *runtime, const struct plan *plan, struct error *e) {
     struct live *l = runtime;
-    if (l->site->fault) return l->site->fault(l, plan, e);
+    if (l->hosting->fault) return l->hosting->fault(l, plan, e);
     struct error refusal = {0};
     director_enter(l);
     l->director.refusal = &refusal;
@@ -257,14 +257,14 @@ static qrt_status fault(void *runtime, const struct plan *plan, struct error *e)
 static void question(void *runtime, struct complaint *out) {
     struct live *l = runtime;
     director_enter(l);
-    mender_question(l->director.mender, out);
+    repair_question(l->director.repairer, out);
     pthread_mutex_unlock(&l->director.mutex);
 }
 
 static qrt_status advise(void *runtime, uint16_t node, uint8_t act, struct error *e) {
     struct live *l = runtime;
     director_enter(l);
-    qrt_status status = mender_answer(l->director.mender, node, act, live_now(l), e);
+    qrt_status status = repair_answer(l->director.repairer, node, act, live_now(l), e);
     pthread_mutex_unlock(&l->director.mutex);
     return status;
 }
@@ -278,7 +278,7 @@ static void share(void *runtime, void (*recess)(void *handle, bool back), void *
 static void hurry(void *runtime) {
     struct live *l = runtime;
     l->ending = true;
-    if (l->site->hurry) l->site->hurry(l);
+    if (l->hosting->hurry) l->hosting->hurry(l);
     live_notify(l);
 }
 
@@ -348,8 +348,8 @@ static bool inherited(void *runtime) {
 }
 
 static void tracebacks(void *runtime, void (*each)(void *context, const char *text), void *context) {
-    const struct site *site = ((struct live *)runtime)->site;
-    if (site->tracebacks) site->tracebacks(runtime, each, context);
+    const struct hosting *hosting = ((struct live *)runtime)->hosting;
+    if (hosting->tracebacks) hosting->tracebacks(runtime, each, context);
 }
 
 const struct runtime_class live_class = {

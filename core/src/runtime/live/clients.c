@@ -5,8 +5,8 @@
 
 #include "capture/history.h"
 #include "runtime/clients.h"
-#include "runtime/live/log.h"
 #include "runtime/live/hosting.h"
+#include "runtime/live/log.h"
 
 #define CLIENT_TIMERS 4 /* alarms a client; client.c numbers its timers from 1 to 3 */
 
@@ -27,7 +27,7 @@ static void send_request(struct actor *a, const struct client_place *p, struct l
     else
         actor_send(a, p->id, e->peer, frame, e->size);
     blob_unref(&e->blob);
-    if (a->live->site->remote && a->departed == departed) client_unsent(c->client);
+    if (a->live->hosting->remote && a->departed == departed) client_unsent(c->client);
 }
 
 static struct alarm *alarm_of(struct live_clients *all, const struct live_client *c, const struct effect *e) {
@@ -142,8 +142,8 @@ static void add_client(struct live_clients *all, struct order *o) {
         client_renew(all->clients[place].client, &config);
     }
     struct live_client *c = &all->clients[place];
-    if (l->site->remote) client_meet(c->client, l->members); /* not to begin with one who has left */
-    c->manual = o->workload == NULL || o->workload->sweeps;  /* neither is ever done */
+    if (l->hosting->remote) client_meet(c->client, l->members); /* not to begin with one who has left */
+    c->manual = o->workload == NULL || o->workload->sweeps;     /* neither is ever done */
     struct client_io io = input_begin(all, c, o->time);
     client_start(c->client, &io);
     input_end(all, c);
@@ -205,14 +205,14 @@ static void take_orders(struct live_clients *all) {
 static void *clients_main(void *clients) {
     struct live_clients *all = clients;
     struct actor *a = &all->actor;
-    const struct site *site = a->live->site;
+    const struct hosting *hosting = a->live->hosting;
     for (;;) {
         take_orders(all);
         if (a->quit) break;
         actor_depart(a);
-        bool busy = site->arrivals(a, on_arrival, all) > 0;
+        bool busy = hosting->arrivals(a, on_arrival, all) > 0;
         busy |= ring_timers(all);
-        int64_t until = site->tick ? site->tick(a) : NEVER;
+        int64_t until = hosting->tick ? hosting->tick(a) : NEVER;
         if (!busy) actor_sleep(a, true, until);
     }
     return NULL;

@@ -34,7 +34,7 @@ static void hit(void *moment, const struct fault_action *a, uint16_t node) {
         o.detail = 0;
         buffer_append(&o.data, &(struct wish){.what = CHANGE_CHECKPOINT}, sizeof(struct wish));
     }
-    m->live->site->order(m->live, node, &o);
+    m->live->hosting->order(m->live, node, &o);
     buffer_free(&o.data);
 }
 
@@ -51,7 +51,7 @@ static qrt_status ask(void *asked, const struct wish *w, struct error *e) {
     const struct asked *a = asked;
     struct order o = {.kind = ORDER_CHANGE, .time = a->moment->time};
     buffer_append(&o.data, w, sizeof *w);
-    a->moment->live->site->order(a->moment->live, a->leader, &o);
+    a->moment->live->hosting->order(a->moment->live, a->leader, &o);
     if (o.status) error_set(e, o.status, "%s", buffer_text(&o.data));
     buffer_free(&o.data);
     return o.status;
@@ -75,7 +75,7 @@ static void add(struct asked *a, struct error *e) {
     live_fault_grow(l, node);
     struct order start = {.kind = ORDER_START, .time = a->moment->time};
     struct order more = {.kind = ORDER_CALL, .call = clients_hear_more};
-    l->site->order(l, node, &start);
+    l->hosting->order(l, node, &start);
     say_unstarted(l, node, e);
     order_wait(&l->clients.actor, &more);
 }
@@ -121,7 +121,7 @@ static void refresh(struct live *l, int64_t time) {
         o.drift = faults_drift(l->faults, i);
         atomic_store_explicit(&l->calm, faults_calm(l->faults), memory_order_release);
         pthread_mutex_unlock(&l->fault_mutex);
-        l->site->order(l, i, &o);
+        l->hosting->order(l, i, &o);
     }
 }
 
@@ -204,13 +204,13 @@ static void *director_main(void *live) {
     pthread_mutex_lock(&d->mutex);
     while (!atomic_load(&d->quit)) {
         bool more = tick(l, live_now(l), AT_ONCE);
-        if (d->mender) director_mend(l);
+        if (d->repairer) director_repair(l);
         breathe(d);
         if (more || atomic_load(&d->quit)) continue;
         pthread_mutex_lock(&l->fault_mutex);
         int64_t next = faults_next(l->faults);
         pthread_mutex_unlock(&l->fault_mutex);
-        if (d->mender && d->mends_at < next) next = d->mends_at;
+        if (d->repairer && d->repairs_at < next) next = d->repairs_at;
         if (next > live_now(l) + INT64_C(3600000000000)) { /* until something is added */
             pthread_cond_wait(&d->changed, &d->mutex);
             continue;

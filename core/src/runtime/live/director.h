@@ -15,9 +15,9 @@ struct director {
     pthread_cond_t changed;
     struct journal journal;
     struct runtime_counts counts;
-    struct error *refusal; /* of who asks for a change at once; else NULL */
-    struct mender *mender; /* NULL: nothing is repaired */
-    int64_t mends_at;      /* when it looks again */
+    struct error *refusal;     /* of who asks for a change at once; else NULL */
+    struct repairer *repairer; /* NULL: nothing is repaired */
+    int64_t repairs_at;        /* when it looks again */
 };
 
 qrt_status director_start(struct live *l, struct error *e); /* its thread */
@@ -27,7 +27,7 @@ void director_tick(struct live *l);  /* with that: what was due when it was call
 /* An event of its own, whose time this returns; and what the nodes do after it. */
 int64_t director_tell(struct live *l, const qrt_event *e);
 void director_do(struct live *l, const struct directive *d, int64_t time);
-void director_mend(struct live *l); /* repair.c: looks, where it is time to */
+void director_repair(struct live *l); /* repair.c: looks, where it is time to */
 
 /* ---- faults.c: the engine, and word of what it was told ---- */
 

@@ -1,18 +1,25 @@
-/* With what the data in a folder was made, for the next cluster that uses it: a file beside the nodes' folders. Another protocol takes
- * all of its records for damage, and writes that down; another machine saves snapshots that the first cannot read; and fewer nodes
- * acknowledge what the others do not know when they are back. A folder of a version that wrote no such file gets one. */
+/* The settings that a data folder was created with, so that a later cluster on that folder can be checked against them. Two
+ * files lie beside the nodes' folders:
+ *
+ *   made-with   protocol, machine, nodes and shards. Another protocol would take all records for damage, and write that down.
+ *               Another machine would save snapshots that the first cannot read. Fewer nodes would acknowledge writes that the
+ *               others lack when they return. A folder of a version that wrote no such file gets one.
+ *   founders    the number of first members, if members may change. The logs hold only the changes, and a node that assumed
+ *               other first members could be elected without the latest entries. Nodes that were added start with the cluster. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "base/toml.h"
-#include "runtime/live/live.h"
+#include "runtime/live/hosting.h"
 #include "shard/owners.h"
 
-#define FILE_NAME "made-with"
+#define SETTINGS_FILE "made-with"
+#define FOUNDERS_FILE "founders"
 
-struct made {
+struct folder_settings {
     char protocol[OPTION_TEXT_MAX], machine[OPTION_TEXT_MAX]; /* "": it does not say */
     unsigned nodes;
     char shards[16], replicas[16]; /* "0": every node has all data */
@@ -21,7 +28,7 @@ struct made {
 };
 
 static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
-    struct made *m = context;
+    struct folder_settings *m = context;
     (void)e;
     if (!strcmp(item->key, "protocol")) text_format(m->protocol, sizeof m->protocol, "%s", item->text);
     if (!strcmp(item->key, "machine")) text_format(m->machine, sizeof m->machine, "%s", item->text);
@@ -34,27 +41,27 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
 }
 
 /* Without the file the nodes' folders say how many there were; 0: none has any data. */
-static void read_made(const char *folder, struct made *m) {
+static void read_settings(const char *folder, struct folder_settings *m) {
     struct buffer text = {0};
     struct error ignored;
     char path[OPTION_TEXT_MAX + 32];
     unsigned had = 0;
-    *m = (struct made){.shards = "0", .replicas = "0", .placement = "modulo"};
+    *m = (struct folder_settings){.shards = "0", .replicas = "0", .placement = "modulo"};
     for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) { /* the disk of any may be lost */
         snprintf(path, sizeof path, "%s/n%u/root", folder, i);
         if (!access(path, F_OK)) had = i;
     }
-    snprintf(path, sizeof path, "%s/" FILE_NAME, folder);
+    snprintf(path, sizeof path, "%s/" SETTINGS_FILE, folder);
     if (had && !access(path, F_OK) && !file_read(path, 4096, &text, &ignored))
         (void)!toml_read(bytes_of(text.data, text.size), on_item, m, &ignored);
     if (!m->nodes) m->nodes = had;
     buffer_free(&text);
 }
 
-static struct made made_by(const struct live *l) {
+static struct folder_settings settings_of(const struct live *l) {
     const char *machine = l->config.machine ? l->config.machine->name : "";
     const struct shards *s = &l->config.shards;
-    struct made m = {.nodes = live_there(l), .replaces = s->change};
+    struct folder_settings m = {.nodes = live_there(l), .replaces = s->change};
     text_format(m.shards, sizeof m.shards, "%u", s->count);
     text_format(m.replicas, sizeof m.replicas, "%u", s->replicas);
     text_format(m.placement, sizeof m.placement, "%s",
@@ -72,9 +79,9 @@ static qrt_status check(const struct live *l, const char *name, const char *was,
                      l->config.options.data, name, was, is);
 }
 
-qrt_status live_made_check(const struct live *l, struct error *e) {
-    struct made was, is = made_by(l);
-    read_made(l->config.options.data, &was);
+qrt_status folder_settings_check(const struct live *l, struct error *e) {
+    struct folder_settings was, is = settings_of(l);
+    read_settings(l->config.options.data, &was);
     qrt_status status = check(l, "protocol", was.protocol, is.protocol, e);
     if (!status) status = check(l, "machine", was.machine, is.machine, e);
     if (!status && was.nodes) status = check(l, "shards", was.shards, is.shards, e);
@@ -86,28 +93,72 @@ qrt_status live_made_check(const struct live *l, struct error *e) {
     return status || !was.nodes ? status : check(l, "replicas", was.replicas, is.replicas, e);
 }
 
-qrt_status live_made_nodes(const struct live *l, struct error *e) {
-    struct made was;
+qrt_status folder_settings_check_nodes(const struct live *l, struct error *e) {
+    struct folder_settings was;
     char before[16], now[16];
     unsigned is = live_there(l);
-    read_made(l->config.options.data, &was);
+    read_settings(l->config.options.data, &was);
     snprintf(before, sizeof before, "%u", was.nodes);
     snprintf(now, sizeof now, "%u", is);
     bool grows = is > was.nodes && 2 * was.nodes > is && !l->config.shards.count;
     return !was.nodes || grows ? QRT_OK : check(l, "nodes", before, now, e);
 }
 
-void live_made_note(const struct live *l) {
-    struct made was, is = made_by(l);
+void folder_settings_save(const struct live *l) {
+    struct folder_settings was, is = settings_of(l);
     struct buffer text = {0};
     char path[OPTION_TEXT_MAX + 16];
-    read_made(l->config.options.data, &was);
+    read_settings(l->config.options.data, &was);
     if (!strcmp(was.protocol, is.protocol) && was.nodes == is.nodes) return;
-    snprintf(path, sizeof path, "%s/" FILE_NAME, l->config.options.data);
+    snprintf(path, sizeof path, "%s/" SETTINGS_FILE, l->config.options.data);
     buffer_printf(&text, "protocol = \"%s\"\nmachine = \"%s\"\nnodes = %u\n", is.protocol, is.machine, is.nodes);
     if (l->config.shards.count)
         buffer_printf(&text, "shards = %s\nreplicas = %s\nplacement = \"%s\"\n", is.shards, is.replicas, is.placement);
     if (is.replaces) buffer_printf(&text, "replaces = true\n");
     (void)!file_save(path, text.data, text.size);
     buffer_free(&text);
+}
+
+static bool holds(const char *folder, unsigned node) {
+    char path[OPTION_TEXT_MAX + 16];
+    snprintf(path, sizeof path, "%s/n%u", folder, node);
+    return access(path, F_OK) == 0;
+}
+
+/* 0: the folder does not say. */
+static unsigned read_founders(const char *path) {
+    struct buffer text = {0};
+    struct error ignored;
+    unsigned founders = 0;
+    if (!access(path, F_OK) && !file_read(path, 64, &text, &ignored))
+        founders = (unsigned)strtoul(buffer_text(&text), NULL, 10);
+    buffer_free(&text);
+    return founders;
+}
+
+static qrt_status write_founders(const char *path, unsigned founders, struct error *e) {
+    char text[16];
+    int size = snprintf(text, sizeof text, "%u\n", founders);
+    if (file_save(path, text, (uint64_t)size)) return QRT_OK;
+    return error_set(e, QRT_EIO, "%s cannot be written: %s", path, strerror(errno));
+}
+
+qrt_status live_find_added(struct live *l, struct error *e) {
+    const char *folder = l->config.options.data;
+    char path[OPTION_TEXT_MAX + 16];
+    snprintf(path, sizeof path, "%s/" FOUNDERS_FILE, folder);
+    unsigned founders = l->config.founders, began = read_founders(path), there = live_there(l);
+    if (!founders && !began) return folder_settings_check_nodes(l, e);
+    if (!began && l->config.shards.count && folder_settings_check_nodes(l, e)) return e->status;
+    while (holds(folder, there + 1)) there++;
+    if (!began && there > founders)
+        return error_set(e, QRT_EINVAL,
+                         "the cluster in %s has %u nodes and started without spares: leave out spares=", folder, there);
+    if ((began && began != founders) || there > live_node_count(l))
+        return error_set(
+            e, QRT_EINVAL,
+            "the cluster in %s started with %u nodes, and has had %u: use nodes=%u, and at least spares=%u", folder,
+            began, there, began, there > began ? there - began : 1);
+    if (there > live_there(l)) live_fault_grow(l, (uint16_t)there);
+    return began ? QRT_OK : write_founders(path, founders, e);
 }

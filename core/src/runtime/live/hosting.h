@@ -10,7 +10,7 @@
 
 #include "runtime/live/live.h"
 
-struct site {
+struct hosting {
     bool remote; /* no node is ours: none may be there, and what is known of them they have said themselves */
     bool copies; /* the nodes have fault engines of their own, which are told what this one was told */
 
@@ -46,4 +46,4 @@ struct site {
 };
 
 void thread_order(struct live *l, uint16_t node, struct order *o); /* threads.c: `order`, where the node is a thread */
-extern const struct site threads_site, processes_site;
+extern const struct hosting threads_hosting, processes_hosting;

@@ -9,8 +9,8 @@
 #include "base/file.h"
 #include "node/opening.h"
 #include "node/replicas.h"
-#include "runtime/live/load.h"
 #include "runtime/live/hosting.h"
+#include "runtime/live/load.h"
 #include "runtime/vitals.h"
 
 #define ROOM_NS 1000000000 /* between two looks for room on a full disk */
@@ -78,13 +78,13 @@ qrt_status live_disks(struct live *l, struct error *e) {
     if (o->disk == DISK_MEMORY) return QRT_OK;
     if (o->disk == DISK_FOLDER && !folder_create(o->data))
         return error_set(e, QRT_EIO, "the folder %s cannot be created: %s", o->data, strerror(errno));
-    if (o->disk == DISK_FOLDER && (live_made_check(l, e) || live_find_added(l, e))) return e->status;
+    if (o->disk == DISK_FOLDER && (folder_settings_check(l, e) || live_find_added(l, e))) return e->status;
     for (uint16_t i = 1; i <= live_there(l) && !status; i++) {
         disks[i] = live_disk(l, i, e);
         status = disks[i] ? disks[i]->class->list(disks[i], see_file, &empty, e) : e->status;
     }
     if (!status) status = open_stores(l, disks, empty, e);
-    if (!status && o->disk == DISK_FOLDER) live_made_note(l);
+    if (!status && o->disk == DISK_FOLDER) folder_settings_save(l);
     for (uint16_t i = 1; i <= live_there(l); i++)
         if (disks[i]) disks[i]->class->free(disks[i]);
     return status;
@@ -106,13 +106,13 @@ void node_prepare(struct live_node *n) {
     config.succession = l->net.spread && l->config.founders;
     config.cluster_id = l->net.cluster_id;
     config.bursts = true;
-    config.remembers = l->site->proved != NULL;
+    config.remembers = l->hosting->proved != NULL;
     host_init(&n->host, &config, n->host.store, &live_port, l, &n->actor.trace);
     if (*l->config.options.capture) {
         n->host.capture = capture_open(l->config.options.capture, n->actor.id, l->config.options.capture_size);
         capture_tap(n->host.capture, &n->actor.trace);
     }
-    if (l->site->begin) l->site->begin(n);
+    if (l->hosting->begin) l->hosting->begin(n);
 }
 
 static void first_life(struct live_node *n) {
@@ -230,7 +230,7 @@ void node_look(struct live_node *n) {
 
 /* What was sent to it while it was down must not reach the next incarnation. */
 static void drop_arrivals(struct live_node *n) {
-    while (n->actor.live->site->arrivals(&n->actor, drop_arrival, n)) continue;
+    while (n->actor.live->hosting->arrivals(&n->actor, drop_arrival, n)) continue;
 }
 
 void node_begin(struct live_node *n) {
@@ -260,7 +260,7 @@ void node_restart(struct live_node *n) {
 
 void node_after(struct live_node *n) {
     if (__builtin_expect(!n->host.dying, 1)) return;
-    if (n->actor.live->site->die) n->actor.live->site->die(n);
+    if (n->actor.live->hosting->die) n->actor.live->hosting->die(n);
     life_end(&n->life);
 }
 

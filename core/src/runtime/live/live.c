@@ -4,10 +4,10 @@
 #include <zmq.h>
 
 #include "base/thread.h"
+#include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
-#include "runtime/live/hosting.h"
 
 #define SPARE_DESCRIPTORS 64 /* for everything else in the process */
 
@@ -54,13 +54,13 @@ bool live_down(const struct live *l, uint16_t node) {
  * files. By hand only those who are there have any. */
 static uint64_t descriptors(const struct runtime_config *c) {
     const struct cluster_options *o = &c->options;
-    uint64_t n = (uint64_t)(o->nodes + (c->site ? 0 : o->spares)), files = o->disk == DISK_FOLDER ? 8 * n : 0;
+    uint64_t n = (uint64_t)(o->nodes + (c->hosting ? 0 : o->spares)), files = o->disk == DISK_FOLDER ? 8 * n : 0;
     return o->transport == TRANSPORT_INPROC ? (n + 1) * (n + 2) + files : 8 * n + GUARD_STRANGERS + files;
 }
 
 static qrt_status check_config(const struct runtime_config *config, struct error *e) {
     struct rlimit limit;
-    uint64_t n = (uint64_t)(config->options.nodes + (config->site ? 0 : config->options.spares));
+    uint64_t n = (uint64_t)(config->options.nodes + (config->hosting ? 0 : config->options.spares));
     if (getrlimit(RLIMIT_NOFILE, &limit)) return QRT_OK;
     uint64_t need = descriptors(config) + SPARE_DESCRIPTORS;
     if (limit.rlim_cur == RLIM_INFINITY || need <= limit.rlim_cur) return QRT_OK;
@@ -73,9 +73,9 @@ static qrt_status check_config(const struct runtime_config *config, struct error
 static struct live *live_empty(const struct runtime_config *config, struct trace_sink sink) {
     struct live *l = mem_zero(1, sizeof *l);
     const struct cluster_options *o = &config->options;
-    l->site = config->site                                    ? config->site
-              : config->options.transport == TRANSPORT_INPROC ? &threads_site
-                                                              : &processes_site;
+    l->hosting = config->hosting                                 ? config->hosting
+                 : config->options.transport == TRANSPORT_INPROC ? &threads_hosting
+                                                                 : &processes_hosting;
     l->config = *config;
     l->config.plan = NULL;
     net_init(&l->net, o, stopwatch_sleepless_ns());
@@ -84,7 +84,7 @@ static struct live *live_empty(const struct runtime_config *config, struct trace
     for (uint16_t i = 0; i < live_node_count(l); i++) l->members[i] = (uint16_t)(i + 1);
     trace_init(&l->trace, cluster_options_keep(o));
     l->trace.sink = sink;
-    l->silent = l->trace.passing = o->record == RECORD_NONE && !sink.kinds && !config->site;
+    l->silent = l->trace.passing = o->record == RECORD_NONE && !sink.kinds && !config->hosting;
     journal_init(&l->director.journal, NULL, NULL);
     l->director.journal.silent = l->silent;
     pthread_mutex_init(&l->director.mutex, NULL);
@@ -93,7 +93,7 @@ static struct live *live_empty(const struct runtime_config *config, struct trace
     pthread_mutex_init(&l->ticket_mutex, NULL);
     pthread_mutex_init(&l->notice_mutex, NULL);
     thread_condition(&l->director.changed);
-    l->director.mender = mender_new(config);
+    l->director.repairer = repair_new(config);
     clients_init(&l->clients);
     l->client_bytes = LIVE_OWNER_BYTES;
     l->faults = faults_new(NULL, (uint64_t)o->seed, (uint16_t)o->nodes);
@@ -110,7 +110,7 @@ void *live_new(const struct runtime_config *config, struct trace_sink sink, stru
     struct live *l = live_empty(config, sink);
     sigset_t before;
     signals_hold(&before);
-    qrt_status status = l->site->start(l, e);
+    qrt_status status = l->hosting->start(l, e);
     signals_release(&before);
     if (!status) return l;
     live_free(l);
@@ -147,7 +147,7 @@ void live_free(void *runtime) {
     stop_threads(l);
     if (l->clients.actor.sockets.inbox) auth_stop(&l->net, l->clients.actor.sockets.inbox);
     clients_free(&l->clients);
-    if (l->site->stop) l->site->stop(l);
+    if (l->hosting->stop) l->hosting->stop(l);
     for (uint16_t i = 1; i <= live_node_count(l); i++) {
         if (!l->nodes[i].host.port) store_free(&l->nodes[i].host.store); /* opened, never started */
         node_free(&l->nodes[i]);
@@ -161,7 +161,7 @@ void live_free(void *runtime) {
     pthread_mutex_destroy(&l->wipe_mutex);
     pthread_mutex_destroy(&l->ticket_mutex);
     pthread_mutex_destroy(&l->notice_mutex);
-    free(l->director.mender);
+    free(l->director.repairer);
     faults_free(l->faults);
     tickets_free(&l->tickets);
     free(l->manual);

@@ -41,7 +41,7 @@ struct manual_client {  /* a client that does what it is told */
 
 struct live {
     struct runtime_config config;
-    const struct site *site;           /* where its nodes are: hosting.h */
+    const struct hosting *hosting;     /* where its nodes are: hosting.h */
     void *own;                         /* the site's */
     uint16_t members[FAULT_NODES_MAX]; /* [i - 1]: who is in place i. By hand its actor's thread writes it */
     struct net net;

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "node/holdings.h"
-#include "runtime/live/load.h"
 #include "runtime/live/hosting.h"
+#include "runtime/live/load.h"
 
 /* ---- the port ---- */
 
@@ -41,7 +41,7 @@ static void port_answer(void *runtime, struct host *h, const struct answer *a) {
     if (a->ticket & LOAD_TICKET)
         load_answered(live_node_of(h), a);
     else
-        l->site->answer(l, a, h->time);
+        l->hosting->answer(l, a, h->time);
 }
 
 static void port_died(void *runtime, struct host *h, qrt_status why, const char *text) {
@@ -60,7 +60,7 @@ static void port_saved(void *runtime, struct host *h) {
 static void port_proved(void *runtime, struct host *h, uint16_t peer, const struct proof *p) {
     struct live *l = runtime;
     (void)h;
-    l->site->proved(l, live_place(l, peer), p);
+    l->hosting->proved(l, live_place(l, peer), p);
 }
 
 const struct host_port live_port = {.send = port_send,
@@ -309,12 +309,12 @@ static void take_orders(struct live_node *n) {
 
 /* All that has arrived, what is proposed here, what is due: one burst. True: there may be more at once. */
 static bool burst(struct live_node *n) {
-    const struct site *site = n->actor.live->site;
+    const struct hosting *hosting = n->actor.live->hosting;
     size_t arrived = 0;
-    bool busy = n->life.paused && site->pause && site->pause(n);
+    bool busy = n->life.paused && hosting->pause && hosting->pause(n);
     actor_depart(&n->actor);
     if (!n->life.paused) {
-        arrived = site->arrivals(&n->actor, on_arrival, n);
+        arrived = hosting->arrivals(&n->actor, on_arrival, n);
         busy = load_propose(n) || arrived;
         busy |= ring_timers(n);
         node_look(n);
@@ -330,7 +330,7 @@ static bool burst(struct live_node *n) {
 void *node_main(void *node) {
     struct live_node *n = node;
     struct actor *a = &n->actor;
-    const struct site *site = a->live->site;
+    const struct hosting *hosting = a->live->hosting;
     flush(n);
     burst_end(n);
     node_publish(n);
@@ -338,7 +338,7 @@ void *node_main(void *node) {
         take_orders(n);
         if (a->quit) break;
         bool more = burst(n);
-        int64_t tick = site->tick ? site->tick(a) : NEVER, until = n->life.paused ? NEVER : load_due(n);
+        int64_t tick = hosting->tick ? hosting->tick(a) : NEVER, until = n->life.paused ? NEVER : load_due(n);
         actor_sleep(a, !n->life.paused, more ? 0 : tick < until ? tick : until);
     }
     return NULL;

@@ -75,12 +75,13 @@ void node_input_end(struct live_node *n);
 
 /* ---- life.c ---- */
 
-qrt_status live_find_added(struct live *l, struct error *e); /* grown.c: of a folder that an earlier cluster has used */
+qrt_status live_find_added(struct live *l,
+                           struct error *e); /* folder_settings.c: of a folder that an earlier cluster has used */
 /* folder_settings.c: whether the data that is in the folder was made with that protocol and machine, and with so many nodes or fewer that can elect
  * among as many; and that it is this cluster's from now on, which a full disk may keep from being noted until the next start. */
-qrt_status live_made_check(const struct live *l, struct error *e);
-qrt_status live_made_nodes(const struct live *l, struct error *e);
-void live_made_note(const struct live *l);
+qrt_status folder_settings_check(const struct live *l, struct error *e);
+qrt_status folder_settings_check_nodes(const struct live *l, struct error *e);
+void folder_settings_save(const struct live *l);
 qrt_status live_disks(struct live *l, struct error *e); /* opens every node's store */
 struct disk *live_disk(struct live *l, uint16_t node, struct error *e);
 /* Opens the node's store from the disk, which it takes. how: qrt_start. What was damaged goes into the log. */

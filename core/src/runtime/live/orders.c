@@ -39,7 +39,7 @@ void order_wait(struct actor *a, struct order *o) {
 struct order *order_take(struct actor *a) {
     struct orders *q = &a->orders;
     if (!atomic_load(&a->sockets.pending)) return NULL;
-    if (a->live->site->take) return a->live->site->take(a);
+    if (a->live->hosting->take) return a->live->hosting->take(a);
     pthread_mutex_lock(&q->mutex);
     struct order *o = q->first;
     if (o) q->first = o->next;
@@ -52,7 +52,7 @@ struct order *order_take(struct actor *a) {
 }
 
 void order_end(struct actor *a, struct order *o) {
-    if (a->live->site->done) a->live->site->done(a, o);
+    if (a->live->hosting->done) a->live->hosting->done(a, o);
     if (!o->waited) {
         order_free(o);
         return;

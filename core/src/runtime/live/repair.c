@@ -1,6 +1,6 @@
 /* What the mender (runtime/repair.h) is given of a live cluster, on the director's thread. */
-#include "runtime/live/log.h"
 #include "runtime/live/hosting.h"
+#include "runtime/live/log.h"
 
 struct occasion {
     struct live *live;
@@ -75,17 +75,17 @@ static void change(void *occasion, uint16_t leader, uint16_t group, const struct
     struct live *l = live_at(occasion);
     struct order o = {.kind = ORDER_CHANGE, .detail = (uint8_t)group};
     buffer_append(&o.data, w, sizeof *w);
-    l->site->order(l, leader, &o);
+    l->hosting->order(l, leader, &o);
     buffer_free(&o.data);
 }
 
-static const struct mender_means means = {suspects, propose, ticket, forget, tell, act, report, leave, look, change};
+static const struct repair_port means = {suspects, propose, ticket, forget, tell, act, report, leave, look, change};
 
-void director_mend(struct live *l) {
+void director_repair(struct live *l) {
     struct occasion o = {l, 0};
     struct cluster_seen seen;
     int64_t now = live_now(l);
-    if (now < l->director.mends_at) return;
+    if (now < l->director.repairs_at) return;
     live_look(l, shards_first(&l->config.shards), &seen);
-    l->director.mends_at = mender_look(l->director.mender, now, &seen, &means, &o);
+    l->director.repairs_at = repair_look(l->director.repairer, now, &seen, &means, &o);
 }

@@ -30,7 +30,7 @@ void live_look(void *runtime, uint16_t group, struct cluster_seen *out) {
         if (shards->change) shards_keep_newer(&out->announced, shown->announced[group]);
         pthread_mutex_unlock(&shown->mutex);
     }
-    if (l->site->leader) see_leader(out, l->site->leader(l));
+    if (l->hosting->leader) see_leader(out, l->hosting->leader(l));
 }
 
 uint16_t live_leader(struct live *l) {

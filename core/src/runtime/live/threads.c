@@ -1,8 +1,8 @@
 /* A cluster whose nodes are threads. */
 #include <stdio.h>
 
-#include "runtime/live/log.h"
 #include "runtime/live/hosting.h"
+#include "runtime/live/log.h"
 
 static qrt_status open_actor(struct live *l, struct actor *a, uint16_t id, struct error *e) {
     qrt_status status = actor_init(a, l, id, NULL, NULL, -1, e);
@@ -52,7 +52,7 @@ void thread_order(struct live *l, uint16_t node, struct order *o) {
         order_wait(a, o);
 }
 
-const struct site threads_site = {
+const struct hosting threads_hosting = {
     .start = start,
     .order = thread_order,
     .arrivals = actor_receive,

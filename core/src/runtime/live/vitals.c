@@ -6,8 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "runtime/live/memory.h"
 #include "runtime/live/hosting.h"
+#include "runtime/live/memory.h"
 #include "runtime/vitals.h"
 
 #define WINDOW_NS 500000000 /* over which the processor is looked at: a burst is no want of it */

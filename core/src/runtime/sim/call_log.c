@@ -12,21 +12,21 @@
 
 /* ---- while it runs ---- */
 
-static void add_plan(struct calls *c, const struct plan *plan) {
+static void add_plan(struct call_log *c, const struct plan *plan) {
     c->plans = mem_grow(c->plans, &c->plan_capacity, c->plan_count + 1, sizeof *c->plans);
     struct plan *to = &c->plans[c->plan_count++];
     *to = (struct plan){0};
     if (plan) plan_clone(to, plan);
 }
 
-struct calls *calls_new(const struct runtime_config *config) {
+struct call_log *call_log_new(const struct runtime_config *config) {
     if (config->options.record != RECORD_ALL) return NULL;
-    struct calls *c = mem_zero(1, sizeof *c);
+    struct call_log *c = mem_zero(1, sizeof *c);
     add_plan(c, config->plan);
     return c;
 }
 
-void calls_free(struct calls *c) {
+void call_log_free(struct call_log *c) {
     if (!c) return;
     for (size_t i = 0; i < c->plan_count; i++) plan_free(&c->plans[i]);
     free(c->plans);
@@ -35,9 +35,9 @@ void calls_free(struct calls *c) {
     free(c);
 }
 
-struct calls *calls_clone(const struct calls *from) {
+struct call_log *call_log_clone(const struct call_log *from) {
     if (!from) return NULL;
-    struct calls *c = mem_copy(from, sizeof *from);
+    struct call_log *c = mem_copy(from, sizeof *from);
     c->all = mem_copy(from->all, from->count * sizeof *from->all);
     c->capacity = from->count;
     c->data = buffer_copy(&from->data);
@@ -49,7 +49,7 @@ struct calls *calls_clone(const struct calls *from) {
 
 static struct call *note(struct sim *s, enum call_kind kind, uint16_t who, struct bytes data) {
     static struct call nobody;
-    struct calls *c = s->calls;
+    struct call_log *c = s->calls;
     if (c->data.size + data.size + c->count * sizeof *c->all > CALLS_MAX) c->lost = true;
     if (c->lost) return &nobody;
     c->all = mem_grow(c->all, &c->capacity, c->count + 1, sizeof *c->all);
@@ -65,28 +65,28 @@ static struct call *note(struct sim *s, enum call_kind kind, uint16_t who, struc
     return at;
 }
 
-void calls_propose(struct sim *s, uint16_t node, struct bytes data) {
+void call_log_propose(struct sim *s, uint16_t node, struct bytes data) {
     if (s->calls) note(s, CALL_PROPOSE, node, data);
 }
 
-void calls_client(struct sim *s, const struct workload *w, uint64_t operations) {
+void call_log_client(struct sim *s, const struct workload *w, uint64_t operations) {
     struct bytes data = w ? bytes_of((const uint8_t *)w, sizeof *w) : (struct bytes){0};
     if (s->calls) note(s, CALL_CLIENT, 0, data)->number = operations;
 }
 
-void calls_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command) {
+void call_log_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command) {
     if (s->calls) note(s, CALL_SUBMIT, client, command)->operation = operation;
 }
 
-void calls_stop_clients(struct sim *s) {
+void call_log_stop_clients(struct sim *s) {
     if (s->calls) note(s, CALL_STOP_CLIENTS, 0, (struct bytes){0});
 }
 
-void calls_advise(struct sim *s, uint16_t node, uint8_t act) {
+void call_log_advise(struct sim *s, uint16_t node, uint8_t act) {
     if (s->calls) note(s, CALL_ADVISE, node, (struct bytes){0})->operation = act;
 }
 
-void calls_fault(struct sim *s, const struct plan *plan) {
+void call_log_fault(struct sim *s, const struct plan *plan) {
     if (!s->calls) return;
     note(s, CALL_FAULT, 0, (struct bytes){0})->number = s->calls->plan_count;
     add_plan(s->calls, plan);
@@ -94,9 +94,9 @@ void calls_fault(struct sim *s, const struct plan *plan) {
 
 /* ---- kept ---- */
 
-struct retelling *retelling_new(const struct sim *s) {
+struct sim_rerun *sim_rerun_new(const struct sim *s) {
     if (!s->calls || s->calls->lost) return NULL;
-    struct retelling *r = mem_zero(1, sizeof *r);
+    struct sim_rerun *r = mem_zero(1, sizeof *r);
     r->config = s->config;
     network_ref(r->config.network);
     r->machine = *s->config.machine;
@@ -111,27 +111,27 @@ struct retelling *retelling_new(const struct sim *s) {
     r->config.left = 0;
     *r->config.options.capture = 0;
     r->config.launch = NULL;
-    r->calls = calls_clone(s->calls);
+    r->calls = call_log_clone(s->calls);
     r->config.plan = &r->calls->plans[0];
     r->events = s->events;
     r->now = s->now;
     return r;
 }
 
-void retelling_free(struct retelling *r) {
+void sim_rerun_free(struct sim_rerun *r) {
     if (!r) return;
-    calls_free(r->calls);
+    call_log_free(r->calls);
     network_unref(r->config.network);
     free(r->protocol_options);
     free(r);
 }
 
-const struct runtime_config *retelling_setup(const struct retelling *r) {
+const struct runtime_config *sim_rerun_setup(const struct sim_rerun *r) {
     return &r->config;
 }
 
-void retelling_calls(const struct retelling *r, call_fn *each, void *context) {
-    const struct calls *c = r->calls;
+void sim_rerun_calls(const struct sim_rerun *r, call_fn *each, void *context) {
+    const struct call_log *c = r->calls;
     const uint8_t *data = c->data.data;
     for (size_t i = 0; i < c->count; i++) {
         const struct call *call = &c->all[i];
@@ -144,25 +144,25 @@ void retelling_calls(const struct retelling *r, call_fn *each, void *context) {
 /* ---- told again ---- */
 
 static void on_event(void *retelling, const qrt_event *e, uint64_t number) {
-    struct retelling *r = retelling;
+    struct sim_rerun *r = retelling;
     if (e->node && e->node <= r->config.options.nodes + r->config.options.spares && !r->first[e->node])
         r->first[e->node] = number + 1;
     if (!r->parted) r->parted = !r->onlooker->event(r->onlooker->context, e, number);
 }
 
-static bool listens(const struct retelling *r, const struct sim *s) {
+static bool listens(const struct sim_rerun *r, const struct sim *s) {
     return s->trace.count >= r->onlooker->from && !r->parted;
 }
 
 static void told_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
     struct sim *s = runtime;
-    struct retelling *r = s->retelling;
+    struct sim_rerun *r = s->retelling;
     if (listens(r, s)) r->onlooker->frame(r->onlooker->context, bytes_of(frame, size));
     sim_port_send(runtime, h, to, frame, size);
 }
 
 /* What a step has left behind in its node; at the beginning, how all nodes stand. */
-static void look(struct retelling *r, struct sim *s) {
+static void look(struct sim_rerun *r, struct sim *s) {
     if (!listens(r, s)) return;
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) {
         const struct host *h = &s->nodes[i].host;
@@ -177,21 +177,21 @@ static void look(struct retelling *r, struct sim *s) {
 }
 
 /* What clients send is heard where it arrives. */
-static void hear_client(const struct retelling *r, const struct sim *s) {
+static void hear_client(const struct sim_rerun *r, const struct sim *s) {
     if (!s->heap.count || !listens(r, s)) return;
-    const struct slot *next = slot_at(s, heap_slot(s->heap.keys[0]));
-    if (next->type == SLOT_FRAME && next->from > QRT_CLIENT)
-        r->onlooker->frame(r->onlooker->context, bytes_of(slot_frame(next), next->size));
+    const struct queued_event *next = queued_event_at(s, heap_slot(s->heap.keys[0]));
+    if (next->type == QUEUED_FRAME && next->from > QRT_CLIENT)
+        r->onlooker->frame(r->onlooker->context, bytes_of(queued_event_frame(next), next->size));
 }
 
 /* Up to where a call came: between two events, or, once the run goes another way, at a time. */
-static bool is_before(const struct retelling *r, const struct sim *s, uint64_t events, int64_t now) {
+static bool is_before(const struct sim_rerun *r, const struct sim *s, uint64_t events, int64_t now) {
     const struct acts *a = r->onlooker->acts;
     if (a && a->count > a->without) return s->heap.count && s->heap.keys[0].time <= now;
     return s->events < events;
 }
 
-static void run_to(struct retelling *r, struct sim *s, uint64_t events, int64_t now) {
+static void run_to(struct sim_rerun *r, struct sim *s, uint64_t events, int64_t now) {
     while (is_before(r, s, events, now) && s->trace.count < r->onlooker->to && !r->parted) {
         hear_client(r, s);
         if (!sim_step(s)) return;
@@ -199,7 +199,7 @@ static void run_to(struct retelling *r, struct sim *s, uint64_t events, int64_t 
     }
 }
 
-static void repeat(struct sim *s, const struct calls *c, const struct call *call, const uint8_t *data) {
+static void repeat(struct sim *s, const struct call_log *c, const struct call *call, const uint8_t *data) {
     const struct runtime_class *class = &sim_class;
     struct bytes bytes = bytes_of(data, call->size);
     struct workload w;
@@ -218,7 +218,7 @@ static void repeat(struct sim *s, const struct calls *c, const struct call *call
     }
 }
 
-bool retelling_run(struct retelling *r, const struct onlooker *onlooker) {
+bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
     struct error e;
     r->onlooker = onlooker;
     r->begun = r->parted = false;

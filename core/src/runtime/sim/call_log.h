@@ -3,7 +3,7 @@
 
 #include "runtime/sim/sim.h"
 
-struct calls {
+struct call_log {
     struct call *all;
     size_t count, capacity;
     struct buffer data;
@@ -12,11 +12,11 @@ struct calls {
     bool lost;
 };
 
-struct retelling {
+struct sim_rerun {
     struct runtime_config config;
     struct machine_class machine;
     void *protocol_options;
-    struct calls *calls;
+    struct call_log *calls;
     uint64_t events; /* of the simulation: how far it had come */
     int64_t now;
     /* Of the telling under way. */
@@ -26,19 +26,19 @@ struct retelling {
     bool begun, parted;
 };
 
-struct calls *calls_new(const struct runtime_config *config); /* NULL: nobody has the run recorded whole */
-void calls_free(struct calls *c);
-struct calls *calls_clone(const struct calls *from);
+struct call_log *call_log_new(const struct runtime_config *config); /* NULL: nobody has the run recorded whole */
+void call_log_free(struct call_log *c);
+struct call_log *call_log_clone(const struct call_log *from);
 /* Each before it is carried out. */
-void calls_propose(struct sim *s, uint16_t node, struct bytes data);
-void calls_client(struct sim *s, const struct workload *w, uint64_t operations);
-void calls_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command);
-void calls_stop_clients(struct sim *s);
-void calls_advise(struct sim *s, uint16_t node, uint8_t act);
-void calls_fault(struct sim *s, const struct plan *plan);
+void call_log_propose(struct sim *s, uint16_t node, struct bytes data);
+void call_log_client(struct sim *s, const struct workload *w, uint64_t operations);
+void call_log_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command);
+void call_log_stop_clients(struct sim *s);
+void call_log_advise(struct sim *s, uint16_t node, uint8_t act);
+void call_log_fault(struct sim *s, const struct plan *plan);
 
-struct retelling *retelling_new(const struct sim *s);
-void retelling_free(struct retelling *r);
-bool retelling_run(struct retelling *r, const struct onlooker *onlooker);
-const struct runtime_config *retelling_setup(const struct retelling *r);
-void retelling_calls(const struct retelling *r, call_fn *each, void *context);
+struct sim_rerun *sim_rerun_new(const struct sim *s);
+void sim_rerun_free(struct sim_rerun *r);
+bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker);
+const struct runtime_config *sim_rerun_setup(const struct sim_rerun *r);
+void sim_rerun_calls(const struct sim_rerun *r, call_fn *each, void *context);

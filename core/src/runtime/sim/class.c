@@ -1,7 +1,7 @@
 /* The simulator behind the table that every runtime offers. */
 #include "node/holdings.h"
-#include "runtime/sim/client.h"
 #include "runtime/sim/call_log.h"
+#include "runtime/sim/client.h"
 
 static void *create(const struct runtime_config *config, struct trace_sink sink, struct error *e) {
     return sim_new(config, sink, e);
@@ -68,7 +68,7 @@ static qrt_status propose(void *runtime, uint16_t node, struct bytes data, uint6
     struct sim *s = runtime;
     struct sim_node *n = &s->nodes[node];
     if (!n->host.up || n->life.paused) return QRT_EDOWN;
-    calls_propose(s, node, data);
+    call_log_propose(s, node, data);
     sim_take_over(s);
     *ticket = sim_propose(s, node, data);
     return QRT_OK;
@@ -88,7 +88,7 @@ static void forget(void *runtime, uint64_t number) {
 }
 
 static uint16_t client(void *runtime, const struct workload *w, uint64_t operations) {
-    calls_client(runtime, w, operations);
+    call_log_client(runtime, w, operations);
     return sim_client_add(runtime, w, operations);
 }
 
@@ -97,13 +97,13 @@ static size_t client_room(void *runtime, size_t wanted) {
 }
 
 static qrt_status submit(void *runtime, uint16_t id, uint8_t operation, struct bytes command, uint64_t *number) {
-    calls_submit(runtime, id, operation, command);
+    call_log_submit(runtime, id, operation, command);
     sim_take_over(runtime);
     return sim_client_submit(runtime, id, operation, command, number);
 }
 
 static void stop_clients(void *runtime) {
-    calls_stop_clients(runtime);
+    call_log_stop_clients(runtime);
     sim_clients_stop(runtime);
 }
 
@@ -126,7 +126,7 @@ static qrt_status fault(void *runtime, const struct plan *plan, struct error *e)
     qrt_status status = check_messages(s, plan, e);
     if (status) return status;
     s->refusal = &refusal;
-    calls_fault(s, plan);
+    call_log_fault(s, plan);
     sim_take_over(s);
     faults_add(s->faults, plan, s->now);
     if (faults_next(s->faults) <= s->now)
@@ -138,13 +138,13 @@ static qrt_status fault(void *runtime, const struct plan *plan, struct error *e)
 }
 
 static void question(void *runtime, struct complaint *out) {
-    mender_question(((struct sim *)runtime)->mender, out);
+    repair_question(((struct sim *)runtime)->repairer, out);
 }
 
 static qrt_status advise(void *runtime, uint16_t node, uint8_t act, struct error *e) {
     struct sim *s = runtime;
-    calls_advise(s, node, act);
-    return mender_answer(s->mender, node, act, s->now, e);
+    call_log_advise(s, node, act);
+    return repair_answer(s->repairer, node, act, s->now, e);
 }
 
 static const struct trace *trace_of(void *runtime) {
@@ -163,8 +163,8 @@ static uint64_t fingerprint(void *runtime) {
     return sim_fingerprint(runtime);
 }
 
-static struct retelling *retelling(const void *runtime) {
-    return retelling_new(runtime);
+static struct sim_rerun *retelling(const void *runtime) {
+    return sim_rerun_new(runtime);
 }
 
 const struct runtime_class sim_class = {
@@ -199,8 +199,8 @@ const struct runtime_class sim_class = {
     .overhear = sim_overhear,
     .under_way = sim_under_way,
     .retelling = retelling,
-    .retell = retelling_run,
-    .forget_retelling = retelling_free,
-    .setup = retelling_setup,
-    .calls = retelling_calls,
+    .retell = sim_rerun_run,
+    .forget_rerun = sim_rerun_free,
+    .setup = sim_rerun_setup,
+    .calls = sim_rerun_calls,
 };

@@ -137,12 +137,12 @@ void sim_faults_changed(struct sim *s) {
     }
     if (next < s->now) next = s->now;
     if (s->fault_queued == next) return;
-    uint32_t slot = slot_take(s);
-    slot_at(s, slot)->type = SLOT_FAULT;
-    slot_at(s, slot)->to = 0;
+    uint32_t event_id = queued_event_take(s);
+    queued_event_at(s, event_id)->type = QUEUED_FAULT;
+    queued_event_at(s, event_id)->to = 0;
     s->fault_queued = next;
-    s->fault_order = s->heap.sequence << HEAP_SLOT_BITS | slot;
-    sim_schedule(s, next, slot);
+    s->fault_order = s->heap.sequence << HEAP_SLOT_BITS | event_id;
+    sim_schedule(s, next, event_id);
 }
 
 void sim_act(struct sim *s, const struct fault_action *a) {

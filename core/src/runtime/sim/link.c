@@ -64,19 +64,19 @@ static inline void copy_frame(uint8_t *to, const uint8_t *from, uint32_t size) {
 
 static inline __attribute__((always_inline)) void
 put_frame(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size, int64_t time, bool intact) {
-    uint32_t slot = slot_take(s);
-    struct slot *at = slot_at(s, slot);
-    at->type = SLOT_FRAME;
+    uint32_t event_id = queued_event_take(s);
+    struct queued_event *at = queued_event_at(s, event_id);
+    at->type = QUEUED_FRAME;
     at->intact = intact;
     at->stage = STAGE_COMES;
     at->from = from;
     at->to = to;
     at->size = size;
-    if (__builtin_expect(size <= SLOT_INLINE, 1))
+    if (__builtin_expect(size <= QUEUED_INLINE, 1))
         copy_frame(at->frame.bytes, frame, size);
     else
         at->frame.large = mem_copy(frame, size);
-    sim_schedule(s, time, slot);
+    sim_schedule(s, time, event_id);
 }
 
 void sim_drop(struct sim *s, uint16_t from, uint16_t to, uint8_t why, uint64_t id) {
@@ -144,7 +144,7 @@ void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *fr
     send(s, from, to, frame, size, __builtin_expect(s->costly, 0) ? sim_leaves(s, from, size) : s->now);
 }
 
-void sim_wait(struct sim_node *n, uint32_t slot, bool first) {
+void sim_wait(struct sim_node *n, uint32_t event_id, bool first) {
     if (n->waiting_first && n->waiting_count == n->waiting_capacity) {
         n->waiting_count -= n->waiting_first;
         memmove(n->waiting, n->waiting + n->waiting_first, n->waiting_count * sizeof *n->waiting);
@@ -153,31 +153,31 @@ void sim_wait(struct sim_node *n, uint32_t slot, bool first) {
     n->waiting = mem_grow(n->waiting, &n->waiting_capacity, n->waiting_count + 1, sizeof *n->waiting);
     size_t at = first ? n->waiting_first : n->waiting_count;
     memmove(&n->waiting[at + 1], &n->waiting[at], (n->waiting_count++ - at) * sizeof *n->waiting);
-    n->waiting[at] = slot;
+    n->waiting[at] = event_id;
 }
 
-void sim_deliver(struct sim *s, struct slot *at, uint32_t slot, bool held) {
+void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held) {
     uint16_t from = at->from, to = at->to;
     if (to > QRT_CLIENT) {
         s->counts.delivered++;
-        sim_client_deliver(s, to, bytes_of(slot_frame(at), at->size));
-        slot_release(s, at, slot);
+        sim_client_deliver(s, to, bytes_of(queued_event_frame(at), at->size));
+        queued_event_release(s, at, event_id);
         return;
     }
     struct sim_node *n = &s->nodes[to];
     if ((n->life.paused && n->host.up) || held) {
-        sim_wait(n, slot, sim_interrupts(s, at, slot));
+        sim_wait(n, event_id, sim_interrupts(s, at, event_id));
         return;
     }
     if (!n->host.up) {
-        sim_drop(s, from, to, QRT_DROP_DOWN, wire_id(slot_frame(at)));
+        sim_drop(s, from, to, QRT_DROP_DOWN, wire_id(queued_event_frame(at)));
     } else if (__builtin_expect(!faults_calm(s->faults), 0) && at->stage != STAGE_SERVED &&
                faults_cut(s->faults, from, to)) {
-        sim_drop(s, from, to, QRT_DROP_PARTITION, wire_id(slot_frame(at)));
-    } else if (__builtin_expect(s->costly, 0) && sim_works(s, n, at, slot)) {
+        sim_drop(s, from, to, QRT_DROP_PARTITION, wire_id(queued_event_frame(at)));
+    } else if (__builtin_expect(s->costly, 0) && sim_works(s, n, at, event_id)) {
         return;
     } else {
         sim_take(s, n, at);
     }
-    slot_release(s, at, slot);
+    queued_event_release(s, at, event_id);
 }

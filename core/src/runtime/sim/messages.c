@@ -47,22 +47,23 @@ void sim_under_way(void *sim, passing_fn *each, void *context) {
     heap_clone(&heap, &s->heap);
     while (heap.count) {
         struct heap_key key = heap_pop(&heap);
-        const struct slot *at = slot_at(s, heap_slot(key));
-        if (at->type == SLOT_FRAME) each(context, bytes_of(slot_frame(at), at->size), at->from, at->to, key.time);
+        const struct queued_event *at = queued_event_at(s, heap_slot(key));
+        if (at->type == QUEUED_FRAME)
+            each(context, bytes_of(queued_event_frame(at), at->size), at->from, at->to, key.time);
     }
     heap_free(&heap);
     for (uint16_t i = 1; i <= s->config.options.nodes; i++)
         for (size_t k = s->nodes[i].waiting_first; k < s->nodes[i].waiting_count; k++) {
-            const struct slot *at = slot_at(s, s->nodes[i].waiting[k]);
-            each(context, bytes_of(slot_frame(at), at->size), at->from, at->to, -1);
+            const struct queued_event *at = queued_event_at(s, s->nodes[i].waiting[k]);
+            each(context, bytes_of(queued_event_frame(at), at->size), at->from, at->to, -1);
         }
 }
 
 /* ---- lost, or late ---- */
 
-static bool is_message(const struct sim *s, uint32_t slot, uint64_t id) {
-    const struct slot *at = slot_at(s, slot);
-    return at->type == SLOT_FRAME && wire_id(slot_frame(at)) == id;
+static bool is_message(const struct sim *s, uint32_t event_id, uint64_t id) {
+    const struct queued_event *at = queued_event_at(s, event_id);
+    return at->type == QUEUED_FRAME && wire_id(queued_event_frame(at)) == id;
 }
 
 struct place {     /* of a message */
@@ -106,7 +107,7 @@ uint32_t sim_catch(struct sim *s, uint64_t id) {
     struct heap_key taken;
     if (take_off(s, id, &taken)) return heap_slot(taken);
     miss(s, id);
-    return NO_SLOT;
+    return NO_EVENT;
 }
 
 void sim_move(struct sim *s, const struct directive *d) {
@@ -115,15 +116,15 @@ void sim_move(struct sim *s, const struct directive *d) {
     do taken = mem_grow(taken, &capacity, count + 1, sizeof *taken);
     while (take_off(s, d->message, &taken[count]) && ++count);
     for (size_t i = 0; i < count; i++) {
-        uint32_t slot = heap_slot(taken[i]);
-        struct slot *at = slot_at(s, slot);
-        sim_interrupts(s, at, slot);
+        uint32_t event_id = heap_slot(taken[i]);
+        struct queued_event *at = queued_event_at(s, event_id);
+        sim_interrupts(s, at, event_id);
         if (d->verb == FAULT_POSTPONE) {
-            sim_schedule(s, time_add(taken[i].time, d->delay.a), slot);
+            sim_schedule(s, time_add(taken[i].time, d->delay.a), event_id);
             continue;
         }
         sim_drop(s, at->from, at->to, QRT_DROP_LOSS, d->message);
-        slot_release(s, at, slot);
+        queued_event_release(s, at, event_id);
     }
     free(taken);
     if (!count) miss(s, d->message);

@@ -16,12 +16,12 @@ static void port_timer(void *runtime, struct host *h, uint16_t group, uint32_t i
 }
 
 static void queue_flush(struct sim *s, struct sim_node *n, int64_t time) {
-    uint32_t slot = slot_take(s);
-    slot_at(s, slot)->type = SLOT_FLUSH;
-    slot_at(s, slot)->to = n->host.config.node;
+    uint32_t event_id = queued_event_take(s);
+    queued_event_at(s, event_id)->type = QUEUED_FLUSH;
+    queued_event_at(s, event_id)->to = n->host.config.node;
     n->flush_busy = true;
-    n->flush_order = s->heap.sequence << HEAP_SLOT_BITS | slot;
-    sim_schedule(s, time, slot);
+    n->flush_order = s->heap.sequence << HEAP_SLOT_BITS | event_id;
+    sim_schedule(s, time, event_id);
 }
 
 static void port_persist(void *runtime, struct host *h) {
@@ -90,7 +90,7 @@ static void ended(void *runtime, struct host *h) {
     n->flush_busy = false;
     if (s->held) return; /* its messages wait in the network */
     for (size_t i = n->waiting_first; i < n->waiting_count; i++)
-        slot_release(s, slot_at(s, n->waiting[i]), n->waiting[i]);
+        queued_event_release(s, queued_event_at(s, n->waiting[i]), n->waiting[i]);
     n->waiting_first = n->waiting_count = 0;
     sim_work_ends(n);
 }

@@ -5,17 +5,17 @@
 #include "runtime/sim/sim.h"
 
 static void deliver(struct sim *s, const struct directive *d) {
-    uint32_t slot = sim_catch(s, d->message);
-    if (slot == NO_SLOT) return;
-    struct slot *at = slot_at(s, slot);
+    uint32_t event_id = sim_catch(s, d->message);
+    if (event_id == NO_EVENT) return;
+    struct queued_event *at = queued_event_at(s, event_id);
     if (d->copy) {
-        uint32_t second = slot_take(s);
-        struct slot *copy = slot_at(s, second);
+        uint32_t second = queued_event_take(s);
+        struct queued_event *copy = queued_event_at(s, second);
         *copy = *at;
-        if (at->size > SLOT_INLINE) copy->frame.large = mem_copy(at->frame.large, at->size);
+        if (at->size > QUEUED_INLINE) copy->frame.large = mem_copy(at->frame.large, at->size);
         sim_schedule(s, s->now, second);
     }
-    sim_deliver(s, at, slot, false);
+    sim_deliver(s, at, event_id, false);
 }
 
 static void expire(struct sim *s, struct sim_node *n, uint32_t timer) {

@@ -2,7 +2,7 @@
 #include "runtime/sim/client.h"
 
 static void suspects(void *sim, uint16_t node, uint64_t who[2]) {
-    watch_suspects(&((struct sim *)sim)->nodes[node].host, who, 2);
+    detectors_suspects(&((struct sim *)sim)->nodes[node].host, who, 2);
 }
 
 static bool propose(void *sim, uint16_t leader, struct bytes why, uint64_t *ticket) {
@@ -57,15 +57,14 @@ static void change(void *sim, uint16_t leader, uint16_t group, const struct wish
     sim_node_after(n);
 }
 
-static const struct mender_means means = {suspects, propose, ticket, forget,   tell,
-                                          act,      report,  leave,  sim_look, change};
+static const struct repair_port means = {suspects, propose, ticket, forget, tell, act, report, leave, sim_look, change};
 
-void sim_mend(struct sim *s) {
+void sim_repair(struct sim *s) {
     struct cluster_seen seen;
     sim_look(s, shards_first(&s->config.shards), &seen);
-    int64_t next = mender_look(s->mender, s->now, &seen, &means, s);
-    uint32_t slot = slot_take(s);
-    slot_at(s, slot)->type = SLOT_MEND;
-    slot_at(s, slot)->to = 0;
-    sim_schedule(s, next, slot);
+    int64_t next = repair_look(s->repairer, s->now, &seen, &means, s);
+    uint32_t event_id = queued_event_take(s);
+    queued_event_at(s, event_id)->type = QUEUED_REPAIR;
+    queued_event_at(s, event_id)->to = 0;
+    sim_schedule(s, next, event_id);
 }

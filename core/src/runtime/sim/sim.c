@@ -9,32 +9,32 @@
 #include "base/stopwatch.h"
 #include "node/replicas.h"
 
-uint32_t slot_new(struct sim *s) {
-    uint32_t slot = s->slot_count++;
-    CHECK(slot < HEAP_SLOT_MAX);
-    if (slot >> SLOT_CHUNK_BITS == s->chunk_count) {
+uint32_t queued_event_new(struct sim *s) {
+    uint32_t event_id = s->queued_event_count++;
+    CHECK(event_id < HEAP_SLOT_MAX);
+    if (event_id >> QUEUED_CHUNK_BITS == s->chunk_count) {
         s->chunks = mem_grow(s->chunks, &s->chunk_capacity, s->chunk_count + 1, sizeof *s->chunks);
-        s->chunks[s->chunk_count++] = mem_aligned(64, SLOT_CHUNK * sizeof(struct slot));
+        s->chunks[s->chunk_count++] = mem_aligned(64, QUEUED_CHUNK * sizeof(struct queued_event));
     }
-    slot_at(s, slot)->type = SLOT_FREE;
-    return slot;
+    queued_event_at(s, event_id)->type = QUEUED_FREE;
+    return event_id;
 }
 
 void sim_alarm(struct sim *s, struct alarms *t, uint16_t owner, uint16_t group, uint32_t id, int64_t due) {
     struct alarm *a = alarms_find(t, group, id);
     if (!a) {
-        uint32_t slot = slot_take(s);
-        slot_at(s, slot)->type = SLOT_TIMER;
-        slot_at(s, slot)->to = owner;
-        slot_at(s, slot)->alarm = (uint32_t)t->count;
-        a = alarms_add(t, group, id, slot);
+        uint32_t event_id = queued_event_take(s);
+        queued_event_at(s, event_id)->type = QUEUED_TIMER;
+        queued_event_at(s, event_id)->to = owner;
+        queued_event_at(s, event_id)->alarm = (uint32_t)t->count;
+        a = alarms_add(t, group, id, event_id);
     }
     alarm_set(&s->heap, a, due);
 }
 
-static void node_timer(struct sim *s, uint32_t slot, uint64_t order) {
-    struct sim_node *n = &s->nodes[slot_at(s, slot)->to];
-    struct alarm *a = &n->alarms.alarms[slot_at(s, slot)->alarm];
+static void node_timer(struct sim *s, uint32_t event_id, uint64_t order) {
+    struct sim_node *n = &s->nodes[queued_event_at(s, event_id)->to];
+    struct alarm *a = &n->alarms.alarms[queued_event_at(s, event_id)->alarm];
     if (!alarm_rings(&s->heap, a, order, s->now) || !n->host.up) return;
     if (n->life.paused || s->held) {
         a->due = s->now; /* when the node wakes */
@@ -47,7 +47,7 @@ static void node_timer(struct sim *s, uint32_t slot, uint64_t order) {
 
 /* What comes next is known early: by the time it is wanted, its frame is in the cache. */
 static inline void prefetch_next(const struct sim *s) {
-    const struct slot *next = slot_at(s, heap_slot(s->heap.keys[0]));
+    const struct queued_event *next = queued_event_at(s, heap_slot(s->heap.keys[0]));
     __builtin_prefetch(next);
     __builtin_prefetch((const char *)next + 64);
 }
@@ -56,38 +56,38 @@ bool sim_step(struct sim *s) {
     if (s->heap.count == 0) return false;
     if (__builtin_expect(s->costly, 0) && sim_serves(s)) return true;
     struct heap_key key = heap_pop(&s->heap);
-    uint32_t slot = heap_slot(key);
-    struct slot *at = slot_at(s, slot);
+    uint32_t event_id = heap_slot(key);
+    struct queued_event *at = queued_event_at(s, event_id);
     prefetch_next(s);
     if (key.time != s->now) s->earlier = s->events;
     s->now = key.time;
     s->events++;
-    switch ((enum slot_type)at->type) {
-    case SLOT_FRAME: sim_deliver(s, at, slot, s->held); break;
-    case SLOT_TIMER:
+    switch ((enum queued_event_type)at->type) {
+    case QUEUED_FRAME: sim_deliver(s, at, event_id, s->held); break;
+    case QUEUED_TIMER:
         if (at->to >= QRT_CLIENT) {
             struct sim_client *c = &s->clients[at->to - QRT_CLIENT - 1];
             struct alarm *a = &c->alarms.alarms[at->alarm];
             if (alarm_rings(&s->heap, a, key.order, s->now)) sim_client_timer(s, at->to, a->id);
         } else {
-            node_timer(s, slot, key.order);
+            node_timer(s, event_id, key.order);
         }
         break;
-    case SLOT_FLUSH: {
+    case QUEUED_FLUSH: {
         uint16_t node = at->to;
-        slot_release(s, at, slot);
+        queued_event_release(s, at, event_id);
         sim_node_flushed(s, node, key.order);
         break;
     }
-    case SLOT_FAULT:
-        slot_release(s, at, slot);
+    case QUEUED_FAULT:
+        queued_event_release(s, at, event_id);
         if (key.order == s->fault_order) sim_fault_tick(s);
         break;
-    case SLOT_MEND:
-        slot_release(s, at, slot);
-        sim_mend(s);
+    case QUEUED_REPAIR:
+        queued_event_release(s, at, event_id);
+        sim_repair(s);
         break;
-    case SLOT_FREE: CHECK(false && "a scheduled slot is never free");
+    case QUEUED_FREE: CHECK(false && "a scheduled slot is never free");
     }
     return true;
 }
@@ -156,7 +156,7 @@ qrt_status sim_run(struct sim *s, int64_t until, const struct condition *conditi
     for (uint32_t n = 1; s->heap.count && s->heap.keys[0].time <= until; n++) {
         sim_step(s);
         if (conditional && condition_holds(condition, &witness, s)) return QRT_OK;
-        if (slice_ns && s->mender && mender_asks(s->mender)) return QRT_MORE;
+        if (slice_ns && s->repairer && repair_asks(s->repairer)) return QRT_MORE;
         if (!slice_ns || n % 256) continue;
         int64_t now = stopwatch_ns();
         if (!deadline) deadline = now + slice_ns;
@@ -170,14 +170,14 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     struct sim *s = mem_zero(1, sizeof *s);
     const struct cluster_options *o = &config->options;
     s->config = *config;
-    s->slot_free = NO_SLOT;
+    s->queued_event_free = NO_EVENT;
     s->fault_queued = ALARM_NEVER;
     heap_init(&s->heap);
     trace_init(&s->trace, cluster_options_keep(o));
     s->trace.sink = sink;
     history_init(&s->history);
     sim_capture_begin(s);
-    s->calls = calls_new(config);
+    s->calls = call_log_new(config);
     if (!config->network) s->delay = cluster_link_delay(o);
     s->costly = o->message_time || o->processor || o->card;
     s->room = (uint16_t)(o->nodes + o->spares);
@@ -195,36 +195,37 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
             return NULL;
         }
     sim_faults_changed(s);
-    s->mender = mender_new(&s->config);
-    if (s->mender) sim_mend(s);
+    s->repairer = repair_new(&s->config);
+    if (s->repairer) sim_repair(s);
     return s;
 }
 
-static void slots_free(struct sim *s) {
-    for (uint32_t i = 0; i < s->slot_count; i++)
-        if (slot_at(s, i)->type == SLOT_FRAME) slot_release(s, slot_at(s, i), i);
+static void queued_events_free(struct sim *s) {
+    for (uint32_t i = 0; i < s->queued_event_count; i++)
+        if (queued_event_at(s, i)->type == QUEUED_FRAME) queued_event_release(s, queued_event_at(s, i), i);
     for (size_t i = 0; i < s->chunk_count; i++) free(s->chunks[i]);
     free(s->chunks);
 }
 
-static void slots_clone(struct sim *to, const struct sim *from) {
+static void queued_events_clone(struct sim *to, const struct sim *from) {
     to->chunks = mem_alloc(from->chunk_count * sizeof *to->chunks);
     to->chunk_capacity = from->chunk_count;
     for (size_t i = 0; i < from->chunk_count; i++) {
-        size_t used = from->slot_count - i * SLOT_CHUNK;
-        to->chunks[i] = mem_aligned(64, SLOT_CHUNK * sizeof(struct slot));
-        memcpy(to->chunks[i], from->chunks[i], (used < SLOT_CHUNK ? used : SLOT_CHUNK) * sizeof(struct slot));
+        size_t used = from->queued_event_count - i * QUEUED_CHUNK;
+        to->chunks[i] = mem_aligned(64, QUEUED_CHUNK * sizeof(struct queued_event));
+        memcpy(to->chunks[i], from->chunks[i],
+               (used < QUEUED_CHUNK ? used : QUEUED_CHUNK) * sizeof(struct queued_event));
     }
-    for (uint32_t i = 0; i < to->slot_count; i++) {
-        struct slot *at = slot_at(to, i);
-        if (at->type == SLOT_FRAME && at->size > SLOT_INLINE) at->frame.large = mem_copy(at->frame.large, at->size);
+    for (uint32_t i = 0; i < to->queued_event_count; i++) {
+        struct queued_event *at = queued_event_at(to, i);
+        if (at->type == QUEUED_FRAME && at->size > QUEUED_INLINE) at->frame.large = mem_copy(at->frame.large, at->size);
     }
 }
 
 void sim_free(struct sim *s) {
     if (!s) return;
     sim_capture_end(s);
-    calls_free(s->calls);
+    call_log_free(s->calls);
     if (s->heard) buffer_free(&s->heard->frames);
     free(s->heard);
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) {
@@ -239,7 +240,7 @@ void sim_free(struct sim *s) {
         outbox_free(&s->clients[i].out);
         alarms_free(&s->clients[i].alarms);
     }
-    slots_free(s);
+    queued_events_free(s);
     free(s->nodes);
     free(s->clients);
     free(s->links);
@@ -248,7 +249,7 @@ void sim_free(struct sim *s) {
     heap_free(&s->heap);
     trace_free(&s->trace);
     faults_free(s->faults);
-    free(s->mender);
+    free(s->repairer);
     history_free(&s->history);
     tickets_free(&s->tickets);
     free(s);
@@ -273,16 +274,16 @@ struct sim *sim_clone(const struct sim *from, const struct runtime_config *confi
     s->config.left = from->config.left;
     s->members = mem_copy(from->members, from->room * sizeof *from->members);
     s->capture = NULL;
-    s->calls = calls_clone(from->calls);
+    s->calls = call_log_clone(from->calls);
     if (from->heard) {
         s->heard = mem_copy(from->heard, sizeof *from->heard);
         s->heard->frames = buffer_copy(&from->heard->frames);
     }
     heap_clone(&s->heap, &from->heap);
-    slots_clone(s, from);
+    queued_events_clone(s, from);
     trace_clone(&s->trace, &from->trace);
     s->faults = faults_clone(from->faults);
-    s->mender = mender_clone(from->mender);
+    s->repairer = repair_clone(from->repairer);
     s->nodes = mem_zero((size_t)s->room + 1, sizeof *s->nodes);
     for (size_t i = 1; i <= nodes; i++) {
         node_clone(s, &s->nodes[i], &from->nodes[i]);
@@ -313,15 +314,15 @@ uint64_t sim_fingerprint(const struct sim *s) {
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) f = hash_fold(f, host_fingerprint(&s->nodes[i].host));
     for (size_t i = 0; i < s->client_count; i++) f = hash_fold(f, client_fingerprint(s->clients[i].client));
     f = hash_fold(f, faults_fingerprint(s->faults));
-    if (s->mender) f = hash_fold(f, mender_fingerprint(s->mender, s->now));
+    if (s->repairer) f = hash_fold(f, repair_fingerprint(s->repairer, s->now));
     for (uint16_t i = 1; s->costly && i <= s->config.options.nodes; i++) f = hash_fold(f, sim_work_fingerprint(s, i));
     if (s->held) f = hash_fold(f, s->held);
     uint64_t pending = 0; /* a sum: the heap's shape must not matter */
     for (size_t i = 0; i < s->heap.count; i++) {
-        const struct slot *at = slot_at(s, heap_slot(s->heap.keys[i]));
+        const struct queued_event *at = queued_event_at(s, heap_slot(s->heap.keys[i]));
         uint64_t one = hash_fold((uint64_t)(s->heap.keys[i].time - s->now), at->type);
-        if (at->type == SLOT_FRAME && at->stage) one = hash_fold(one, at->stage);
-        if (at->type == SLOT_FRAME) one = hash_bytes(slot_frame(at), at->size, one);
+        if (at->type == QUEUED_FRAME && at->stage) one = hash_fold(one, at->stage);
+        if (at->type == QUEUED_FRAME) one = hash_bytes(queued_event_frame(at), at->size, one);
         pending += hash_fold(one, at->to);
     }
     return hash_fold(f, pending);

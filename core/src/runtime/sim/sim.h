@@ -23,32 +23,39 @@
 #include "runtime/condition.h"
 #include "runtime/life.h"
 #include "runtime/link.h"
-#include "runtime/repair.h"
 #include "runtime/options.h"
+#include "runtime/repair.h"
 #include "runtime/runtime.h"
 
-#define SLOT_INLINE 176
-#define SLOT_CHUNK_BITS 7 /* small ones: a clone has copies of its own */
-#define SLOT_CHUNK (1u << SLOT_CHUNK_BITS)
-#define NO_SLOT UINT32_MAX
+#define QUEUED_INLINE 176
+#define QUEUED_CHUNK_BITS 7 /* small ones: a clone has copies of its own */
+#define QUEUED_CHUNK (1u << QUEUED_CHUNK_BITS)
+#define NO_EVENT UINT32_MAX
 
-enum slot_type { SLOT_FREE = 0, SLOT_FRAME = 1, SLOT_TIMER = 2, SLOT_FLUSH = 3, SLOT_FAULT = 4, SLOT_MEND = 5 };
+enum queued_event_type {
+    QUEUED_FREE = 0,
+    QUEUED_FRAME = 1,
+    QUEUED_TIMER = 2,
+    QUEUED_FLUSH = 3,
+    QUEUED_FAULT = 4,
+    QUEUED_REPAIR = 5
+};
 /* Of a frame whose receiver it costs time: see work.c. */
-enum slot_stage { STAGE_COMES = 0, STAGE_LANDED = 1, STAGE_SERVED = 2 };
+enum queued_event_stage { STAGE_COMES = 0, STAGE_LANDED = 1, STAGE_SERVED = 2 };
 
-struct slot { /* 192 bytes: three cache lines, of which a small frame touches two */
+struct queued_event { /* 192 bytes: three cache lines, of which a small frame touches two */
     uint8_t type;
-    bool intact; /* SLOT_FRAME: no fault changed it, so its seal need not be checked */
+    bool intact; /* QUEUED_FRAME: no fault changed it, so its seal need not be checked */
     uint16_t from, to;
-    uint8_t stage; /* SLOT_FRAME: enum slot_stage */
+    uint8_t stage; /* QUEUED_FRAME: enum queued_event_stage */
     union {
-        uint32_t size;      /* SLOT_FRAME */
-        uint32_t alarm;     /* SLOT_TIMER: its place among the owner's */
-        uint32_t next_free; /* SLOT_FREE */
+        uint32_t size;      /* QUEUED_FRAME */
+        uint32_t alarm;     /* QUEUED_TIMER: its place among the owner's */
+        uint32_t next_free; /* QUEUED_FREE */
     };
     union {
-        uint8_t bytes[SLOT_INLINE];
-        uint8_t *large; /* frames over SLOT_INLINE */
+        uint8_t bytes[QUEUED_INLINE];
+        uint8_t *large; /* frames over QUEUED_INLINE */
     } frame;
 };
 
@@ -97,9 +104,9 @@ struct sim {
     struct draws draws; /* of the latest step, if it names their outcome */
     int64_t until;      /* of the run under way: a message that is served later comes again */
     struct heap heap;
-    struct slot **chunks; /* of SLOT_CHUNK slots each, which never move: a frame is read where it lies */
+    struct queued_event **chunks; /* of QUEUED_CHUNK slots each, which never move: a frame is read where it lies */
     size_t chunk_count, chunk_capacity;
-    uint32_t slot_count, slot_free; /* slots ever used; the first that is free again, NO_SLOT: none */
+    uint32_t queued_event_count, queued_event_free; /* slots ever used; the first that is free again, NO_EVENT: none */
     struct trace trace;
     struct faults *faults;
     int64_t fault_queued; /* time of the live fault entry; ALARM_NEVER: none */
@@ -113,14 +120,14 @@ struct sim {
     uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
     struct lookup link_places; /* of these */
     struct distribution delay; /* of every link; kind 0: the network decides */
-    struct mender *mender;     /* NULL: nothing is repaired */
+    struct repairer *repairer; /* NULL: nothing is repaired */
     struct history history;
     struct tickets tickets;
     struct runtime_counts counts;
     struct sim_capture *capture; /* NULL: none; a clone has none */
     struct heard *heard;         /* NULL: nobody wants to know */
-    struct calls *calls;         /* call_log.h; NULL: nobody wants them */
-    struct retelling *retelling; /* that this is; NULL: it is a run of its own */
+    struct call_log *calls;      /* call_log.h; NULL: nobody wants them */
+    struct sim_rerun *retelling; /* that this is; NULL: it is a run of its own */
     uint64_t events, earlier;    /* earlier: those before the instant of the last one */
     struct error *refusal;       /* of who asks for a change at once; else NULL */
 };
@@ -139,27 +146,27 @@ qrt_status sim_run(struct sim *s, int64_t until, const struct condition *conditi
 void sim_capture_begin(struct sim *s); /* with its sink, before any node */
 struct capture *sim_capture_of(const struct sim *s, uint16_t node);
 void sim_capture_end(struct sim *s);
-static inline struct slot *slot_at(const struct sim *s, uint32_t slot) {
-    return &s->chunks[slot >> SLOT_CHUNK_BITS][slot & (SLOT_CHUNK - 1)];
+static inline struct queued_event *queued_event_at(const struct sim *s, uint32_t event_id) {
+    return &s->chunks[event_id >> QUEUED_CHUNK_BITS][event_id & (QUEUED_CHUNK - 1)];
 }
-uint32_t slot_new(struct sim *s);
-static inline uint32_t slot_take(struct sim *s) {
-    uint32_t slot = s->slot_free;
-    if (__builtin_expect(slot == NO_SLOT, 0)) return slot_new(s);
-    s->slot_free = slot_at(s, slot)->next_free;
-    return slot;
+uint32_t queued_event_new(struct sim *s);
+static inline uint32_t queued_event_take(struct sim *s) {
+    uint32_t event_id = s->queued_event_free;
+    if (__builtin_expect(event_id == NO_EVENT, 0)) return queued_event_new(s);
+    s->queued_event_free = queued_event_at(s, event_id)->next_free;
+    return event_id;
 }
-static inline void slot_release(struct sim *s, struct slot *at, uint32_t slot) {
-    if (at->type == SLOT_FRAME && __builtin_expect(at->size > SLOT_INLINE, 0)) free(at->frame.large);
-    at->type = SLOT_FREE;
-    at->next_free = s->slot_free;
-    s->slot_free = slot;
+static inline void queued_event_release(struct sim *s, struct queued_event *at, uint32_t event_id) {
+    if (at->type == QUEUED_FRAME && __builtin_expect(at->size > QUEUED_INLINE, 0)) free(at->frame.large);
+    at->type = QUEUED_FREE;
+    at->next_free = s->queued_event_free;
+    s->queued_event_free = event_id;
 }
-static inline void sim_schedule(struct sim *s, int64_t time, uint32_t slot) {
-    heap_push(&s->heap, time, slot);
+static inline void sim_schedule(struct sim *s, int64_t time, uint32_t event_id) {
+    heap_push(&s->heap, time, event_id);
 }
-static inline const uint8_t *slot_frame(const struct slot *at) {
-    return at->size > SLOT_INLINE ? at->frame.large : at->frame.bytes;
+static inline const uint8_t *queued_event_frame(const struct queued_event *at) {
+    return at->size > QUEUED_INLINE ? at->frame.large : at->frame.bytes;
 }
 static inline void sim_clock(const struct sim *s, struct sim_node *n) {
     clock_read(&n->clock, s->now, &n->host);
@@ -170,11 +177,12 @@ static inline void sim_node_after(struct sim_node *n) { /* after every input: di
 void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size);
 HOT void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame,
                        uint32_t size); /* host_port.send */
-HOT void sim_deliver(struct sim *s, struct slot *at, uint32_t slot, bool held);
-void sim_wait(struct sim_node *n, uint32_t slot, bool first);
+HOT void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held);
+void sim_wait(struct sim_node *n, uint32_t event_id, bool first);
 /* The host takes a frame. */
-static inline __attribute__((always_inline)) void sim_take(struct sim *s, struct sim_node *n, const struct slot *at) {
-    struct bytes frame = {slot_frame(at), at->size};
+static inline __attribute__((always_inline)) void sim_take(struct sim *s, struct sim_node *n,
+                                                           const struct queued_event *at) {
+    struct bytes frame = {queued_event_frame(at), at->size};
     s->counts.delivered++;
     sim_clock(s, n);
     if (__builtin_expect(at->intact, 1))
@@ -188,9 +196,9 @@ HOT int64_t sim_leaves(struct sim *s, uint16_t node, uint32_t size);
 /* Whether the next event was a message that a processor is done with: then its node has taken it. */
 HOT bool sim_serves(struct sim *s);
 /* Whether its receiver's card or processor has to do with a frame that would be delivered: it comes again, waits, or is done with. */
-HOT bool sim_works(struct sim *s, struct sim_node *n, struct slot *at, uint32_t slot);
+HOT bool sim_works(struct sim *s, struct sim_node *n, struct queued_event *at, uint32_t event_id);
 /* A frame that is taken off its way is not served any more; false: it was not. */
-bool sim_interrupts(struct sim *s, struct slot *at, uint32_t slot);
+bool sim_interrupts(struct sim *s, struct queued_event *at, uint32_t event_id);
 void sim_work_ends(struct sim_node *n); /* with its incarnation */
 struct node_busy sim_busy(const struct sim *s, uint16_t node);
 uint64_t sim_work_fingerprint(const struct sim *s, uint16_t node);
@@ -200,7 +208,7 @@ void sim_hear(struct sim *s, const uint8_t *frame, uint32_t size);
 bool sim_overhear(void *sim, uint64_t from, frame_fn *each, void *context); /* as of struct runtime_class */
 bool sim_carries(const struct sim *s, uint64_t message);                    /* is it under way? */
 void sim_move(struct sim *s, const struct directive *d);                    /* what is not under way is counted */
-/* Takes one copy of it off its way, and says its slot; NO_SLOT: there is none, which is counted. */
+/* Takes one copy of it off its way, and says its slot; NO_EVENT: there is none, which is counted. */
 uint32_t sim_catch(struct sim *s, uint64_t message);
 void sim_order(struct sim *s, const struct directive *d); /* order.c: a hold, or a step */
 void sim_release(struct sim *s);
@@ -217,7 +225,7 @@ HOT void sim_node_flushed(struct sim *s, uint16_t node, uint64_t order);
 void sim_fault_tick(struct sim *s);
 void sim_faults_changed(struct sim *s);                    /* reschedules the fault entry, refreshes clocks */
 void sim_act(struct sim *s, const struct fault_action *a); /* on nodes, as a plan would */
-void sim_mend(struct sim *s);                              /* looks, and is called again */
+void sim_repair(struct sim *s);                            /* looks, and is called again */
 void sim_client_deliver(struct sim *s, uint16_t id, struct bytes frame);
 void sim_client_timer(struct sim *s, uint16_t id, uint32_t timer);
 void sim_look(void *sim, uint16_t group, struct cluster_seen *out);

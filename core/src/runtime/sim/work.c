@@ -39,16 +39,16 @@ int64_t sim_leaves(struct sim *s, uint16_t node, uint32_t size) {
 /* ---- what it receives ---- */
 
 /* Its card: until when. */
-static int64_t land(const struct sim *s, struct work *w, struct slot *at) {
+static int64_t land(const struct sim *s, struct work *w, struct queued_event *at) {
     int64_t wire = at->stage == STAGE_COMES ? bytes_time(at->size, s->config.options.card) : 0;
     at->stage = STAGE_LANDED;
     return wire ? occupy(&w->receiving, &w->busy.receiving, s->now, wire) : s->now;
 }
 
 /* Its processor, which is free: until when. */
-static int64_t serve(const struct sim *s, struct work *w, struct slot *at, uint32_t slot) {
+static int64_t serve(const struct sim *s, struct work *w, struct queued_event *at, uint32_t event_id) {
     at->stage = STAGE_SERVED;
-    w->serving = slot + 1;
+    w->serving = event_id + 1;
     return occupy(&w->processor, &w->busy.processor, s->now, message_time(s, at->size));
 }
 
@@ -57,45 +57,45 @@ static bool has_processor(const struct sim *s) {
 }
 
 /* The next of those that wait; false: none does. */
-static bool next_served(const struct sim *s, struct sim_node *n, uint32_t *slot, int64_t *until) {
+static bool next_served(const struct sim *s, struct sim_node *n, uint32_t *event_id, int64_t *until) {
     if (n->waiting_first == n->waiting_count || n->work.serving || n->life.paused) return false;
-    *slot = n->waiting[n->waiting_first++];
-    *until = serve(s, &n->work, slot_at(s, *slot), *slot);
+    *event_id = n->waiting[n->waiting_first++];
+    *until = serve(s, &n->work, queued_event_at(s, *event_id), *event_id);
     return true;
 }
 
 static void serve_next(struct sim *s, struct sim_node *n) {
-    uint32_t slot;
+    uint32_t event_id;
     int64_t until;
-    if (next_served(s, n, &slot, &until)) sim_schedule(s, until, slot);
+    if (next_served(s, n, &event_id, &until)) sim_schedule(s, until, event_id);
 }
 
 bool sim_serves(struct sim *s) {
     struct heap_key key = s->heap.keys[0];
-    uint32_t slot = heap_slot(key);
-    struct slot *at = slot_at(s, slot);
-    if (at->type != SLOT_FRAME || at->stage != STAGE_SERVED) return false;
+    uint32_t event_id = heap_slot(key);
+    struct queued_event *at = queued_event_at(s, event_id);
+    if (at->type != QUEUED_FRAME || at->stage != STAGE_SERVED) return false;
     struct sim_node *n = &s->nodes[at->to];
-    if (!n->host.up || n->life.paused || n->work.serving != slot + 1) return false;
+    if (!n->host.up || n->life.paused || n->work.serving != event_id + 1) return false;
     int64_t until;
     s->now = key.time;
     s->events++;
     n->work.serving = 0;
     sim_take(s, n, at);
-    slot_release(s, at, slot);
+    queued_event_release(s, at, event_id);
     CHECK(s->heap.keys[0].order == key.order); /* what the node did comes later */
-    if (next_served(s, n, &slot, &until))
-        heap_replace(&s->heap, until, slot);
+    if (next_served(s, n, &event_id, &until))
+        heap_replace(&s->heap, until, event_id);
     else
         heap_pop(&s->heap);
     return true;
 }
 
 /* False: the processor has it for some time, in which something else happens. */
-static bool serve_at_once(struct sim *s, struct work *w, struct slot *at, uint32_t slot) {
-    int64_t until = serve(s, w, at, slot);
+static bool serve_at_once(struct sim *s, struct work *w, struct queued_event *at, uint32_t event_id) {
+    int64_t until = serve(s, w, at, event_id);
     if (until > s->until || (s->heap.count && s->heap.keys[0].time <= until)) {
-        sim_schedule(s, until, slot);
+        sim_schedule(s, until, event_id);
         return false;
     }
     s->events++; /* as if it had come again */
@@ -103,33 +103,33 @@ static bool serve_at_once(struct sim *s, struct work *w, struct slot *at, uint32
     return true;
 }
 
-bool sim_works(struct sim *s, struct sim_node *n, struct slot *at, uint32_t slot) {
+bool sim_works(struct sim *s, struct sim_node *n, struct queued_event *at, uint32_t event_id) {
     if (at->stage != STAGE_SERVED) {
         int64_t landed = land(s, &n->work, at);
         if (landed > s->now) {
-            sim_schedule(s, landed, slot);
+            sim_schedule(s, landed, event_id);
             return true;
         }
         if (!has_processor(s)) return false;
         if (n->work.serving) {
-            sim_wait(n, slot, false);
+            sim_wait(n, event_id, false);
             return true;
         }
-        if (!serve_at_once(s, &n->work, at, slot)) return true;
+        if (!serve_at_once(s, &n->work, at, event_id)) return true;
     }
-    if (n->work.serving == slot + 1) {
+    if (n->work.serving == event_id + 1) {
         n->work.serving = 0;
         sim_take(s, n, at);
     } else { /* the node has crashed since */
-        sim_drop(s, at->from, at->to, QRT_DROP_DOWN, wire_id(slot_frame(at)));
+        sim_drop(s, at->from, at->to, QRT_DROP_DOWN, wire_id(queued_event_frame(at)));
     }
-    slot_release(s, at, slot);
+    queued_event_release(s, at, event_id);
     serve_next(s, n);
     return true;
 }
 
-bool sim_interrupts(struct sim *s, struct slot *at, uint32_t slot) {
-    if (at->stage != STAGE_SERVED || s->nodes[at->to].work.serving != slot + 1) return false;
+bool sim_interrupts(struct sim *s, struct queued_event *at, uint32_t event_id) {
+    if (at->stage != STAGE_SERVED || s->nodes[at->to].work.serving != event_id + 1) return false;
     at->stage = STAGE_LANDED;
     s->nodes[at->to].work.serving = 0;
     serve_next(s, &s->nodes[at->to]);
@@ -158,8 +158,8 @@ uint64_t sim_work_fingerprint(const struct sim *s, uint16_t node) {
     uint64_t f = n->waiting_count - n->waiting_first;
     for (size_t i = 0; i < 3; i++) f = hash_fold(f, (uint64_t)later(until[i] - s->now, 0));
     for (size_t i = n->waiting_first; i < n->waiting_count; i++) {
-        const struct slot *at = slot_at(s, n->waiting[i]);
-        f = hash_bytes(slot_frame(at), at->size, f);
+        const struct queued_event *at = queued_event_at(s, n->waiting[i]);
+        f = hash_bytes(queued_event_frame(at), at->size, f);
     }
     return f;
 }

@@ -15,14 +15,14 @@
 
 /* Sends it, with its data, and puts it where its answer finds it; false: the process is down. */
 static bool order_send(struct process *p, struct order *o, bool answered) {
-    struct letter head = {.kind = o->kind,
-                          .detail = o->detail,
-                          .guarded = o->guarded,
-                          .effect = o->effect,
-                          .time = o->time,
-                          .offset = o->offset,
-                          .drift = o->drift,
-                          .ticket = o->ticket};
+    struct ipc_message head = {.kind = o->kind,
+                               .detail = o->detail,
+                               .guarded = o->guarded,
+                               .effect = o->effect,
+                               .time = o->time,
+                               .offset = o->offset,
+                               .drift = o->drift,
+                               .ticket = o->ticket};
     struct buffer data = o->data; /* what comes back takes its place */
     o->data = (struct buffer){0};
     pthread_mutex_lock(&p->writing);
@@ -36,7 +36,7 @@ static bool order_send(struct process *p, struct order *o, bool answered) {
         p->pending = o;
     }
     pthread_mutex_unlock(&p->mutex);
-    if (alive) letter_send(p->mail.fd, &head, bytes_of(data.data, data.size), pid);
+    if (alive) ipc_send(p->mail.fd, &head, bytes_of(data.data, data.size), pid);
     pthread_mutex_unlock(&p->writing);
     buffer_free(&data);
     if (!alive) o->status = QRT_EDOWN;

@@ -30,17 +30,17 @@ bool bytes_send(int fd, struct bytes data, pid_t wake) {
     return parts_send(fd, &(struct iovec){(void *)(uintptr_t)data.data, data.size}, 1, wake);
 }
 
-bool letter_send(int fd, struct letter *head, struct bytes data, pid_t wake) {
+bool ipc_send(int fd, struct ipc_message *head, struct bytes data, pid_t wake) {
     head->size = data.size;
     struct iovec parts[2] = {{head, sizeof *head}, {(void *)(uintptr_t)data.data, data.size}};
     return parts_send(fd, parts, data.size ? 2 : 1, wake);
 }
 
-static bool whole(const struct mailbox *m, struct letter *head) {
+static bool whole(const struct mailbox *m, struct ipc_message *head) {
     size_t left = m->in.size - m->at;
     if (left < sizeof *head) return false;
     memcpy(head, m->in.data + m->at, sizeof *head);
-    return head->size <= LETTER_MAX && left - sizeof *head >= head->size;
+    return head->size <= IPC_MAX && left - sizeof *head >= head->size;
 }
 
 static void read_more(struct mailbox *m) {
@@ -53,12 +53,12 @@ static void read_more(struct mailbox *m) {
     if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) m->closed = true;
 }
 
-bool letter_next(struct mailbox *m, struct letter *head, struct bytes *data) {
+bool ipc_next(struct mailbox *m, struct ipc_message *head, struct bytes *data) {
     if (!whole(m, head)) {
         if (m->closed) return false;
         read_more(m);
         if (!whole(m, head)) {
-            if (m->in.size >= sizeof *head && head->size > LETTER_MAX) m->closed = true;
+            if (m->in.size >= sizeof *head && head->size > IPC_MAX) m->closed = true;
             return false;
         }
     }

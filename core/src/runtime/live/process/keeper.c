@@ -277,7 +277,7 @@ static void reap(struct keeper *k, uint16_t node) {
 
 /* ---- letters ---- */
 
-static void on_done(struct process *p, const struct letter *head, struct bytes data) {
+static void on_done(struct process *p, const struct ipc_message *head, struct bytes data) {
     pthread_mutex_lock(&p->mutex);
     for (struct order **at = &p->pending; *at; at = &(*at)->next) {
         struct order *o = *at;
@@ -289,7 +289,7 @@ static void on_done(struct process *p, const struct letter *head, struct bytes d
     pthread_mutex_unlock(&p->mutex);
 }
 
-static void on_answer(struct live *l, const struct letter *head, struct bytes data) {
+static void on_answer(struct live *l, const struct ipc_message *head, struct bytes data) {
     struct answer a = {head->ticket, (qrt_status)head->status, head->leader, head->term, head->index, data};
     live_answer(l, &a, head->time);
 }
@@ -297,14 +297,14 @@ static void on_answer(struct live *l, const struct letter *head, struct bytes da
 /* dead: seen before its last letters are read. */
 static void hear(struct keeper *k, uint16_t node, bool dead) {
     struct process *p = &k->processes[node];
-    struct letter head;
+    struct ipc_message head;
     struct bytes data;
     do {
-        while (letter_next(&p->mail, &head, &data)) {
-            if (head.kind == LETTER_DONE) on_done(p, &head, data);
-            if (head.kind == LETTER_ANSWER) on_answer(k->live, &head, data);
-            if (head.kind == LETTER_NOTICE) live_notify(k->live);
-            if (head.kind == LETTER_CROWDED) journal_drain(&k->live->nodes[node].actor.journal);
+        while (ipc_next(&p->mail, &head, &data)) {
+            if (head.kind == IPC_DONE) on_done(p, &head, data);
+            if (head.kind == IPC_ANSWER) on_answer(k->live, &head, data);
+            if (head.kind == IPC_NOTICE) live_notify(k->live);
+            if (head.kind == IPC_CROWDED) journal_drain(&k->live->nodes[node].actor.journal);
         }
     } while (!p->mail.closed && poll(&(struct pollfd){p->mail.fd, POLLIN, 0}, 1, 0) > 0);
     if (!p->mail.closed && !dead) return;

@@ -5,16 +5,16 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/process/share.h"
-#include "runtime/live/hosting.h"
 
 #define LINK_LOOK_NS 500000
 
 /* Writable only once a connection's handshake is over. */
 static bool stands(const struct actor *a, uint16_t peer) {
-    const struct site *site = a->live->site;
-    if (!a->sockets.out[peer] || (peer && site->down && site->down(a->live, peer))) return true;
+    const struct hosting *hosting = a->live->hosting;
+    if (!a->sockets.out[peer] || (peer && hosting->down && hosting->down(a->live, peer))) return true;
     return has_room(a->sockets.out[peer]);
 }
 

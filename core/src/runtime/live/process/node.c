@@ -19,9 +19,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/process/share.h"
-#include "runtime/live/hosting.h"
 #include "shard/owners.h"
 
 enum { LETTERS = 3, MEMORY = 4, LISTENER = 5, PIPE = 6, CARGO = 7 };
@@ -54,7 +54,7 @@ static void flush(struct owner *w) {
     buffer_clear(&w->out);
 }
 
-static void tell(struct owner *w, struct letter *head, struct bytes data) {
+static void tell(struct owner *w, struct ipc_message *head, struct bytes data) {
     head->size = data.size;
     buffer_append(&w->out, head, sizeof *head);
     if (data.size) buffer_append(&w->out, data.data, data.size);
@@ -63,9 +63,9 @@ static void tell(struct owner *w, struct letter *head, struct bytes data) {
 
 /* NULL: until the socket has more. */
 static struct order *read_order(struct owner *w) {
-    struct letter head;
+    struct ipc_message head;
     struct bytes data;
-    if (!letter_next(&w->mail, &head, &data)) {
+    if (!ipc_next(&w->mail, &head, &data)) {
         if (w->mail.closed) _exit(0);
         return NULL;
     }
@@ -88,13 +88,13 @@ static struct order *take(struct actor *a) {
     if (o) return o;
     pthread_mutex_lock(&a->orders.mutex);
     atomic_store(&a->sockets.pending, false);
-    pthread_cond_broadcast(&a->orders.done); /* watch_letters goes on */
+    pthread_cond_broadcast(&a->orders.done); /* watch_ipc goes on */
     pthread_mutex_unlock(&a->orders.mutex);
     return NULL;
 }
 
 static void done(struct actor *a, struct order *o) {
-    struct letter head = {.kind = LETTER_DONE, .number = o->number, .status = o->status};
+    struct ipc_message head = {.kind = IPC_DONE, .number = o->number, .status = o->status};
     bool wanted =
         o->kind == ORDER_INSPECT || o->kind == ORDER_HOLDS || o->kind == ORDER_START || o->kind == ORDER_CHANGE;
     if (!o->number) return;
@@ -103,18 +103,18 @@ static void done(struct actor *a, struct order *o) {
 }
 
 static void answer(struct live *l, const struct answer *a, int64_t time) {
-    struct letter head = {.kind = LETTER_ANSWER,
-                          .ticket = a->ticket,
-                          .status = a->status,
-                          .leader = a->leader,
-                          .term = a->term,
-                          .index = a->index,
-                          .time = time};
+    struct ipc_message head = {.kind = IPC_ANSWER,
+                               .ticket = a->ticket,
+                               .status = a->status,
+                               .leader = a->leader,
+                               .term = a->term,
+                               .index = a->index,
+                               .time = time};
     tell(owner_of(l), &head, a->data);
 }
 
 static void on_crowded(void *owner) {
-    struct letter head = {.kind = LETTER_CROWDED};
+    struct ipc_message head = {.kind = IPC_CROWDED};
     tell(owner, &head, (struct bytes){0});
     flush(owner);
 }
@@ -136,7 +136,7 @@ static void log_peers(struct actor *a) {
 
 static int64_t tick(struct actor *a) {
     struct owner *w = owner_of(a->live);
-    struct letter head = {.kind = LETTER_NOTICE};
+    struct ipc_message head = {.kind = IPC_NOTICE};
     if (w->notices != a->live->notices) tell(w, &head, (struct bytes){0}); /* who counts them is this thread */
     w->notices = a->live->notices;
     log_peers(a);
@@ -193,7 +193,7 @@ static void begin_incarnation(struct live_node *n) {
 }
 
 /* Letters wake a node that sleeps in its inbox. A letter that comes while the last ones are read wakes it once more. */
-static void *watch_letters(void *actor) {
+static void *watch_ipc(void *actor) {
     struct actor *a = actor;
     struct pollfd wait = {a->sockets.wake, POLLIN, 0};
     pthread_mutex_lock(&a->orders.mutex);
@@ -207,7 +207,7 @@ static void *watch_letters(void *actor) {
     return NULL;
 }
 
-static const struct site process_site = {
+static const struct hosting process_hosting = {
     .arrivals = actor_receive,
     .down = down,
     .tick = tick,
@@ -235,7 +235,7 @@ static struct live *take_config(struct owner *owner, const struct protocol *prot
                                 const struct machine_class *machine) {
     const struct share *s = owner->share;
     struct live *l = mem_zero(1, sizeof *l);
-    l->site = &process_site;
+    l->hosting = &process_hosting;
     l->own = owner;
     l->config.options = s->options;
     l->config.protocol = protocol ? protocol : protocol_find(s->protocol);
@@ -358,7 +358,7 @@ int process_main(const struct protocol *protocol, const struct machine_class *ma
     keep_given();
     if (!log_parse(l->config.options.log, &log, &e)) log_open(l, "", log.level, &e); /* its owner has placed it */
     plug_in(l, &e);
-    if (begin(l, &e) && !thread_start(&watcher, &running, watch_letters, &node_of(l)->actor, "qrt-letters", &e))
+    if (begin(l, &e) && !thread_start(&watcher, &running, watch_ipc, &node_of(l)->actor, "qrt-letters", &e))
         node_main(node_of(l));
     return 0;
 }

@@ -10,9 +10,9 @@
 
 #include "base/check.h"
 #include "base/file.h"
+#include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 #include "runtime/live/net/auth.h"
-#include "runtime/live/hosting.h"
 
 const struct share *process_share(const struct live *l, uint16_t node) {
     return keeper_of(l)->processes[node].share;
@@ -182,7 +182,7 @@ static void stop(struct live *l) {
     free(k);
 }
 
-const struct site processes_site = {
+const struct hosting processes_hosting = {
     .copies = true,
     .start = start,
     .stop = stop,

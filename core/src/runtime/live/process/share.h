@@ -25,7 +25,7 @@ struct share {
     char protocol[64];
     uint32_t protocol_options_size;
     _Alignas(16) uint8_t protocol_options[SHARE_OPTIONS_MAX];
-    struct watch_config watch;
+    struct detectors_config watch;
     struct quorum_rule quorum;
     struct shards shards;
     struct peers peers;
@@ -47,14 +47,14 @@ struct share {
 
 /* ---- letters: orders one way, what became of them the other ---- */
 
-enum letter_kind {                       /* beyond enum order_kind */
-                   LETTER_DONE = 100,    /* of the order `number`: status, data */
-                   LETTER_ANSWER = 101,  /* of a ticket */
-                   LETTER_NOTICE = 102,  /* something that run() may wait for has happened */
-                   LETTER_CROWDED = 103, /* the ring is half full */
+enum ipc_kind {                    /* beyond enum order_kind */
+                IPC_DONE = 100,    /* of the order `number`: status, data */
+                IPC_ANSWER = 101,  /* of a ticket */
+                IPC_NOTICE = 102,  /* something that run() may wait for has happened */
+                IPC_CROWDED = 103, /* the ring is half full */
 };
 
-struct letter {
+struct ipc_message {
     uint32_t size; /* of the data behind it */
     uint8_t kind, detail, guarded;
     uint16_t leader;
@@ -64,7 +64,7 @@ struct letter {
     uint64_t number, ticket, term, index;
 };
 
-#define LETTER_MAX (64u << 20)
+#define IPC_MAX (64u << 20)
 
 struct mailbox {
     int fd; /* a stream; -1: none */
@@ -78,10 +78,10 @@ const struct share *process_share(const struct live *l, uint16_t node);
 
 /* ipc.c */
 /* Waits for room, and wakes that process (0: none) meanwhile; false: nobody is there. */
-bool letter_send(int fd, struct letter *head, struct bytes data, pid_t wake);
+bool ipc_send(int fd, struct ipc_message *head, struct bytes data, pid_t wake);
 bool bytes_send(int fd, struct bytes data, pid_t wake); /* the same for letters that stand one behind the other */
 /* The next letter that has come whole; data lives until the next call. */
-bool letter_next(struct mailbox *m, struct letter *head, struct bytes *data);
+bool ipc_next(struct mailbox *m, struct ipc_message *head, struct bytes *data);
 void mailbox_free(struct mailbox *m);
 
 /* links.c: until all links stand, for so long at most; how many do not, which the log says. On the actor's thread, or before that

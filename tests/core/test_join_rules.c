@@ -14,7 +14,7 @@
 /* ---- one rule at a time ------------------------------------------------------------------ */
 
 static struct quorum_rule rule;
-static struct joining j;
+static struct join_facts j;
 
 /* Node 1 of n; its folder was formatted with the number 11, the others' with 12, 13, ... */
 static void begin(uint16_t members) {
@@ -32,144 +32,144 @@ static void found(struct standing *s, bool begun) {
     s->begun = begun;
 }
 
-static struct joining_answer *hears(uint16_t peer) {
-    struct joining_answer *a = &j.answers[peer];
-    j.state[peer] = JOINING_HEARD;
+static struct join_answer *hears(uint16_t peer) {
+    struct join_answer *a = &j.answers[peer];
+    j.state[peer] = JOIN_HEARD;
     a->standing.number = 10u + peer;
     return a;
 }
 
-static void expect(bool patient, enum joining_step step, enum joining_why why, uint16_t who) {
-    struct joining_verdict v = joining_judge(&j, patient);
+static void expect(bool patient, enum join_step step, enum join_why why, uint16_t who) {
+    struct join_verdict v = join_judge(&j, patient);
     char text[256];
-    joining_text(v, text, sizeof text);
+    join_text(v, text, sizeof text);
     if (v.step != step || v.why != why || v.who != who)
         fail_msg("step %d, why %d, who %u: %s", (int)v.step, (int)v.why, v.who, text);
 }
 
 /* A new cluster needs every member once, then every member's word that it knows them all. */
-static void test_joining_new_cluster_meets_first(void **state) {
+static void test_join_rules_new_cluster_meets_first(void **state) {
     (void)state;
     begin(3);
-    expect(true, JOINING_WAITS, JOINING_ASKS, 2);
-    expect(false, JOINING_WAITS, JOINING_UNMET, 2);
+    expect(true, JOIN_WAITS, JOIN_ASKS, 2);
+    expect(false, JOIN_WAITS, JOIN_UNMET, 2);
     hears(2);
-    j.state[3] = JOINING_ABSENT;
-    expect(true, JOINING_WAITS, JOINING_UNMET, 3);
+    j.state[3] = JOIN_ABSENT;
+    expect(true, JOIN_WAITS, JOIN_UNMET, 3);
     hears(3);
-    expect(true, JOINING_CONFIRMS, JOINING_FINE, 0);
-    joining_founders(&j, &j.own);
+    expect(true, JOIN_CONFIRMS, JOIN_FINE, 0);
+    join_founders(&j, &j.own);
     assert_true(j.own.founded && j.own.founders[1] == 11 && j.own.founders[3] == 13);
-    expect(true, JOINING_WAITS, JOINING_ASKS, 3);
+    expect(true, JOIN_WAITS, JOIN_ASKS, 3);
     found(&hears(2)->standing, false);
-    expect(true, JOINING_WAITS, JOINING_ASKS, 3);
+    expect(true, JOIN_WAITS, JOIN_ASKS, 3);
     found(&hears(3)->standing, false);
-    expect(true, JOINING_NEW, JOINING_FINE, 0);
+    expect(true, JOIN_NEW, JOIN_FINE, 0);
     begin(1);
-    expect(true, JOINING_CONFIRMS, JOINING_FINE, 0);
+    expect(true, JOIN_CONFIRMS, JOIN_FINE, 0);
 }
 
 /* A founder that was not there when the others began does so when it hears of it; who was formatted later has lost something. */
-static void test_joining_founders_are_known_by_their_number(void **state) {
+static void test_join_rules_founders_are_known_by_their_number(void **state) {
     (void)state;
     begin(3);
     found(&hears(2)->standing, true);
-    expect(true, JOINING_WAITS, JOINING_ASKS, 3);
-    expect(false, JOINING_NEW, JOINING_FINE, 0);
+    expect(true, JOIN_WAITS, JOIN_ASKS, 3);
+    expect(false, JOIN_NEW, JOIN_FINE, 0);
     j.own.number = 99;
-    expect(false, JOINING_BEHIND, JOINING_STRANGER, 2);
+    expect(false, JOIN_BEHIND, JOIN_STRANGER, 2);
     j.answers[2].incarnation = 1 << 16; /* of the folder that was lost */
-    expect(false, JOINING_BEHIND, JOINING_STRANGER, 2);
-    joining_founders(&j, &j.own);
+    expect(false, JOIN_BEHIND, JOIN_STRANGER, 2);
+    join_founders(&j, &j.own);
     assert_true(j.own.founded && j.own.founders[1] == 11);
     /* Members that lived under a version without numbers know of no founders. */
     begin(3);
     hears(2)->standing.begun = true;
-    expect(false, JOINING_BEHIND, JOINING_STRANGER, 2);
+    expect(false, JOIN_BEHIND, JOIN_STRANGER, 2);
 }
 
 /* Two have confirmed, then one is formatted anew: others may have begun with what it had. */
-static void test_joining_confirmed_once(void **state) {
+static void test_join_rules_confirmed_once(void **state) {
     (void)state;
     begin(3);
     found(&j.own, false);
     found(&hears(2)->standing, false);
     hears(3)->standing.number = 77;
-    expect(true, JOINING_WAITS, JOINING_REFORMATTED, 3);
+    expect(true, JOIN_WAITS, JOIN_REFORMATTED, 3);
     begin(3);
     j.own.number = 77;
     found(&hears(2)->standing, false);
     hears(3);
-    expect(true, JOINING_WAITS, JOINING_REFORMATTED, 1);
+    expect(true, JOIN_WAITS, JOIN_REFORMATTED, 1);
 }
 
 /* A restarted member waits for a quorum and for whoever may answer, and believes those who know more than its folder. */
-static void test_joining_restart_asks(void **state) {
+static void test_join_rules_restart_asks(void **state) {
     (void)state;
     begin(3);
     found(&j.own, true);
     j.own.incarnation = 5 << 16;
-    j.state[2] = j.state[3] = JOINING_ABSENT;
-    expect(true, JOINING_WAITS, JOINING_FEW, 2);
-    j.state[2] = JOINING_SILENT; /* of the release */
-    expect(true, JOINING_SOUND, JOINING_FINE, 0);
+    j.state[2] = j.state[3] = JOIN_ABSENT;
+    expect(true, JOIN_WAITS, JOIN_FEW, 2);
+    j.state[2] = JOIN_SILENT; /* of the release */
+    expect(true, JOIN_SOUND, JOIN_FINE, 0);
     hears(2)->incarnation = 5 << 16;
-    expect(true, JOINING_SOUND, JOINING_FINE, 0);
-    j.state[3] = JOINING_UNHEARD;
-    expect(true, JOINING_WAITS, JOINING_ASKS, 3);
-    expect(false, JOINING_SOUND, JOINING_FINE, 0);
+    expect(true, JOIN_SOUND, JOIN_FINE, 0);
+    j.state[3] = JOIN_UNHEARD;
+    expect(true, JOIN_WAITS, JOIN_ASKS, 3);
+    expect(false, JOIN_SOUND, JOIN_FINE, 0);
     j.answers[2].misses = true;
-    expect(false, JOINING_BEHIND, JOINING_LESS, 2);
+    expect(false, JOIN_BEHIND, JOIN_LESS, 2);
     hears(3)->incarnation = (5 << 16) + 1;
-    expect(false, JOINING_BEHIND, JOINING_OLDER, 3);
-    assert_int_equal(joining_incarnation(&j, 7), (6 << 16) + 7);
+    expect(false, JOIN_BEHIND, JOIN_OLDER, 3);
+    assert_int_equal(join_incarnation(&j, 7), (6 << 16) + 7);
     begin(1);
     j.own.begun = true;
-    expect(true, JOINING_SOUND, JOINING_FINE, 0);
+    expect(true, JOIN_SOUND, JOIN_FINE, 0);
 }
 
 /* Whoever elects alone starts alone. */
-static void test_joining_asks_as_many_as_elect(void **state) {
+static void test_join_rules_asks_as_many_as_elect(void **state) {
     (void)state;
     struct error e;
     begin(3);
     found(&j.own, true);
-    j.state[2] = j.state[3] = JOINING_ABSENT;
+    j.state[2] = j.state[3] = JOIN_ABSENT;
     assert_int_equal(quorum_rule_parse("weighted:5,1,1", 3, &rule, &e), QRT_OK);
-    expect(true, JOINING_SOUND, JOINING_FINE, 0);
+    expect(true, JOIN_SOUND, JOIN_FINE, 0);
     assert_int_equal(quorum_rule_parse("all", 3, &rule, &e), QRT_OK);
     hears(2);
-    expect(true, JOINING_WAITS, JOINING_FEW, 3);
+    expect(true, JOIN_WAITS, JOIN_FEW, 3);
 }
 
 /* Its data is lost: it needs somebody who has some. */
-static void test_joining_lost_data(void **state) {
+static void test_join_rules_lost_data(void **state) {
     (void)state;
     begin(3);
     j.own.number = 0;
     j.lost = true;
     hears(2);
     hears(3);
-    expect(true, JOINING_WAITS, JOINING_NOBODY, 0);
+    expect(true, JOIN_WAITS, JOIN_NOBODY, 0);
     found(&j.answers[3].standing, true);
-    expect(true, JOINING_BEHIND, JOINING_LOST, 0);
+    expect(true, JOIN_BEHIND, JOIN_LOST, 0);
 }
 
 /* Other terms are no answer; a new cluster cannot begin with them. */
-static void test_joining_other_terms(void **state) {
+static void test_join_rules_other_terms(void **state) {
     (void)state;
     begin(3);
     hears(2);
-    j.state[3] = JOINING_DIFFERS;
-    expect(true, JOINING_WAITS, JOINING_DISAGREES, 3);
+    j.state[3] = JOIN_DIFFERS;
+    expect(true, JOIN_WAITS, JOIN_DISAGREES, 3);
     found(&j.own, true);
-    expect(true, JOINING_SOUND, JOINING_FINE, 0);
-    j.state[2] = JOINING_ABSENT;
-    expect(true, JOINING_WAITS, JOINING_DISAGREES, 3);
+    expect(true, JOIN_SOUND, JOIN_FINE, 0);
+    j.state[2] = JOIN_ABSENT;
+    expect(true, JOIN_WAITS, JOIN_DISAGREES, 3);
     begin(3);
     hears(2);
-    j.state[3] = JOINING_SILENT;
-    expect(true, JOINING_WAITS, JOINING_OLD_PEER, 3);
+    j.state[3] = JOIN_SILENT;
+    expect(true, JOIN_WAITS, JOIN_OLD_PEER, 3);
 }
 
 /* ---- any order of events ----------------------------------------------------------------- */
@@ -187,7 +187,7 @@ struct folder {
 
 struct node {
     struct folder folder, copy;
-    struct joining asks;
+    struct join_facts asks;
     bool up, takes_part, lost, copied;
     bool rolled_back; /* an old copy was put back since it took part */
 };
@@ -216,18 +216,18 @@ static void start(struct world *w, uint16_t i) {
     if (m->up) return;
     m->up = true;
     m->takes_part = false;
-    m->asks = (struct joining){.self = i, .members = w->members, .quorum = &w->rule, .lost = m->lost};
+    m->asks = (struct join_facts){.self = i, .members = w->members, .quorum = &w->rule, .lost = m->lost};
 }
 
 /* A question and its answer; or nobody is there. */
 static void ask(struct world *w, uint16_t i, uint16_t k) {
     struct node *m = &w->at[i], *peer = &w->at[k];
     if (!m->up || i == k || w->cut[i][k]) return;
-    m->asks.state[k] = peer->up ? JOINING_HEARD : JOINING_ABSENT;
+    m->asks.state[k] = peer->up ? JOIN_HEARD : JOIN_ABSENT;
     if (!peer->up) return;
     const struct folder *f = &peer->folder;
     bool misses = f->heard[i] > m->folder.promises && f->heard_in[i] >= m->folder.behind;
-    m->asks.answers[k] = (struct joining_answer){f->standing, f->heard_start[i], misses};
+    m->asks.answers[k] = (struct join_answer){f->standing, f->heard_start[i], misses};
 }
 
 /* It has forgotten a promise that this member's folder still knows of. */
@@ -236,20 +236,20 @@ static bool forgot(const struct world *w, uint16_t i, uint16_t k) {
     return k != i && f->heard[i] > w->at[i].folder.promises && f->heard_in[i] >= w->at[i].folder.behind;
 }
 
-static void take_part(struct world *w, uint16_t i, enum joining_step step, uint64_t seed) {
+static void take_part(struct world *w, uint16_t i, enum join_step step, uint64_t seed) {
     struct node *m = &w->at[i];
     struct standing *own = &m->folder.standing;
-    w->began_new += step == JOINING_NEW;
-    w->began_sound += step == JOINING_SOUND;
-    w->began_behind += step == JOINING_BEHIND;
-    for (uint16_t k = 1; k <= w->members && step != JOINING_BEHIND; k++)
-        if (forgot(w, i, k) && (!m->rolled_back || m->asks.state[k] == JOINING_HEARD))
+    w->began_new += step == JOIN_NEW;
+    w->began_sound += step == JOIN_SOUND;
+    w->began_behind += step == JOIN_BEHIND;
+    for (uint16_t k = 1; k <= w->members && step != JOIN_BEHIND; k++)
+        if (forgot(w, i, k) && (!m->rolled_back || m->asks.state[k] == JOIN_HEARD))
             fail_msg("seed %llu: n%u takes part and has forgotten what it told n%u", (unsigned long long)seed, i, k);
     m->asks.own = *own;
-    joining_founders(&m->asks, own);
-    own->incarnation = joining_incarnation(&m->asks, (uint16_t)random_below(&w->random, 65536));
+    join_founders(&m->asks, own);
+    own->incarnation = join_incarnation(&m->asks, (uint16_t)random_below(&w->random, 65536));
     own->begun = true;
-    if (step == JOINING_BEHIND) { /* and catches up at once */
+    if (step == JOIN_BEHIND) { /* and catches up at once */
         m->folder.promises = w->promises[i];
         m->folder.behind = own->incarnation;
     }
@@ -264,10 +264,10 @@ static void judge(struct world *w, uint16_t i, uint64_t seed) {
     struct node *m = &w->at[i];
     if (!m->up || m->takes_part) return;
     m->asks.own = m->folder.standing;
-    struct joining_verdict v = joining_judge(&m->asks, random_below(&w->random, 8));
-    if (v.step == JOINING_CONFIRMS)
-        joining_founders(&m->asks, &m->folder.standing);
-    else if (v.step != JOINING_WAITS)
+    struct join_verdict v = join_judge(&m->asks, random_below(&w->random, 8));
+    if (v.step == JOIN_CONFIRMS)
+        join_founders(&m->asks, &m->folder.standing);
+    else if (v.step != JOIN_WAITS)
         take_part(w, i, v.step, seed);
 }
 
@@ -346,7 +346,7 @@ static unsigned settle(struct world *w, uint64_t seed, uint16_t absent) {
 
 /* Kills and late starts alone: nobody is taken for one that has lost something, and nobody waits for ever, also when all begin at the
  * same time and one has gone for good. */
-static void test_joining_never_waits_for_ever(void **state) {
+static void test_join_rules_never_waits_for_ever(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 2000; seed++) {
         struct world w;
@@ -360,7 +360,7 @@ static void test_joining_never_waits_for_ever(void **state) {
 }
 
 /* Folders are lost and formatted anew, also several at once: whoever takes part has forgotten nothing that any folder still knows. */
-static void test_joining_after_lost_folders(void **state) {
+static void test_join_rules_after_lost_folders(void **state) {
     (void)state;
     unsigned new = 0, sound = 0, behind = 0;
     for (uint64_t seed = 1; seed <= 4000; seed++) {
@@ -374,7 +374,7 @@ static void test_joining_after_lost_folders(void **state) {
 }
 
 /* Old copies are put back as well: it takes part with one only if nobody who answers knows better. */
-static void test_joining_after_old_copies(void **state) {
+static void test_join_rules_after_old_copies(void **state) {
     (void)state;
     unsigned behind = 0;
     for (uint64_t seed = 1; seed <= 4000; seed++) {
@@ -387,42 +387,42 @@ static void test_joining_after_old_copies(void **state) {
 
 /* Whoever was added is no founder: his empty folder is behind, the first as any later one. Where members have changed, a majority of those
  * who vote now must answer. */
-static void test_joining_members_that_came_later(void **state) {
+static void test_join_rules_members_that_came_later(void **state) {
     (void)state;
     begin(4);
     j.added = 1;
     j.self = 4;
-    expect(false, JOINING_WAITS, JOINING_FEW, 1);
+    expect(false, JOIN_WAITS, JOIN_FEW, 1);
     for (uint16_t i = 1; i <= 3; i++) hears(i);
-    expect(false, JOINING_WAITS, JOINING_NOBODY, 0);
+    expect(false, JOIN_WAITS, JOIN_NOBODY, 0);
     found(&j.answers[2].standing, true);
     j.answers[2].standing.founders[4] = 0;
-    expect(false, JOINING_BEHIND, JOINING_ADDED, 2);
+    expect(false, JOIN_BEHIND, JOIN_ADDED, 2);
     j.answers[3].incarnation = 5;
-    expect(false, JOINING_BEHIND, JOINING_STRANGER, 3);
+    expect(false, JOIN_BEHIND, JOIN_STRANGER, 3);
     j.own.begun = true;
     j.own.incarnation = 5;
-    expect(false, JOINING_SOUND, JOINING_FINE, 0);
+    expect(false, JOIN_SOUND, JOIN_FINE, 0);
     j.gone[0] = 3; /* n1 and n2 have left */
     j.voters[0] = 12;
-    expect(false, JOINING_SOUND, JOINING_FINE, 0);
-    j.state[3] = JOINING_ABSENT;
-    expect(false, JOINING_WAITS, JOINING_FEW, 3);
+    expect(false, JOIN_SOUND, JOIN_FINE, 0);
+    j.state[3] = JOIN_ABSENT;
+    expect(false, JOIN_WAITS, JOIN_FEW, 3);
 }
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_joining_new_cluster_meets_first),
-        cmocka_unit_test(test_joining_founders_are_known_by_their_number),
-        cmocka_unit_test(test_joining_confirmed_once),
-        cmocka_unit_test(test_joining_restart_asks),
-        cmocka_unit_test(test_joining_asks_as_many_as_elect),
-        cmocka_unit_test(test_joining_lost_data),
-        cmocka_unit_test(test_joining_other_terms),
-        cmocka_unit_test(test_joining_members_that_came_later),
-        cmocka_unit_test(test_joining_never_waits_for_ever),
-        cmocka_unit_test(test_joining_after_lost_folders),
-        cmocka_unit_test(test_joining_after_old_copies),
+        cmocka_unit_test(test_join_rules_new_cluster_meets_first),
+        cmocka_unit_test(test_join_rules_founders_are_known_by_their_number),
+        cmocka_unit_test(test_join_rules_confirmed_once),
+        cmocka_unit_test(test_join_rules_restart_asks),
+        cmocka_unit_test(test_join_rules_asks_as_many_as_elect),
+        cmocka_unit_test(test_join_rules_lost_data),
+        cmocka_unit_test(test_join_rules_other_terms),
+        cmocka_unit_test(test_join_rules_members_that_came_later),
+        cmocka_unit_test(test_join_rules_never_waits_for_ever),
+        cmocka_unit_test(test_join_rules_after_lost_folders),
+        cmocka_unit_test(test_join_rules_after_old_copies),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

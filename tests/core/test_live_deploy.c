@@ -27,11 +27,11 @@ enum { ALICE = NODES, BOB, PEOPLE };
 
 struct rig {
     char folder[40];
-    char public_keys[PEOPLE][HAND_KEY_TEXT], secret_keys[PEOPLE][HAND_KEY_TEXT];
+    char public_keys[PEOPLE][DEPLOY_KEY_TEXT], secret_keys[PEOPLE][DEPLOY_KEY_TEXT];
     struct cluster *nodes[NODES];
     pthread_t thread;
     atomic_bool quit;
-    pthread_mutex_t mutex; /* hand_tick and hand_reload are the main thread's */
+    pthread_mutex_t mutex; /* deploy_tick and deploy_reload are the main thread's */
 };
 
 static void *tick(void *self) {
@@ -40,7 +40,7 @@ static void *tick(void *self) {
         struct error e = {0};
         pthread_mutex_lock(&r->mutex);
         for (int i = 0; i < NODES; i++)
-            if (hand_tick(r->nodes[i]->runtime, &e) == HAND_DEAD) fail_msg("node %d: %s", i + 1, e.text);
+            if (deploy_tick(r->nodes[i]->runtime, &e) == DEPLOY_DEAD) fail_msg("node %d: %s", i + 1, e.text);
         pthread_mutex_unlock(&r->mutex);
         nanosleep(&(struct timespec){0, 2000000}, NULL);
     }
@@ -60,21 +60,21 @@ static struct buffer text_of(const struct rig *r, bool without_bob) {
 }
 
 /* The file as `who` has it: a node 0.., or a client. */
-static struct hand_file *file_of(struct rig *r, int who, bool without_bob) {
+static struct deploy_file *file_of(struct rig *r, int who, bool without_bob) {
     struct buffer text = text_of(r, without_bob);
     struct error e = {0};
-    struct hand_file *f = mem_zero(1, sizeof *f);
-    if (hand_file_parse(f, bytes_of(text.data, text.size), "cluster.toml", true, &e)) fail_msg("%s", e.text);
+    struct deploy_file *f = mem_zero(1, sizeof *f);
+    if (deploy_file_parse(f, bytes_of(text.data, text.size), "cluster.toml", true, &e)) fail_msg("%s", e.text);
     buffer_free(&text);
     f->config.self = who < NODES ? (uint16_t)(who + 1) : 0;
-    memcpy(f->config.public_key, r->public_keys[who], HAND_KEY_TEXT);
-    memcpy(f->config.secret_key, r->secret_keys[who], HAND_KEY_TEXT);
+    memcpy(f->config.public_key, r->public_keys[who], DEPLOY_KEY_TEXT);
+    memcpy(f->config.secret_key, r->secret_keys[who], DEPLOY_KEY_TEXT);
     return f;
 }
 
-static struct cluster *start_by(struct hand_file *f) {
+static struct cluster *start_by(struct deploy_file *f) {
     struct error e = {0};
-    struct cluster *c = hand_cluster(f, &e);
+    struct cluster *c = deploy_cluster(f, &e);
     if (!c) fail_msg("%s", e.text);
     free(f);
     return c;
@@ -82,8 +82,8 @@ static struct cluster *start_by(struct hand_file *f) {
 
 static struct cluster *start(struct rig *r, int who) {
     struct error e = {0};
-    struct hand_file *f = file_of(r, who, false);
-    if (who < NODES && hand_format(&f->config, &e)) fail_msg("%s", e.text);
+    struct deploy_file *f = file_of(r, who, false);
+    if (who < NODES && deploy_format(&f->config, &e)) fail_msg("%s", e.text);
     return start_by(f);
 }
 
@@ -102,7 +102,7 @@ static int set_up(void **state) {
     struct error e = {0};
     snprintf(r->folder, sizeof r->folder, "/tmp/quorate-hand-XXXXXX");
     assert_non_null(mkdtemp(r->folder));
-    for (int i = 0; i < PEOPLE; i++) assert_int_equal(hand_key_new(r->public_keys[i], r->secret_keys[i], &e), QRT_OK);
+    for (int i = 0; i < PEOPLE; i++) assert_int_equal(deploy_key_new(r->public_keys[i], r->secret_keys[i], &e), QRT_OK);
     for (int i = 0; i < NODES; i++) r->nodes[i] = start(r, i);
     pthread_mutex_init(&r->mutex, NULL);
     pthread_create(&r->thread, NULL, tick, r);
@@ -152,12 +152,12 @@ static void test_roles(void **state) {
     assert_string_equal(answer, "1");
     assert_int_equal(operate(bob, QRT_PUT, "x", "2", answer, sizeof answer, PATIENCE, &e), QRT_EDENIED);
     assert_non_null(strstr(e.text, "bob has the role read"));
-    assert_null(hand_ask(bob->runtime, 1, "{\"ask\": \"stop\"}", &e));
+    assert_null(deploy_ask(bob->runtime, 1, "{\"ask\": \"stop\"}", &e));
     assert_int_equal(e.status, QRT_EDENIED);
-    assert_non_null(hand_ask(bob->runtime, 1, "{\"ask\": \"trace\", \"last\": 5}", &e));
-    assert_null(hand_ask(alice->runtime, 1, "{\"ask\": \"fault\", \"plan\": [{\"do\": \"nothing\"}]}", &e));
+    assert_non_null(deploy_ask(bob->runtime, 1, "{\"ask\": \"trace\", \"last\": 5}", &e));
+    assert_null(deploy_ask(alice->runtime, 1, "{\"ask\": \"fault\", \"plan\": [{\"do\": \"nothing\"}]}", &e));
     assert_int_not_equal(e.status, QRT_EDOWN);
-    assert_null(hand_ask(alice->runtime, 1, "{\"ask\": \"x\"}", &e));
+    assert_null(deploy_ask(alice->runtime, 1, "{\"ask\": \"x\"}", &e));
     assert_int_equal(e.status, QRT_EUNSUPPORTED);
     cluster_free(alice);
     cluster_free(bob);
@@ -165,9 +165,9 @@ static void test_roles(void **state) {
 
 static void reload(struct rig *r, int node, bool without_bob) {
     struct error e = {0};
-    struct hand_file *f = file_of(r, node, without_bob);
+    struct deploy_file *f = file_of(r, node, without_bob);
     pthread_mutex_lock(&r->mutex);
-    assert_int_equal(hand_reload(r->nodes[node]->runtime, &f->config, &e), QRT_OK);
+    assert_int_equal(deploy_reload(r->nodes[node]->runtime, &f->config, &e), QRT_OK);
     pthread_mutex_unlock(&r->mutex);
     free(f);
 }
@@ -184,10 +184,10 @@ static void test_reload(void **state) {
     assert_int_equal(operate(alice, QRT_GET, "x", "", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     assert_string_equal(answer, "1");
     assert_int_not_equal(operate(bob, QRT_GET, "x", "", answer, sizeof answer, PATIENCE / 40, &e), QRT_OK);
-    struct hand_file *f = file_of(r, 0, true);
+    struct deploy_file *f = file_of(r, 0, true);
     f->config.node_count = 2;
     pthread_mutex_lock(&r->mutex);
-    assert_int_equal(hand_reload(r->nodes[0]->runtime, &f->config, &e), QRT_EUNSUPPORTED);
+    assert_int_equal(deploy_reload(r->nodes[0]->runtime, &f->config, &e), QRT_EUNSUPPORTED);
     pthread_mutex_unlock(&r->mutex);
     free(f);
     cluster_free(alice);
@@ -257,7 +257,7 @@ static void test_the_c_api(void **state) {
     struct rig *r = *state;
     struct error e = {0};
     struct buffer text = text_of(r, false);
-    char file[64], key[64], public_key[HAND_KEY_TEXT], secret_key[HAND_KEY_TEXT];
+    char file[64], key[64], public_key[DEPLOY_KEY_TEXT], secret_key[DEPLOY_KEY_TEXT];
     qrt_cluster *c = NULL;
     qrt_result result;
     snprintf(file, sizeof file, "%s/cluster.toml", r->folder);
@@ -267,7 +267,7 @@ static void test_the_c_api(void **state) {
     expect_no_connection(file, key, QRT_EIO, "alice.key cannot be read: No such file");
     write_key(key, r->public_keys[ALICE], r->secret_keys[ALICE], 0644);
     expect_no_connection(file, key, QRT_EDENIED, "other users can read the secret key");
-    assert_int_equal(hand_key_new(public_key, secret_key, &e), QRT_OK);
+    assert_int_equal(deploy_key_new(public_key, secret_key, &e), QRT_OK);
     write_key(key, public_key, secret_key, 0600);
     expect_no_connection(file, key, QRT_EDENIED, "belongs to no client of the cluster file");
     write_key(key, r->public_keys[ALICE], r->secret_keys[ALICE], 0600);
@@ -299,15 +299,15 @@ static void test_a_refused_key_is_told(void **state) {
     struct rig *r = *state;
     struct error e = {0};
     uint64_t ticket;
-    struct hand_file *f = file_of(r, BOB, false);
-    assert_int_equal(hand_key_new(f->config.public_key, f->config.secret_key, &e), QRT_OK);
+    struct deploy_file *f = file_of(r, BOB, false);
+    assert_int_equal(deploy_key_new(f->config.public_key, f->config.secret_key, &e), QRT_OK);
     struct cluster *stranger = start_by(f);
     expect_view(stranger, 1, "it refuses this key");
     uint16_t client = stranger->class->client(stranger->runtime, NULL, 0);
     assert_int_equal(cluster_submit(stranger, client, CLIENT_READ, bytes_text("x"), &ticket, &e), QRT_EDENIED);
     assert_non_null(strstr(e.text, "no node answers; n1: it refuses this key"));
     assert_int_equal(cluster_propose(stranger, 0, bytes_text("x"), &ticket, &e), QRT_EDENIED);
-    assert_null(hand_ask(stranger->runtime, 2, "{\"ask\": \"status\"}", &e));
+    assert_null(deploy_ask(stranger->runtime, 2, "{\"ask\": \"status\"}", &e));
     assert_int_equal(e.status, QRT_EDENIED);
     assert_non_null(strstr(e.text, "n2: it refuses this key"));
     cluster_free(stranger);
@@ -317,20 +317,20 @@ static void test_a_refused_key_is_told(void **state) {
 static void test_why_a_node_is_not_reached(void **state) {
     struct rig *r = *state;
     struct error e = {0};
-    char other[HAND_KEY_TEXT], secret[HAND_KEY_TEXT];
-    struct hand_file *f = file_of(r, ALICE, false);
+    char other[DEPLOY_KEY_TEXT], secret[DEPLOY_KEY_TEXT];
+    struct deploy_file *f = file_of(r, ALICE, false);
     snprintf(f->config.cluster, sizeof f->config.cluster, "others");
     struct cluster *c = start_by(f);
     for (int i = 0; i < NODES; i++) expect_view(c, (uint16_t)(i + 1), "belongs to another cluster");
     cluster_free(c);
     f = file_of(r, ALICE, false);
-    assert_int_equal(hand_key_new(other, secret, &e), QRT_OK);
+    assert_int_equal(deploy_key_new(other, secret, &e), QRT_OK);
     memcpy(f->config.nodes[2].public_key, other, sizeof other);
     snprintf(f->config.nodes[3].endpoint, sizeof f->config.nodes[3].endpoint, "ipc://%s/nobody", r->folder);
     c = start_by(f);
     expect_view(c, 2, "does not show the node's key");
     expect_view(c, 3, "no process listens at ipc:");
-    assert_null(hand_ask(c->runtime, 3, "{\"ask\": \"status\"}", &e));
+    assert_null(deploy_ask(c->runtime, 3, "{\"ask\": \"status\"}", &e));
     assert_int_equal(e.status, QRT_EDOWN);
     cluster_free(c);
 }
@@ -340,16 +340,16 @@ static void test_an_address_in_use_is_refused(void **state) {
     struct rig *r = *state;
     struct error e = {0};
     char answer[64];
-    struct hand_file *f = file_of(r, 1, false);
+    struct deploy_file *f = file_of(r, 1, false);
     snprintf(f->config.data, sizeof f->config.data, "%s/other", r->folder);
     snprintf(f->config.nodes[2].bind, sizeof f->config.nodes[2].bind, "ipc://%s/n1.socket", r->folder);
-    assert_int_equal(hand_format(&f->config, &e), QRT_OK);
-    assert_null(hand_cluster(f, &e));
+    assert_int_equal(deploy_format(&f->config, &e), QRT_OK);
+    assert_null(deploy_cluster(f, &e));
     assert_int_equal(e.status, QRT_EIO);
     assert_non_null(strstr(e.text, "n1.socket: Address already in use; another process uses it"));
     free(f);
     struct cluster *alice = start(r, ALICE);
-    assert_non_null(hand_ask(alice->runtime, 1, "{\"ask\": \"status\"}", &e));
+    assert_non_null(deploy_ask(alice->runtime, 1, "{\"ask\": \"status\"}", &e));
     assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     cluster_free(alice);
 }
@@ -544,9 +544,9 @@ static struct wire wire_open(struct rig *r, int who) {
     char endpoint[64];
     w.socket = zmq_socket(w.context, ZMQ_DEALER);
     w.monitor = zmq_socket(w.context, ZMQ_PAIR);
-    zmq_setsockopt(w.socket, ZMQ_CURVE_SERVERKEY, r->public_keys[0], HAND_KEY_TEXT - 1);
-    zmq_setsockopt(w.socket, ZMQ_CURVE_PUBLICKEY, r->public_keys[who], HAND_KEY_TEXT - 1);
-    zmq_setsockopt(w.socket, ZMQ_CURVE_SECRETKEY, r->secret_keys[who], HAND_KEY_TEXT - 1);
+    zmq_setsockopt(w.socket, ZMQ_CURVE_SERVERKEY, r->public_keys[0], DEPLOY_KEY_TEXT - 1);
+    zmq_setsockopt(w.socket, ZMQ_CURVE_PUBLICKEY, r->public_keys[who], DEPLOY_KEY_TEXT - 1);
+    zmq_setsockopt(w.socket, ZMQ_CURVE_SECRETKEY, r->secret_keys[who], DEPLOY_KEY_TEXT - 1);
     zmq_setsockopt(w.socket, ZMQ_LINGER, &(int){0}, sizeof(int));
     zmq_setsockopt(w.socket, ZMQ_RCVTIMEO, &(int){10000}, sizeof(int));
     assert_int_equal(zmq_socket_monitor(w.socket, "inproc://monitor", ZMQ_EVENT_ALL), 0);
@@ -561,7 +561,7 @@ static struct wire wire_open(struct rig *r, int who) {
 static void wire_speak(struct wire *w) {
     static const char ask[] = "{\"number\":1,\"ask\":\"status\"}";
     char answer[4096];
-    send_raw(w->socket, (struct envelope){QRT_CLIENT + 1, 1, HAND_CONTROL, 0}, ask, sizeof ask - 1);
+    send_raw(w->socket, (struct envelope){QRT_CLIENT + 1, 1, DEPLOY_CONTROL, 0}, ask, sizeof ask - 1);
     assert_true(zmq_recv(w->socket, answer, sizeof answer, 0) > 0);
 }
 
@@ -609,7 +609,7 @@ static void test_reload_with_another_key(void **state) {
     struct wire alice = wire_open(r, ALICE), bob = wire_open(r, BOB);
     wire_speak(&alice);
     wire_speak(&bob);
-    assert_int_equal(hand_key_new(r->public_keys[BOB], r->secret_keys[BOB], &e), QRT_OK);
+    assert_int_equal(deploy_key_new(r->public_keys[BOB], r->secret_keys[BOB], &e), QRT_OK);
     reload(r, 0, false);
     assert_true(has_ended(&bob, 10000));
     struct wire again = wire_open(r, BOB);
@@ -632,23 +632,23 @@ static void test_nonsense_from_an_allowed_key(void **state) {
     struct error e = {0};
     char answer[64], endpoint[64];
     void *context = zmq_ctx_new(), *s = zmq_socket(context, ZMQ_DEALER);
-    zmq_setsockopt(s, ZMQ_CURVE_SERVERKEY, r->public_keys[0], HAND_KEY_TEXT - 1);
-    zmq_setsockopt(s, ZMQ_CURVE_PUBLICKEY, r->public_keys[BOB], HAND_KEY_TEXT - 1);
-    zmq_setsockopt(s, ZMQ_CURVE_SECRETKEY, r->secret_keys[BOB], HAND_KEY_TEXT - 1);
+    zmq_setsockopt(s, ZMQ_CURVE_SERVERKEY, r->public_keys[0], DEPLOY_KEY_TEXT - 1);
+    zmq_setsockopt(s, ZMQ_CURVE_PUBLICKEY, r->public_keys[BOB], DEPLOY_KEY_TEXT - 1);
+    zmq_setsockopt(s, ZMQ_CURVE_SECRETKEY, r->secret_keys[BOB], DEPLOY_KEY_TEXT - 1);
     zmq_setsockopt(s, ZMQ_LINGER, &(int){0}, sizeof(int));
     snprintf(endpoint, sizeof endpoint, "ipc://%s/n1.socket", r->folder);
     assert_int_equal(zmq_connect(s, endpoint), 0);
     uint64_t before = rejected(r), bad = 0;
-    struct envelope frame = {QRT_CLIENT + 1, 1, 0, 0}, control = {QRT_CLIENT + 1, 1, HAND_CONTROL, 0};
+    struct envelope frame = {QRT_CLIENT + 1, 1, 0, 0}, control = {QRT_CLIENT + 1, 1, DEPLOY_CONTROL, 0};
     uint8_t bytes[200] = {0};
-    char *large = mem_alloc(HAND_CONTROL_MAX + 1), deep[3000];
-    memset(large, ' ', HAND_CONTROL_MAX + 1);
+    char *large = mem_alloc(DEPLOY_CONTROL_MAX + 1), deep[3000];
+    memset(large, ' ', DEPLOY_CONTROL_MAX + 1);
     memset(deep, '[', sizeof deep);
     send_raw(s, frame, bytes, 0), bad++;
     send_raw(s, frame, bytes, sizeof bytes), bad++;
     send_raw(s, (struct envelope){2, 1, 0, 0}, bytes, sizeof bytes), bad++; /* as node 2 */
     send_raw(s, (struct envelope){QRT_CLIENT + 1, 1, 7, 0}, bytes, sizeof bytes), bad++;
-    send_raw(s, control, large, HAND_CONTROL_MAX + 1), bad++;
+    send_raw(s, control, large, DEPLOY_CONTROL_MAX + 1), bad++;
     zmq_send(s, "x", 1, 0), bad++;
     zmq_send(s, bytes, 100, ZMQ_SNDMORE), zmq_send(s, bytes, 100, 0), bad++;
     send_raw(s, control, deep, sizeof deep);
@@ -663,7 +663,7 @@ static void test_nonsense_from_an_allowed_key(void **state) {
         nanosleep(&(struct timespec){0, 1000000}, NULL);
     }
     assert_true(rejected(r) >= before + bad);
-    assert_non_null(hand_ask(alice->runtime, 1, "{\"ask\": \"status\"}", &e));
+    assert_non_null(deploy_ask(alice->runtime, 1, "{\"ask\": \"status\"}", &e));
     cluster_free(alice);
     free(large);
     zmq_close(s);
@@ -824,7 +824,7 @@ static void test_who_reads_no_answers_is_shut(void **state) {
     struct {
         struct envelope head;
         char text[sizeof ask];
-    } question = {{QRT_CLIENT + 1, 1, HAND_CONTROL, 0}, ""};
+    } question = {{QRT_CLIENT + 1, 1, DEPLOY_CONTROL, 0}, ""};
     struct error e = {0};
     char answer[64];
     uint64_t most = 0;

@@ -35,7 +35,7 @@ static uint16_t follower_of(struct cluster *c) {
     return (uint16_t)(scenario_leader(c) % 5 + 1);
 }
 
-static void test_watch_a_crashed_peer_is_suspected_by_all_and_trusted_again(void **unused) {
+static void test_detectors_a_crashed_peer_is_suspected_by_all_and_trusted_again(void **unused) {
     (void)unused;
     for (size_t i = 0; i < DETECTORS; i++) {
         struct cluster *c = watched(detectors[i], "");
@@ -53,7 +53,7 @@ static void test_watch_a_crashed_peer_is_suspected_by_all_and_trusted_again(void
     }
 }
 
-static void test_watch_a_paused_peer_is_suspected_until_it_wakes(void **unused) {
+static void test_detectors_a_paused_peer_is_suspected_until_it_wakes(void **unused) {
     (void)unused;
     struct cluster *c = watched("timeout", "detector_timeout=60ms");
     uint16_t victim = follower_of(c);
@@ -67,7 +67,7 @@ static void test_watch_a_paused_peer_is_suspected_until_it_wakes(void **unused) 
 }
 
 /* All hosts sleep, and wake: the first heartbeats end the suspicions, and an election or two the change of leader. */
-static void test_watch_a_pause_of_all_is_soon_over(void **unused) {
+static void test_detectors_a_pause_of_all_is_soon_over(void **unused) {
     (void)unused;
     for (size_t i = 0; i < DETECTORS; i++) {
         struct cluster *c = watched(detectors[i], "");
@@ -88,7 +88,7 @@ static void test_watch_a_pause_of_all_is_soon_over(void **unused) {
 }
 
 /* Whoever never speaks is suspected as well. */
-static void test_watch_a_peer_that_was_never_heard_is_suspected(void **unused) {
+static void test_detectors_a_peer_that_was_never_heard_is_suspected(void **unused) {
     (void)unused;
     struct cluster *c = watched("timeout", "");
     scenario_fault(c, "{\"do\": \"partition\", \"groups\": [[1], [2, 3, 4, 5]]}");
@@ -113,7 +113,7 @@ static int64_t outage(const char *options) {
 }
 
 /* Raft acts on an opinion of its leader: the outage ends long before an election timeout is over. */
-static void test_watch_a_suspected_leader_is_replaced_early(void **unused) {
+static void test_detectors_a_suspected_leader_is_replaced_early(void **unused) {
     (void)unused;
     const char *manners[] = {"", " pre_vote=true", " check_quorum=true", " pre_vote=true check_quorum=true"};
     for (int i = 0; i < 4; i++) {
@@ -126,7 +126,7 @@ static void test_watch_a_suspected_leader_is_replaced_early(void **unused) {
 }
 
 /* An opinion that is wrong costs at most an election: here heartbeats are late again and again. */
-static void test_watch_wrong_suspicions_do_no_harm(void **unused) {
+static void test_detectors_wrong_suspicions_do_no_harm(void **unused) {
     (void)unused;
     struct cluster *c = watched("bertier", "detector_interval=5ms");
     scenario_load(c, "{\"clients\": 4, \"operations\": 0, \"keys\": 6, \"timeout\": 0.5, \"think\": 0.002}");
@@ -141,7 +141,7 @@ static void test_watch_wrong_suspicions_do_no_harm(void **unused) {
 }
 
 /* Detectors belong to the state: a fork goes on with its own, and does the same. */
-static void test_watch_forks_are_whole(void **unused) {
+static void test_detectors_forks_are_whole(void **unused) {
     (void)unused;
     for (size_t i = 0; i < DETECTORS; i++) {
         struct error e;
@@ -159,7 +159,7 @@ static void test_watch_forks_are_whole(void **unused) {
     }
 }
 
-static void test_watch_refuses_what_makes_no_detector(void **unused) {
+static void test_detectors_refuses_what_makes_no_detector(void **unused) {
     (void)unused;
     struct error e;
     qrt_option settings[] = {{"detector", "fi"}};
@@ -172,14 +172,14 @@ static void test_watch_refuses_what_makes_no_detector(void **unused) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_watch_a_crashed_peer_is_suspected_by_all_and_trusted_again),
-        cmocka_unit_test(test_watch_a_paused_peer_is_suspected_until_it_wakes),
-        cmocka_unit_test(test_watch_a_pause_of_all_is_soon_over),
-        cmocka_unit_test(test_watch_a_peer_that_was_never_heard_is_suspected),
-        cmocka_unit_test(test_watch_a_suspected_leader_is_replaced_early),
-        cmocka_unit_test(test_watch_wrong_suspicions_do_no_harm),
-        cmocka_unit_test(test_watch_forks_are_whole),
-        cmocka_unit_test(test_watch_refuses_what_makes_no_detector),
+        cmocka_unit_test(test_detectors_a_crashed_peer_is_suspected_by_all_and_trusted_again),
+        cmocka_unit_test(test_detectors_a_paused_peer_is_suspected_until_it_wakes),
+        cmocka_unit_test(test_detectors_a_pause_of_all_is_soon_over),
+        cmocka_unit_test(test_detectors_a_peer_that_was_never_heard_is_suspected),
+        cmocka_unit_test(test_detectors_a_suspected_leader_is_replaced_early),
+        cmocka_unit_test(test_detectors_wrong_suspicions_do_no_harm),
+        cmocka_unit_test(test_detectors_forks_are_whole),
+        cmocka_unit_test(test_detectors_refuses_what_makes_no_detector),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,11 +12,11 @@
 #include "deploy/deploy.h"
 #include "support/folder.h"
 
-static struct hand_file file;
+static struct deploy_file file;
 
 static qrt_status parse(const char *text, struct error *e) {
     *e = (struct error){0};
-    return hand_file_parse(&file, bytes_text(text), "cluster.toml", true, e);
+    return deploy_file_parse(&file, bytes_text(text), "cluster.toml", true, e);
 }
 
 static void refused(const char *text, const char *why) {
@@ -122,7 +122,7 @@ static void test_reads_what_windows_saves(void **state) {
             if (wide) fputc(0, f);
         }
         fclose(f);
-        if (hand_file_read(&file, path, false, &e)) fail_msg("%s", e.text);
+        if (deploy_file_read(&file, path, false, &e)) fail_msg("%s", e.text);
         assert_string_equal(file.config.cluster, "a");
         unlink(path);
     }
@@ -150,33 +150,33 @@ static void test_keygen(void **state) {
     FILE *f = fopen(path, "w");
     fputs(NODE1 "# kept\n[client.bob] # as well\nrole = \"read\"", f);
     fclose(f);
-    assert_int_equal(hand_keygen(path, NULL, &made, &e), QRT_OK);
+    assert_int_equal(deploy_keygen(path, NULL, &made, &e), QRT_OK);
     assert_non_null(strstr(buffer_text(&made), "\"n1\""));
     read_text(path, text, sizeof text);
     assert_non_null(strstr(text, "# kept\n[client.bob] # as well\nkey = \""));
     snprintf(key, sizeof key, "%s/keys/bob.key", place);
     assert_int_equal(stat(key, &about), 0);
     assert_int_equal(about.st_mode & 0777, 0600);
-    assert_int_equal(hand_keygen(path, NULL, &made, &e), QRT_OK);
+    assert_int_equal(deploy_keygen(path, NULL, &made, &e), QRT_OK);
     assert_int_equal(read_text(path, again, sizeof again), strlen(text));
     assert_string_equal(text, again);
-    assert_int_equal(hand_keygen(path, "n1", &made, &e), QRT_OK);
+    assert_int_equal(deploy_keygen(path, "n1", &made, &e), QRT_OK);
     read_text(path, again, sizeof again);
     assert_int_equal(strlen(again), strlen(text));
     assert_string_not_equal(text, again);
-    assert_int_equal(hand_keygen(path, "n2", &made, &e), QRT_ENOTFOUND);
-    assert_int_equal(hand_file_read(&file, path, true, &e), QRT_OK);
-    assert_int_equal(hand_identity(&file, path, 0, key, &e), QRT_OK);
+    assert_int_equal(deploy_keygen(path, "n2", &made, &e), QRT_ENOTFOUND);
+    assert_int_equal(deploy_file_read(&file, path, true, &e), QRT_OK);
+    assert_int_equal(deploy_identity(&file, path, 0, key, &e), QRT_OK);
     assert_string_equal(file.config.name, "bob");
-    assert_int_equal(hand_identity(&file, path, 1, key, &e), QRT_EDENIED);
-    assert_int_equal(hand_identity(&file, path, 1, NULL, &e), QRT_OK);
+    assert_int_equal(deploy_identity(&file, path, 1, key, &e), QRT_EDENIED);
+    assert_int_equal(deploy_identity(&file, path, 1, NULL, &e), QRT_OK);
     chmod(key, 0444);
-    assert_int_equal(hand_identity(&file, path, 0, key, &e), QRT_EDENIED);
+    assert_int_equal(deploy_identity(&file, path, 0, key, &e), QRT_EDENIED);
     chmod(key,
           0440); /* as Kubernetes and systemd hand a secret out: it is root's, and the group of the process reads it */
-    assert_int_equal(hand_identity(&file, path, 0, key, &e), geteuid() ? QRT_EDENIED : QRT_OK);
+    assert_int_equal(deploy_identity(&file, path, 0, key, &e), geteuid() ? QRT_EDENIED : QRT_OK);
     if (!geteuid()) assert_int_equal(chown(key, 1, 1), 0);
-    assert_int_equal(hand_identity(&file, path, 0, key, &e), QRT_EDENIED);
+    assert_int_equal(deploy_identity(&file, path, 0, key, &e), QRT_EDENIED);
     buffer_free(&made);
     snprintf(text, sizeof text, "rm -r %s", place);
     assert_int_equal(system(text), 0);
@@ -204,14 +204,14 @@ static void test_copies_are_compared(void **state) {
     snprintf(b, sizeof b, "%s/b", folder);
     write_copy("a", NODE1 "[options]\npre_vote = true\n");
     write_copy("b", NODE1 "# the same\n[options]\npre_vote = true\n[cluster]\n");
-    assert_int_equal(hand_compare(paths, 2, &out, &e), QRT_EPARSE);
+    assert_int_equal(deploy_compare(paths, 2, &out, &e), QRT_EPARSE);
     write_copy("b", "[options]\npre_vote = true\n" NODE1 "bind = \"tcp://0.0.0.0:1\"\n");
-    assert_int_equal(hand_compare(paths, 2, &out, &e), QRT_OK);
+    assert_int_equal(deploy_compare(paths, 2, &out, &e), QRT_OK);
     assert_non_null(strstr(buffer_text(&out), "b, line 7: [node.1] bind = tcp://0.0.0.0:1; "));
     assert_non_null(strstr(buffer_text(&out), "/a has none (this may differ)\n"));
     buffer_clear(&out);
     write_copy("b", "[cluster]\nname = \"a\"\nsessions = 9\n[node.1]\nendpoint = \"tcp://127.0.0.1:2\"\n");
-    assert_int_equal(hand_compare(paths, 2, &out, &e), QRT_EINVAL);
+    assert_int_equal(deploy_compare(paths, 2, &out, &e), QRT_EINVAL);
     assert_non_null(strstr(e.text, "differ in 3 places"));
     assert_non_null(strstr(buffer_text(&out), "a, line 4: [node.1] endpoint = tcp://127.0.0.1:1; "));
     assert_non_null(strstr(buffer_text(&out), "b, line 5: [node.1] endpoint = tcp://127.0.0.1:2\n"));
@@ -225,7 +225,7 @@ static void test_members_that_came_and_went(void **state) {
     (void)state;
     struct error e;
     struct buffer out = {0};
-    struct hand_config *known = mem_zero(1, sizeof *known);
+    struct deploy_config *known = mem_zero(1, sizeof *known);
     refused(NODE1 "added = true\n", "there is no node");
     refused(NODE1 "added = 1\n", "line 5: added is true or false");
     refused("[node.2]\nendpoint = \"tcp://127.0.0.1:2\"\n" NODE1 "added = true\n", "the cluster started with 2 nodes");
@@ -239,13 +239,13 @@ static void test_members_that_came_and_went(void **state) {
     assert_int_equal(parse(NODE1 "[node.3]\nendpoint = \"tcp://127.0.0.1:2\"\nadded = true\n", &e), QRT_OK);
     assert_int_equal(file.config.node_count, 1);
     assert_int_equal(file.config.last, 3);
-    assert_true(hand_is_member(&file.config, 3) && !hand_is_member(&file.config, 2));
+    assert_true(deploy_is_member(&file.config, 3) && !deploy_is_member(&file.config, 2));
     *known = file.config;
-    known->nodes[1].part = HAND_REMOVED;
-    memcpy(known->nodes[3].endpoint, known->nodes[1].endpoint, HAND_ENDPOINT_MAX);
+    known->nodes[1].part = DEPLOY_REMOVED;
+    memcpy(known->nodes[3].endpoint, known->nodes[1].endpoint, DEPLOY_ENDPOINT_MAX);
     write_copy("a", NODE1 "# the end");
     const char *path = mem_format("%s/a", folder);
-    assert_int_equal(hand_list(known, path, &out, &e), QRT_OK);
+    assert_int_equal(deploy_list(known, path, &out, &e), QRT_OK);
     assert_string_equal(buffer_text(&out), "[cluster]\nname = \"a\"\n[node.1]\nremoved = true\nendpoint = "
                                            "\"tcp://127.0.0.1:1\"\n# the end\n\n[node.3]\nendpoint = "
                                            "\"tcp://127.0.0.1:1\"\nadded = true\n");
@@ -265,36 +265,37 @@ static void test_members_that_have_successors(void **state) {
     struct error e;
     struct buffer out = {0};
     assert_int_equal(parse(text, &e), QRT_OK);
-    struct hand_config *c = &file.config, *known = mem_copy(c, sizeof *c);
+    struct deploy_config *c = &file.config, *known = mem_copy(c, sizeof *c);
     assert_int_equal(c->node_count, 2);
     assert_int_equal(c->last, 2);
     assert_int_equal(c->nodes[1].node, 129);
     assert_string_equal(c->nodes[1].endpoint, "tcp://127.0.0.1:9");
-    assert_int_equal(hand_find(c, 129), 1);
-    assert_int_equal(hand_find(c, 65), 0);
-    assert_int_equal(hand_find(c, 0), 0);
-    assert_int_equal(hand_find(c, NODE_LAST + 1), 0);
-    assert_int_equal(hand_next(c), 131); /* 130 would have the place of 2 */
-    assert_int_equal(hand_refuses(c, 131, &e), QRT_OK);
-    assert_int_equal(hand_refuses(c, 300, &e), QRT_OK);
-    assert_int_equal(hand_refuses(c, 65, &e), QRT_EINVAL);
+    assert_int_equal(deploy_find(c, 129), 1);
+    assert_int_equal(deploy_find(c, 65), 0);
+    assert_int_equal(deploy_find(c, 0), 0);
+    assert_int_equal(deploy_find(c, NODE_LAST + 1), 0);
+    assert_int_equal(deploy_next(c), 131); /* 130 would have the place of 2 */
+    assert_int_equal(deploy_refuses(c, 131, &e), QRT_OK);
+    assert_int_equal(deploy_refuses(c, 300, &e), QRT_OK);
+    assert_int_equal(deploy_refuses(c, 65, &e), QRT_EINVAL);
     assert_non_null(strstr(e.text, "n65 was removed permanently, and ids are not reused: the next one is n131"));
-    assert_int_equal(hand_refuses(c, 130, &e), QRT_EINVAL);
+    assert_int_equal(deploy_refuses(c, 130, &e), QRT_EINVAL);
     assert_non_null(
         strstr(e.text, "n130 would take the place of n2, which is a member: remove that node first, or use n131"));
-    for (uint16_t i = 1; i <= HAND_PLACES; i++) known->nodes[i] = (struct hand_node){.node = i, .part = HAND_VOTER};
-    known->last = HAND_PLACES;
-    assert_int_equal(hand_next(known), 0);
-    assert_int_equal(hand_refuses(known, 65, &e), QRT_EFULL);
-    known->nodes[HAND_PLACES].part = HAND_REMOVED;
-    assert_int_equal(hand_next(known), 2 * HAND_PLACES);
-    known->nodes[HAND_PLACES].node = NODE_LAST - 1;
-    assert_int_equal(hand_next(known), 0);
+    for (uint16_t i = 1; i <= DEPLOY_PLACES; i++)
+        known->nodes[i] = (struct deploy_node){.node = i, .part = DEPLOY_VOTER};
+    known->last = DEPLOY_PLACES;
+    assert_int_equal(deploy_next(known), 0);
+    assert_int_equal(deploy_refuses(known, 65, &e), QRT_EFULL);
+    known->nodes[DEPLOY_PLACES].part = DEPLOY_REMOVED;
+    assert_int_equal(deploy_next(known), 2 * DEPLOY_PLACES);
+    known->nodes[DEPLOY_PLACES].node = NODE_LAST - 1;
+    assert_int_equal(deploy_next(known), 0);
     *known = *c;
-    known->nodes[2] = (struct hand_node){.node = 66, .part = HAND_VOTER, .endpoint = "tcp://127.0.0.1:6"};
+    known->nodes[2] = (struct deploy_node){.node = 66, .part = DEPLOY_VOTER, .endpoint = "tcp://127.0.0.1:6"};
     write_copy("a", text);
     const char *path = mem_format("%s/a", folder);
-    assert_int_equal(hand_list(known, path, &out, &e), QRT_OK);
+    assert_int_equal(deploy_list(known, path, &out, &e), QRT_OK);
     assert_non_null(strstr(buffer_text(&out), "[node.2]\nremoved = true\n"));
     assert_non_null(strstr(buffer_text(&out), "\n\n[node.66]\nendpoint = \"tcp://127.0.0.1:6\"\nadded = true\n"));
     assert_int_equal(strlen(buffer_text(&out)),

@@ -26,7 +26,7 @@ struct rig {
     struct cluster *nodes[ALL + 1];
     pthread_t thread;
     atomic_bool quit;
-    pthread_mutex_t mutex; /* hand_tick is the main thread's */
+    pthread_mutex_t mutex; /* deploy_tick is the main thread's */
 };
 
 static void *tick(void *self) {
@@ -35,7 +35,7 @@ static void *tick(void *self) {
         struct error e = {0};
         pthread_mutex_lock(&r->mutex);
         for (int i = 1; i <= ALL; i++)
-            if (r->nodes[i] && hand_tick(r->nodes[i]->runtime, &e) == HAND_DEAD) fail_msg("node %d: %s", i, e.text);
+            if (r->nodes[i] && deploy_tick(r->nodes[i]->runtime, &e) == DEPLOY_DEAD) fail_msg("node %d: %s", i, e.text);
         pthread_mutex_unlock(&r->mutex);
         nanosleep(&(struct timespec){0, 2000000}, NULL);
     }
@@ -44,11 +44,11 @@ static void *tick(void *self) {
 
 /* at: where it is among the rig's nodes. */
 static void start(struct rig *r, const char *path, uint16_t node, int at, bool format) {
-    struct hand_file *f = mem_zero(1, sizeof *f);
+    struct deploy_file *f = mem_zero(1, sizeof *f);
     struct error e = {0};
-    if (hand_file_read(f, path, true, &e) || hand_identity(f, path, node, NULL, &e)) fail_msg("%s", e.text);
-    if (format && hand_format(&f->config, &e)) fail_msg("%s", e.text);
-    struct cluster *c = hand_cluster(f, &e);
+    if (deploy_file_read(f, path, true, &e) || deploy_identity(f, path, node, NULL, &e)) fail_msg("%s", e.text);
+    if (format && deploy_format(&f->config, &e)) fail_msg("%s", e.text);
+    struct cluster *c = deploy_cluster(f, &e);
     if (!c) fail_msg("%s", e.text);
     pthread_mutex_lock(&r->mutex);
     r->nodes[at] = c;
@@ -75,9 +75,9 @@ static int set_up_with(void **state, bool keyed) {
     snprintf(r->old, sizeof r->old, "%s/old.toml", folder);
     snprintf(r->key, sizeof r->key, "%s/keys/alice.key", folder);
     write_file(r);
-    if (keyed && hand_keygen(r->path, NULL, &made, &e)) fail_msg("%s", e.text);
+    if (keyed && deploy_keygen(r->path, NULL, &made, &e)) fail_msg("%s", e.text);
     buffer_clear(&made);
-    if (hand_text_read("cluster", r->path, &made, &e) || hand_text_write(r->old, &made, &e)) fail_msg("%s", e.text);
+    if (deploy_text_read("cluster", r->path, &made, &e) || deploy_text_write(r->old, &made, &e)) fail_msg("%s", e.text);
     buffer_free(&made);
     pthread_mutex_init(&r->mutex, NULL);
     for (uint16_t i = 1; i <= FOUNDERS; i++) start(r, r->path, i, i, true);
@@ -104,18 +104,18 @@ static int tear_down(void **state) {
     return folder_remove(state);
 }
 
-static qrt_status ask(struct rig *r, enum hand_change what, const char *whom, uint16_t node, struct buffer *out,
+static qrt_status ask(struct rig *r, enum deploy_change what, const char *whom, uint16_t node, struct buffer *out,
                       struct error *e) {
     *e = (struct error){0};
     buffer_clear(out);
-    return hand_member(r->path, r->keyed ? r->key : NULL, what, whom, PATIENCE, &node, out, e);
+    return deploy_member(r->path, r->keyed ? r->key : NULL, what, whom, PATIENCE, &node, out, e);
 }
 
 /* Until the list of members has that in it. */
 static void expect(struct rig *r, struct buffer *out, const char *words) {
     struct error e = {0};
     for (int left = 400; left; left--) {
-        if (ask(r, HAND_LIST, NULL, 0, out, &e)) fail_msg("%s", e.text);
+        if (ask(r, DEPLOY_LIST, NULL, 0, out, &e)) fail_msg("%s", e.text);
         if (strstr(buffer_text(out), words)) return;
         nanosleep(&(struct timespec){0, 50000000}, NULL);
     }
@@ -129,11 +129,11 @@ static void test_one_joins_and_one_leaves(void **state) {
     struct node_view v;
     char endpoint[96];
     snprintf(endpoint, sizeof endpoint, "ipc://%s/n4", folder);
-    if (ask(r, HAND_ADD, endpoint, 0, &out, &e)) fail_msg("%s", e.text);
+    if (ask(r, DEPLOY_ADD, endpoint, 0, &out, &e)) fail_msg("%s", e.text);
     assert_non_null(strstr(buffer_text(&out), "learner"));
     start(r, r->path, 4, 4, false);
     expect(r, &out, "\"node\": 4,\n  \"part\": \"voter\",\n  \"up\": true");
-    if (ask(r, HAND_REMOVE, NULL, 1, &out, &e)) fail_msg("%s", e.text);
+    if (ask(r, DEPLOY_REMOVE, NULL, 1, &out, &e)) fail_msg("%s", e.text);
     assert_null(strstr(buffer_text(&out), "\"node\": 1,"));
     for (int left = 400; left; left--) {
         r->nodes[1]->class->view(r->nodes[1]->runtime, 1, &v);
@@ -141,8 +141,8 @@ static void test_one_joins_and_one_leaves(void **state) {
         nanosleep(&(struct timespec){0, 50000000}, NULL);
     }
     assert_false(v.up);
-    assert_int_equal(ask(r, HAND_REMOVE, NULL, 9, &out, &e), QRT_ENOTFOUND);
-    assert_int_equal(ask(r, HAND_ADD, endpoint, 0, &out, &e), QRT_EPARSE); /* somebody is there */
+    assert_int_equal(ask(r, DEPLOY_REMOVE, NULL, 9, &out, &e), QRT_ENOTFOUND);
+    assert_int_equal(ask(r, DEPLOY_ADD, endpoint, 0, &out, &e), QRT_EPARSE); /* somebody is there */
     buffer_free(&out);
 }
 
@@ -175,16 +175,16 @@ static void test_one_has_a_successor(void **state) {
     snprintf(endpoint, sizeof endpoint, "ipc://%s/n65", folder);
     expect(r, &out, "\"leads\": true");
     stop(r, 1);
-    if (ask(r, HAND_REMOVE, NULL, 1, &out, &e)) fail_msg("%s", e.text);
-    if (ask(r, HAND_ADD, endpoint, 65, &out, &e)) fail_msg("%s", e.text);
+    if (ask(r, DEPLOY_REMOVE, NULL, 1, &out, &e)) fail_msg("%s", e.text);
+    if (ask(r, DEPLOY_ADD, endpoint, 65, &out, &e)) fail_msg("%s", e.text);
     start(r, r->path, 65, 4, false);
     expect(r, &out, "\"node\": 65,\n  \"part\": \"voter\",\n  \"up\": true");
     start(r, r->old, 1, 1, false);
     expect_gone(r, 1);
     stop(r, 2); /* so that it takes n65 to decide anything */
-    if (ask(r, HAND_REMOVE, NULL, 2, &out, &e)) fail_msg("%s", e.text);
+    if (ask(r, DEPLOY_REMOVE, NULL, 2, &out, &e)) fail_msg("%s", e.text);
     assert_null(strstr(buffer_text(&out), "\"node\": 2,"));
-    assert_int_equal(ask(r, HAND_ADD, endpoint, 1, &out, &e), QRT_EINVAL);
+    assert_int_equal(ask(r, DEPLOY_ADD, endpoint, 1, &out, &e), QRT_EINVAL);
     r->nodes[1]->class->view(r->nodes[1]->runtime, 1, &v);
     assert_false(v.up);
     buffer_free(&out);
