@@ -47,11 +47,11 @@ static int64_t lesser(int64_t a, int64_t b) {
 /* What the limit of that one group leaves; -1: it has none. */
 static int64_t left_in(const char *root, const struct version *v, const char *group) {
     char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s%s%s/%s", root, v->tree, group, v->most);
+    text_format(path, sizeof path, "%s%s%s/%s", root, v->tree, group, v->most);
     int64_t most = number_in(path, "", 0);
-    snprintf(path, sizeof path, "%s%s%s/%s", root, v->tree, group, v->used);
+    text_format(path, sizeof path, "%s%s%s/%s", root, v->tree, group, v->used);
     int64_t used = number_in(path, "", 0);
-    snprintf(path, sizeof path, "%s%s%s/memory.stat", root, v->tree, group);
+    text_format(path, sizeof path, "%s%s%s/memory.stat", root, v->tree, group);
     int64_t cache = number_in(path, v->cache, 0);
     if (most < 0 || used < 0) return -1;
     int64_t left = most - used + (cache > 0 ? cache : 0);
