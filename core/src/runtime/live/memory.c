@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text.h"
+
 static const struct version { /* of cgroups */
     const char *line;         /* of /proc/self/cgroup, behind its number: the group's path follows */
     const char *tree, *most, *used, *cache;
