@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/text.h"
+#include "base/memory.h"
 
 static const struct version { /* of cgroups */
     const char *line;         /* of /proc/self/cgroup, behind its number: the group's path follows */
