@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, ByHand, eventually
 from quorate.cli import main
 from quorate.remote import node_command
-from test_by_hand import PATIENCE, ByHand, eventually
 
 
 class Writer(threading.Thread):

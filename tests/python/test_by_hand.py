@@ -6,97 +6,20 @@ import asyncio
 import contextlib
 import json
 import os
-import random
 import re
 import resource
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from quorate.remote import node_command
-
-PATIENCE = 20.0
-
-
-def eventually(holds: Callable[[], object]) -> bool:
-    """Whether it comes true, in real time: other processes need some."""
-    end = time.monotonic() + PATIENCE
-    while not holds():  # once is enough: what nodes say of themselves moves on
-        if time.monotonic() > end:
-            return False
-        time.sleep(0.01)
-    return True
-
-
-def ports(count: int) -> list[int]:
-    """That nobody listens on, outside of those that the system gives away, where it leaves any: else one that
-    a killed node is to come back to might meanwhile be another test's.
-    """
-    given_away = Path("/proc/sys/net/ipv4/ip_local_port_range").read_text(encoding="ascii").split()
-    low, high = map(int, given_away)
-    left = [*range(10_000, low), *range(high + 1, 65_536)] or range(10_000, 65_536)
-    found: list[int] = []
-    while len(found) < count:
-        port = random.SystemRandom().choice(left)
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            found += [port] if port not in found else []
-    return found
-
-
-class ByHand:
-    """Three nodes of a cluster file, started as a person would."""
-
-    def __init__(self, folder: Path, nodes: int = 3, more: tuple[str, ...] = ()) -> None:
-        self.folder, self.file = folder, folder / "cluster.toml"
-        self.running: dict[int, subprocess.Popen[bytes]] = {}
-        lines = ["[cluster]", 'name = "orders"', 'client_retry = "50ms"', *more]
-        for i, port in enumerate(ports(nodes), 1):
-            lines += [f"[node.{i}]", *self.places(i, port)]
-        for name, role in (("alice", "admin"), ("bob", "write"), ("carol", "read")):
-            lines += [f"[client.{name}]", f'role = "{role}"']
-        self.file.write_text("\n".join(lines) + "\n", encoding="utf-8")
-        q.keygen(self.file)
-        for i in range(1, nodes + 1):
-            subprocess.run(self.command("format", i), check=True, stdout=subprocess.DEVNULL)
-            self.start(i)
-
-    def places(self, node: int, port: int) -> list[str]:
-        return [f'endpoint = "tcp://127.0.0.1:{port}"']
-
-    def command(self, verb: str, node: int, *options: str) -> Sequence[str]:
-        return node_command(verb, self.file, node, *options)
-
-    def start(self, node: int, *options: str) -> None:
-        with (self.folder / f"n{node}.err").open("ab") as said:
-            self.running[node] = subprocess.Popen(self.command("run", node, *options), stderr=said)
-
-    def said(self, node: int) -> str:
-        return (self.folder / f"n{node}.err").read_text(encoding="utf-8")
-
-    def kill(self, node: int, number: int = signal.SIGKILL) -> int:
-        process = self.running.pop(node)
-        process.send_signal(number)
-        return process.wait(PATIENCE)
-
-    def pause(self, *nodes: int) -> None:
-        """Returns once these nodes, or all, no longer run."""
-        for node in nodes or self.running:
-            self.running[node].send_signal(signal.SIGSTOP)
-            os.waitid(os.P_PID, self.running[node].pid, os.WSTOPPED | os.WNOWAIT)
-
-    def connect(self, name: str = "alice") -> q.Remote:
-        return q.connect(self.file, key=self.folder / "keys" / f"{name}.key")
-
-    def close(self) -> None:
-        for node in list(self.running):
-            self.kill(node)
 
 
 def test_what_nodes_by_hand_did_is_captured_and_replays(tmp_path: Path) -> None:
@@ -158,17 +81,6 @@ def test_a_life_without_a_capture_is_seen(tmp_path: Path) -> None:
     assert replayed.verdict == "unknown" and replayed.verdicts["linearizability"] == "unknown", str(replayed)
     assert "it ran without a capture in between" in str(replayed)
     assert not replayed.history["whole"] and replayed.history["ok"] >= 1
-
-
-def by_hand(folder: Path, more: tuple[str, ...] = (), kind: type[ByHand] = ByHand) -> Iterator[ByHand]:
-    """Such nodes, for a fixture; a skip where the build has none."""
-    try:
-        node_command("run", "x", 1)
-    except q.QuorateError as error:
-        pytest.skip(str(error))
-    cluster = kind(folder, more=more)
-    yield cluster
-    cluster.close()
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ import sys
 from collections.abc import Iterator
 
 import pytest
-from test_by_hand import ByHand, by_hand, eventually
+from live_support import ByHand, by_hand, eventually
 
 
 @pytest.fixture(scope="module")

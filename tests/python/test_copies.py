@@ -8,8 +8,8 @@ import subprocess
 import time
 from pathlib import Path
 
+from live_support import PATIENCE, ByHand, eventually, ports
 from quorate.remote import node_command
-from test_by_hand import PATIENCE, ByHand, eventually, ports
 
 
 class Copied(ByHand):

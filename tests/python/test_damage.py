@@ -9,9 +9,9 @@ from typing import ClassVar
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, ByHand, eventually
 from quorate._ffi import lib
 from quorate.remote import node_command
-from test_by_hand import PATIENCE, ByHand, eventually
 from test_capture import live, quorate, whole
 
 SECTOR = 512

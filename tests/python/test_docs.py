@@ -15,9 +15,9 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import ByHand, by_hand, eventually
 from quorate.cli import main, parser
 from quorate.remote import node_command
-from test_by_hand import ByHand, by_hand, eventually
 from test_readme import DOCS, ROOT, blocks, lua_environment
 
 DEPLOY = ROOT / "docs/deploy.md"

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_machines import Sum
-from test_by_hand import ByHand, eventually
+from live_support import ByHand, eventually
 from test_live_processes import pids, state
 
 try:

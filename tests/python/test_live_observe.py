@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_protocols import Notebook
+from live_support import ByHand, ports
 from prometheus_client.parser import text_string_to_metric_families
-from test_by_hand import ByHand, ports
 
 try:
     q.Cluster("raft", runtime="live").close()

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from test_by_hand import eventually
+from live_support import eventually
 from test_readme import README, ROOT, lua_environment
 
 APART = ("ipc", "tcp")

@@ -13,9 +13,9 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_protocols import Notebook
+from live_support import eventually
 from quorate import livenode
 from quorate.owncode import class_of
-from test_by_hand import eventually
 from test_live_processes import own_things, pids, state
 
 try:

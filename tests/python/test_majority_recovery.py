@@ -11,7 +11,7 @@ import signal
 from pathlib import Path
 
 import quorate as q
-from test_by_hand import PATIENCE, ByHand, eventually
+from live_support import PATIENCE, ByHand, eventually
 
 POWER_CUTS = int(os.environ.get("QUORATE_POWER_CUTS", "200"))
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from test_by_hand import PATIENCE, ByHand, by_hand, eventually, ports
+from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from test_live_observe import page
 
 

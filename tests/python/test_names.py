@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, ByHand, eventually
 from quorate.remote import node_command
-from test_by_hand import PATIENCE, ByHand, eventually
 
 # "own": as Debian names a host; "both": as images of clouds do.
 HOSTS = "127.0.0.1 localhost both\n::1 localhost both six\n127.0.1.1 own\n"

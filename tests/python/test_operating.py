@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from quorate.remote import node_command
-from test_by_hand import PATIENCE, ByHand, by_hand, eventually, ports
 from test_live_observe import lines, samples
 
 

@@ -15,8 +15,8 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, ByHand, by_hand, eventually, ports
 from quorate.remote import node_command
-from test_by_hand import PATIENCE, ByHand, by_hand, eventually, ports
 
 ARCHIVES = sorted((Path(__file__).parents[1] / "released").glob("*.tar.xz"))
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from test_by_hand import PATIENCE, eventually
+from live_support import PATIENCE, eventually
 from test_live_machines import Served
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from test_by_hand import PATIENCE, ByHand, by_hand, eventually
+from live_support import PATIENCE, ByHand, by_hand, eventually
 
 THREADS = 8
 WRITES = 50

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, ByHand
 from quorate.remote import node_command
-from test_by_hand import PATIENCE, ByHand
 
 BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 
