@@ -1,4 +1,4 @@
-"""The load that caches put on their leader, beside the closed form that docs/caches.md derives.
+"""The load that caches put on their leader, beside the closed form that docs/guides/caches.md derives.
 
 ``python bench/caches.py [OPERATIONS]`` (default: 100,000 a row). All runs are simulated.
 """
@@ -69,7 +69,7 @@ def measured(protocol: str, case: Case, operations: int) -> float:
 
 
 def main() -> None:
-    """The table of docs/caches.md."""
+    """The table of docs/guides/caches.md."""
     operations = int(sys.argv[1]) if len(sys.argv) > 1 else 100_000
     print("| N = S | R | W | t | no caches | with t | with T | Raft | Multi-Paxos |\n" + "|---" * 9 + "|")
     for case in CASES:

@@ -16,7 +16,7 @@ import quorate as q
 
 ROOT = Path(__file__).resolve().parents[1]
 PYTHON, LUA = ROOT / "python/quorate/_verbs.pyi", ROOT / "lua/quorate/verbs.meta.lua"
-PAGE = ROOT / "docs/plans.md"
+PAGE = ROOT / "docs/guides/plans.md"
 ROW = re.compile(r'^\| (`\{"do": "(\w+)".*?\}`) \|.*\n', re.MULTILINE)
 
 # By the type of a field: its type in Python, and in Lua.

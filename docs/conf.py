@@ -11,7 +11,7 @@ from sphinx.application import Sphinx
 project = html_title = "Quorate"
 extensions = ["myst_parser"]
 root_doc = "README"
-include_patterns = ["README.md", "CHANGELOG.md", "docs/*.md", "examples/*/README.md"]
+include_patterns = ["README.md", "CHANGELOG.md", "docs/*/*.md", "examples/*/README.md"]
 myst_heading_anchors = 4  # as many levels of headings can be linked to
 myst_enable_extensions = ["html_image"]
 html_theme = "furo"

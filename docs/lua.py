@@ -1,4 +1,4 @@
-"""Writes lua/quorate/reference.meta.lua, which editors read, from the reference in docs/lua.md.
+"""Writes lua/quorate/reference.meta.lua, which editors read, from the reference in docs/reference/lua.md.
 
     python docs/lua.py
 
@@ -13,10 +13,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
-PAGE = ROOT / "docs/lua.md"
+PAGE = ROOT / "docs/reference/lua.md"
 META = ROOT / "lua/quorate/reference.meta.lua"
 HEAD = """---@meta
--- What `require "quorate"` returns, for editors; written by docs/lua.py from docs/lua.md.
+-- What `require "quorate"` returns, for editors; written by docs/lua.py from docs/reference/lua.md.
 -- luacheck: ignore
 
 ---@class quorate.Column: { [integer]: integer }

@@ -2,7 +2,7 @@
  *
  * A program builds a cluster of a fault-tolerance protocol, proposes values to it, injects faults and gets a verdict.
  * The cluster is simulated (one seed decides every event) or live (threads or processes that talk over ZeroMQ).
- * docs/c-api.md has short programs.
+ * docs/reference/c-api.md has short programs.
  *
  * Contents
  *   Every program     Status codes and errors; The library; Clusters; Running; Proposals; Clients and workloads;
@@ -260,19 +260,19 @@ QRT_API qrt_status qrt_client_submit(qrt_cluster *c, uint16_t client, const qrt_
 QRT_API qrt_status qrt_client_submit_raw(qrt_cluster *c, uint16_t client, bool read, const uint8_t *data, size_t size,
                                          uint64_t *ticket);
 /* As the two above, with the guarantee for reads: "linearizable", "leased", "follower", "stale", "cached"
- * (docs/reads.md). NULL: linearizable; in qrt_client_read_raw NULL means that the command is not a read. */
+ * (docs/guides/reads.md). NULL: linearizable; in qrt_client_read_raw NULL means that the command is not a read. */
 QRT_API qrt_status qrt_client_read(qrt_cluster *c, uint16_t client, const char *read, const qrt_command *command,
                                    uint64_t *ticket);
 QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const char *read, const uint8_t *data,
                                        size_t size, uint64_t *ticket);
-/* A transaction: it compares, and then it writes, all at one moment or not at all (docs/shards.md). Steps are QRT_GET (the
+/* A transaction: it compares, and then it writes, all at one moment or not at all (docs/guides/shards.md). Steps are QRT_GET (the
  * key must have the value `expected`; NULL: it must be absent), QRT_PUT and QRT_DELETE. QRT_ECONFLICT: a key has another
  * value, and nothing was written. The answer has, for each step QRT_READ: u8 1 (0: absent), u32 size, the value.
  * again: it is the next try of the client's last transaction that met a conflict, and has the same id. */
 QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
                                        bool again, uint64_t *ticket);
 
-/* Starts the clients of a workload (docs/workloads.md). They run while the cluster runs; the condition "idle" means
+/* Starts the clients of a workload (docs/guides/workloads.md). They run while the cluster runs; the condition "idle" means
  * that they are done. */
 QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *workload_json);
 QRT_API qrt_status qrt_cluster_load_stop(qrt_cluster *c);
@@ -309,7 +309,7 @@ QRT_API const char *qrt_cluster_transaction(qrt_cluster *c, uint64_t ticket);
 
 /* --- Faults ----------------------------------------------------------------------------------- */
 
-/* Injects one fault now: {"do": "crash", "node": 3, "disk": "unsynced"}. qrt_verbs lists every fault, docs/plans.md has examples.
+/* Injects one fault now: {"do": "crash", "node": 3, "disk": "unsynced"}. qrt_verbs lists every fault, docs/guides/plans.md has examples.
  * "given": [3, "unsynced"] are the same values without their names. */
 QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *directive_json);
 /* Starts a plan of faults. Its times count from now: {"directives": [{"at": 1.5, "do": ...}, ...]}. */
@@ -325,7 +325,7 @@ QRT_API const char *qrt_cluster_draw(qrt_cluster *c, uint64_t seed, int64_t dura
  * | "fixed" | "weibull" | "lognormal" | {"weibull": shape} | {"lognormal": deviation}, "repair": a distribution for
  * repairs alone, "start", "until"}. The run's seed decides the times. Thread-local. */
 QRT_API const char *qrt_plan_random(const char *random_json);
-/* Checks a network (docs/networks.md) and reads its CSV file. Gives the text for the option `network`. Thread-local. */
+/* Checks a network (docs/guides/networks.md) and reads its CSV file. Gives the text for the option `network`. Thread-local. */
 QRT_API const char *qrt_topology(const char *topology_json);
 /* Parses a plan and prints it in canonical form. Thread-local. */
 QRT_API const char *qrt_plan_canonical(const char *plan_json, uint16_t nodes);
@@ -359,7 +359,7 @@ QRT_API qrt_status qrt_cluster_check(qrt_cluster *c, double seconds, size_t memo
  *     "shared" (a node in both),"members","text" (all of it, at most ten lines)}. */
 QRT_API const char *qrt_cluster_report(qrt_cluster *c);
 /* A report as readable text, or as HTML for a notebook. report_json: what a function such as qrt_cluster_report returned.
- * kind: "check", "status", "load", "campaign" and others, which docs/c-api.md lists. Thread-local. */
+ * kind: "check", "status", "load", "campaign" and others, which docs/reference/c-api.md lists. Thread-local. */
 QRT_API const char *qrt_report_text(const char *kind, const char *report_json);
 QRT_API const char *qrt_report_html(const char *kind, const char *report_json);
 
@@ -427,7 +427,7 @@ typedef enum qrt_kind {
      * index: the entry that decided it; link: the nodes that did not hear this node, bit i - 1: node i; value: the
      * same from node 65 on. */
     QRT_KIND_REPAIR = 36,
-    QRT_KIND_VERSION = 37, /* of a versioned store; index: hash of the key; detail: see docs/versions.md */
+    QRT_KIND_VERSION = 37, /* of a versioned store; index: hash of the key; detail: see docs/protocols/versions.md */
 } qrt_kind;
 
 typedef enum qrt_repair {
@@ -566,7 +566,7 @@ QRT_API const char *qrt_play_page(const char *protocol, const qrt_option *option
  *   [{"number","time" (seconds),"node","kind" ("send"),"peer","detail","term","index" (as of qrt_event),"message" (of
  *   messages: "#10000000005", as qrt_trace_line names them),"says","all" (in short, and with every field that a message
  *   carries),"look" ("good"|"bad"|""),"life" (from then on: "up"|"stands"|"leads"|"down"|"guest"|"asks"; "": as before),
- *   "topic","fields" (of the node that change: {"term": "3"}),"step","part","side" (its place in a diagram: docs/view.md)}]
+ *   "topic","fields" (of the node that change: {"term": "3"}),"step","part","side" (its place in a diagram: docs/guides/view.md)}]
  * What messages carry is kept from the first call on. Of earlier ones it is known as well, but the run runs again for it. */
 QRT_API const char *qrt_cluster_tell(qrt_cluster *c, uint64_t first);
 /* The messages of a simulated cluster that are under way, in the order in which they arrive:
@@ -606,7 +606,7 @@ QRT_API qrt_status qrt_cluster_fingerprint(qrt_cluster *c, uint64_t *fingerprint
  * "skewed", "node": the node at fault, or null, "from": [..], "to": [..], "both": bool, "text"}]}. */
 QRT_API const char *qrt_cluster_diagnose(qrt_cluster *c);
 /* Load, keys and bytes of each shard and node, and the moves that would even out `by`: "load" (or NULL), "keys" or "bytes".
- * {"by", "shards": [..], "nodes": [..], "moves": [{"slot", "from", "to", ..}], ..}: see docs/shards.md. */
+ * {"by", "shards": [..], "nodes": [..], "moves": [{"slot", "from", "to", ..}], ..}: see docs/guides/shards.md. */
 QRT_API const char *qrt_cluster_balance(qrt_cluster *c, const char *by);
 /* With repair=ask: the question that the cluster has for you: {"node": 0 for no question, "what": as in
  * qrt_cluster_diagnose, "runs", "tried", "text"}. Calls that run the cluster in slices return QRT_MORE at a new
@@ -1014,10 +1014,10 @@ QRT_API const char *qrt_compare(const char *spec_json);
 
 /* Tries every order of messages, timeouts, crashes and proposals within bounds, with the protocol's real code. spec:
  * {"protocol": "paxos", "proposals": ["a", "b"], "nodes": 3, "crashes": 0, "timeouts": 0, "bug": name, "memory": bytes (1 GiB),
- * "seconds": 0 (no limit), "jobs": 0, "early_timeouts": false, option: value, ..}: docs/explore.md. Thread-local. The first violation ends it:
+ * "seconds": 0 (no limit), "jobs": 0, "early_timeouts": false, option: value, ..}: docs/guides/explore.md. Thread-local. The first violation ends it:
  *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, or SIGINT came
  *   complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds, properties: {name: verdict}
- *   repeats_after: with "eventually": "decided" (docs/progress.md), the steps after so many repeat for ever; else null
+ *   repeats_after: with "eventually": "decided" (docs/guides/progress.md), the steps after so many repeat for ever; else null
  *   steps: the shortest run to the violation, [{"says", "then": [texts]}]; text: all of this in words
  *   violations: that run as in qrt_campaign_report, if the simulator has `confirmed` it; spec's "save" names a folder for it */
 QRT_API const char *qrt_explore(const char *spec_json);

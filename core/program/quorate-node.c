@@ -1,6 +1,6 @@
 /* quorate-node: one node of a live cluster as a process of its own.
  *
- * By hand, or by systemd, on any host (docs/deploy.md):
+ * By hand, or by systemd, on any host (docs/guides/deploy.md):
  *   quorate-node keygen FILE [NAME]                     keys for whoever has none in the cluster file, or a new one for NAME
  *   quorate-node format FILE ID                         the explicit first start of a node's data
  *   quorate-node run FILE ID [--key KEYFILE] [--lost-data]
@@ -49,7 +49,8 @@ static int help(FILE *out, int code) {
         "                                    writes all data of the running cluster into the file BACKUP\n"
         "  quorate-node restore FILE BACKUP  creates the data folders of a new cluster from a backup\n"
         "  quorate-node --help | --version\n"
-        "See docs/deploy.md. Only the library uses the commands `node`, `script` and `janitor`, for live clusters.\n",
+        "See docs/guides/deploy.md. Only the library uses the commands `node`, `script` and `janitor`, for live "
+        "clusters.\n",
         qrt_version());
     return code;
 }

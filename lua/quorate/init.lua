@@ -1,5 +1,5 @@
---- Quorate: build a cluster from fault-tolerance protocols, propose values, inject failures, get a verdict. docs/lua.md
---- has examples and all functions.
+--- Quorate: build a cluster from fault-tolerance protocols, propose values, inject failures, get a verdict.
+--- docs/reference/lua.md has examples and all functions.
 ---
 --- Errors at run time (no leader, a timeout, malformed data) return nil, message, name: what happened and why, and a
 --- short name ("no-leader"). Misuse (an unknown option, a wrong type, a closed cluster) raises an error.

@@ -1,5 +1,5 @@
 --- State machines of your own: a Lua table, replicated, of which each node gets its own copy; or a function that makes
---- one for each node. docs/machines.md has the rules.
+--- one for each node. docs/guides/machines.md has the rules.
 ---
 --- Snapshots save `self.state` and the other fields that have changed: plain data, unless the machine defines
 --- snapshot() and restore(bytes).

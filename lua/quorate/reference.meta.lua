@@ -1,5 +1,5 @@
 ---@meta
--- What `require "quorate"` returns, for editors; written by docs/lua.py from docs/lua.md.
+-- What `require "quorate"` returns, for editors; written by docs/lua.py from docs/reference/lua.md.
 -- luacheck: ignore
 
 ---@class quorate.Column: { [integer]: integer }

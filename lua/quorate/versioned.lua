@@ -1,4 +1,4 @@
---- The client of a versioned store, whose keys may have several values at once (docs/versions.md).
+--- The client of a versioned store, whose keys may have several values at once (docs/protocols/versions.md).
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local pending = require "quorate.pending"

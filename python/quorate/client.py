@@ -92,8 +92,8 @@ class Client(KeyValue):
     """Sends operations to the cluster's state machine and waits for the answer, in the cluster's time.
 
     Keys and values are text (UTF-8) or bytes. Reads take `read`, the guarantee: "linearizable" (the default),
-    "leased", "follower", "stale" or "cached" (docs/reads.md). Every call takes `timeout` in seconds (default:
-    the cluster's option). It raises FailedError if the operation was certainly not executed, and
+    "leased", "follower", "stale" or "cached" (docs/guides/reads.md). Every call takes `timeout` in seconds
+    (default: the cluster's option). It raises FailedError if the operation was certainly not executed, and
     UnknownOutcome if it may have been; the client is then busy until it knows. Other errors: NoLeaderError,
     TooLargeError, SessionError.
 
@@ -191,7 +191,7 @@ class Client(KeyValue):
         return start_reads(self, keys).result(timeout)
 
     def transaction(self, timeout: Seconds | None = None) -> KeyTransaction:
-        """Reads and writes keys of any shards at one moment (docs/shards.md)::
+        """Reads and writes keys of any shards at one moment (docs/guides/shards.md)::
 
             with client.transaction() as t:
                 t["a"] = str(int(t["a"]) - 1)

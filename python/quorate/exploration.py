@@ -99,7 +99,8 @@ def explore(
     may find its disk wiped or damaged. `symmetry` and `partial_order` leave fewer states and the same answer.
     `jobs`: threads, None: all cores; the result is the same for any number.
 
-    `protocol` may be a class derived from Node, with `byzantine` as in a cluster; see docs/explore-own.md.
+    `protocol` may be a class derived from Node, with `byzantine` as in a cluster;
+    see docs/guides/explore-own.md.
     `invariants` are functions of its nodes, by id, that must hold in every state.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """

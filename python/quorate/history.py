@@ -77,7 +77,7 @@ class History:
     """What clients saw, as a snapshot, or a history of your own.
 
     ``History.parse`` and ``load`` read events as EDN, JSON or Jepsen's log lines, or Quorate's JSON; the
-    format is recognised. docs/histories.md describes all formats.
+    format is recognised. docs/guides/histories.md describes all formats.
     """
 
     def __init__(self, handle: Handle) -> None:

@@ -20,7 +20,8 @@
         print(c.propose("hello"))
 
 It runs beside the built-in protocols, under the same faults, trace and checkers: simulated, or live with an
-interpreter for each node (see docs/scripts.md). ``self.state``, one value of plain data (see quorate.plain),
+interpreter for each node (see docs/guides/scripts.md).
+``self.state``, one value of plain data (see quorate.plain),
 is what a node knows: ``fork()`` copies it, ``fingerprint`` hashes it, and a crash loses it. `persist` what
 must survive a crash. Messages are plain data as well. A handler must be deterministic: its only randomness is
 ``self.random``, its only clocks are ``self.now`` and ``self.wall``, and it must not depend on the order of a

@@ -1,6 +1,6 @@
 """What pytest loads of this package at its start, in every suite: nothing heavy until a test asks for it.
 
-See docs/testing.md. The work is done in `quorate.testing`.
+See docs/guides/testing.md. The work is done in `quorate.testing`.
 """
 
 from __future__ import annotations

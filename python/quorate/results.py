@@ -62,7 +62,7 @@ class CheckResult(Report, kind="check"):
     history: Mapping[str, Any] = field(default_factory=dict)
     counts: Mapping[str, Any] = field(default_factory=dict)
     transactions: Mapping[str, Any] = field(default_factory=dict)
-    writes: Mapping[str, Any] = field(default_factory=dict)  # of a versioned store: docs/versions.md
+    writes: Mapping[str, Any] = field(default_factory=dict)  # versioned stores: docs/protocols/versions.md
     availability: Mapping[str, Any] | None = None
     assumption: Mapping[str, Any] | None = None
     notes: Sequence[str] = ()  # lines for people: the assumption that was broken, a plan that came late

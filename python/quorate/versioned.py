@@ -1,4 +1,4 @@
-"""The client of a versioned store, whose keys may have several values at once (docs/versions.md)."""
+"""The client of a versioned store, whose keys may have several values (docs/protocols/versions.md)."""
 
 from __future__ import annotations
 

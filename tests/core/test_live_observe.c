@@ -23,7 +23,7 @@ static char folder[] = "/tmp/quorate-observe-XXXXXX";
 
 /* ---- what the option says ---- */
 
-/* docs/observing.md: a level, a level and a place, or a place alone. */
+/* docs/guides/observing.md: a level, a level and a place, or a place alone. */
 static void test_log_parse(void **state) {
     (void)state;
     static const struct {

@@ -105,7 +105,7 @@ def printed(command: str) -> str:
 
 def named_commands() -> set[str]:
     """`quorate COMMAND` in the messages and pages of the whole project."""
-    files = [*ROOT.glob("core/**/*.[ch]"), *ROOT.glob("python/**/*.py"), *ROOT.glob("docs/*.md")]
+    files = [*ROOT.glob("core/**/*.[ch]"), *ROOT.glob("python/**/*.py"), *ROOT.glob("docs/*/*.md")]
     return {found for file in files for found in re.findall(r"`quorate ([a-z]+)", file.read_text())}
 
 

@@ -97,13 +97,13 @@ def test_lesson(lesson: str, capsys: pytest.CaptureFixture[str]) -> None:
 
 
 def test_challenges() -> None:
-    """The lessons open each challenge of the page, and docs/play.md names the lesson."""
+    """The lessons open each challenge of the page, and docs/start/play.md names the lesson."""
     challenges = re.findall(
         r"^    name: '(.*)',", (ROOT / "bindings/play/page/challenges.js").read_text(), re.M
     )
     lessons = "".join(path.read_text(encoding="utf-8") for path in COURSE.glob("*.ipynb"))
     assert sorted(re.findall(r'challenge=\\"(.*?)\\"', lessons)) == sorted(challenges)
-    listed = re.findall(r"--challenge ([\w-]+)", (ROOT / "docs/play.md").read_text(encoding="utf-8"))
+    listed = re.findall(r"--challenge ([\w-]+)", (ROOT / "docs/start/play.md").read_text(encoding="utf-8"))
     assert sorted(listed) == sorted(challenges)
 
 

@@ -25,8 +25,8 @@ def test_a_diagram_is_up_to_date(name, draw):
 
 
 def test_the_pages_show_every_diagram_and_no_other():
-    pages = "".join(page.read_text(encoding="utf-8") for page in DOCS.glob("*.md"))
-    assert set(re.findall(r"\(diagrams/([\w-]+)\.svg\)", pages)) == set(_diagrams())
+    pages = "".join(page.read_text(encoding="utf-8") for page in DOCS.glob("*/*.md"))
+    assert set(re.findall(r"\(\.\./diagrams/([\w-]+)\.svg\)", pages)) == set(_diagrams())
 
 
 def test_the_picture_of_the_readme_is_what_the_demo_draws(tmp_path):

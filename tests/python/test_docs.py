@@ -20,8 +20,8 @@ from quorate.cli import main, parser
 from quorate.remote import node_command
 from test_readme import DOCS, ROOT, blocks, lua_environment
 
-DEPLOY = ROOT / "docs/deploy.md"
-LUA = ROOT / "docs/lua.md"
+DEPLOY = ROOT / "docs/guides/deploy.md"
+LUA = ROOT / "docs/reference/lua.md"
 SHELL = r"^```(?:sh)?\n(.*?)^```$"
 
 
@@ -61,7 +61,7 @@ def lua(program: str, folder: Path) -> list[str]:
 
 
 def test_the_types_of_lua_are_current() -> None:
-    """Editors get what docs/lua.md says: python docs/lua.py."""
+    """Editors get what docs/reference/lua.md says: python docs/lua.py."""
     there = text(ROOT / "lua/quorate/reference.meta.lua")
     assert runpy.run_path(str(ROOT / "docs/lua.py"))["meta"]() == there
 
@@ -197,7 +197,8 @@ def plain(value: str) -> str | float:
 def test_option_tables_say_what_holds(page: str, protocols: list[str]) -> None:
     """Every option of a page's table exists and has the default that stands there."""
     known = {o["name"]: o["default"] for p in protocols for o in q.options(p)}
-    rows = re.findall(r"^\| option .*?(?=^[^|]|\Z)", text(ROOT / f"docs/{page}.md"), re.M | re.S)
+    [path] = ROOT.glob(f"docs/*/{page}.md")
+    rows = re.findall(r"^\| option .*?(?=^[^|]|\Z)", text(path), re.M | re.S)
     assert rows, page
     header, _, *lines = rows[-1].strip().splitlines()
     column = [cell.strip() for cell in header.strip("|").split("|")].index("default")

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 
-PAGE = (Path(__file__).resolve().parents[2] / "docs/elections.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).resolve().parents[2] / "docs/protocols/elections.md").read_text(encoding="utf-8")
 PROTOCOLS = ("timestamp", "bully", "ring")
 
 
@@ -75,7 +75,7 @@ def test_values_have_no_client_of_a_store():
 
 
 def test_the_page_names_every_mistake_and_property():
-    """docs/elections.md lists all bugs with their properties, and the checkers' properties."""
+    """docs/protocols/elections.md lists all bugs with their properties, and the checkers' properties."""
     for protocol in PROTOCOLS:
         for bug in q.bugs(protocol):
             name, broken = bug["name"], bug["property"]

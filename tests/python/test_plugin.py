@@ -163,7 +163,7 @@ def test_every_cluster_of_a_test_is_judged(suite: pytest.Pytester) -> None:
 
 def test_the_page(suite: pytest.Pytester) -> None:
     """Its first example passes."""
-    suite.makepyfile(blocks(ROOT / "docs/testing.md", "python")[0])
+    suite.makepyfile(blocks(ROOT / "docs/guides/testing.md", "python")[0])
     suite.runpytest("--quorate-seeds=20").assert_outcomes(passed=1)
 
 

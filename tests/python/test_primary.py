@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 
-PAGE = (Path(__file__).resolve().parents[2] / "docs/primary-backup.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).resolve().parents[2] / "docs/protocols/primary-backup.md").read_text(encoding="utf-8")
 
 
 def test_the_client_runs_on_it_unchanged():
@@ -55,7 +55,7 @@ def test_no_majority_is_said():
 
 
 def test_the_page_names_every_mistake_and_property():
-    """docs/primary-backup.md lists all bugs with their properties, and the checker's properties."""
+    """docs/protocols/primary-backup.md lists all bugs with their properties, and the checker's properties."""
     for bug in q.bugs("primary-backup"):
         name, broken = bug["name"], bug["property"]
         assert re.search(rf"^\| `{name}` \|.*\| `{broken}` \|", PAGE, re.M), name

@@ -15,7 +15,7 @@ import quorate as q
 
 ROOT = Path(__file__).resolve().parents[2]
 README = (ROOT / "README.md").read_text(encoding="utf-8")
-DOCS = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md"))]
+DOCS = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*/*.md"))]
 
 
 def blocks(path: Path, language: str) -> list[str]:
@@ -75,8 +75,8 @@ def test_c(tmp_path: Path):
 
 
 def test_c_page(tmp_path: Path):
-    """The programs of docs/c-api.md print what stands below them."""
-    page = ROOT / "docs/c-api.md"
+    """The programs of docs/reference/c-api.md print what stands below them."""
+    page = ROOT / "docs/reference/c-api.md"
     programs, printed = blocks(page, "c"), blocks(page, "text")
     assert len(programs) == len(printed) > 4
     for number, program in enumerate(programs):
@@ -106,8 +106,8 @@ def test_pages_run(page: Path, tmp_path: Path):
 
 
 def test_every_directive_of_the_plans_page_is_one():
-    """The table of docs/plans.md has directives that the core reads, of every verb."""
-    page = (ROOT / "docs/plans.md").read_text(encoding="utf-8")
+    """The table of docs/guides/plans.md has directives that the core reads, of every verb."""
+    page = (ROOT / "docs/guides/plans.md").read_text(encoding="utf-8")
     found = [json.loads(text) for text in re.findall(r"`(\{\"do\".*?\})` \|", page)]
     assert {d["do"] for d in found} == {verb["verb"] for verb in q.verbs()}
     for directive in found:
@@ -127,11 +127,11 @@ def test_links_and_examples():
 
 
 def test_the_page_of_raft_lists_every_mistake_and_property():
-    """docs/raft.md names every switchable mistake with its property, and every property."""
-    page = (ROOT / "docs/raft.md").read_text(encoding="utf-8")
+    """docs/protocols/raft.md names every switchable mistake with its property, and every property."""
+    page = (ROOT / "docs/protocols/raft.md").read_text(encoding="utf-8")
     for bug in q.bugs("raft"):
         name, broken = bug["name"], bug["property"]
-        listed = (ROOT / "docs/shards.md").read_text(encoding="utf-8") if bug["shards"] else page
+        listed = (ROOT / "docs/guides/shards.md").read_text(encoding="utf-8") if bug["shards"] else page
         assert re.search(rf"^\| `{name}` \|.*\| `{broken}` \|$", listed, re.M), name
     with q.Cluster("raft", seed=1) as c:
         for p in c.check():

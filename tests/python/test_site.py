@@ -76,8 +76,8 @@ def test_prepared_runs() -> None:
     browser = Browser()
     browser.open(PLAY)
     for name, event in shows.items():
-        links = PAGES[SITE / f"docs/{name}.html"].links
-        [run] = [link for link in links if link.startswith("../play.html#protocol=")]
+        links = PAGES[SITE / f"docs/protocols/{name}.html"].links
+        [run] = [link for link in links if link.startswith("../../play.html#protocol=")]
         browser.run(f"startFrom({urlsplit(run).fragment!r}).then(() => go(40))")
         assert event in browser.run("state.run.events.map(e => `n${e.node} ${e.says}`)"), name
         assert browser.run("state.word") == "", name

@@ -314,7 +314,7 @@ def test_times_are_numbers_or_texts():
 
 
 def test_the_sweep_of_the_page_fits_in_eight_lines():
-    page = Path(__file__).parents[2] / "docs" / "sweeps.md"
+    page = Path(__file__).parents[2] / "docs/guides/sweeps.md"
     example = page.read_text(encoding="utf-8").split("```python\n")[1].split("```")[0]
     assert len([line for line in example.splitlines() if line.strip()]) <= 8
 

@@ -1,5 +1,5 @@
 /* Memory. Running out of it ends the process with a message: a simulator of whole clusters has no state to
- * save that would be worth a failure path in every function (decided; see docs/design.md). Sizes that come
+ * save that would be worth a failure path in every function (decided; see docs/internals/design.md). Sizes that come
  * from outside are bounded before they reach these functions. */
 #pragma once
 

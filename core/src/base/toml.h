@@ -2,7 +2,7 @@
  * names ([cluster], [node.1]), and in them keys with a text, a number or a truth value, and comments. What this reads, any
  * TOML reader reads to the same values. Arrays, inline tables, dates and texts of several lines are refused by name.
  *
- * Hand-written, because Debian 12 has TOML readers for C++ and for Python, but none for C; see docs/design.md. */
+ * Hand-written, because Debian 12 has TOML readers for C++ and for Python, but none for C; see docs/internals/design.md. */
 #pragma once
 
 #include "base/bytes.h"

@@ -10,7 +10,7 @@
  *          "during": [s, s] from the first to the second: what stands ends then, and what was done to nodes
  *                           is undone (a crash by a restart, a pause by a resume)
  *          "for": s         beside at, after or every: each firing ends after that long, likewise
- *   do     a verb, with fields of its own: fault/verbs.c has all, docs/plans.md an example of each
+ *   do     a verb, with fields of its own: fault/verbs.c has all, docs/guides/plans.md an example of each
  *   id     a number, unique in the plan (default: the next): the key of the directive's random choices
  * Times are seconds, or text with a unit ("150ms"). */
 #pragma once

@@ -1,4 +1,4 @@
-/* The tables, and what reads them without a plan. A new verb is a row of `verbs`, and its effect: docs/extend.md. */
+/* The tables, and what reads them without a plan. A new verb is a row of `verbs`, and its effect: docs/internals/extend.md. */
 #include "fault/verbs.h"
 
 #include <string.h>

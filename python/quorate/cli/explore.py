@@ -53,7 +53,7 @@ def explore(arguments: argparse.Namespace) -> int:
 
 
 def _arguments(sub: Parser) -> None:
-    sub.add_argument("protocol", metavar="P", help="one that docs/explore.md lists, or FILE.py[:CLASS]")
+    sub.add_argument("protocol", metavar="P", help="one from docs/guides/explore.md, or FILE.py[:CLASS]")
     sub.add_argument("proposals", metavar="VALUE", nargs="*", help="what is proposed; raft needs none")
     sub.add_argument("--nodes", metavar="N", type=int, default=3, help="members (default: 3)")
     sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")

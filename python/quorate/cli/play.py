@@ -38,7 +38,7 @@ def _play(sub: Parser) -> None:
     sub.add_argument("--nodes", metavar="N", type=int, default=5, help="1 to 25 (default: 5)")
     sub.add_argument("--seed", metavar="S", type=int, default=7, help="of everything random (default: 7)")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
-    challenge = "open a challenge with its own cluster: two-leaders, blocked, ... (docs/play.md lists them)"
+    challenge = "open a challenge with its own cluster: two-leaders, blocked, ... (see docs/start/play.md)"
     sub.add_argument("--challenge", metavar="C", help=challenge)
     option = "option of the cluster, see `quorate options P`; repeatable"
     sub.add_argument("--option", metavar="NAME=VALUE", action="append", default=[], help=option)
