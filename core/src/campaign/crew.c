@@ -3,10 +3,14 @@
 #include <time.h>
 #include <unistd.h>
 
+uint32_t crew_jobs(long processors) {
+    return processors < 1 ? 1 : processors > CREW_MAX ? CREW_MAX : (uint32_t)processors;
+}
+
 void crew_init(struct crew *c, void (*task)(void *context, uint64_t number), void *context) {
     long cores = sysconf(_SC_NPROCESSORS_ONLN);
     *c = (struct crew){.task = task, .context = context};
-    c->jobs = cores > 0 && cores < CREW_MAX ? (uint32_t)cores : 1;
+    c->jobs = crew_jobs(cores);
     pthread_mutex_init(&c->lock, NULL);
     pthread_cond_init(&c->progress, NULL);
 }

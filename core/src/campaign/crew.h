@@ -22,6 +22,8 @@ struct crew {
     pthread_t workers[CREW_MAX];
 };
 
+/* The default number of threads for that many processors. */
+uint32_t crew_jobs(long processors);
 /* Without tasks, and with a thread a core: whoever wants it otherwise says so in c. */
 void crew_init(struct crew *c, void (*task)(void *context, uint64_t number), void *context);
 /* Starts the threads when called first; waits at most wait_ns. QRT_MORE until all tasks are done. */
