@@ -12,7 +12,7 @@ include(QuorateSources) # core_sources
 
 # The simulator, its protocols and checkers: not what runs many clusters, or live ones.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|campaign|explore|replay|deploy|bench)/")
-list(FILTER core_sources EXCLUDE REGEX "/(interrupt|mapping|apart)\\.c$") # signals and processes
+list(FILTER core_sources EXCLUDE REGEX "/(interrupt|mapping|apart|base/pool)\\.c$") # signals, processes, threads
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.
 set(hot ${core_sources})

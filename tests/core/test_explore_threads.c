@@ -1,4 +1,5 @@
 /* The walk of a search (explore/search.h): its threads, its table of states, its frontier, and its budget of memory. */
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +11,6 @@
 #include "bench/models.h"
 #include "explore/explore.h"
 #include "explore/frontier.h"
-#include "explore/team.h"
 
 static json_t *found(const char *fields, unsigned jobs) {
     struct buffer spec = {0}, report = {0};
@@ -74,32 +74,6 @@ static void test_a_protocol_runs_on_the_calling_thread(void **state) {
     assert_int_equal(s.count, 8832);
     assert_int_equal(steps_elsewhere, 0);
     search_free(&s);
-}
-
-struct meeting {
-    pthread_barrier_t barrier;
-    unsigned runs[3];
-};
-
-static void meet(void *context, size_t number) {
-    struct meeting *m = context;
-    pthread_barrier_wait(&m->barrier);
-    m->runs[number]++;
-}
-
-/* Each task waits for the two others. */
-static void test_a_team_does_its_tasks_at_the_same_time(void **state) {
-    (void)state;
-    struct meeting m = {0};
-    struct team t;
-    pthread_barrier_init(&m.barrier, NULL, 3);
-    team_init(&t, 3, meet, &m);
-    for (unsigned round = 1; round <= 10; round++) {
-        team_run(&t, 3);
-        for (size_t i = 0; i < 3; i++) assert_int_equal(m.runs[i], round);
-    }
-    team_free(&t);
-    pthread_barrier_destroy(&m.barrier);
 }
 
 /* Also just after its index has grown. */
@@ -167,7 +141,6 @@ int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_result_is_the_same_for_any_number_of_threads),
         cmocka_unit_test(test_a_protocol_runs_on_the_calling_thread),
-        cmocka_unit_test(test_a_team_does_its_tasks_at_the_same_time),
         cmocka_unit_test(test_the_table_takes_at_most_31_bytes_a_state),
         cmocka_unit_test(test_all_bits_of_a_fingerprint_count),
         cmocka_unit_test(test_the_frontier_returns_any_words),

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/pool.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
-#include "campaign/crew.h"
 #include "campaign/fields.h"
 #include "campaign/grade.h"
 #include "campaign/save.h"
@@ -46,7 +46,7 @@ struct campaign {
     uint64_t row_count;
     int64_t started, ended; /* stopwatch_ns */
 
-    struct crew crew; /* its lock guards everything below */
+    struct thread_pool pool; /* its lock guards everything below */
     struct failure *failures;
     size_t failure_count, failure_capacity, saved_count;
     struct save save;
@@ -114,11 +114,11 @@ static qrt_status parse_fields(struct campaign *c, const struct fields *f) {
     if (!s) s = field_number(f, "seeds", 100, 1, 100000000, &c->seeds);
     if (!s) s = field_number(f, "first", 1, 0, INT64_MAX / 2, &c->first);
     if (!s) s = field_number(f, "nodes", 0, 0, SIM_NODES_MAX, &nodes);
-    if (!s) s = field_number(f, "jobs", 0, 0, CREW_MAX, &jobs);
+    if (!s) s = field_number(f, "jobs", 0, 0, THREAD_POOL_MAX, &jobs);
     if (!s) s = field_number(f, "events", 10000, 1, 1000000000, &c->request.events_min);
     if (s) return s;
-    if (jobs) c->crew.jobs = (uint32_t)jobs;
-    c->crew.tasks = c->seeds;
+    if (jobs) c->pool.jobs = (uint32_t)jobs;
+    c->pool.tasks = c->seeds;
     c->request.nodes = (uint16_t)nodes;
     c->request.outside = json_is_true(json_object_get(f->root, "outside"));
     c->request.damage = json_is_true(json_object_get(f->root, "damage"));
@@ -193,7 +193,7 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
                                         "options",  "code",    "workload", "grade"};
     struct fields f = {.of = "campaign", .e = e};
     struct campaign *c = mem_zero(1, sizeof *c);
-    crew_init(&c->crew, work, c);
+    thread_pool_init(&c->pool, 0, work, c);
     c->request.protocol = own;
     qrt_status s = fields_read(&f, text, known, sizeof known / sizeof *known);
     if (!s) s = parse_fields(c, &f);
@@ -297,11 +297,11 @@ static void work(void *context, uint64_t i) {
     uint64_t seed = c->first + i, hash = run_once(c, seed, &result, &e);
     bool differed = seed % TWICE_EVERY == 0 && run_once(c, seed, &second, &e) != hash;
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
-    pthread_mutex_lock(&c->crew.lock);
+    pthread_mutex_lock(&c->pool.lock);
     if (e.status && c->options) { /* they do not go with what this seed draws: nothing is the protocol's fault */
         error_set(&c->refused, e.status, "seed %llu: %.400s", (unsigned long long)seed, e.text);
-        c->crew.stop = true;
-        pthread_mutex_unlock(&c->crew.lock);
+        c->pool.stop = true;
+        pthread_mutex_unlock(&c->pool.lock);
         return;
     }
     if (e.status) { /* a seed that cannot even be set up is a fault of ours, and no success */
@@ -310,7 +310,7 @@ static void work(void *context, uint64_t i) {
         result.verdict = RUN_VIOLATED;
     }
     addresses(c, i, &result, differed, seconds);
-    pthread_mutex_unlock(&c->crew.lock);
+    pthread_mutex_unlock(&c->pool.lock);
 }
 
 static int compare_failures(const void *a, const void *b) {
@@ -320,7 +320,7 @@ static int compare_failures(const void *a, const void *b) {
 
 /* In the order of the seeds, so that nothing depends on the jobs; nor do the files: violations come first, then stuck seeds. */
 static void settle(struct campaign *c) {
-    crew_join(&c->crew);
+    thread_pool_stop(&c->pool);
     c->ended = stopwatch_ns();
     if (!c->failure_count) return;
     qsort(c->failures, c->failure_count, sizeof *c->failures, compare_failures);
@@ -338,8 +338,8 @@ static void settle(struct campaign *c) {
 }
 
 void campaign_stop(struct campaign *c) {
-    crew_stop(&c->crew);
-    c->seeds = c->crew.tasks = c->crew.done; /* they are given out in their order, and what was begun is done */
+    thread_pool_stop(&c->pool);
+    c->seeds = c->pool.tasks = c->pool.done; /* they are given out in their order, and what was begun is done */
     settle(c);
 }
 
@@ -347,13 +347,13 @@ void campaign_stop(struct campaign *c) {
 
 /* What its next run is drawn from. */
 static uint64_t next_seed(const struct campaign *c) {
-    uint64_t place = c->first + c->crew.done;
+    uint64_t place = c->first + c->pool.done;
     return c->grade ? grade_seed(c->grade, place) : place;
 }
 
 /* Unless the caller has done that, in other processes. */
 static bool repeats(const struct campaign *c, const struct run_result *r) {
-    uint64_t place = c->first + c->crew.done;
+    uint64_t place = c->first + c->pool.done;
     if (!c->grade) return place % TWICE_EVERY == 0;
     bool judged = false;
     for (size_t i = 0; i < r->property_count; i++) judged = judged || !strcmp(r->properties[i], "determinism");
@@ -361,7 +361,7 @@ static bool repeats(const struct campaign *c, const struct run_result *r) {
 }
 
 static bool is_over(const struct campaign *c) {
-    return c->crew.done >= c->seeds || (c->grade && grade_ended(c->grade));
+    return c->pool.done >= c->seeds || (c->grade && grade_ended(c->grade));
 }
 
 int64_t campaign_time(const struct campaign *c) {
@@ -377,13 +377,13 @@ struct runner *campaign_next(struct campaign *c, struct error *e) {
     if (is_over(c)) return NULL;
     spec_draw(&spec, &c->request, next_seed(c));
     struct runner *r = runner_new_with(&spec, c->own, true, NULL, e);
-    if (r && c->grade) r->asks = c->again ? 0 : grade_asks(c->first + c->crew.done);
+    if (r && c->grade) r->asks = c->again ? 0 : grade_asks(c->first + c->pool.done);
     c->given = r;
     return r;
 }
 
 qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct error *e) {
-    uint64_t place = c->first + c->crew.done;
+    uint64_t place = c->first + c->pool.done;
     if (!r || r != c->given || r->phase != RUN_DONE)
         return error_set(e, QRT_EINVAL,
                          "only the last run that the campaign returned can be entered, and only after its end");
@@ -397,14 +397,14 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     }
     const struct run_result *result = second ? &c->first_run : &r->result;
     if (c->grade && second) grade_compare(c->grade, place, result, &r->result);
-    addresses(c, c->crew.done++, result, result->hash != r->result.hash, (double)(stopwatch_ns() - r->began) / 1e9);
+    addresses(c, c->pool.done++, result, result->hash != r->result.hash, (double)(stopwatch_ns() - r->began) / 1e9);
     return QRT_OK;
 }
 
 /* ---- all of them ---- */
 
 static qrt_status run_apart(struct campaign *c, uint64_t *done, uint64_t *total) {
-    if (done) *done = c->crew.done;
+    if (done) *done = c->pool.done;
     if (total) *total = c->seeds;
     if (!is_over(c)) return QRT_MORE;
     if (!c->ended) settle(c);
@@ -414,13 +414,13 @@ static qrt_status run_apart(struct campaign *c, uint64_t *done, uint64_t *total)
 qrt_status campaign_run(struct campaign *c, int64_t wait_ns, uint64_t *done, uint64_t *total) {
     uint64_t now_done;
     if (c->apart) return run_apart(c, done, total);
-    if (!c->crew.running && !c->crew.done) c->started = stopwatch_ns();
-    qrt_status s = crew_run(&c->crew, wait_ns, &now_done);
+    if (!c->pool.started && !c->pool.done) c->started = stopwatch_ns();
+    qrt_status s = thread_pool_poll(&c->pool, wait_ns, &now_done);
     if (done) *done = now_done;
     if (total) *total = c->seeds;
-    pthread_mutex_lock(&c->crew.lock);
+    pthread_mutex_lock(&c->pool.lock);
     qrt_status refused = c->refused.status;
-    pthread_mutex_unlock(&c->crew.lock);
+    pthread_mutex_unlock(&c->pool.lock);
     if (refused) return refused;
     if (s == QRT_OK && !c->ended) settle(c);
     return s;
@@ -432,7 +432,7 @@ const char *campaign_refused(const struct campaign *c) {
 
 void campaign_free(struct campaign *c) {
     if (!c) return;
-    crew_free(&c->crew);
+    thread_pool_free(&c->pool);
     for (size_t i = 0; i < c->failure_count; i++) free(c->failures[i].run_file);
     free(c->failures);
     mem_return(c->rows, c->row_count * sizeof *c->rows);
@@ -460,7 +460,7 @@ static json_t *failure_part(const struct failure *f) {
 const char *campaign_part(struct campaign *c) {
     json_t *rows = json_array(), *failures = json_array(), *names = json_array(), *hits = json_array(),
            *sometimes = json_array();
-    for (uint64_t i = 0; i < c->crew.done; i++) { /* one after the other, or all */
+    for (uint64_t i = 0; i < c->pool.done; i++) { /* one after the other, or all */
         const qrt_campaign_row *r = &c->rows[i];
         json_array_append_new(rows, json_pack("[I, I, I, I, I, f, i, i, i]", (json_int_t)r->seed, (json_int_t)r->hash,
                                               (json_int_t)r->events, (json_int_t)r->faults, (json_int_t)r->violated,
@@ -539,7 +539,7 @@ static bool add_part(struct campaign *c, json_t *root) {
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->grade && !grade_add(c->grade, json_object_get(root, "grade"))) return false;
     if (*error) text_format(c->error, sizeof c->error, "%s", error);
-    c->crew.done += json_array_size(rows);
+    c->pool.done += json_array_size(rows);
     return true;
 }
 
@@ -547,7 +547,7 @@ qrt_status campaign_add(struct campaign *c, struct bytes part, struct error *e) 
     json_t *root = text_to_json(part.data, part.size, 0, NULL);
     if (!c->parts) c->parts = json_array();
     json_array_append_new(c->parts, root ? root : json_null()); /* kept: it has the names of properties */
-    if (!c->crew.running && root && add_part(c, root)) return QRT_OK;
+    if (!c->pool.started && root && add_part(c, root)) return QRT_OK;
     return error_set(e, QRT_EPARSE,
                      "this is not a missing part of this campaign, or another version than this one (%s) ran it",
                      version_text());
@@ -610,15 +610,15 @@ const char *campaign_report(struct campaign *c) {
     for (size_t i = 0; i < c->failure_count; i++)
         json_array_append_new(c->failures[i].result.verdict == RUN_STUCK ? stuck : violations,
                               failure_value(c, &c->failures[i]));
-    json_t *root = json_pack("{s:I, s:I, s:s, s:s, s:o, s:o, s:f, s:I, s:s, s:o}", "seeds", (json_int_t)c->crew.done,
+    json_t *root = json_pack("{s:I, s:I, s:s, s:s, s:o, s:o, s:f, s:I, s:s, s:o}", "seeds", (json_int_t)c->pool.done,
                              "first", (json_int_t)c->first, "protocol", c->request.protocol->name, "bug", c->bug,
                              "violations", violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9,
-                             "jobs", (json_int_t)c->crew.jobs, "error", c->error, "unsaved", words_value(c->save.why));
+                             "jobs", (json_int_t)c->pool.jobs, "error", c->error, "unsaved", words_value(c->save.why));
     uint64_t events = add_counts(c, root);
     add_build(root);
     if (c->grade)
         json_object_set_new(root, "grade",
-                            grade_value(c->grade, c->crew.done, events, (double)(c->ended - c->started) / 1e9));
+                            grade_value(c->grade, c->pool.done, events, (double)(c->ended - c->started) / 1e9));
     return dump_value(root, &c->report, 12);
 }
 

@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/pool.h"
 #include "base/real.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
-#include "campaign/crew.h"
 #include "campaign/fields.h"
 #include "campaign/run.h"
 #include "campaign/sweep_file.h"
@@ -50,7 +50,7 @@ struct sweep {
     const struct cluster *given;   /* whose run the caller has; only compared */
     uint64_t given_row, next;      /* which row it is; those before `next` were given, or are there */
 
-    struct crew crew; /* its lock guards the file and the error */
+    struct thread_pool pool; /* its lock guards the file and the error */
     uint64_t *todo;
     double *values;
     uint64_t *hashes;
@@ -224,14 +224,14 @@ static void work(void *context, uint64_t number) {
         c->class->run(c->runtime, s->length_ns, &(struct condition){0}, 0);
         measure_columns(c, &census, s->warmup_ns, s->measures, s->columns, values);
     }
-    pthread_mutex_lock(&s->crew.lock);
+    pthread_mutex_lock(&s->pool.lock);
     if (c) {
         set_row(s, row, trace_hash(cluster_trace(c)), values);
         keep(s, row);
     } else if (!s->error.status) {
         s->error = e;
     }
-    pthread_mutex_unlock(&s->crew.lock);
+    pthread_mutex_unlock(&s->pool.lock);
     cluster_free(c);
 }
 
@@ -385,9 +385,9 @@ static qrt_status read_load(struct sweep *s, const struct fields *f) {
 
 static qrt_status read_rows(struct sweep *s, const struct fields *f) {
     uint64_t jobs = 0;
-    qrt_status status = field_number(f, "jobs", 0, 0, CREW_MAX, &jobs);
+    qrt_status status = field_number(f, "jobs", 0, 0, THREAD_POOL_MAX, &jobs);
     s->rows = s->points * s->seeds;
-    if (jobs) s->crew.jobs = (uint32_t)jobs;
+    if (jobs) s->pool.jobs = (uint32_t)jobs;
     if (!status) status = field_number(f, "from", 0, 0, s->rows, &s->from);
     return status ? status : field_number(f, "to", s->rows, s->from, s->rows, &s->to);
 }
@@ -475,7 +475,7 @@ struct sweep *sweep_new(struct bytes text, const struct protocol *own, struct er
     struct fields f = {.of = "sweep", .e = e};
     struct sweep *s = mem_zero(1, sizeof *s);
     s->script = own;
-    crew_init(&s->crew, work, s);
+    thread_pool_init(&s->pool, 0, work, s);
     qrt_status status = fields_read(&f, text, known, sizeof known / sizeof *known);
     s->root = f.root;
     if (!status) status = read_all(s, &f);
@@ -489,7 +489,7 @@ struct sweep *sweep_new(struct bytes text, const struct protocol *own, struct er
 
 void sweep_free(struct sweep *s) {
     if (!s) return;
-    crew_free(&s->crew);
+    thread_pool_free(&s->pool);
     sweep_file_close(&s->file);
     mem_return(s->values, s->rows * s->columns * sizeof *s->values);
     mem_return(s->hashes, s->rows * sizeof *s->hashes);
@@ -507,7 +507,7 @@ static void start(struct sweep *s) {
     s->started = stopwatch_ns();
     s->todo = mem_alloc((s->to - s->from + 1) * sizeof *s->todo);
     for (uint64_t row = s->from; row < s->to; row++)
-        if (!s->hashes[row]) s->todo[s->crew.tasks++] = row;
+        if (!s->hashes[row]) s->todo[s->pool.tasks++] = row;
 }
 
 qrt_status sweep_run(struct sweep *s, int64_t wait_ns, uint64_t *done, uint64_t *total, struct error *e) {
@@ -517,33 +517,33 @@ qrt_status sweep_run(struct sweep *s, int64_t wait_ns, uint64_t *done, uint64_t 
             e, QRT_EINVAL,
             "this sweep has a protocol or measures of your own: run its rows yourself, with qrt_sweep_next");
     if (!s->started) start(s);
-    qrt_status status = crew_run(&s->crew, wait_ns, &now_done);
+    qrt_status status = thread_pool_poll(&s->pool, wait_ns, &now_done);
     if (total) *total = s->to - s->from;
-    if (done) *done = s->to - s->from - s->crew.tasks + now_done;
+    if (done) *done = s->to - s->from - s->pool.tasks + now_done;
     if (status == QRT_MORE) return status;
-    crew_join(&s->crew);
+    thread_pool_stop(&s->pool);
     if (!s->ended) s->ended = stopwatch_ns();
     return s->error.status ? error_set(e, s->error.status, "%s", s->error.text) : QRT_OK;
 }
 
 void sweep_stop(struct sweep *s) {
-    crew_stop(&s->crew);
-    s->crew.tasks = s->crew.done; /* and so it is at its end, whoever runs it on */
+    thread_pool_stop(&s->pool);
+    s->pool.tasks = s->pool.done; /* and so it is at its end, whoever runs it on */
     s->next = s->to;
     s->ended = stopwatch_ns();
     if (!s->started) s->started = s->ended;
 }
 
 bool sweep_runs(const struct sweep *s) {
-    return s->crew.running;
+    return s->pool.started;
 }
 
 qrt_status sweep_put(struct sweep *s, uint64_t row, uint64_t hash, const double *values, struct error *e) {
     if (row >= s->rows) return error_set(e, QRT_ERANGE, "the sweep has %" PRIu64 " rows, from 0 on", s->rows);
-    pthread_mutex_lock(&s->crew.lock);
+    pthread_mutex_lock(&s->pool.lock);
     set_row(s, row, hash, values);
     keep(s, row);
-    pthread_mutex_unlock(&s->crew.lock);
+    pthread_mutex_unlock(&s->pool.lock);
     return QRT_OK;
 }
 

@@ -6,10 +6,10 @@
 
 #include "base/check.h"
 #include "base/interrupt.h"
+#include "base/pool.h"
 #include "base/stopwatch.h"
 #include "explore/frontier.h"
 #include "explore/pools.h"
-#include "explore/team.h"
 
 #define BLOCKS_PER_JOB 12u /* in a round */
 #define CACHE_LINE 64
@@ -38,7 +38,7 @@ struct walk {
     struct search *search;
     struct frontier frontier;
     struct pools pools;
-    struct team team;
+    struct thread_pool threads;
     struct share *shares;
     size_t share_count;
     uint32_t entered; /* states whose successors are entered; so the number of the frontier's first state */
@@ -109,7 +109,7 @@ static bool is_known(const struct walk *w, const struct words *words, const stru
 }
 
 /* Also marks the successors that earlier rounds have met, which saves the calling thread that work. */
-static void try_frozen(void *context, size_t number) {
+static void try_frozen(void *context, uint64_t number) {
     const struct walk *w = context;
     const struct search *s = w->search;
     struct share *h = &w->shares[number];
@@ -184,15 +184,15 @@ static void run_round(struct walk *w, size_t blocks) {
         memset(h->states, 0, sizeof h->states);
         h->states[0].bytes = b->bytes;
     }
-    if (blocks > 1) team_run(&w->team, blocks);
+    if (blocks > 1) thread_pool_round(&w->threads, blocks);
     for (size_t i = 0; i < blocks && w->search->end == SEARCH_COMPLETE; i++) enter_block(w, &w->shares[i]);
 }
 
 static void walk_begin(struct walk *w, struct search *s, int64_t since) {
     struct words first = {0};
     *w = (struct walk){.search = s, .since = since};
-    team_init(&w->team, s->system.bounds.jobs, try_frozen, w);
-    w->share_count = w->team.jobs == 1 ? 1 : w->team.jobs * BLOCKS_PER_JOB;
+    thread_pool_init(&w->threads, s->system.bounds.jobs, try_frozen, w);
+    w->share_count = w->threads.jobs == 1 ? 1 : w->threads.jobs * BLOCKS_PER_JOB;
     w->shares = mem_aligned(CACHE_LINE, w->share_count * sizeof *w->shares);
     memset(w->shares, 0, w->share_count * sizeof *w->shares);
     if (s->space)
@@ -208,7 +208,7 @@ static void walk_begin(struct walk *w, struct search *s, int64_t since) {
 }
 
 static void walk_free(struct walk *w) {
-    team_free(&w->team);
+    thread_pool_free(&w->threads);
     frontier_free(&w->frontier);
     pools_free(&w->pools);
     for (size_t i = 0; i < w->share_count; i++) {

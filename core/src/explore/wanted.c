@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/pool.h"
 #include "base/text.h"
 #include "cluster/json/values.h"
 #include "explore/eventually.h"
 #include "explore/own.h"
-#include "explore/team.h"
 
 #define OPTIONS_MAX 16
 #define VALUE_MAX 64
@@ -81,7 +81,7 @@ static const struct {
                {"rounds", 0, 0, BOUND_MAX},
                {"duplicates", BOUND_NONE, 0, BOUND_MAX},
                {"memory", MEMORY_DEFAULT, 1 << 20, UINT64_C(1) << 40},
-               {"jobs", 0, 0, TEAM_MAX},
+               {"jobs", 0, 0, THREAD_POOL_MAX},
                {"seconds", 0, 0, 1000000}};
 enum { NODES, CRASHES, TIMEOUTS, ROUNDS, DUPLICATES, MEMORY, JOBS, SECONDS, NUMBERS };
 
