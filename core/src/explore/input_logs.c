@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cbor.h"
 #include "base/check.h"
 #include "base/hash.h"
-#include "protocol/script/plain.h"
 
 #define SAMPLES 16   /* runs of a step that draws one of very many outcomes */
 #define LIFE_MAX 100 /* inputs that each change the state */
@@ -51,7 +51,7 @@ static void refuse(struct input_logs *l, const struct trial *t, const char *why)
     if (t->input.kind == EVENT_TIMER) buffer_printf(&does, "times out (\"%s\")", l->search.timers.names[t->input.what]);
     if (t->input.kind == EVENT_MESSAGE) {
         buffer_printf(&does, "receives ");
-        plain_say(data, &does);
+        cbor_print_brief(data, &does);
         buffer_printf(&does, " from n%u", t->input.what);
     }
     error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: when n%u %s, it %s", l->protocol->name,

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cbor.h"
 #include "base/hash.h"
 #include "base/unicode.h"
 #include "explore/input_logs.h"
-#include "protocol/script/plain.h"
 
 #define JUDGED_MAX (1u << 17) /* clusters whose invariants are remembered to hold */
 #define NO_EXCEPTION SIZE_MAX
@@ -124,7 +124,7 @@ static void own_status(const void *state, struct protocol_status *status) {
 
 static void own_say_message(struct bytes frame, struct buffer *out) {
     struct message m;
-    if (wire_decode_unsealed(frame, &m)) plain_say(m.as.script.data, out);
+    if (wire_decode_unsealed(frame, &m)) cbor_print_brief(m.as.script.data, out);
 }
 
 static const char *own_timer_name(const void *state, uint32_t timer) {

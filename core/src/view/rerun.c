@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cbor.h"
 #include "base/hash.h"
 #include "base/unicode.h"
 #include "protocol/codec.h"
 #include "shard/move_commands.h"
 #include "shard/txn_commands.h"
-#include "view/plain.h"
 #include "view/view.h"
 
 #define SHOWN_MAX 48 /* characters of a value */
@@ -80,7 +80,7 @@ static void say_bytes(struct sentence *s, const char *name, struct bytes value) 
 }
 
 static void say_script(struct sentence *s, struct bytes data) {
-    plain_print(data, s->all, sizeof s->all);
+    cbor_print(data, s->all, sizeof s->all);
     text_format(s->name, sizeof s->name - 3, "%s", s->all);
     if (strlen(s->all) < sizeof s->name - 3) return;
     unicode_trim(s->name);

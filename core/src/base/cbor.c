@@ -1,0 +1,113 @@
+/* See cbor.h. */
+#include "base/cbor.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/unicode.h"
+
+#define BRIEF_MAX 100 /* characters */
+#define DEPTH_MAX 64  /* the encoders' limit on nesting */
+
+enum { MAJOR_POSITIVE, MAJOR_NEGATIVE, MAJOR_BYTES, MAJOR_TEXT, MAJOR_ARRAY, MAJOR_MAP, MAJOR_SIMPLE = 7 };
+enum { INFO_FALSE = 20, INFO_NULL = 22, INFO_ONE_BYTE = 24, INFO_EIGHT_BYTES = 27 };
+
+struct head { /* of a data item (section 3) */
+    uint8_t major, info;
+    uint64_t argument;
+};
+
+struct printer {
+    const uint8_t *at, *end;
+    struct buffer *out;
+    size_t limit; /* no item begins when out->size is above it */
+    bool brief, cut;
+};
+
+/* This and the next functions return false if the data is malformed. */
+static bool read_head(struct printer *p, struct head *h) {
+    if (p->at == p->end) return false;
+    *h = (struct head){.major = *p->at >> 5, .info = *p->at & 31};
+    p->at++;
+    size_t size = h->info < INFO_ONE_BYTE ? 0 : (size_t)1 << (h->info - INFO_ONE_BYTE);
+    if (h->info > INFO_EIGHT_BYTES || (size_t)(p->end - p->at) < size) return false;
+    if (!size) h->argument = h->info;
+    while (size--) h->argument = h->argument << 8 | *p->at++;
+    return true;
+}
+
+static bool print_simple(struct printer *p, struct head h) {
+    static const char *const names[] = {"false", "true", "null"};
+    double real;
+    memcpy(&real, &h.argument, sizeof real);
+    if (h.info >= INFO_FALSE && h.info <= INFO_NULL)
+        buffer_printf(p->out, "%s", names[h.info - INFO_FALSE]);
+    else if (h.info != INFO_EIGHT_BYTES)
+        return false;
+    else if (p->brief)
+        buffer_real(p->out, real);
+    else
+        buffer_printf(p->out, "%g", real);
+    return true;
+}
+
+static void print_escaped(struct bytes text, struct buffer *out) {
+    buffer_printf(out, "\"");
+    size_t shown = unicode_show(out, text, BRIEF_MAX / 2, '"');
+    buffer_printf(out, shown < text.size ? "...\"" : "\"");
+}
+
+static void print_string(struct printer *p, struct head h) {
+    struct bytes string = bytes_of(p->at, (size_t)h.argument);
+    p->at += string.size;
+    if (p->brief) {
+        print_escaped(string, p->out);
+    } else if (h.major == MAJOR_BYTES) {
+        buffer_printf(p->out, "<%u bytes>", string.size);
+    } else {
+        buffer_printf(p->out, "\"");
+        buffer_append(p->out, string.data, string.size);
+        buffer_printf(p->out, "\"");
+    }
+}
+
+static bool print_item(struct printer *p, unsigned depth) {
+    struct head h;
+    if (p->out->size > p->limit) return buffer_printf(p->out, "..."), p->cut = true;
+    if (depth > DEPTH_MAX || !read_head(p, &h)) return false;
+    if (h.major == MAJOR_SIMPLE) return print_simple(p, h);
+    if (h.major <= MAJOR_NEGATIVE)
+        return buffer_printf(p->out, "%s%" PRIu64, h.major ? "-" : "", h.argument + h.major), true;
+    if (h.major > MAJOR_MAP || h.argument > (uint64_t)(p->end - p->at)) return false;
+    if (h.major <= MAJOR_TEXT) return print_string(p, h), true;
+    bool map = h.major == MAJOR_MAP;
+    buffer_printf(p->out, map ? "{" : "[");
+    for (uint64_t i = 0; i < (map ? 2 * h.argument : h.argument) && !p->cut; i++) {
+        if (i) buffer_printf(p->out, map && i % 2 ? ": " : ", ");
+        if (!print_item(p, depth + 1)) return false;
+    }
+    if (!p->cut) buffer_printf(p->out, map ? "}" : "]");
+    return true;
+}
+
+void cbor_print_brief(struct bytes data, struct buffer *out) {
+    size_t before = out->size;
+    if (data.size) {
+        struct printer p = {data.data, data.data + data.size, out, before + BRIEF_MAX, .brief = true};
+        if (print_item(&p, 0) && (p.cut || p.at == p.end)) return;
+    }
+    out->size = before;
+    print_escaped(data, out);
+}
+
+void cbor_print(struct bytes data, char *out, size_t size) {
+    struct buffer text = {0};
+    if (data.size && print_item(&(struct printer){data.data, data.data + data.size, &text, size}, 0)) {
+        size_t length = text.size < size ? text.size : size - 1;
+        memcpy(out, text.data, length);
+        out[length] = 0;
+    } else {
+        text_format(out, size, "%u bytes", data.size);
+    }
+    buffer_free(&text);
+}

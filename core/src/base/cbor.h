@@ -1,0 +1,13 @@
+/* Prints CBOR (RFC 8949) for people, in JSON's notation: ["ping", {"n": 1}]. Python and Lua encode the messages of a
+ * user's protocol as deterministic CBOR (section 4.2), without tags and indefinite lengths. */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/memory.h"
+
+/* For a sentence. Appends about 100 characters at most, and "..." where it cuts. Strings are escaped. Data that is not
+ * CBOR is printed as one string. */
+void cbor_print_brief(struct bytes data, struct buffer *out);
+/* For the view, which escapes all text itself. The text is cut to fit `size`. A byte string, and data that is not
+ * CBOR, is printed as its length. */
+void cbor_print(struct bytes data, char *out, size_t size);
