@@ -22,15 +22,6 @@
 #define RUN_MOST (120 * SECOND)
 #define OPTIONS_MAX 32
 
-struct wanted {
-    const char *protocol;
-    json_int_t nodes, seed, clients, operations;
-    struct plan plan;
-    qrt_option settings[OPTIONS_MAX + 8];
-    size_t setting_count;
-    char texts[4][24];
-};
-
 /* Who did what, from the trace: the coordinator is whoever leads, or else who was proposed to last. */
 struct tally {
     struct trace_sink next;
@@ -38,6 +29,16 @@ struct tally {
     bool leads;
     uint64_t with_coordinator, among_others; /* messages between nodes */
     uint64_t steps[2], writes[2];            /* [0] of the coordinator, [1] of the others */
+};
+
+struct wanted {
+    const char *protocol;
+    json_int_t nodes, seed, clients, operations;
+    struct plan plan;
+    qrt_option settings[OPTIONS_MAX + 8];
+    size_t setting_count;
+    char texts[4][24];
+    struct tally tally; /* the trace sink of the latest cluster of make() */
 };
 
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
@@ -121,14 +122,14 @@ static qrt_status read_wanted(struct wanted *w, json_t *root, struct error *e) {
     return read_plan(w, root, e);
 }
 
-static struct cluster *make(struct wanted *w, struct tally *tally, struct error *e) {
+static struct cluster *make(struct wanted *w, struct error *e) {
     size_t n = w->setting_count;
     snprintf(w->texts[0], sizeof w->texts[0], "%lld", (long long)w->nodes);
     snprintf(w->texts[1], sizeof w->texts[1], "%lld", (long long)w->seed);
     w->settings[n++] = (qrt_option){"nodes", w->texts[0]};
     w->settings[n++] = (qrt_option){"seed", w->texts[1]};
     w->settings[n++] = (qrt_option){"record", "none"};
-    struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, tally};
+    struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, &w->tally};
     struct cluster *c = cluster_new_with(w->protocol, w->settings, n, NULL, &extras, e);
     if (!c || !cluster_takes(c, &w->plan, e)) return c;
     cluster_free(c);
@@ -136,10 +137,9 @@ static struct cluster *make(struct wanted *w, struct tally *tally, struct error 
 }
 
 static struct cluster *configure(void *wanted, uint64_t number) {
-    struct tally tally;
     struct error e;
     (void)number;
-    return make(wanted, &tally, &e);
+    return make(wanted, &e);
 }
 
 /* ---- the run ---- */
@@ -191,10 +191,9 @@ static void add_traffic(json_t *root, struct cluster *c, const struct tally *t) 
 }
 
 static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
-    struct tally tally;
     struct workload load;
     struct condition idle = {CONDITION_IDLE, 0, 0};
-    struct cluster *c = make(w, &tally, e);
+    struct cluster *c = make(w, e);
     if (!c) return e->status;
     workload_standard(&load, c->config.protocol->values ? "values" : "kv");
     load.clients = (uint32_t)w->clients;
@@ -206,8 +205,8 @@ static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
         c->class->run(c->runtime, RUN_MOST, &idle, 0);
         cluster_check(c, 20, 0, 0, e);
         add_history(root, c);
-        add_traffic(root, c, &tally);
-        add_ratios(root, &tally);
+        add_traffic(root, c, &w->tally);
+        add_ratios(root, &w->tally);
         char text[ERROR_TEXT_MAX];
         json_object_set_new(root, "availability", availability_value(c, text, sizeof text));
         json_object_set_new(root, "verdict", json_string(verdict_name(c->verdict)));
@@ -302,7 +301,6 @@ static json_t *probe(struct cluster *c, struct tally *t, uint16_t shards) {
 static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e) {
     static const qrt_option calm[] = {{"delay", "1ms"}, {"jitter", "1ns"}, {"delay_kind", "constant"},
                                       {"write", "0"},   {"sync", "0"},     {"disk_jitter", "0"}};
-    struct tally tally;
     struct wanted plain = *w;
     plain.plan = (struct plan){0};
     for (size_t i = 0; i < plain.setting_count; i++)
@@ -311,11 +309,11 @@ static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e)
         if (plain.setting_count == OPTIONS_MAX) return error_set(e, QRT_ERANGE, "there are too many options");
         plain.settings[plain.setting_count++] = calm[i];
     }
-    struct cluster *c = make(&plain, &tally, e);
+    struct cluster *c = make(&plain, e);
     if (!c) return e->status;
-    json_object_set_new(root, "proposal", probe(c, &tally, c->config.shards.count ? 1 : 0));
+    json_object_set_new(root, "proposal", probe(c, &plain.tally, c->config.shards.count ? 1 : 0));
     if (c->config.shards.count > 1 && !strcmp(c->config.machine->name, "kv"))
-        json_object_set_new(root, "transaction", probe(c, &tally, 2));
+        json_object_set_new(root, "transaction", probe(c, &plain.tally, 2));
     cluster_free(c);
     return QRT_OK;
 }
