@@ -15,14 +15,14 @@
 #include "campaign/unused_options.h"
 #include "cluster/json/values.h"
 
-#define TWICE_EVERY 100          /* one seed in so many runs twice and must hash alike */
+#define TWICE_EVERY 100          /* every such seed runs twice and must give the same hash */
 #define UNUSED_OPTIONS_RUNS 1000 /* seeds in which a fixed option must have an effect, or there is a warning */
-#define FAILURES_LISTED 1000     /* with their run files, in the report */
+#define FAILURES_LISTED 1000     /* failures that the report lists with their run files */
 
 struct failure {
     uint64_t seed, hash;
     struct run_result result;
-    bool differed; /* the second run of the seed did not hash like the first */
+    bool differed; /* the seed's second run gave another hash */
     char *run_file;
     bool saved;
 };
@@ -33,16 +33,16 @@ struct campaign {
     struct plan plan;
     char *workload;  /* as given; NULL: drawn */
     json_t *options; /* read by all threads, changed by none */
-    json_t *parts;   /* that ran elsewhere */
+    json_t *parts;   /* results of seeds that ran elsewhere */
     char code[RUN_CODE_MAX];
     bool apart;                  /* the caller runs the seeds */
     const struct protocol *own;  /* a script's */
-    struct grade *grade;         /* of that; NULL: none */
+    struct grade *grade;         /* of that protocol; NULL: it is not graded */
     const struct runner *given;  /* the run that the caller has; only compared */
     bool again;                  /* the next run is the second one of its seed */
     struct run_result first_run; /* of that seed */
     uint64_t seeds, first;
-    qrt_campaign_row *rows; /* for all seeds, in memory that is taken as they are done */
+    qrt_campaign_row *rows; /* for all seeds; pages are committed as seeds finish */
     uint64_t row_count;
     int64_t started, ended; /* stopwatch_ns */
 
@@ -54,8 +54,8 @@ struct campaign {
     const char *properties[RUN_PROPERTIES_MAX];
     uint64_t property_hits[RUN_PROPERTIES_MAX];
     size_t property_count;
-    char error[ERROR_TEXT_MAX]; /* a seed that could not even be set up */
-    struct error refused;       /* the same because of the options that were given */
+    char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
+    struct error refused;       /* the same, if the given options are the cause */
     struct buffer report;
 };
 
@@ -70,7 +70,7 @@ static qrt_status parse_save(struct campaign *c, json_t *folder, struct error *e
                       e);
 }
 
-/* Texts, or lists of them, that a run's file has room for. */
+/* Whether the value is a text that fits into a run's spec. */
 static bool has_room(const char *name, const json_t *v) {
     return json_is_string(v) &&
            (json_string_length(v) < sizeof((struct run_spec *)0)->values[0] || !strcmp(name, "network"));
@@ -134,7 +134,7 @@ static qrt_status parse_fields(struct campaign *c, const struct fields *f) {
                           &c->request.plan);
 }
 
-/* Names are checked here, once, by setting up the first seed; so that a mistyped bug is an error and no verdict. */
+/* Sets up the first seed to check all names once. So a mistyped bug is an error, not a verdict. */
 static qrt_status try_first(struct campaign *c, const struct protocol *own, struct error *e) {
     struct run_spec spec;
     if (own) return QRT_OK;
@@ -166,7 +166,7 @@ static struct cluster *configure(void *context, uint64_t number) {
     return out;
 }
 
-/* Options that are fixed: does the campaign stand them, and do they have an effect? */
+/* Refuses fixed options that a campaign cannot use, and warns of those without an effect. */
 static qrt_status judge_options(struct campaign *c, struct error *e) {
     if (!json_object_size(c->options)) return QRT_OK;
     struct cluster *first = configure(c, 0);
@@ -179,7 +179,7 @@ static qrt_status judge_options(struct campaign *c, struct error *e) {
     return QRT_OK;
 }
 
-/* What draws other faults or clients, where none are drawn. */
+/* Warns of fields that change how faults or clients are drawn, if these are not drawn. */
 static void warn_of_fields(const struct draw_request *r) {
     const char *faults = r->outside ? "outside" : r->damage ? "damage" : NULL;
     if (r->plan && faults) warning_set("'%s' has no effect beside a plan: it changes which faults are drawn", faults);
@@ -272,8 +272,8 @@ static size_t property_slot(struct campaign *c, const char *name) {
     return c->property_count++;
 }
 
-/* Under the lock: one finished seed enters the books. */
-static void addresses(struct campaign *c, uint64_t i, const struct run_result *r, bool differed, double seconds) {
+/* Records a finished seed. Called with the lock held. */
+static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *r, bool differed, double seconds) {
     qrt_campaign_row *row = &c->rows[i];
     *row = (qrt_campaign_row){c->first + i, r->hash,  r->events,  r->faults,          0,
                               seconds,      r->nodes, r->clients, (uint8_t)r->verdict};
@@ -298,18 +298,18 @@ static void work(void *context, uint64_t i) {
     bool differed = seed % TWICE_EVERY == 0 && run_once(c, seed, &second, &e) != hash;
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
     pthread_mutex_lock(&c->pool.lock);
-    if (e.status && c->options) { /* they do not go with what this seed draws: nothing is the protocol's fault */
+    if (e.status && c->options) { /* the options conflict with this seed's draws: not the protocol's fault */
         error_set(&c->refused, e.status, "seed %llu: %.400s", (unsigned long long)seed, e.text);
         c->pool.stop = true;
         pthread_mutex_unlock(&c->pool.lock);
         return;
     }
-    if (e.status) { /* a seed that cannot even be set up is a fault of ours, and no success */
+    if (e.status) { /* a seed that cannot be set up is our bug, and must not pass */
         snprintf(c->error, sizeof c->error, "%s", e.text);
         text_format(result.text, sizeof result.text, "%s", e.text);
         result.verdict = RUN_VIOLATED;
     }
-    addresses(c, i, &result, differed, seconds);
+    enter_seed(c, i, &result, differed, seconds);
     pthread_mutex_unlock(&c->pool.lock);
 }
 
@@ -318,8 +318,9 @@ static int compare_failures(const void *a, const void *b) {
     return (x > y) - (x < y);
 }
 
-/* In the order of the seeds, so that nothing depends on the jobs; nor do the files: violations come first, then stuck seeds. */
-static void settle(struct campaign *c) {
+/* Sorts the failures by seed, so that neither the report nor the saved files depend on the number of jobs. Violations
+ * are saved first, then stuck seeds. */
+static void finish(struct campaign *c) {
     thread_pool_stop(&c->pool);
     c->ended = stopwatch_ns();
     if (!c->failure_count) return;
@@ -339,19 +340,19 @@ static void settle(struct campaign *c) {
 
 void campaign_stop(struct campaign *c) {
     thread_pool_stop(&c->pool);
-    c->seeds = c->pool.tasks = c->pool.done; /* they are given out in their order, and what was begun is done */
-    settle(c);
+    c->seeds = c->pool.tasks = c->pool.done; /* seeds start in order, and all started seeds are done */
+    finish(c);
 }
 
 /* ---- seeds that the caller runs ---- */
 
-/* What its next run is drawn from. */
+/* The seed of the next run. */
 static uint64_t next_seed(const struct campaign *c) {
     uint64_t place = c->first + c->pool.done;
     return c->grade ? grade_seed(c->grade, place) : place;
 }
 
-/* Unless the caller has done that, in other processes. */
+/* Whether the seed must run a second time. It need not if the caller has judged determinism in other processes. */
 static bool repeats(const struct campaign *c, const struct run_result *r) {
     uint64_t place = c->first + c->pool.done;
     if (!c->grade) return place % TWICE_EVERY == 0;
@@ -397,17 +398,17 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     }
     const struct run_result *result = second ? &c->first_run : &r->result;
     if (c->grade && second) grade_compare(c->grade, place, result, &r->result);
-    addresses(c, c->pool.done++, result, result->hash != r->result.hash, (double)(stopwatch_ns() - r->began) / 1e9);
+    enter_seed(c, c->pool.done++, result, result->hash != r->result.hash, (double)(stopwatch_ns() - r->began) / 1e9);
     return QRT_OK;
 }
 
-/* ---- all of them ---- */
+/* ---- running all seeds ---- */
 
 static qrt_status run_apart(struct campaign *c, uint64_t *done, uint64_t *total) {
     if (done) *done = c->pool.done;
     if (total) *total = c->seeds;
     if (!is_over(c)) return QRT_MORE;
-    if (!c->ended) settle(c);
+    if (!c->ended) finish(c);
     return QRT_OK;
 }
 
@@ -422,7 +423,7 @@ qrt_status campaign_run(struct campaign *c, int64_t wait_ns, uint64_t *done, uin
     qrt_status refused = c->refused.status;
     pthread_mutex_unlock(&c->pool.lock);
     if (refused) return refused;
-    if (s == QRT_OK && !c->ended) settle(c);
+    if (s == QRT_OK && !c->ended) finish(c);
     return s;
 }
 
@@ -447,7 +448,7 @@ void campaign_free(struct campaign *c) {
 
 /* ---- parts that run elsewhere ---- */
 
-/* The run, its file and what its plan broke are functions of the spec and the seed: whoever enters it has them. */
+/* Omits the run file and the broken assumption: the receiver computes them from the spec and the seed. */
 static json_t *failure_part(const struct failure *f) {
     json_t *names = json_array();
     for (size_t i = 0; i < f->result.property_count; i++)
@@ -460,7 +461,7 @@ static json_t *failure_part(const struct failure *f) {
 const char *campaign_part(struct campaign *c) {
     json_t *rows = json_array(), *failures = json_array(), *names = json_array(), *hits = json_array(),
            *sometimes = json_array();
-    for (uint64_t i = 0; i < c->pool.done; i++) { /* one after the other, or all */
+    for (uint64_t i = 0; i < c->pool.done; i++) { /* the finished seeds are the first ones */
         const qrt_campaign_row *r = &c->rows[i];
         json_array_append_new(rows, json_pack("[I, I, I, I, I, f, i, i, i]", (json_int_t)r->seed, (json_int_t)r->hash,
                                               (json_int_t)r->events, (json_int_t)r->faults, (json_int_t)r->violated,
@@ -479,7 +480,7 @@ const char *campaign_part(struct campaign *c) {
     return dump_value(root, &c->report, 17);
 }
 
-/* slots: where the part's properties stand here. */
+/* slots: for each property of the part, its index in this campaign. */
 static bool add_row(struct campaign *c, json_t *given, const size_t *slots, size_t count) {
     json_int_t seed, hash, events, faults, violated;
     int nodes, clients, verdict;
@@ -546,7 +547,7 @@ static bool add_part(struct campaign *c, json_t *root) {
 qrt_status campaign_add(struct campaign *c, struct bytes part, struct error *e) {
     json_t *root = text_to_json(part.data, part.size, 0, NULL);
     if (!c->parts) c->parts = json_array();
-    json_array_append_new(c->parts, root ? root : json_null()); /* kept: it has the names of properties */
+    json_array_append_new(c->parts, root ? root : json_null()); /* results point to its property names */
     if (!c->pool.started && root && add_part(c, root)) return QRT_OK;
     return error_set(e, QRT_EPARSE,
                      "this is not a missing part of this campaign, or another version than this one (%s) ran it",
@@ -576,7 +577,7 @@ static json_t *failure_value(const struct campaign *c, const struct failure *f) 
     return root;
 }
 
-/* How many events there were. */
+/* Returns the number of events of all seeds. */
 static uint64_t add_counts(const struct campaign *c, json_t *root) {
     json_t *properties = json_object(), *sometimes = json_object();
     const struct protocol_campaign *campaign = c->request.protocol->campaign;

@@ -18,11 +18,12 @@
 #define SECOND INT64_C(1000000000)
 #define UNIT INT64_C(1000000)   /* what a message takes in the probe */
 #define PROBES 40               /* proposals of the probe */
-#define PROBE_PAUSE (60 * UNIT) /* between two of them: whatever one has set off is over */
+#define PROBE_PAUSE (60 * UNIT) /* between two proposals, so that their messages do not overlap */
 #define RUN_MOST (120 * SECOND)
 #define OPTIONS_MAX 32
 
-/* Who did what, from the trace: the coordinator is whoever leads, or else who was proposed to last. */
+/* Counts messages, steps and writes from the trace. The coordinator is the leader; without a leader, it is the node
+ * that received the last proposal. */
 struct tally {
     struct trace_sink next;
     uint16_t coordinators[SHARDS_MAX + 1]; /* by group */
@@ -75,7 +76,7 @@ static struct trace_sink tally_wrap(void *context, struct trace_sink next) {
     return (struct trace_sink){own | next.kinds, on_event, t};
 }
 
-/* ---- what is wanted ---- */
+/* ---- the spec ---- */
 
 static qrt_status read_number(const json_t *root, const char *name, json_int_t low, json_int_t high, json_int_t *value,
                               struct error *e) {
@@ -218,7 +219,7 @@ static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
 
 /* ---- the probe ---- */
 
-/* A client writes a key in each of the first so many shards, in one transaction. */
+/* A client writes one key in each of the shards 1 to `shards`, in one transaction. */
 static qrt_status probe_shards(struct cluster *c, uint16_t client, uint16_t shards, uint64_t *ticket) {
     struct buffer order = {0};
     struct error e;
@@ -235,8 +236,8 @@ static qrt_status probe_shards(struct cluster *c, uint16_t client, uint16_t shar
     return s;
 }
 
-/* A proposal at the leader, or anywhere where none leads; how long it took, -1 when it came to nothing. With shards a client writes
- * instead. */
+/* Proposes at the leader, or at any node of a leaderless protocol. With shards, a client writes instead. Returns the
+ * latency; -1: the proposal failed. */
 static int64_t probe_once(struct cluster *c, uint64_t number, uint16_t client, uint16_t shards) {
     qrt_result result;
     struct error e;
@@ -267,7 +268,7 @@ static json_t *each(uint64_t with, uint64_t without) {
     return json_real((double)(int64_t)(n * 100 + 0.5) / 100);
 }
 
-/* What a proposal costs beyond what goes on anyway: as much time without proposals is taken off. */
+/* The cost of one proposal. The traffic of an equally long time without proposals is subtracted. */
 static json_t *probe(struct cluster *c, struct tally *t, uint16_t shards) {
     struct error e;
     uint16_t client = 0;

@@ -1,5 +1,5 @@
-/* Coverage: which of the conditions that make a campaign worth its time really happened in a run. A sink of the trace
- * like the checkers; each condition is a bit. A campaign in which one never fires has not tested what it claims. */
+/* Coverage: which interesting conditions occurred in a run. It is a sink of the trace, like the checkers; each
+ * condition is a bit. If a condition never occurs in a campaign, the campaign has not tested it. */
 #pragma once
 
 #include "trace/trace.h"
@@ -55,10 +55,10 @@ enum coverage_condition {
 
 struct coverage {
     uint64_t seen;         /* bit per condition */
-    uint64_t kinds;        /* bit k: there was an event of kind k, of those that somebody judges */
+    uint64_t kinds;        /* bit k: an event of kind k reached this sink */
     uint8_t roles[129];    /* by node */
     uint64_t begun[129];   /* by node: the last transaction that it took, until it has decided; 0 none */
-    uint64_t blocked[129]; /* by node: the last in which it was blocked */
+    uint64_t blocked[129]; /* by node: the last transaction in which it was blocked */
     bool led[129];         /* by node: has led before */
     uint16_t last_leader;
     struct trace_sink next; /* the checkers' */

@@ -7,7 +7,7 @@
 #include "protocol/acts.h"
 
 #define SINGLES_MAX 100  /* acts that are left out one at a time */
-#define SLACK_EVENTS 200 /* what is later by so few events is the same violation */
+#define SLACK_EVENTS 200 /* a violation that is at most this many events later counts as the same */
 
 enum stage { STAGE_WHOLE, STAGE_SINGLES, STAGE_FROM, STAGE_DONE };
 
@@ -19,9 +19,9 @@ struct culprit {
     struct acts acts;             /* of the trial */
     uint64_t events;              /* up to the violation */
     struct explain_point *points; /* each act up to it, as it was in the whole run */
-    uint64_t *order;              /* in which they are left out */
+    uint64_t *order;              /* the order in which the acts are left out */
     uint64_t count, next;
-    uint64_t low, high; /* FROM: without the acts from `low` on it is gone, from `high` on it is not */
+    uint64_t low, high; /* FROM: leaving out all acts from `low` on removes the violation; from `high` on it does not */
     struct act_found found;
 };
 
@@ -60,7 +60,7 @@ static void begin_trial(struct culprit *c, uint64_t without, uint64_t until) {
 /* ---- the whole run: which acts there are ---- */
 
 static void point_fill(const struct trace *t, uint64_t at, struct explain_point *p) {
-    uint64_t input = at ? at - 1 : 0; /* of the step; a start is noted behind it */
+    uint64_t input = at ? at - 1 : 0; /* the step's input; a start comes after its fault event */
     if (trace_at(t, input) && trace_at(t, input)->kind == QRT_KIND_FAULT) input++;
     const qrt_event *e = trace_at(t, input);
     p->number = input;
@@ -97,7 +97,7 @@ static void end_whole(struct culprit *c) {
     c->stage = c->count && run_violates(&c->trial->result, c->property) ? STAGE_SINGLES : STAGE_DONE;
 }
 
-/* ---- without some ---- */
+/* ---- runs without some acts ---- */
 
 static void find(struct culprit *c, uint64_t from, uint64_t until) {
     c->found = (struct act_found){c->property, c->points[from], from, until};

@@ -1,5 +1,8 @@
-/* A run drawn from a seed (swarm: Groce et al. 2012): the configuration first, so that seeds differ in kind and not only
- * in luck. Each draw is a statement of its own: C leaves the order of arguments and initialisers to the compiler. */
+/* Draws a run from a seed. The configuration is drawn first, so that seeds differ in kind and not only in timing (swarm
+ * testing: Groce et al. 2012).
+ *
+ * Each draw is a statement of its own, because C leaves the order of arguments and initialisers to the compiler. Many
+ * features draw from a random stream of their own, so that they do not change what a seed draws otherwise. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,10 +13,10 @@
 #include "protocol/shared/models.h"
 
 #define MS DRAW_MS
-#define NETWORK_HEEDED_NS (10000 * MS) /* with longer delays, timeouts would leave the range of their options */
+#define NETWORK_DELAY_MAX_NS (10000 * MS) /* with longer delays, timeouts would leave the range of their options */
 
-/* Within the timing requirement (broadcast time well below the election timeout), or no election could be won in time.
- * bounded: delays are, for a protocol that needs that. ranged: the request gives a range of delays. */
+/* Delays stay well below the election timeout (the timing requirement); otherwise no election could be won in time.
+ * bounded: the protocol needs a bound on delays. ranged: the request gives a range of delays. */
 static void draw_network(struct run_spec *spec, struct random *r, enum temper temper, bool bounded, bool ranged) {
     static const char *const kinds[] = {"constant", "uniform", "exponential", "pareto", "normal"};
     int64_t slowest = spec->election_timeout / 40, longest = spec->election_timeout / 20;
@@ -42,7 +45,7 @@ static void draw_network(struct run_spec *spec, struct random *r, enum temper te
     spec_set(spec, "disk_jitter", "%lldns", (long long)random_between(r, 0, sync / 2));
 }
 
-static void add_standing(struct run_spec *spec, uint8_t verb, double probability, int64_t delay_ns, int64_t end) {
+static void add_lasting_fault(struct run_spec *spec, uint8_t verb, double probability, int64_t delay_ns, int64_t end) {
     struct directive d = {.verb = verb, .timing = FAULT_DURING, .at = 3 * spec->election_timeout, .effect = -1};
     d.until = end;
     d.probability = probability;
@@ -50,8 +53,8 @@ static void add_standing(struct run_spec *spec, uint8_t verb, double probability
     plan_add(&spec->plan, &d);
 }
 
-/* Whoever leads falls asleep for a moment, again and again: what a quorum accepted meanwhile it decides late. */
-static void add_naps(struct run_spec *spec, int64_t period, int64_t length, int64_t end) {
+/* Pauses the current leader briefly and periodically. It then decides late what a quorum has accepted meanwhile. */
+static void add_leader_pauses(struct run_spec *spec, int64_t period, int64_t length, int64_t end) {
     struct directive d = {.verb = FAULT_PAUSE, .timing = FAULT_EVERY, .target = FAULT_LEADER, .effect = -1};
     d.at = 3 * spec->election_timeout;
     d.period = period;
@@ -68,14 +71,14 @@ static struct draw draw_of(struct run_spec *spec, struct random *r, enum temper 
     return (struct draw){r, spec->nodes, temper, spec->election_timeout, set_option, spec};
 }
 
-/* The protocol's own options, and the time in which its run is measured, which need not be one of them. */
+/* Draws the protocol's options and the run's unit of time, which need not be an option. */
 static void draw_protocol(struct run_spec *spec, const struct protocol *p, struct random *r, enum temper temper) {
     struct draw d = draw_of(spec, r, temper);
     if (p->campaign && p->campaign->draw) p->campaign->draw(&d);
     spec->election_timeout = d.unit;
 }
 
-/* drawn: the plan is, until `end`, and may be added to. */
+/* drawn: the plan was drawn, lasts until `end`, and may get more directives. */
 static void finish_protocol(struct run_spec *spec, const struct protocol *p, struct random *r, enum temper temper,
                             int64_t end, bool drawn) {
     struct draw d = draw_of(spec, r, temper);
@@ -83,9 +86,9 @@ static void finish_protocol(struct run_spec *spec, const struct protocol *p, str
     if (!p->campaign || !p->campaign->finish) return;
     p->campaign->finish(&d, &w);
     if (w.haste) spec->workload.think_ns /= w.haste;
-    if (drawn && w.loss > 0) add_standing(spec, FAULT_LOSS, w.loss, 0, end);
-    if (drawn && w.nap_period) add_naps(spec, w.nap_period, w.nap_length, end);
-    if (drawn && w.reorder > 0) add_standing(spec, FAULT_REORDER, w.reorder, w.reorder_ns, end);
+    if (drawn && w.loss > 0) add_lasting_fault(spec, FAULT_LOSS, w.loss, 0, end);
+    if (drawn && w.nap_period) add_leader_pauses(spec, w.nap_period, w.nap_length, end);
+    if (drawn && w.reorder > 0) add_lasting_fault(spec, FAULT_REORDER, w.reorder, w.reorder_ns, end);
     spec->election_timeout = d.unit;
 }
 
@@ -96,7 +99,7 @@ static enum temper draw_temper(struct random *r) {
     return at < sizeof tempers / sizeof *tempers ? tempers[at] : TEMPER_PLAIN;
 }
 
-/* The stories are told best by few nodes, and by a number that one voter joins into two majorities. */
+/* The scripted scenarios (stories) work best with a small odd number of nodes, where two majorities share one voter. */
 static uint16_t draw_nodes(struct random *r, enum temper temper) {
     bool story = temper == TEMPER_TORN_VOTE || temper == TEMPER_FIGURE_EIGHT;
     uint16_t few = random_chance(r, 0.8) ? 3 : 5, drawn = (uint16_t)random_between(r, 3, 7);
@@ -131,7 +134,7 @@ static void draw_workload(struct run_spec *spec, const struct protocol *protocol
     w->think_ns = duration * (int64_t)w->clients / 500;
 }
 
-/* Outside of the model, what it does not tolerate is what is wanted most. */
+/* With `outside`, faults that the model does not tolerate are the most likely. */
 static uint32_t draw_verbs(struct random *r, const struct fault_model *m, bool outside) {
     uint32_t verbs = 1u << FAULT_CRASH | 1u << FAULT_RESTART;
     const struct {
@@ -155,7 +158,7 @@ static uint32_t draw_verbs(struct random *r, const struct fault_model *m, bool o
     return verbs;
 }
 
-/* Every verb that the model has room for: what a plan that is drawn by itself may have. */
+/* All verbs that the fault model tolerates. spec_draw_plan draws from these. */
 static uint32_t model_verbs(const struct fault_model *m) {
     uint32_t verbs = 1u << FAULT_CRASH | 1u << FAULT_RESTART;
     const struct {
@@ -177,8 +180,9 @@ static uint32_t model_verbs(const struct fault_model *m) {
     return verbs;
 }
 
-/* How many may be down at a time, where an option says it (fault_model.crashes names it): its default. 0: no option does. */
-static uint16_t model_lanes(const struct protocol *p) {
+/* How many nodes may be down at a time: the default of the option that fault_model.crashes names. 0: it names no
+ * option. */
+static uint16_t model_crashes_max(const struct protocol *p) {
     const struct option_spec *s = p->options.specs;
     if (!p->model->synchrony) return 0;
     for (; s && s->name; s++)
@@ -186,12 +190,13 @@ static uint16_t model_lanes(const struct protocol *p) {
     return 0;
 }
 
-/* A protocol of the user's own says how many of its nodes may be down, and whether they come back: not all that a plan draws. Its
- * standard bounds no crashes of nodes that come back: with what they have persisted, all may stop. */
+/* Removes the crashes and restarts that a user's fault model rules out. The model says how many nodes may be down, and
+ * whether they restart. The default model does not bound crashes of nodes that restart: all may stop, because they keep
+ * what they have persisted. */
 static void obey_crashes(struct plan *plan, const struct protocol *p, uint16_t nodes, int64_t settle_ns) {
     int most = p->user ? model_down(p->model->crashes, nodes) : -1;
     bool returns = p->model->crash_recovers;
-    int64_t back[SIM_NODES_MAX] = {0}; /* when each of those that may be down has been up again for a while */
+    int64_t back[SIM_NODES_MAX] = {0}; /* for each allowed crash: when its node has been up again for settle_ns */
     size_t kept = 0;
     if (most < 0 || (returns && !strcmp(p->model->crashes, MODEL_MINORITY))) return;
     for (size_t i = 0; i < plan->count; i++) {
@@ -224,20 +229,20 @@ void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t
                                    .effects = true,
                                    .wipes = m->crash_wipes,
                                    .loses_unsynced = m->loses_unsynced,
-                                   .lanes = model_lanes(protocol),
+                                   .lanes = model_crashes_max(protocol),
                                    .settle_ns = RUN_TIME_SCALE_NS};
     plan_draw(plan, &profile, &r);
     obey_crashes(plan, protocol, nodes, RUN_TIME_SCALE_NS);
 }
 
-/* From a stream of its own, so that a seed inside of its model draws what it always drew. */
-static uint32_t draw_liar(const struct run_spec *spec, const struct fault_model *m) {
+/* Whether a plan outside the fault model has a Byzantine node. Uses a stream of its own. */
+static uint32_t draw_byzantine(const struct run_spec *spec, const struct fault_model *m) {
     struct random r = random_stream(spec->seed, 3, RANDOM_CONFIG);
     return !strcmp(m->liars, "0") && random_chance(&r, 0.5) ? 1u << FAULT_LIE : 0;
 }
 
-/* All nodes stop while one joins, and come back one by one: where nodes come back at all, and any number may be down. From a stream
- * of its own, so that a seed without it draws what it always drew. */
+/* How often all nodes crash while one joins, and restart one by one. Only if nodes restart, and any number may be down.
+ * Uses a stream of its own. */
 static uint32_t draw_joins(const struct run_spec *spec, const struct plan_profile *profile,
                            const struct fault_model *m) {
     struct random r = random_stream(spec->seed, 7, RANDOM_CONFIG);
@@ -259,7 +264,7 @@ static void draw_plan(struct run_spec *spec, const struct draw_request *request,
         .verbs = draw_verbs(r, m, request->outside),
         .effects = random_chance(r, 0.6),
     };
-    if (request->outside) profile.verbs |= draw_liar(spec, m);
+    if (request->outside) profile.verbs |= draw_byzantine(spec, m);
     if (temper == TEMPER_TORN_VOTE) profile.story = STORY_TORN_VOTE;
     if (temper == TEMPER_FIGURE_EIGHT) profile.story = STORY_FIGURE_EIGHT;
     if (profile.story && m->tolerates_partition && !m->synchrony) {
@@ -273,7 +278,7 @@ static void draw_plan(struct run_spec *spec, const struct draw_request *request,
     profile.unguarded = request->outside;
     profile.loses_unsynced = m->loses_unsynced || request->outside;
     const char *faults = spec_get(spec, m->crashes);
-    if (m->synchrony && faults && !request->outside) { /* who comes back counts until it has listened */
+    if (m->synchrony && faults && !request->outside) { /* a restarted node counts as down until it has listened */
         profile.lanes = (uint16_t)atoi(faults);
         profile.settle_ns = spec->election_timeout;
     }
@@ -283,19 +288,20 @@ static void draw_plan(struct run_spec *spec, const struct draw_request *request,
     if (!request->outside) obey_crashes(&spec->plan, request->protocol, spec->nodes, spec->election_timeout);
 }
 
-/* Opinions, right and wrong, are a protocol's input like any other. From a stream of their own. */
+/* A failure detector's opinions, right or wrong, are an input of the protocol like any other. Uses a stream of its
+ * own. */
 static void draw_detector(struct run_spec *spec) {
     static const char *const kinds[] = {"timeout", "polling", "phi", "phi-exponential", "nfd-e", "bertier"};
     struct random r = random_stream(spec->seed, 1, RANDOM_CONFIG);
-    if (!random_chance(&r, 0.1) || spec->nodes > FAULT_NODES_MAX) return; /* heartbeats would be all of such a run */
+    if (!random_chance(&r, 0.1) || spec->nodes > FAULT_NODES_MAX) return; /* heartbeats would fill a large run */
     spec_set(spec, "detector", "%s", kinds[random_below(&r, 6)]);
     int64_t interval = spec->election_timeout / random_between(&r, 4, 12);
     spec_set(spec, "detector_interval", "%lldns", (long long)interval);
     if (random_chance(&r, 0.5)) spec_set(spec, "detector_timeout", "%lldns", (long long)(interval * 3 / 2));
 }
 
-/* Elections by more than a majority let fewer commit (flexible quorums: Howard and others 2016). Then a wiped member may be
- * needed to elect the leader that it would need to catch up: such seeds wipe none. */
+/* With a larger election quorum, a smaller quorum can commit (flexible quorums: Howard et al. 2016). A wiped member may
+ * then be needed to elect the leader from which it must catch up, so such seeds wipe no disk. */
 static void draw_quorum(struct run_spec *spec) {
     struct random r = random_stream(spec->seed, 2, RANDOM_CONFIG);
     if (!random_chance(&r, 0.05)) return;
@@ -303,7 +309,7 @@ static void draw_quorum(struct run_spec *spec) {
     spec_set(spec, "quorum", "flexible:%lld,%lld", (long long)elect, (long long)(n + 1 - elect));
 }
 
-/* From a stream of their own, so that a seed without them draws what it always drew. */
+/* Draws membership changes and leadership transfers. Uses a stream of its own. */
 static void draw_changes(struct run_spec *spec, int64_t duration) {
     struct random r = random_stream(spec->seed, 4, RANDOM_CONFIG);
     uint16_t spares = (uint16_t)random_between(&r, 1, 4), all = (uint16_t)(spec->nodes + spares);
@@ -330,7 +336,8 @@ static struct directive directive_at(uint8_t verb, int64_t at, int64_t hold) {
     return (struct directive){.verb = verb, .timing = FAULT_AT, .at = at, .hold = hold, .effect = -1};
 }
 
-/* n1 is cut off while all spares come and get their votes. Then it meets a majority of the first members, who may be a minority now. */
+/* n1 is cut off while all spares join and become voters. Then it meets a majority of the first members, which may be a
+ * minority now. */
 static void draw_laggard(struct run_spec *spec) {
     struct random r = random_stream(spec->seed, 26, RANDOM_CONFIG);
     if (!random_chance(&r, 0.3)) return;
@@ -346,7 +353,7 @@ static void draw_laggard(struct run_spec *spec) {
     }
     plan_add(&spec->plan, &away);
     plan_add(&spec->plan, &back);
-    for (int64_t at = begin + 2 * t; at < end; at += t / 2) { /* again and again: there may be no leader */
+    for (int64_t at = begin + 2 * t; at < end; at += t / 2) { /* repeated, because there may be no leader */
         struct directive add = directive_at(FAULT_ADD, at, 0);
         promote.at = at + t / 4;
         plan_add(&spec->plan, &add);
@@ -354,14 +361,14 @@ static void draw_laggard(struct run_spec *spec) {
     }
 }
 
-/* Of a sharded cluster: slots with keys of the load move, the same ones again and again. In some seeds they never rest, and
- * answers are lost, so that retries meet moves. */
+/* Moves the slots of the workload's keys between shards, the same slots repeatedly. Some seeds move them constantly and
+ * lose answers, so that retries meet moves. */
 static void draw_moves(struct run_spec *spec, int64_t duration) {
     struct random r = random_stream(spec->seed, 8, RANDOM_CONFIG);
     int64_t count = random_between(&r, 0, 40), shards = strtoll(spec_get(spec, "shards"), NULL, 10);
     if (count > 32) {
         count *= 5;
-        add_standing(spec, FAULT_LOSS, 0.05, 0, duration);
+        add_lasting_fault(spec, FAULT_LOSS, 0.05, 0, duration);
     }
     for (int64_t i = 0; i < count; i++) {
         char room[48];
@@ -378,7 +385,8 @@ static int64_t number_of(const struct run_spec *spec, const char *name, int64_t 
     return spec_get(spec, name) ? strtoll(spec_get(spec, name), NULL, 10) : standard;
 }
 
-/* In half of the seeds that allow it, shards replace nodes, so soon that most faults set it off. Some get new nodes too. */
+/* In half of the seeds that allow it, shards replace nodes, and so soon that most faults trigger a replacement. Some
+ * seeds add new nodes too. */
 static void draw_replica_replacement(struct run_spec *spec, const struct protocol *p, int64_t duration) {
     struct random r = random_stream(spec->seed, 25, RANDOM_CONFIG);
     const char *detector = spec_get(spec, "detector");
@@ -398,8 +406,8 @@ static void draw_replica_replacement(struct run_spec *spec, const struct protoco
     }
 }
 
-/* Of a sharded cluster: half of the seeds have transactions, on a few hot keys. A mistake gets the clients that can show it, and a given
- * workload has none unless it says so. */
+/* Half of the seeds of a sharded cluster have transactions, on a few hot keys. A bug gets the clients that can show it.
+ * A given workload has transactions only if it says so. */
 static void draw_transactions(struct run_spec *spec, const struct draw_request *request) {
     struct random r = random_stream(spec->seed, 90, RANDOM_CONFIG);
     const struct bug *bug = shard_bug_find(request->bug);
@@ -414,14 +422,14 @@ static void draw_transactions(struct run_spec *spec, const struct draw_request *
     if (w->transactions) w->keys = (uint32_t)random_between(&r, 3, 8);
 }
 
-/* Somebody looks at how the machines do: a detector that hears it, or repair. */
-static bool heeds_machines(const struct run_spec *spec) {
+/* Whether the health of machines is used: by a failure detector, or by repair. */
+static bool watches_health(const struct run_spec *spec) {
     const char *detector = spec_get(spec, "detector");
     return spec_get(spec, "repair") || (detector && (!strcmp(detector, "threshold") || !strcmp(detector, "mixture")));
 }
 
-/* Then machines give out by and by, and some are mended before they do. */
-static void draw_decline(struct run_spec *spec, int64_t duration) {
+/* Machines degrade over time until they fail. Some are repaired before that. */
+static void draw_degradation(struct run_spec *spec, int64_t duration) {
     struct random r = random_stream(spec->seed, 6, RANDOM_CONFIG);
     int64_t t = spec->election_timeout, count = random_between(&r, 1, 6);
     for (int64_t i = 0; i < count; i++) {
@@ -435,7 +443,7 @@ static void draw_decline(struct run_spec *spec, int64_t duration) {
     }
 }
 
-/* What others say reaches that node late, as answers to what it said long ago. */
+/* Delays all messages to that node, so that it gets answers to requests of long ago. */
 static void add_late_answers(struct run_spec *spec, uint16_t to, int64_t at, int64_t hold, int64_t late) {
     for (uint16_t i = 1; i <= spec->nodes + spec->spares; i++) {
         struct directive d = directive_at(FAULT_DELAY, at, hold);
@@ -446,8 +454,8 @@ static void add_late_answers(struct run_spec *spec, uint16_t to, int64_t at, int
     }
 }
 
-/* What leases are about: who leads is cut off, and still hears clients. Those that learn may be with it; or nobody hears it, and it
- * hears the others late. */
+/* The case that leases must survive: the leader is cut off, and clients still reach it. Either the learners may be on
+ * its side, or the cut is one-way: no node hears the leader, and it hears the others late. */
 static void add_cuts(struct run_spec *spec, struct random *r, double joining, int64_t end) {
     int64_t t = spec->election_timeout;
     for (int64_t at = random_between(r, 4 * t, 5 * t); at < end - 3 * t; at += random_between(r, 3 * t, 4 * t)) {
@@ -467,7 +475,7 @@ static void add_cuts(struct run_spec *spec, struct random *r, double joining, in
     }
 }
 
-/* Whoever came goes on learning. */
+/* Removes promotions and removals, so that added nodes stay learners. */
 static void keep_learners(struct plan *p) {
     size_t kept = 0;
     for (size_t i = 0; i < p->count; i++) {
@@ -477,7 +485,8 @@ static void keep_learners(struct plan *p) {
     p->count = kept;
 }
 
-/* Of several kinds, or of one: who is not answered soon finds another leader, and learns nothing of the old one. */
+/* Draws several read modes, or only one: a client that gets no quick answer finds another leader, and so never tests
+ * the old leader. */
 static void draw_reads(struct workload *w, struct random *r, bool leases, bool anywhere) {
     static const uint8_t kinds[] = {CLIENT_READ, CLIENT_STALE, CLIENT_LEASED, CLIENT_FOLLOWER};
     const bool has[] = {true, true, leases, anywhere};
@@ -494,7 +503,7 @@ static void draw_reads(struct workload *w, struct random *r, bool leases, bool a
     w->think_ns /= 3;
 }
 
-/* Only who stands for election early can come into a lease: a failure detector lets it. */
+/* Only a node that starts an election early can win it during a lease. A failure detector makes it do so. */
 static void draw_lease(struct run_spec *spec, struct random *r, int64_t end) {
     int64_t t = spec->election_timeout, lease = random_between(r, t * 7 / 8, t);
     bool learning = random_chance(r, 0.4), suspects = random_chance(r, 0.8);
@@ -507,18 +516,18 @@ static void draw_lease(struct run_spec *spec, struct random *r, int64_t end) {
     spec_set(spec, "detector_interval", "%lldns", (long long)(t / 20));
 }
 
-static void draw_ways_to_read(struct run_spec *spec, const struct protocol *protocol, int64_t end) {
+static void draw_read_modes(struct run_spec *spec, const struct protocol *protocol, int64_t end) {
     struct random r = random_stream(spec->seed, 5, RANDOM_CONFIG);
     bool leases = protocol->reads && protocol->reads->lease && !spec_get(spec, "lease") && random_chance(&r, 0.8);
     draw_reads(&spec->workload, &r, leases, protocol->reads && protocol->reads->anywhere);
     if (leases)
         draw_lease(spec, &r, end);
     else /* late answers */
-        add_standing(spec, FAULT_DUPLICATE, 0.3, spec->election_timeout / 8, end);
+        add_lasting_fault(spec, FAULT_DUPLICATE, 0.3, spec->election_timeout / 8, end);
 }
 
-/* Whether clients have caches: the request says so, or its mistake needs them. Then a few clients read a few keys often, so that
- * most writes meet a lease. */
+/* Whether clients have caches: the request says so, or its bug needs them. Then a few clients read a few keys often, so
+ * that most writes meet a lease. */
 static bool draw_cache_load(struct run_spec *spec, bool needed, int64_t duration) {
     struct random r = random_stream(spec->seed, 20, RANDOM_CONFIG);
     struct workload *w = &spec->workload;
@@ -537,15 +546,15 @@ static bool draw_cache_load(struct run_spec *spec, bool needed, int64_t duration
     return true;
 }
 
-/* Call-backs are lost, or overtake answers; leaders are replaced; and each node's clock drifts as far as the model allows. Outside of the model, clocks
- * run 2 to 50 percent too fast. */
+/* Invalidations are lost or overtake answers, leaders are replaced, and each node's clock drifts as far as the model
+ * allows. With `outside`, clocks run 2 to 50 percent too fast. */
 static void draw_cache_faults(struct run_spec *spec, const struct draw_request *request, int64_t end) {
     struct random r = random_stream(spec->seed, 21, RANDOM_CONFIG);
     int64_t t = spec->election_timeout;
-    if (random_chance(&r, 0.5)) add_standing(spec, FAULT_LOSS, 0.03, 0, end);
-    if (random_chance(&r, 0.5)) add_standing(spec, FAULT_REORDER, 0.2, t / 8, end);
-    if (random_chance(&r, 0.3)) add_standing(spec, FAULT_DUPLICATE, 0.2, t, end);
-    if (random_chance(&r, 0.3)) add_naps(spec, 7 * t, 3 * t, end);
+    if (random_chance(&r, 0.5)) add_lasting_fault(spec, FAULT_LOSS, 0.03, 0, end);
+    if (random_chance(&r, 0.5)) add_lasting_fault(spec, FAULT_REORDER, 0.2, t / 8, end);
+    if (random_chance(&r, 0.3)) add_lasting_fault(spec, FAULT_DUPLICATE, 0.2, t, end);
+    if (random_chance(&r, 0.3)) add_leader_pauses(spec, 7 * t, 3 * t, end);
     for (uint16_t node = 1; node <= spec->nodes; node++) {
         struct directive d = directive_at(FAULT_SKEW, t, end - t);
         d.target = FAULT_NODE;
@@ -556,7 +565,7 @@ static void draw_cache_faults(struct run_spec *spec, const struct draw_request *
     }
 }
 
-/* Beside the ways to read that are drawn already, and in the order in which a workload is parsed. */
+/* Adds cached reads to the read modes that were drawn, in the order in which a workload is parsed. */
 static void draw_cache_reads(struct workload *w) {
     if (!w->read_count) {
         w->reads[w->read_count++] = (struct weighted){CLIENT_READ, 0.25};
@@ -572,8 +581,8 @@ static struct bug bug_wanted(const struct draw_request *request) {
     return (struct bug){0};
 }
 
-/* The value that a request fixes, or one of its values; NULL: it leaves the option to the seed. Each option has a stream of its
- * own, so that one more leaves the others as they were. */
+/* The value that a request fixes, or one of its values; NULL: it leaves the option to the seed. Each option has a
+ * stream of its own, so that another option does not change its draw. */
 static const char *option_wanted(const struct draw_request *request, const char *name, uint64_t seed) {
     const json_t *given = json_object_get(request->options, name);
     struct random r = random_stream(seed, hash_bytes(name, strlen(name), 0), RANDOM_CONFIG);
@@ -581,22 +590,21 @@ static const char *option_wanted(const struct draw_request *request, const char 
     return json_string_value(count ? json_array_get(given, random_below(&r, count)) : given);
 }
 
-/* What a given network decides: the number of nodes, if it has regions, and the least unit of time that leaves room for its
- * delays, as draw_network would. A text that is no network decides nothing: the cluster refuses it. */
-static int64_t heed_network(struct run_spec *spec, const struct draw_request *request) {
+/* Sets the number of nodes if the given network has regions. Returns the least unit of time that leaves room for its
+ * delays, in the ratios of draw_network. A malformed network changes nothing here: the cluster refuses it. */
+static int64_t fit_network(struct run_spec *spec, const struct draw_request *request) {
     const char *text = option_wanted(request, "network", spec->seed);
     const char *spares = option_wanted(request, "spares", spec->seed);
     struct network *n = text && *text ? network_new(text, &(struct error){0}) : NULL;
     if (!n) return 0;
     long nodes = n->nodes - (spares ? atol(spares) : 0);
-    int64_t longest = network_longest(n) < NETWORK_HEEDED_NS ? network_longest(n) : NETWORK_HEEDED_NS;
+    int64_t longest = network_longest(n) < NETWORK_DELAY_MAX_NS ? network_longest(n) : NETWORK_DELAY_MAX_NS;
     if (!request->nodes && nodes > 0 && nodes <= FAULT_NODES_MAX) spec->nodes = (uint16_t)nodes;
     network_unref(n);
     return longest * (request->protocol->model->synchrony ? 100 : 20);
 }
 
-/* Times of a protocol go together: where its election timeout is given, or must be at least `least`, those that were drawn beside
- * it keep their ratios. */
+/* If the election timeout is given, or must be at least `least`, scales all drawn times with it. */
 static void scale_times(struct run_spec *spec, const struct draw_request *request, int64_t least) {
     const char *wanted = option_wanted(request, "election_timeout", spec->seed);
     int64_t to = least, from = spec->election_timeout, ns;
@@ -628,7 +636,7 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     if (drawn < node_list_last(byzantine)) drawn = node_list_last(byzantine);
     if (drawn == byzantine.count) drawn++;
     spec->nodes = request->nodes ? request->nodes : drawn;
-    int64_t least_unit = heed_network(spec, request);
+    int64_t least_unit = fit_network(spec, request);
     spec_set(spec, "nodes", "%u", spec->nodes);
     spec_set(spec, "seed", "%llu", (unsigned long long)seed);
     draw_protocol(spec, request->protocol, &r, temper);
@@ -638,7 +646,7 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     if (shard_bug_find(request->bug)) spec_set(spec, "shards", "%u", (spec->nodes + 8u) / 3u);
     if (protocol_votes(request->protocol) && !option_wanted(request, "spares", seed) && !spec_get(spec, "shards") &&
         !option_wanted(request, "shards", seed))
-        draw_quorum(spec); /* which spares and shards go without */
+        draw_quorum(spec); /* not with spares or shards */
     const char *delay = option_wanted(request, "delay", seed);
     draw_network(spec, &r, temper, request->protocol->model->synchrony, delay && strstr(delay, ".."));
     if (*request->bug) spec_set(spec, "bug", "%s", request->bug);
@@ -647,20 +655,20 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     draw_workload(spec, request->protocol, &r, duration, temper);
     bool caches = draw_cache_load(spec, bug_wanted(request).caches, duration);
     if (number_of(spec, "shards", 0) > 0) draw_transactions(spec, request);
-    struct error ignored; /* the campaign has read it once */
+    struct error ignored; /* the campaign has validated the workload */
     if (request->workload) workload_parse(&spec->workload, bytes_text(request->workload), &ignored);
     if (request->plan) {
         plan_clone(&spec->plan, request->plan);
         plan_end_random(&spec->plan);
     } else {
         struct draw_request faults = *request;
-        faults.outside &= !caches; /* then only clocks leave the model, so that a violation is theirs */
+        faults.outside &= !caches; /* then only clocks leave the model, so they cause any violation */
         draw_plan(spec, &faults, &r, duration, temper);
         if (caches) draw_cache_faults(spec, request, duration);
     }
     bool reads_given = spec->workload.read_count;
     finish_protocol(spec, request->protocol, &r, temper, duration, !request->plan);
-    if (!request->plan && heeds_machines(spec)) draw_decline(spec, duration);
+    if (!request->plan && watches_health(spec)) draw_degradation(spec, duration);
     if (!request->plan && spec_get(spec, "shards")) draw_moves(spec, duration);
     if (!request->plan && number_of(spec, "shards", 0)) draw_replica_replacement(spec, request->protocol, duration);
     bool changes = request->changes || bug_wanted(request).changes;
@@ -670,6 +678,6 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
         if (request->protocol->campaign->laggards_lead) draw_laggard(spec);
     }
     if (changes && !request->protocol->values && !request->protocol->versioned)
-        draw_ways_to_read(spec, request->protocol, duration);
+        draw_read_modes(spec, request->protocol, duration);
     if (caches && !reads_given) draw_cache_reads(&spec->workload);
 }

@@ -1,4 +1,4 @@
-/* What a campaign or a sweep is given: the fields of a JSON object, each refused in a sentence. */
+/* Reads the fields of the JSON object that describes a campaign or a sweep. Each error names its field. */
 #pragma once
 
 #include <jansson.h>
@@ -13,13 +13,14 @@ struct fields {
     struct error *e;
 };
 
-/* The object, to be given back with json_decref. QRT_EPARSE: it is none; QRT_EOPTION: one of its fields is not `known`. */
+/* Sets f->root; release it with json_decref. QRT_EPARSE: the text is not a JSON object. QRT_EOPTION: a field is not in
+ * `known`. */
 qrt_status fields_read(struct fields *f, struct bytes text, const char *const *known, size_t count);
-/* Each gives the standard where the field is missing. */
+/* A missing field gives `standard`, or the empty text. */
 qrt_status field_number(const struct fields *f, const char *name, uint64_t standard, uint64_t low, uint64_t high,
                         uint64_t *out);
 qrt_status field_text(const struct fields *f, const char *name, char *out, size_t size);
-/* NULL in *given: there is none. */
+/* *given is NULL if the object has no plan. */
 qrt_status field_plan(const struct fields *f, uint16_t nodes, struct plan *plan, const struct plan **given);
-/* How many may join a run, by the option: a plan can name them. */
+/* The largest value of the option `spares`. A plan may name these nodes too. */
 uint16_t fields_spares(const json_t *root);

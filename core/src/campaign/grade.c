@@ -9,20 +9,20 @@
 #include "base/option.h"
 #include "cluster/json/values.h"
 
-#define REPEATS_EVERY 100 /* one seed in so many runs twice and must hash alike, as in a campaign */
-#define APART_FIRST 3     /* so many seeds, and those, also run with variables of each node's own */
+#define REPEATS_EVERY 100 /* every such seed runs twice and must give the same hash, as in a campaign */
+#define APART_FIRST 3     /* the first seeds, and the repeated ones, also run without shared variables */
 #define ROWS_MAX (RUN_PROPERTIES_MAX + 4)
-#define TIME_NS INT64_C(10000000000) /* for a seed; */
-#define TIME_EVENT_NS 1000000        /* and for each of its events: some thirty times what a handler in Python takes */
+#define TIME_NS INT64_C(10000000000) /* the time limit of a seed, */
+#define TIME_EVENT_NS 1000000        /* plus this for each event: about thirty times what a Python handler takes */
 #define HINTS_MAX 4
 
 struct row {
     char name[PROPERTY_NAME_MAX], text[PROPERTY_TEXT_MAX];
     double of;
     uint64_t held, seeds;
-    uint64_t first; /* place that violates it first; UINT64_MAX: none */
-    bool wanted;    /* it stands in the grade even where it was not judged, */
-    bool pointed;   /* and so it does where points were given for it */
+    uint64_t first; /* the first place that violates it; UINT64_MAX: it holds */
+    bool wanted;    /* it is listed even if it was not judged */
+    bool pointed;   /* points were given for it, so it is listed too */
 };
 
 struct grade {
@@ -35,10 +35,10 @@ struct grade {
     size_t hint_count;
     char unloaded[PROPERTY_TEXT_MAX]; /* why there is nothing to run */
     int64_t time_ns;
-    char late[PROPERTY_TEXT_MAX]; /* why no more seeds run: its code took too long; "": they do */
+    char late[PROPERTY_TEXT_MAX]; /* why no more seeds run: the code took too long; "": seeds still run */
 };
 
-/* ---- what is wanted ---- */
+/* ---- the spec ---- */
 
 static struct row *row_named(struct grade *g, const char *name) {
     for (size_t i = 0; i < g->count; i++)
@@ -108,7 +108,7 @@ static qrt_status read_points(struct grade *g, json_t *points, struct error *e) 
     return QRT_OK;
 }
 
-/* A misspelt handler would be a protocol that keeps every promise, as it does nothing. */
+/* Warns of misspelt handlers. A protocol that does nothing would violate no property. */
 static void hint_at(struct grade *g, json_t *unheard) {
     static const char *const handlers[] = {"on_start", "on_message", "on_timer", "on_propose", "on_opinion"};
     size_t i;
@@ -196,7 +196,7 @@ bool grade_ended(const struct grade *g) {
     return *g->late || *g->unloaded;
 }
 
-/* ---- what they show ---- */
+/* ---- results ---- */
 
 static void violate(struct row *row, uint64_t place, const char *text) {
     row->seeds++;
@@ -285,7 +285,7 @@ bool grade_add(struct grade *g, json_t *part) {
 
 /* ---- the report ---- */
 
-/* Why a property that nothing violated earns nothing. */
+/* Why a property earns no points although it was not violated. */
 static const char *why_nothing(const struct grade *g, const struct row *r) {
     if (*g->unloaded) return "nothing has run";
     if (*g->late) return "not every seed has run";

@@ -16,7 +16,7 @@
 
 #define CHUNK_EVENTS 512 /* how often a run looks at its verdicts and at the clock */
 #define CHECK_SECONDS 5
-#define SWEEP_ROUNDS 30 /* of the sweeper, within which no transaction may be open any more */
+#define SWEEP_ROUNDS 30 /* rounds of the sweeper after which no transaction may be open */
 #define LAST_TRANSACTIONS 20
 #define CHECK_MEMORY ((size_t)128 << 20)
 
@@ -98,29 +98,29 @@ static bool strains(const struct plan *p) {
     return false;
 }
 
-/* A drawn plan is over by then. */
+/* Whether a periodic directive still repeats. Those of a drawn plan have ended before the healing. */
 static bool goes_on(const struct plan *p, int64_t now) {
     for (size_t i = 0; i < p->count; i++)
         if (p->directives[i].timing == FAULT_EVERY && p->directives[i].until > now) return true;
     return false;
 }
 
-/* What keeps a node from taking part, inside the fault model. */
+/* The fault that stops a node within the fault model. */
 static uint8_t stopping_verb(const struct runner *r) {
     return r->cluster->config.protocol->model->tolerates_pause ? FAULT_PAUSE : FAULT_CRASH;
 }
 
-/* The core: a quorum of nodes that may vote (of those that come back with their data), by the seed's choice. The rest
- * is frozen. Nobody else is needed for progress, whoever else there is. */
+/* Heals all faults, and stops all nodes except the core. The core is a quorum that the seed chooses, if possible from
+ * nodes that restart with their data and so may vote. Progress must not need any other node. */
 static void heal_core(struct runner *r) {
     cluster_look(r->cluster);
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
     const struct fault_model *model = r->cluster->config.protocol->model;
-    bool all = !strcmp(model->crashes, "0") || !model->tolerates_pause; /* it needs everybody, or stands no freezing */
+    bool all = !strcmp(model->crashes, "0") || !model->tolerates_pause; /* needs all nodes, or no pauses */
     struct quorum_report quorum = quorum_rule_report(&r->cluster->config.quorum);
     uint16_t n = r->result.nodes, core = 0, wanted = quorum.read > quorum.write ? quorum.read : quorum.write;
     if (r->cluster->config.protocol->user) wanted = (uint16_t)(n - model_down(model->crashes, n));
-    if (all || r->cluster->config.founders) wanted = n;     /* who votes may have changed */
+    if (all || r->cluster->config.founders) wanted = n;     /* the voters may have changed */
     if (r->cluster->config.shards.count) wanted = n;        /* each shard needs a quorum of its own */
     if (r->cluster->config.protocol->versioned) wanted = n; /* and so does each key */
     struct random random = random_stream(r->spec.seed, 1, RANDOM_PLAN);
@@ -129,7 +129,7 @@ static void heal_core(struct runner *r) {
     do_now(r, FAULT_HEAL, 0);
     for (uint16_t i = 1; i <= n; i++) {
         struct node_view v = cluster_view(r->cluster, i);
-        if (v.filled) do_now(r, FAULT_FREE, i); /* only a plan by hand fills disks, or wears nodes down */
+        if (v.filled) do_now(r, FAULT_FREE, i); /* only a user's plan fills disks */
         if (strains(&r->spec.plan)) do_now(r, FAULT_RELIEVE, i);
         do_now(r, FAULT_RESUME, i);
         if (model->crash_recovers) do_now(r, FAULT_RESTART, i);
@@ -141,13 +141,13 @@ static void heal_core(struct runner *r) {
         order[j] = order[i];
         order[i] = node;
     }
-    for (int pass = 0; pass < 2; pass++) /* first those with their data, then, if need be, the others */
+    for (int pass = 0; pass < 2; pass++) /* first nodes that have their data, then others if needed */
         for (uint16_t i = 0; i < n; i++) {
             if (!order[i]) continue;
             struct node_view v = cluster_view(r->cluster, order[i]);
             bool votes = v.up && v.status.role != QRT_ROLE_RECOVERING;
             if (node_list_has(protocol_byzantine(r->cluster->config.protocol), order[i])) {
-                order[i] = 0; /* it runs on, and is no help */
+                order[i] = 0; /* it keeps running, but does not count */
             } else if (core < wanted && (votes || pass)) {
                 core++;
                 order[i] = 0;
@@ -218,7 +218,7 @@ static void judge(struct runner *r, const char *name, enum verdict v, int64_t ti
     result->verdict = RUN_VIOLATED;
 }
 
-/* A protocol that does not say so itself waits while it owes an answer to a proposal. */
+/* Without protocol_untimed.waits, a node waits while it owes an answer to a proposal. */
 static bool waits(const struct runner *r, uint16_t node) {
     const struct cluster *c = r->cluster;
     const struct protocol_untimed *untimed = c->config.protocol->untimed;
@@ -231,7 +231,7 @@ static bool waits(const struct runner *r, uint16_t node) {
     return false;
 }
 
-/* Runs to the time by which all must have decided. */
+/* Runs to the time by which all nodes must have decided. */
 static void await_decisions(struct runner *r) {
     struct buffer text = {0};
     advance(r, r->spec.decided_by);
@@ -257,8 +257,8 @@ static void in_faults(struct runner *r) {
     }
 }
 
-/* The probe may be on its way for longer than one look at it: slow disks. It is lost when its node fell back or was frozen. */
-static bool still_led(struct runner *r, const qrt_result *result) {
+/* With slow disks the probe may take several checks. It is lost if its node has stepped down or is paused. */
+static bool probe_is_pending(struct runner *r, const qrt_result *result) {
     qrt_result ended;
     struct error e;
     if (cluster_result(r->cluster, r->probe, &ended, &e) != QRT_MORE) return false;
@@ -268,14 +268,16 @@ static bool still_led(struct runner *r, const qrt_result *result) {
     return v.up && !v.paused;
 }
 
-/* A proposal goes to one log, so of several each must have a leader that has committed something of its own. */
+/* A proposal reaches only one log. With shards, each must instead have a leader that has committed an entry of its
+ * own. */
 static qrt_status await_shards(struct runner *r, int64_t until, qrt_result *result) {
     struct condition settled = {CONDITION_SETTLED, 0, 0};
     *result = (qrt_result){.status = QRT_OK};
     return r->cluster->class->run(r->cluster->runtime, until, &settled, 0);
 }
 
-/* A load that takes nearly all that a leader can send makes a learner lag for long. await_replicas judges such shards. */
+/* A load that takes nearly all that a leader can send makes a learner lag for long. await_replicas judges such
+ * shards. */
 static bool only_learners_lag(struct runner *r) {
     struct cluster_seen seen;
     for (uint16_t g = 1; g <= r->cluster->config.shards.count; g++) {
@@ -306,7 +308,7 @@ static void in_progress(struct runner *r) {
             cluster_no_leader(r->cluster, r->result.text, sizeof r->result.text);
         }
         begin_drain(r);
-    } else if (s == QRT_OK && result.status != QRT_ENOLEADER && !still_led(r, &result)) { /* propose again */
+    } else if (s == QRT_OK && result.status != QRT_ENOLEADER && !probe_is_pending(r, &result)) { /* propose again */
         probe(r);
     }
 }
@@ -361,7 +363,7 @@ static void in_drain(struct runner *r) {
     }
     if (!atomic_counts_of(r->cluster->checkers, &n) || !n.undecided || r->result.verdict == RUN_STUCK) return;
     int64_t now = now_of(r), next = now + r->spec.election_timeout / 4;
-    if (now < r->deadline) { /* nothing fails any more: everybody must come to know every decision */
+    if (now < r->deadline) { /* nothing fails any more: every node must learn every decision */
         advance(r, next < r->deadline ? next : r->deadline);
         r->phase = RUN_DRAIN;
         return;
@@ -412,7 +414,7 @@ static void judge_transactions(struct runner *r) {
     }
 }
 
-/* Of a protocol of the caller's own. */
+/* Notes whether a user's protocol did any work, and which kinds of events it had. */
 static void look_at_work(struct runner *r) {
     const struct history *h = cluster_history(r->cluster);
     const struct trace *t = trace_of(r);
@@ -424,14 +426,14 @@ static void look_at_work(struct runner *r) {
     for (uint64_t i = trace_first(t); r->passive && !sent && i < t->count; i++) {
         const qrt_event *e = trace_at(t, i);
         bool detector = e->detail == WIRE_HEARTBEAT || e->detail == WIRE_SAMPLE ||
-                        e->detail == WIRE_SHARD_MEMBERS; /* which always talks */
+                        e->detail == WIRE_SHARD_MEMBERS; /* these are sent by the library */
         sent = e->kind == QRT_KIND_SEND && e->node < QRT_CLIENT && e->peer < QRT_CLIENT && !detector;
     }
     r->result.worked = answered || (r->passive && sent);
     r->result.kinds = r->coverage.kinds;
 }
 
-/* What every protocol of the caller's own promises: that no handler raises; and if it takes proposals, that it answers them. */
+/* Every user's protocol promises that no handler raises and, if it takes proposals, that it answers them. */
 static void judge_own(struct runner *r, struct runtime_counts *n) {
     struct error e;
     n->why_raised[strcspn(n->why_raised, "\n")] = 0; /* where a traceback begins */
@@ -473,15 +475,15 @@ static const char *advertised(const struct run_spec *spec) {
 
 /* ---- what the caller judges ---- */
 
-/* Results name properties by pointer, and outlive the runs. */
+/* Interns a property's name for the life of the process: results point to names, and outlive their runs. */
 static const char *kept_name(const char *name, bool add) {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    static struct restorable {
-        struct restorable *next;
+    static struct kept_name {
+        struct kept_name *next;
         char name[PROPERTY_NAME_MAX];
     } * names;
     pthread_mutex_lock(&lock);
-    struct restorable *k = names;
+    struct kept_name *k = names;
     while (k && strcmp(k->name, name)) k = k->next;
     if (!k && add) {
         k = mem_zero(1, sizeof *k);
@@ -493,7 +495,7 @@ static const char *kept_name(const char *name, bool add) {
     return k ? k->name : NULL;
 }
 
-/* What comes first, and the verdict, from the properties. */
+/* Recomputes the first violation and the verdict from the properties. */
 static void sum_up(struct run_result *s) {
     const char *first = NULL;
     for (size_t i = 0; i < s->property_count; i++)
@@ -564,7 +566,7 @@ const char *run_harm(const struct runner *r) {
     return known && run_violates(&r->result, known) ? known : r->result.first;
 }
 
-/* For what the mistake is known for, else for what was violated first. */
+/* Looks for the act that caused the violation of run_harm's property. */
 static void in_culprit(struct runner *r, int64_t slice_ns) {
     if (!r->culprit) r->culprit = culprit_new(&r->spec, run_harm(r));
     if (!culprit_step(r->culprit, slice_ns)) return;

@@ -4,10 +4,11 @@
  *      |                                                        +--to be explained--> CULPRIT --> DONE
  *      +--a property is violated--> AFTERMATH --> CHECK
  *
- * The aftermath lasts to the end of the plan, and 1,000 events at least, so that every property fires that will: what a
- * wrong commitment breaks may show only when a partition ends and the next leader is elected.
+ * The aftermath lasts to the end of the plan, and 1,000 events at least, so that all consequences of a violation
+ * appear: a wrong commit may violate another property only when a partition ends and the next leader is elected.
  *
- * A run is a function of its spec; the spec is drawn from a seed (draw.c) or read from a failing run's file (spec.c). */
+ * A run is a function of its spec; the spec is drawn from a seed (draw.c) or read from a failing run's file
+ * (spec.c). */
 #pragma once
 
 #include "campaign/coverage.h"
@@ -15,12 +16,12 @@
 #include "cluster/cluster.h"
 
 #define RUN_SETTINGS_MAX 48
-#define RUN_OPTIONS_MAX 16 /* that a campaign fixes; the rest is room for what is drawn */
+#define RUN_OPTIONS_MAX 16 /* options that a campaign fixes; the other settings are for drawn options */
 #define RUN_CODE_MAX 2048  /* bytes that say where code of the user's own is found */
 #define RUN_AFTERMATH_EVENTS 1000
 #define RUN_TIME_SCALE_NS INT64_C(150000000) /* where a protocol has no election timeout */
 #define RUN_PATIENCE 10                      /* election timeouts within which a healed core must commit */
-/* Where chance decides elections: of cores that all have to agree, one in 50,000 needs more than ten. */
+/* For randomised elections: if all nodes of the core must agree, one run in 50,000 needs more than ten timeouts. */
 #define RUN_PATIENCE_ELECTING 40
 #define RUN_DECIDED "eventually-decided"
 
@@ -30,16 +31,16 @@ struct run_spec {
     char names[RUN_SETTINGS_MAX][32]; /* options, as text */
     char values[RUN_SETTINGS_MAX][64];
     size_t settings;
-    struct blob *network;     /* the value of that option, with its end: it may be long. NULL: none */
+    struct blob *network;     /* that option's value with its NUL, as it may be long; NULL: not set */
     struct workload workload; /* without clients, the plan makes the proposals */
     struct plan plan;
     uint64_t events_min;
     int64_t patience; /* RUN_PATIENCE, or RUN_PATIENCE_ELECTING */
     uint16_t nodes, spares;
-    int64_t election_timeout; /* ns; what progress is measured in */
+    int64_t election_timeout; /* ns; the unit in which progress is measured */
     int64_t decided_by;       /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
     uint64_t hash;            /* of the recorded run; 0 unknown */
-    char code[RUN_CODE_MAX];  /* JSON of whoever runs code of the user's own, kept as it is; "": there is none */
+    char code[RUN_CODE_MAX];  /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
 };
 
 struct draw_request { /* what a campaign fixes; the rest is drawn */
@@ -48,30 +49,30 @@ struct draw_request { /* what a campaign fixes; the rest is drawn */
     const char *bug;         /* "" none */
     const struct plan *plan; /* NULL: drawn */
     uint64_t events_min;
-    json_t *options;      /* by name: a text, or an array of them to draw from; NULL: none is fixed */
+    json_t *options;      /* by name: a text, or an array of them to draw from; NULL: all are drawn */
     const char *code;     /* NULL: none */
     bool outside;         /* draw beyond the fault model */
-    bool damage;          /* draw damaged disks too, where the model stands a lost one */
-    bool changes;         /* draw members that come and go, and leaders that hand over, where the protocol knows how */
+    bool damage;          /* draw damaged disks too, if the model tolerates a lost disk */
+    bool changes;         /* draw membership changes and leadership transfers, if the protocol has them */
     const char *workload; /* JSON of the clients' fields that are fixed; NULL: all are drawn */
 };
 
 void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed);
-/* A plan by itself, within the protocol's model as its options stand by default; it is over at `duration_ns`. */
+/* Draws only a plan, within the protocol's fault model at its default options. The plan ends at `duration_ns`. */
 void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t nodes, uint64_t seed,
                     int64_t duration_ns);
 void spec_free(struct run_spec *spec);
 void spec_clone(struct run_spec *to, const struct run_spec *from);
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
-void spec_replace(struct run_spec *spec, const char *name, const char *value); /* or sets it, where there is none */
+void spec_replace(struct run_spec *spec, const char *name, const char *value); /* sets it if it is missing */
 const char *spec_get(const struct run_spec *spec, const char *name);           /* NULL: left at its default */
-/* Its options, as they are given to a cluster: how many; they live as long as the spec. */
+/* Fills in the spec's options as a cluster takes them, and returns their number. They live as long as the spec. */
 size_t spec_settings(const struct run_spec *spec, qrt_option settings[RUN_SETTINGS_MAX]);
-/* The file of a run: JSON that spec_parse reads back. result: names what was violated; NULL: nothing is known to be. */
+/* The file of a run: JSON that spec_parse reads back. result: names what was violated; NULL: no violation is known. */
 struct run_result;
 void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_result *result, struct buffer *out);
 qrt_status spec_parse(struct run_spec *spec, struct bytes json, struct error *e);
-/* Its field "code"; NULL, null: none. */
+/* Reads the field "code" of a run file. NULL and JSON's null give "". */
 qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error *e);
 
 enum run_phase {
@@ -106,9 +107,9 @@ struct run_result {
     uint64_t sometimes;                /* bit per coverage condition */
     struct broken_assumption broken;   /* what its plan does beyond the protocol's fault model */
     bool probed;                       /* progress was demanded */
-    bool worked;                       /* a request was answered; of a protocol that takes none, a message was sent */
-    bool late;                         /* the caller's code took more time than it had */
-    uint64_t kinds;                    /* bit per kind of the events that were judged */
+    bool worked;    /* a request was answered; if the protocol takes no requests, a message was sent */
+    bool late;      /* the caller's code took more time than it had */
+    uint64_t kinds; /* bit per kind of the events that were judged */
 };
 
 enum run_question { RUN_ASKS_PROPERTIES = 1, RUN_ASKS_TWICE = 2, RUN_ASKS_SHARING = 4 };
@@ -120,40 +121,41 @@ struct runner {
     struct coverage coverage;
     enum run_phase phase;
     int64_t began;    /* stopwatch_ns */
-    uint64_t give_up; /* it is over where nothing is violated by that many events; 0: it goes on */
+    uint64_t give_up; /* the run ends if nothing is violated after that many events; 0: no limit */
     int64_t end, deadline;
     uint64_t aftermath_end, probe;
     int64_t probe_deadline;
-    uint16_t reader; /* the client of the probe, where that is a read; 0: none yet */
+    uint16_t reader; /* the client that probes with a read; 0: not created yet */
     struct run_result result;
     bool answered;                 /* progress was made */
     bool passive;                  /* its protocol takes no proposals */
-    char waits[PROPERTY_TEXT_MAX]; /* what made no progress */
-    uint8_t asks;                  /* enum run_question, together: what its caller judges when it is over */
-    bool explains;                 /* at its end it looks for the act of its mistake that mattered */
+    char waits[PROPERTY_TEXT_MAX]; /* why the run is stuck */
+    uint8_t asks;                  /* a set of enum run_question: what the caller judges after the run */
+    bool explains;                 /* at its end it looks for the act of its bug that caused the violation */
     struct culprit *culprit;       /* that search */
 };
 
 /* Takes the spec's contents. keep: record the trace (for a replay that will be looked at). */
 struct runner *runner_new(struct run_spec *spec, bool keep, struct error *e);
-/* The same for a script's protocol (NULL: the one that the spec names), and with a mistake whose acts are numbered (NULL: they are
- * not); both outlive the run. */
+/* The same for a script's protocol (NULL: the one that the spec names), and with a bug whose acts are numbered (NULL:
+ * they are not); both outlive the run. */
 struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own, bool keep, struct acts *acts,
                                struct error *e);
-/* True when done; else comes back after about slice_ns of wall time (0: runs to the end). */
+/* True when the run is done. Otherwise it returns after about slice_ns of wall time (0: runs to the end). */
 bool runner_step(struct runner *r, int64_t slice_ns);
-/* Of a run that is done: a property that its caller has judged, with what violates it (NULL: it holds). One that was judged before
- * is judged anew. */
+/* Adds the caller's verdict on a property to a finished run. text: what violates it; NULL: it holds. It replaces an
+ * earlier verdict on that property. */
 qrt_status runner_judge(struct runner *r, const char *property, const char *text, struct error *e);
-/* The caller's code had no more time in it, and was not called to its end: why. */
+/* Records that the caller's code exceeded its time limit, and was not called for the rest of the run. */
 void runner_late(struct runner *r, const char *why);
 /* What violates property i of its result. */
 const char *runner_text(const struct runner *r, size_t i);
-/* Whether a property is judged at the end of a run only, so that a run must be whole to say. */
+/* Whether a property is judged at the end of a run only, so that the run must not be cut short. */
 bool run_judged_late(const char *property);
 bool run_violates(const struct run_result *result, const char *property);
-/* The property that a failing run is about: what its mistake is known for, where that is violated; else what was violated first. */
+/* The main property of a failing run: the one that its bug is known to violate, if violated; else the first
+ * violated. */
 const char *run_harm(const struct runner *r);
-/* Events up to the instant of that violation, of a run whose trace was kept; else all. */
+/* The number of events up to the time of that violation. If the trace was not kept, the number of all events. */
 uint64_t run_events_until(const struct runner *r, const char *property);
 void runner_free(struct runner *r);

@@ -16,7 +16,7 @@ qrt_status save_begin(struct save *s, const char *folder, const char *protocol, 
                          sizeof s->folder - 1);
     snprintf(s->folder, sizeof s->folder, "%s", folder);
     snprintf(s->name, sizeof s->name, "%s%s%s", protocol, *bug ? "-" : "", bug);
-    for (char *at = s->name; *at; at++) /* the name of a script is its author's */
+    for (char *at = s->name; *at; at++) /* a user chooses the name of a script */
         if (*at == '/' || (unsigned char)*at < ' ') *at = '-';
     if (!*folder || stat(folder, &about)) return QRT_OK;
     if (!S_ISDIR(about.st_mode))
@@ -32,7 +32,7 @@ char *save_path(const struct save *s, uint64_t seed) {
     return buffer_text(&path);
 }
 
-/* With its parents. */
+/* Also creates its parents. */
 static bool make_folder(const char *folder) {
     char path[sizeof((struct save *)0)->folder];
     snprintf(path, sizeof path, "%s", folder);

@@ -1,4 +1,4 @@
-/* Failing runs as files, each written when it is found: who interrupts a campaign keeps them. */
+/* Saves failing runs as files. Each is written when it is found, so an interrupted campaign keeps them. */
 #pragma once
 
 #include "base/memory.h"
@@ -8,11 +8,11 @@
 
 struct save {
     char folder[512]; /* "": nothing is saved */
-    char name[160];   /* what a file's name begins with: protocol, mistake */
-    char why[512];    /* what could not be written first; "": nothing */
+    char name[160];   /* what a file's name begins with: protocol, bug */
+    char why[512];    /* the first write error; "": no error */
 };
 
-/* QRT_EIO where something of that name is there and takes no files. It is made, with its parents, for the first run. */
+/* QRT_EIO if the path exists and is not a writable folder. The first write creates the folder and its parents. */
 qrt_status save_begin(struct save *s, const char *folder, const char *protocol, const char *bug, struct error *e);
 /* The path of the run's file, for free(). */
 char *save_path(const struct save *s, uint64_t seed);

@@ -1,10 +1,10 @@
-/* Two ways to make a run smaller take turns until neither gets any further:
+/* PLAN and MOVES take turns until neither makes the run smaller:
  *
- *   SHORT   half as long, first and only where the failure shows at a run's end, or a script's slow code is run
- *   PLAN    without some directives, or with plainer ones (fault/shrink.h)
- *   MOVES   everything else (simplify.h): a move is kept where the violation does not come later by it
+ *   SHORT   halve the length; first, and only if the failure shows at the end, or a script's slow code runs
+ *   PLAN    remove or simplify directives (fault/shrink.h)
+ *   MOVES   everything else (simplify.h); a move is kept unless it delays the violation
  *
- * The plan comes last, so that the run needs every directive that is left. */
+ * PLAN comes last, so that the run needs every directive that is left. */
 #include "campaign/shrink.h"
 
 #include <jansson.h>
@@ -40,7 +40,7 @@ struct shrinker {
 
 /* ---- which failure stays ---- */
 
-/* NULL with the error. */
+/* Returns NULL and an error if the run does not violate the wanted property. */
 static const char *choose(const struct runner *of, const char *wanted, struct error *e) {
     const struct run_result *r = &of->result;
     if (!wanted) return run_harm(of);
@@ -140,7 +140,7 @@ static bool next_short(struct shrinker *s) {
 
 /* False: there is nothing left to try. */
 static bool next_candidate(struct shrinker *s) {
-    spec_free(&s->candidate); /* of a trial that was never given back */
+    spec_free(&s->candidate); /* if the caller never entered its trial */
     s->candidate = (struct run_spec){0};
     s->given = NULL;
     if (next_short(s)) return true;
@@ -149,12 +149,13 @@ static bool next_candidate(struct shrinker *s) {
     return false;
 }
 
-/* By how many events the violation must have come. The first time the plan alone matters. */
+/* The number of events within which the violation must occur. The first round only shrinks the plan, and has no
+ * limit. */
 static uint64_t latest(const struct shrinker *s) {
     return s->rounds ? s->events : UINT64_MAX;
 }
 
-/* r: the trial's; NULL: the candidate is no cluster at all. */
+/* r: the finished trial; NULL: the candidate's cluster cannot be created. */
 static void report(struct shrinker *s, const struct runner *r) {
     uint64_t events = r ? run_events_until(r, s->keep) : 0;
     bool fails = r && run_violates(&r->result, s->keep) && events <= latest(s);
@@ -182,10 +183,10 @@ static void begin_trial(struct shrinker *s) {
     struct error e = {0};
     s->tries++;
     spec_clone(&spec, &s->candidate);
-    spec.hash = 0; /* is another run's */
+    spec.hash = 0; /* it belongs to the original run */
     s->trial = runner_new_with(&spec, s->own, true, NULL, &e);
     if (!s->trial)
-        report(s, NULL); /* what is left of the options does not go together */
+        report(s, NULL); /* the remaining options conflict */
     else if (s->rounds && !run_judged_late(s->keep))
         s->trial->give_up = latest(s);
 }

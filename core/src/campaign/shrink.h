@@ -1,28 +1,29 @@
-/* A failing run made small: the same run under smaller and smaller plans (fault/shrink.h), with fewer clients, nodes, operations
- * and options, and sooner (simplify.h), as long as it fails in the same way: one property stays violated, or nothing is committed
- * once the faults are over. */
+/* Shrinks a failing run. It tries smaller plans (fault/shrink.h), and fewer clients, nodes, operations and options, and
+ * earlier faults (simplify.h). It keeps a change if the run fails in the same way: one property stays violated, or
+ * nothing is committed after the faults. */
 #pragma once
 
 #include "campaign/run.h"
 
 struct shrinker;
 
-/* of: a run that is done; copied, but for a script's protocol, which must outlive it. keep: the property that stays violated; NULL:
- * the one that the run's mistake is known for, or else the one that was violated first. NULL with the error: it did not fail, or
- * not so. */
+/* of: a finished run. It is copied, except for a script's protocol, which must outlive the shrinker. keep: the property
+ * that stays violated; NULL: that of run_harm. Returns NULL and an error if the run did not fail, or not in that
+ * way. */
 struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct error *e);
 void shrinker_free(struct shrinker *s);
-/* The next trial, for a caller who runs it to its end and judges it himself, and gives it back; the runner is his. NULL: nothing
- * smaller is found. */
+/* The next trial. The caller runs it to its end, judges it, passes it to shrinker_enter, and frees it. NULL: no smaller
+ * run is found. */
 struct runner *shrinker_next(struct shrinker *s);
-qrt_status shrinker_enter(struct shrinker *s, const struct runner *trial, struct error *e); /* s NULL: none was given */
-/* True when nothing smaller is found; else comes back after about slice_ns of wall time (0: runs to the end). */
+/* S may be NULL: an error. */
+qrt_status shrinker_enter(struct shrinker *s, const struct runner *trial, struct error *e);
+/* True when no smaller run is found. Otherwise it returns after about slice_ns of wall time (0: runs to the end). */
 bool shrinker_step(struct shrinker *s, int64_t slice_ns);
-/* What it has come to. */
+/* The results so far. */
 uint32_t shrinker_tries(const struct shrinker *s);
 size_t shrinker_directives(const struct shrinker *s);
 uint64_t shrinker_events(const struct shrinker *s);  /* up to the violation */
 const char *shrinker_kept(const struct shrinker *s); /* the property; "progress" of a run that is stuck */
-/* The file of the smallest run so far, as spec_print writes it, with "shrunk": {"from", "to", "tries"}: directives, and runs;
- * "kept": the property; "events": [from, to], up to its violation. */
+/* The file of the smallest run so far, as spec_print writes it, with "shrunk": {"from", "to", "tries"}: directives, and
+ * runs; "kept": the property; "events": [from, to], up to its violation. */
 void shrinker_print(const struct shrinker *s, struct buffer *out);

@@ -34,7 +34,7 @@ static bool fewer_operations(struct run_spec *spec) {
     return true;
 }
 
-/* The plan is read anew, as it may speak of a node that is gone. */
+/* Parses the plan again, because it may name a node that is gone. */
 static bool plan_fits(const struct run_spec *spec, unsigned nodes) {
     struct buffer text = {0};
     struct plan plan = {0};
@@ -55,16 +55,16 @@ static bool fewer_nodes(struct run_spec *spec) {
     return true;
 }
 
-/* What a run is about stays. */
-static bool plain_setting(struct run_spec *spec, size_t i) {
+/* Resets an option to its default. The options that define the run stay. */
+static bool default_setting(struct run_spec *spec, size_t i) {
     if (text_lists("nodes seed bug election_timeout", spec->names[i])) return false;
     if (!strcmp(spec->names[i], "spares")) {
         if (!plan_fits(spec, spec->nodes)) return false;
         spec->spares = 0;
     }
-    size_t behind = --spec->settings - i;
-    memmove(spec->names[i], spec->names[i + 1], behind * sizeof spec->names[i]);
-    memmove(spec->values[i], spec->values[i + 1], behind * sizeof spec->values[i]);
+    size_t after = --spec->settings - i;
+    memmove(spec->names[i], spec->names[i + 1], after * sizeof spec->names[i]);
+    memmove(spec->values[i], spec->values[i + 1], after * sizeof spec->values[i]);
     return true;
 }
 
@@ -72,7 +72,7 @@ static void pull(int64_t *time, int64_t from, int64_t by) {
     if (*time != INT64_MAX && *time >= from) *time -= by;
 }
 
-/* Half of the time before a directive goes, and all behind it comes sooner. */
+/* Halves the gap before a directive. All later directives move with it. */
 static bool sooner(struct run_spec *spec, size_t i) {
     struct plan *p = &spec->plan;
     int64_t from = p->directives[i].at, before = 0;
@@ -102,7 +102,7 @@ static bool hasten(struct run_spec *spec) {
     return true;
 }
 
-/* Half of the time before the first fault goes. */
+/* Halves the time before the first fault. */
 static bool begin_sooner(struct run_spec *spec) {
     size_t first = 0;
     for (size_t i = 1; i < spec->plan.count; i++)
@@ -121,7 +121,8 @@ static bool other_seed(struct run_spec *spec, uint64_t seed) {
 static bool (*const steps[])(struct run_spec *spec) = {one_client,       fewer_clients, fewer_keys,  fewer_nodes,
                                                        fewer_operations, hasten,        begin_sooner};
 
-/* Moves by number: each step with the run's own seed and with others; other seeds alone; each option; each directive. */
+/* Moves by number: each step with the run's own seed and with others; other seeds alone; each option; each
+ * directive. */
 enum { STEPS = sizeof steps / sizeof *steps, STEP_SEEDS = 40, SEEDS = 200 };
 
 size_t simplify_moves(const struct run_spec *spec) {
@@ -137,7 +138,7 @@ bool simplify(struct run_spec *spec, size_t move) {
     move -= STEPS * STEP_SEEDS;
     if (move < SEEDS) return other_seed(spec, move + 1);
     move -= SEEDS;
-    if (move < spec->settings) return plain_setting(spec, move);
+    if (move < spec->settings) return default_setting(spec, move);
     move -= spec->settings;
     return move < spec->plan.count && sooner(spec, move);
 }

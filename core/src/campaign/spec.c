@@ -10,7 +10,7 @@
 #include "campaign/run.h"
 #include "cluster/json/values.h"
 
-#define EVENTS_MAX 1000000000 /* as a campaign's */
+#define EVENTS_MAX 1000000000 /* the same limit as in a campaign */
 #define PATIENCE_MAX 10000
 
 void spec_free(struct run_spec *spec) {
@@ -87,7 +87,7 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
         json_pack("{s:s, s:i, s:s, s:s, s:I, s:o, s:o, s:o, s:o, s:o}", "quorate", version_text(), "format", 1,
                   "protocol", spec->protocol, "seed", seed ? seed : "1", "events_min", (json_int_t)spec->events_min,
                   "hash", hash_value(hash), "violated", names, "options", options, "workload", workload, "plan", plan);
-    if (!spec_get(spec, "election_timeout")) { /* then no option says what the run is measured in */
+    if (!spec_get(spec, "election_timeout")) { /* then no option gives the run's unit of time */
         snprintf(hex, sizeof hex, "%lldns", (long long)spec->election_timeout);
         json_object_set_new(root, "time_scale", json_string(hex));
     }
@@ -122,7 +122,7 @@ static qrt_status parse_options(struct run_spec *spec, const char *protocol, jso
     return timeout ? option_parse_least(timeout, &spec->election_timeout, e) : QRT_OK;
 }
 
-/* Of a protocol without an option election_timeout: the time in which its run is measured. */
+/* Reads the run's unit of time, if the protocol has no option election_timeout. */
 static qrt_status parse_scale(struct run_spec *spec, json_t *scale, struct error *e) {
     if (!scale || spec_get(spec, "election_timeout")) return QRT_OK;
     const char *text = json_string_value(scale);

@@ -22,7 +22,7 @@
 #define ROWS_MAX 100000000
 #define OPTIONS_MAX 64
 #define EXACT_MAX 1000  /* seeds for which an interval's ranks are counted out; beyond, a normal approximation */
-#define OUTSIDE 0.025   /* of each end of an interval */
+#define OUTSIDE 0.025   /* the probability outside each end of an interval */
 #define DEVIATIONS 1.96 /* the same, in standard deviations */
 
 struct axis {
@@ -45,10 +45,10 @@ struct sweep {
     const char *names[SWEEP_COLUMNS_MAX];
     struct column measures[SWEEP_COLUMNS_MAX];
     size_t columns;
-    bool own;                      /* some column is not ours, or the protocol: the caller runs the rows */
+    bool own;                      /* a column or the protocol is the user's, so the caller runs the rows */
     const struct protocol *script; /* the caller's own; NULL: the one that is named */
-    const struct cluster *given;   /* whose run the caller has; only compared */
-    uint64_t given_row, next;      /* which row it is; those before `next` were given, or are there */
+    const struct cluster *given;   /* the cluster that the caller runs; only compared */
+    uint64_t given_row, next;      /* its row; rows before `next` were handed out or are present */
 
     struct thread_pool pool; /* its lock guards the file and the error */
     uint64_t *todo;
@@ -98,7 +98,7 @@ static const struct protocol *script_of(const struct sweep *s, uint64_t point) {
     return s->script && varies && strcmp(protocol_name(s, point), s->script->name) ? NULL : s->script;
 }
 
-/* Rows of a protocol that only the caller knows: they are put. */
+/* Whether only the caller knows the point's protocol. Its rows come through sweep_put. */
 static bool is_foreign(const struct sweep *s, uint64_t point) {
     return s->own && !script_of(s, point) && !protocol_find(protocol_name(s, point));
 }
@@ -178,7 +178,7 @@ static qrt_status apply_plan(const struct sweep *s, struct cluster *c, uint64_t 
     return status;
 }
 
-/* As a user would begin it, call by call: then its events are the same. */
+/* Sets up a row with the same calls as a user would make, so that its events are the same. */
 static struct cluster *begin(const struct sweep *s, uint64_t row, struct census *census, struct error *e) {
     qrt_option settings[OPTIONS_MAX + AXES_MAX + 3];
     char seed[24];
@@ -202,7 +202,7 @@ static struct cluster *begin(const struct sweep *s, uint64_t row, struct census 
     return NULL;
 }
 
-/* Under the lock, but where nobody else is there yet. */
+/* Called with the lock held, or before any thread has started. */
 static void set_row(struct sweep *s, uint64_t row, uint64_t hash, const double *values) {
     memcpy(&s->values[row * s->columns], values, s->columns * sizeof *values);
     s->hashes[row] = hash ? hash : 1;
@@ -235,7 +235,7 @@ static void work(void *context, uint64_t number) {
     cluster_free(c);
 }
 
-/* ---- what is wanted ---- */
+/* ---- the spec ---- */
 
 static qrt_status refuse_seed(struct error *e) {
     return error_set(e, QRT_EINVAL, "every point of a sweep has the same seeds: say how many with seeds=");
@@ -303,7 +303,7 @@ static qrt_status read_measure(struct sweep *s, const char *name, struct error *
     return QRT_OK;
 }
 
-/* Whether the caller wants the measure of that name, and has not one of his own. */
+/* Whether the caller wants the measure of that name, and has no measure of its own with that name. */
 static bool listed(const struct fields *f, const char *name) {
     size_t i;
     json_t *one;
@@ -312,7 +312,7 @@ static bool listed(const struct fields *f, const char *name) {
     return false;
 }
 
-/* ours: known measures; else names that somebody else puts numbers to. */
+/* ours: known measures; else columns whose values the caller supplies. */
 static qrt_status read_columns(struct sweep *s, const struct fields *f, const char *field, bool ours) {
     json_t *names = json_object_get(f->root, field), *name;
     size_t i;
@@ -392,7 +392,7 @@ static qrt_status read_rows(struct sweep *s, const struct fields *f) {
     return status ? status : field_number(f, "to", s->rows, s->from, s->rows, &s->to);
 }
 
-/* What makes no cluster is refused now, with the options that do it, and not after an hour. */
+/* Refuses an invalid point now, not after an hour, and names its options. */
 static qrt_status try_points(struct sweep *s, struct error *e) {
     struct census census;
     for (uint64_t point = s->from / s->seeds; point < s->points && point * s->seeds < s->to; point++) {
@@ -463,7 +463,7 @@ static qrt_status read_all(struct sweep *s, const struct fields *f) {
     if (!status) status = read_load(s, f);
     if (!status) status = read_warmup(s, f);
     if (!status) status = read_columns(s, f, "measure", true);
-    if (more_columns) s->columns = 0; /* which has them all, in their order */
+    if (more_columns) s->columns = 0; /* the field "own" then lists all columns, in their order */
     if (!status) status = read_columns(s, f, "own", false);
     if (!status && !s->columns) status = error_set(f->e, QRT_EINVAL, "a sweep needs at least one measure");
     return status ? status : read_rows(s, f);
@@ -528,7 +528,7 @@ qrt_status sweep_run(struct sweep *s, int64_t wait_ns, uint64_t *done, uint64_t 
 
 void sweep_stop(struct sweep *s) {
     thread_pool_stop(&s->pool);
-    s->pool.tasks = s->pool.done; /* and so it is at its end, whoever runs it on */
+    s->pool.tasks = s->pool.done; /* so a later sweep_run finds it finished */
     s->next = s->to;
     s->ended = stopwatch_ns();
     if (!s->started) s->started = s->ended;
@@ -615,15 +615,15 @@ const uint64_t *sweep_hashes(const struct sweep *s) {
 
 /* ---- medians ---- */
 
-/* What is not there never came about in the run's time: it is more than everything. */
+/* A missing value means that the event did not occur within the run. It sorts after all other values. */
 static int compare_values(const void *a, const void *b) {
     double x = *(const double *)a, y = *(const double *)b;
     if (x != x || y != y) return (x != x) - (y != y);
     return (x > y) - (x < y);
 }
 
-/* How many of n sorted values lie outside of the median's interval of 95 %, at each end: as many as heads in n throws with a
- * chance of at most 2.5 %. That holds for every distribution. 0: n are too few. */
+/* How many of n sorted values lie outside the median's 95 % confidence interval, at each end. This is the 2.5 %
+ * quantile of the heads in n coin tosses, which holds for every distribution. 0: n is too small. */
 static size_t values_outside(size_t n) {
     if (n > EXACT_MAX) return (size_t)(((double)n - DEVIATIONS * real_sqrt((double)n)) / 2);
     double chance = 1, sum = 0;

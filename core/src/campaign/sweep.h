@@ -3,9 +3,9 @@
  *   point 0: election_timeout=50ms, delay=1ms  -->  row 0: seed 1   row 1: seed 2   ...
  *   point 1: election_timeout=50ms, delay=5ms  -->  row n: seed 1   ...
  *
- * The points share their seeds, so that they differ by their options alone. A row is a function of its point and seed: what
- * qrt_cluster_new, _plan, _load and _run give for them. So it is the same whoever has run it, and rows that were run elsewhere
- * or earlier are put in their place. */
+ * The points share their seeds, so that they differ by their options alone. A row is a function of its point and seed:
+ * what qrt_cluster_new, _plan, _load and _run give for them. So rows from other processes or from an earlier call can
+ * be merged into the table. */
 #pragma once
 
 #include "base/bytes.h"
@@ -25,23 +25,25 @@ struct sweep_run { /* a row that the caller runs */
     double values[SWEEP_COLUMNS_MAX];
 };
 
-/* JSON as of qrt_sweep_new in quorate.h. own: a script's protocol, which outlives it; NULL: the one that the spec names. */
+/* JSON as of qrt_sweep_new in quorate.h. own: a script's protocol, which outlives it; NULL: the one that the spec
+ * names. */
 struct sweep *sweep_new(struct bytes spec_json, const struct protocol *own, struct error *e);
-/* Of a sweep that has columns of the caller's own, he runs the rows. The cluster of the next one that is missing, at its beginning;
- * the caller's. NULL: all are there, or, with the error, it cannot be set up. */
+/* If a sweep has columns of the caller's own, the caller runs the rows. Returns the new cluster of the next missing
+ * row; the caller frees it. NULL: no row is missing, or the cluster cannot be set up (see `e`). */
 struct cluster *sweep_next(struct sweep *s, struct sweep_run *run, struct error *e);
-/* The value that an axis has in the row that sweep_next gives next; "": no row is missing. NULL: there is no such axis. */
+/* The value that an axis has in the row that sweep_next gives next; "": no row is missing. NULL: there is no such
+ * axis. */
 const char *sweep_parameter(struct sweep *s, const char *axis, struct error *e);
-/* Takes it to the end of its time, and measures it there; QRT_MORE: it comes back after about slice_ns. */
+/* Runs the cluster to the end of the row's time, and measures it. Returns QRT_MORE after about slice_ns. */
 qrt_status sweep_run_row(struct sweep_run *run, struct cluster *c, int64_t slice_ns, struct error *e);
-/* That cluster, at its end. values: of the caller's own columns. */
+/* Records the row of that finished cluster. values: those of the caller's own columns. */
 qrt_status sweep_enter(struct sweep *s, struct cluster *c, const struct sweep_run *run, const double *values,
                        size_t count, struct error *e);
 void sweep_free(struct sweep *s);
 /* Runs what is missing; QRT_MORE until all of it is there. done and total may be NULL. */
 qrt_status sweep_run(struct sweep *s, int64_t wait_ns, uint64_t *done, uint64_t *total, struct error *e);
 void sweep_stop(struct sweep *s);
-bool sweep_runs(const struct sweep *s); /* then nobody may look at its rows */
+bool sweep_runs(const struct sweep *s); /* while true, its rows must not be read */
 qrt_status sweep_put(struct sweep *s, uint64_t row, uint64_t hash, const double *values, struct error *e);
 /* Row by row; a hash of 0: it has not run. */
 const double *sweep_values(const struct sweep *s, size_t *rows, size_t *columns);

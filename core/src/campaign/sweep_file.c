@@ -20,7 +20,8 @@ static json_t *heading(json_t *spec) {
     return json_pack("{s:s, s:i, s:o}", "quorate", version_text(), "format", 1, "sweep", copy);
 }
 
-/* The values count, not the text: versions of jansson write one number in several forms, 0.1 and 0.10000000000000001. */
+/* The values count, not the text: versions of jansson write one number in several forms, 0.1 and
+ * 0.10000000000000001. */
 static bool is_heading(const char *line, const json_t *head) {
     json_error_t ignored;
     json_t *found = text_to_json(line, strlen(line), 0, &ignored);
@@ -29,7 +30,7 @@ static bool is_heading(const char *line, const json_t *head) {
     return same;
 }
 
-/* False: it is no row of so many values. */
+/* False: the line is not a row with that many values. */
 static bool read_row(char *line, size_t columns, sweep_row_fn *row, void *context) {
     double values[COLUMNS_MOST];
     char *at = line;
@@ -50,7 +51,7 @@ static bool read_row(char *line, size_t columns, sweep_row_fn *row, void *contex
     return true;
 }
 
-/* Gives the length of what is whole. */
+/* *whole: the length of the complete lines. */
 static qrt_status read_rows(char *text, const char *path, const json_t *head, size_t columns, sweep_row_fn *row,
                             void *context, off_t *whole, struct error *e) {
     char *line = text, *end = strchr(line, '\n');

@@ -1,7 +1,7 @@
 #include "campaign/unused_options.h"
 
-/* Why it has an effect in none of the runs; false: it has one, or is always at its default. */
-static bool is_idle(const struct unused_options *d, const char *option, struct error *why) {
+/* True, with the reason, if the option has no effect in any run. False if it has one, or is always at its default. */
+static bool is_unused(const struct unused_options *d, const char *option, struct error *why) {
     bool idle = false;
     for (uint64_t i = 0; i < d->runs; i++) {
         struct cluster *c = d->configure(d->context, i);
@@ -22,7 +22,7 @@ bool unused_options_find(const struct unused_options *d, json_t *given) {
     json_t *value;
     struct error why;
     json_object_foreach(given, name, value) {
-        if (!is_idle(d, name, &why)) continue;
+        if (!is_unused(d, name, &why)) continue;
         warning_set("%s", why.text);
         return true;
     }

@@ -1,5 +1,5 @@
-/* Options that a campaign, a sweep or a comparison gives to its clusters. One may need another that only some of them have, so
- * it has no effect only if it has none in any of them. */
+/* Finds unused options of a campaign, a sweep or a comparison. An option may need another that only some of their
+ * clusters have. So it is unused only if it has no effect in any cluster. */
 #pragma once
 
 #include <jansson.h>
@@ -15,5 +15,5 @@ struct unused_options {
     uint64_t runs;
 };
 
-/* Leaves a warning (base/status.h) where an option was given that has no effect: true. given: an object, by name. */
+/* Sets a warning (base/status.h) and returns true if a given option has no effect. given: an object, by name. */
 bool unused_options_find(const struct unused_options *d, json_t *given);
