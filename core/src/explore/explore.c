@@ -10,15 +10,15 @@
 
 #define TELL_EVERY_NS (20 * QRT_MILLISECOND)
 
-struct detectors {
+struct watcher {
     const struct explore_caller *caller;
     struct own *own;
-    uint64_t budget, *memory; /* of the search, and what a user's protocol leaves of it */
-    int64_t due;              /* by the stopwatch: when it is told next */
+    uint64_t budget, *memory; /* bytes for the whole search; what a user's protocol leaves of them */
+    int64_t due;              /* stopwatch_ns of the next call of `progress` */
 };
 
 static bool goes_on(void *context, uint64_t distinct, uint32_t depth) {
-    struct detectors *w = context;
+    struct watcher *w = context;
     if (w->own && own_refused(w->own)->status) return false;
     if (w->own) *w->memory = w->budget > own_memory(w->own) ? w->budget - own_memory(w->own) : 0;
     if (!w->caller->progress || stopwatch_ns() < w->due) return true;
@@ -28,12 +28,12 @@ static bool goes_on(void *context, uint64_t distinct, uint32_t depth) {
 }
 
 static bool violates(void *context, const struct nodes *n, const uint32_t *places) {
-    const struct detectors *w = context;
+    const struct watcher *w = context;
     return own_violates(w->own, n, places);
 }
 
 static void run(const struct wanted *w, struct buffer *report) {
-    struct detectors watch = {.caller = w->caller, .own = w->own};
+    struct watcher watch = {.caller = w->caller, .own = w->own};
     struct search s = {.system = {.bounds = w->bounds, .node_count = (uint16_t)w->nodes}};
     watch.budget = w->bounds.memory;
     watch.memory = &s.system.bounds.memory;

@@ -1,4 +1,5 @@
-/* Searches every order in which messages, timeouts, crashes and proposals may meet, with the real code of a protocol. */
+/* Searches every order in which messages, timeouts, crashes and proposals may meet, with the real code of a
+ * protocol. */
 #pragma once
 
 #include "base/bytes.h"
@@ -7,11 +8,11 @@
 
 struct protocol;
 
-struct explore_caller {         /* what JSON cannot say; each may be NULL */
-    const struct protocol *own; /* a user's own, instead of the one that the spec names */
+struct explore_caller {         /* arguments that JSON cannot carry; each may be NULL */
+    const struct protocol *own; /* a user's protocol; it replaces the one that the spec names */
     void *context;
     bool (*progress)(void *context, uint64_t distinct, uint32_t depth);
-    /* Appends why those nodes, by the user's numbers, violate that invariant; nothing if they do not. */
+    /* Appends why the nodes violate that invariant, or nothing if it holds. nodes: the binding's handles, by id - 1. */
     void (*judge)(void *context, uint32_t invariant, const uint64_t *nodes, size_t count, struct buffer *why);
 };
 

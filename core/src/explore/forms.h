@@ -1,5 +1,6 @@
-/* Normal forms of places and messages (protocol/untimed.h), by number. Two have one number if they are the same, each relative to its
- * base round. Without a normal form of the protocol, the number is that of the place or message itself. Zero-initialise, then use. */
+/* Numbers the normal forms of places and messages (protocol/untimed.h). Two get the same number if they are equal, each
+ * relative to its base round. If the protocol has no normal form, a place or message keeps its own number.
+ * Zero-initialise, then use. */
 #pragma once
 
 #include "explore/judge.h"

@@ -31,7 +31,7 @@ static json_t *properties_of(const struct search *s, struct buffer *violated) {
     return out;
 }
 
-/* The proposal with that hash; NULL: none has it. */
+/* The proposal with that hash; NULL if there is no such proposal. */
 static const struct bytes *proposal_of(const struct search *s, uint64_t hash) {
     for (size_t i = 0; i < s->system.bounds.proposals; i++)
         if (hash_bytes(s->system.nodes.proposals[i].data, s->system.nodes.proposals[i].size, 0) == hash)
@@ -39,7 +39,7 @@ static const struct bytes *proposal_of(const struct search *s, uint64_t hash) {
     return NULL;
 }
 
-/* What a node does in a step; false: the step has said it. */
+/* Describes an event of a step. False: the event is not shown. */
 static bool say_event(const struct search *s, const qrt_event *e, char *out, size_t size) {
     const struct bytes *value = proposal_of(s, e->value);
     char ballot[40];
@@ -88,7 +88,7 @@ static json_t *steps_of(struct search *s, const struct step *path, size_t count,
     return out;
 }
 
-/* Which reductions were on, and what they came to. */
+/* Which reductions were on, and how they were used. */
 static void say_reductions(const struct search *s, struct buffer *text) {
     const struct system *y = &s->system;
     bool nodes = y->symmetry.count > 1, values = y->values_alike;

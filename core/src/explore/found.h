@@ -1,4 +1,4 @@
-/* What a search has found, as the JSON of qrt_explore. */
+/* Writes the result of a search as the JSON of qrt_explore. */
 #pragma once
 
 #include "explore/progress.h"

@@ -2,8 +2,8 @@
  *
  *   a state in a block   | number of words | each word, as its difference from the word before it |
  *
- * A number takes a byte for each 7 bits. The messages of a state are ascending, so most of them take one byte. A block is freed when its
- * states are done. Zero-initialise, then use. */
+ * A number takes a byte for each 7 bits. The messages of a state are ascending, so most of them take one byte. A block
+ * is freed when its states are done. Zero-initialise, then use. */
 #pragma once
 
 #include "explore/system.h"

@@ -8,8 +8,8 @@
 #include "base/check.h"
 #include "base/hash.h"
 
-#define SAMPLES 16   /* runs of a step that draws one of very many outcomes */
-#define LIFE_MAX 100 /* inputs that each change the state */
+#define SAMPLES 16         /* runs of a step that draws one of very many outcomes */
+#define LOG_LENGTH_MAX 100 /* inputs that each change the state */
 
 #define DIFFERS                                                                                                      \
     "acts differently when the same inputs come again. A search needs handlers that depend on the node's own state " \
@@ -18,7 +18,7 @@
     "draws a random number with too many outcomes to try them all. One step may have 256 combinations of draws from " \
     "a list or a range of whole numbers; other draws may only set the delay of a timer"
 
-struct outcome { /* of one run of a step; the effects are in lives.out */
+struct outcome { /* of one run of a step; the effects are in input_logs.out */
     uint32_t state;
     uint64_t effects, order;
 };
@@ -29,7 +29,7 @@ void input_logs_free(struct input_logs *l) {
     for (size_t i = 0; i < EXPLORE_NODES_MAX; i++)
         if (l->kept[i].node) l->protocol->destroy(l->kept[i].node);
     free(l->states);
-    free(l->lives);
+    free(l->logs);
     free(l->trials);
     free(l->checks);
     free(l->search.timers.names);
@@ -41,7 +41,7 @@ void input_logs_free(struct input_logs *l) {
     buffer_free(&l->scratch);
 }
 
-/* "Echo cannot be explored: when n2 receives ["ping", "a"] from n1, it ...". The first reason stands. */
+/* "Echo cannot be explored: when n2 receives ["ping", "a"] from n1, it ...". The first reason is kept. */
 static void refuse(struct input_logs *l, const struct trial *t, const char *why) {
     if (l->refused.status) return;
     struct buffer does = {0};
@@ -59,7 +59,7 @@ static void refuse(struct input_logs *l, const struct trial *t, const char *why)
     buffer_free(&does);
 }
 
-/* ---- states and lives ---- */
+/* ---- states and logs ---- */
 
 static struct span keep(struct input_logs *l, struct bytes data) {
     struct span s = {(uint32_t)l->bytes.size, data.size};
@@ -84,33 +84,34 @@ static uint32_t state_of(struct input_logs *l, uint16_t node, enum own_phase pha
     return (uint32_t)l->state_count++;
 }
 
-static void add_check(struct input_logs *l, uint32_t life, uint32_t trial) {
+static void add_check(struct input_logs *l, uint32_t log, uint32_t trial) {
     l->checks = mem_grow(l->checks, &l->check_capacity, l->check_count + 1, sizeof *l->checks);
-    l->checks[l->check_count++] = (struct check){life, trial};
+    l->checks[l->check_count++] = (struct check){log, trial};
 }
 
-/* The life of its state that has its order, or else itself; UINT32_MAX: the state has enough. */
-static uint32_t life_of(struct input_logs *l, struct input_log life) {
-    struct own_state *s = &l->states[life.state];
-    for (uint32_t i = 0; i < s->life_count; i++)
-        if (l->lives[s->lives[i]].order == life.order) return s->lives[i];
-    if (s->life_count == ORDERS_MAX) return UINT32_MAX;
-    l->lives = mem_grow(l->lives, &l->life_capacity, l->life_count + 1, sizeof *l->lives);
-    l->lives[l->life_count] = life;
-    s->lives[s->life_count++] = (uint32_t)l->life_count;
-    for (uint32_t t = s->last_trial; t; t = l->trials[t - 1].earlier) add_check(l, (uint32_t)l->life_count, t - 1);
-    return (uint32_t)l->life_count++;
+/* Returns the state's log with the same order of dicts, or else adds this log. UINT32_MAX: the state has enough
+ * logs. */
+static uint32_t log_of(struct input_logs *l, struct input_log log) {
+    struct own_state *s = &l->states[log.state];
+    for (uint32_t i = 0; i < s->log_count; i++)
+        if (l->logs[s->logs[i]].order == log.order) return s->logs[i];
+    if (s->log_count == ORDERS_MAX) return UINT32_MAX;
+    l->logs = mem_grow(l->logs, &l->log_capacity, l->log_count + 1, sizeof *l->logs);
+    l->logs[l->log_count] = log;
+    s->logs[s->log_count++] = (uint32_t)l->log_count;
+    for (uint32_t t = s->last_trial; t; t = l->trials[t - 1].earlier) add_check(l, (uint32_t)l->log_count, t - 1);
+    return (uint32_t)l->log_count++;
 }
 
 uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct bytes *stored) {
     uint32_t state = state_of(l, node, stored ? OWN_STORED : OWN_NEW, stored ? *stored : bytes_text(""));
-    life_of(l, (struct input_log){.state = state});
+    log_of(l, (struct input_log){.state = state});
     return state;
 }
 
 /* ---- running the user's code ---- */
 
-/* Sends between two writes may leave in any order, and so may come in any. */
+/* Sends between two writes may leave in any order, so their order is not hashed. */
 static uint64_t hash_effects(const struct outbox *out) {
     uint64_t ordered = 0, others = 0, writes = 0;
     for (size_t i = 0; i < out->count; i++) {
@@ -153,14 +154,14 @@ static uint64_t give(struct input_logs *l, void *node, const struct trial *t, ui
 }
 
 static void *rebuild(struct input_logs *l, uint32_t number) {
-    const struct input_log *life = &l->lives[number];
-    if (life->length) {
-        void *node = rebuild(l, life->before);
-        const struct trial *t = &l->trials[life->trial];
+    const struct input_log *log = &l->logs[number];
+    if (log->length) {
+        void *node = rebuild(l, log->before);
+        const struct trial *t = &l->trials[log->trial];
         if (!l->refused.status && give(l, node, t, 0) != t->effects) refuse(l, t, DIFFERS);
         return node;
     }
-    const struct own_state *s = &l->states[life->state];
+    const struct own_state *s = &l->states[log->state];
     void *node = l->protocol->create(&(struct protocol_config){.node = s->node,
                                                                .members = l->members,
                                                                .member_count = l->member_count,
@@ -172,7 +173,7 @@ static void *rebuild(struct input_logs *l, uint32_t number) {
     return node;
 }
 
-/* Where the class cannot save the node, it has noted why. */
+/* Computes the state after a step. If the class cannot save the node, it has noted why. */
 static void look_at(struct input_logs *l, void *node, const struct trial *t, struct outcome *o) {
     const struct effect *last = l->out.count ? &l->out.effects[l->out.count - 1] : NULL;
     const struct script_class *class = protocol_class(l->protocol);
@@ -190,16 +191,16 @@ static void look_at(struct input_logs *l, void *node, const struct trial *t, str
     o->state = state_of(l, id, OWN_RUNS, bytes_of(both, l->ordered ? l->scratch.size : saved));
 }
 
-/* Runs a trial after that life of its state. Most inputs change nothing, and then the node serves for the next one. */
-static struct outcome run(struct input_logs *l, uint32_t life, const struct trial *t, uint32_t sample) {
+/* Runs a trial after that log of its state. Most inputs change nothing, and then the node serves for the next one. */
+static struct outcome run(struct input_logs *l, uint32_t log, const struct trial *t, uint32_t sample) {
     struct outcome o = {0};
     size_t i = l->states[t->from].node - 1u;
     if (l->refused.status) return o;
-    if (l->kept[i].node && l->kept[i].life != life) l->protocol->destroy(l->kept[i].node);
-    if (!l->kept[i].node || l->kept[i].life != life) l->kept[i].node = rebuild(l, life);
+    if (l->kept[i].node && l->kept[i].log != log) l->protocol->destroy(l->kept[i].node);
+    if (!l->kept[i].node || l->kept[i].log != log) l->kept[i].node = rebuild(l, log);
     if (!l->refused.status) o.effects = give(l, l->kept[i].node, t, sample);
     if (!l->refused.status) look_at(l, l->kept[i].node, t, &o);
-    l->kept[i].life = o.state == t->from && o.order == l->lives[life].order ? life : UINT32_MAX;
+    l->kept[i].log = o.state == t->from && o.order == l->logs[log].order ? log : UINT32_MAX;
     return o;
 }
 
@@ -207,10 +208,10 @@ static bool agrees(const struct trial *t, struct outcome o) {
     return o.state == t->to && o.effects == t->effects;
 }
 
-static void live_on(struct input_logs *l, uint32_t life, uint32_t trial, struct outcome o) {
-    uint32_t length = l->lives[life].length + 1;
-    if (length <= LIFE_MAX) life_of(l, (struct input_log){o.state, length, life, trial, o.order});
-    if (!l->states[o.state].life_count)
+static void extend_log(struct input_logs *l, uint32_t log, uint32_t trial, struct outcome o) {
+    uint32_t length = l->logs[log].length + 1;
+    if (length <= LOG_LENGTH_MAX) log_of(l, (struct input_log){o.state, length, log, trial, o.order});
+    if (!l->states[o.state].log_count)
         refuse(l, &l->trials[trial],
                "reaches yet another new state, after 100 of them in a row, so the search would never end. Let a "
                "repeated message change nothing, or set duplicates to 0 or 1; and bound what is counted");
@@ -224,7 +225,7 @@ static bool sets_timer(const struct outbox *out) {
     return false;
 }
 
-/* The trial keeps the effects of the run just now. */
+/* Stores the effects of the latest run in the trial. */
 static void keep_effects(struct input_logs *l, struct trial *t) {
     t->effect = (uint32_t)l->done.count;
     t->effect_count = (uint32_t)l->out.count;
@@ -238,8 +239,8 @@ static void keep_effects(struct input_logs *l, struct trial *t) {
 
 /* Returns the next outcome of the draws; 0: this was the last. */
 static uint32_t add_trial(struct input_logs *l, struct trial t) {
-    uint32_t life = l->states[t.from].lives[0], number = (uint32_t)l->trial_count;
-    struct outcome o = run(l, life, &t, 0);
+    uint32_t log = l->states[t.from].logs[0], number = (uint32_t)l->trial_count;
+    struct outcome o = run(l, log, &t, 0);
     if (l->refused.status) return 0;
     const struct script_search did = l->search;
     t.to = o.state;
@@ -248,14 +249,14 @@ static uint32_t add_trial(struct input_logs *l, struct trial t) {
     bool raised = l->states[o.state].phase == OWN_RAISED;
     if (did.wide && !raised && !sets_timer(&l->out)) refuse(l, &t, TOO_MANY);
     for (uint32_t sample = 1; !raised && sample < (did.wide ? SAMPLES : 2); sample++)
-        if (!agrees(&t, run(l, life, &t, sample))) refuse(l, &t, did.wide ? TOO_MANY : DIFFERS);
+        if (!agrees(&t, run(l, log, &t, sample))) refuse(l, &t, did.wide ? TOO_MANY : DIFFERS);
     struct own_state *s = &l->states[t.from];
     t.earlier = s->last_trial;
     s->last_trial = number + 1;
     l->trials = mem_grow(l->trials, &l->trial_capacity, l->trial_count + 1, sizeof *l->trials);
     l->trials[l->trial_count++] = t;
-    for (uint32_t i = 1; i < s->life_count; i++) add_check(l, s->lives[i], number);
-    live_on(l, life, number, o);
+    for (uint32_t i = 1; i < s->log_count; i++) add_check(l, s->logs[i], number);
+    extend_log(l, log, number, o);
     return did.draws.next;
 }
 
@@ -274,10 +275,10 @@ static void add_trials(struct input_logs *l, struct trial t) {
     if (alike) all->outcomes = 1;
     while (l->check_count && !l->refused.status) {
         struct check c = l->checks[--l->check_count];
-        struct outcome o = run(l, c.life, &l->trials[c.trial], 0);
+        struct outcome o = run(l, c.log, &l->trials[c.trial], 0);
         l->unseen = !l->refused.status && !agrees(&l->trials[c.trial], o);
         if (l->unseen) refuse(l, &l->trials[c.trial], DIFFERS);
-        if (!l->refused.status) live_on(l, c.life, c.trial, o);
+        if (!l->refused.status) extend_log(l, c.log, c.trial, o);
     }
 }
 
@@ -304,6 +305,6 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
 
 uint64_t input_logs_node(struct input_logs *l, uint32_t state) {
     struct own_state *s = &l->states[state];
-    if (!s->shown && !l->refused.status) s->shown = rebuild(l, s->lives[0]);
+    if (!s->shown && !l->refused.status) s->shown = rebuild(l, s->logs[0]);
     return l->refused.status ? 0 : script_own(s->shown);
 }

@@ -1,15 +1,19 @@
-/* What the nodes of a user's own protocol do, by the user's code. Its objects are never copied: a node is rebuilt by giving a new one
- * the same inputs again. Such a list of inputs is a life.
+/* The steps of a user's nodes, computed by the user's code. The user's objects are never copied. To rebuild a node, a
+ * new node receives the same inputs again. Such a list of inputs is an input log. A trial is the recorded result of one
+ * input in one state.
  *
  *   state (as the class saves it) + input --input_logs_step--> one trial for each outcome of the draws: effects + state
  *
- * The search relies on one thing: lives that end in the same state go on alike. Code can break that in many ways, so it is tested.
+ * The search relies on one thing: nodes in the same state behave alike, whatever their logs. Code can break that in
+ * many ways, so it is tested.
  *
  * Invariants
- *  1. Each trial ran at least twice, and came out alike. So does every step of a life, whenever it is rebuilt.
- *  2. A state keeps one life for each way in which the class describes it (the order of a dict), up to ORDERS_MAX. Each trial of the
- *     state came out alike after each of them.
- *  3. No step read a clock. A draw with too many outcomes to try changed the delays of timers and nothing else, in SAMPLES runs.
+ *  1. Each trial ran at least twice, with the same result. Each step of a log is compared again whenever a node is
+ *     rebuilt.
+ *  2. A state keeps one log for each way in which the class describes it (the order of a dict), up to ORDERS_MAX. Each
+ *     trial of the state had the same result after each of these logs.
+ *  3. No step read a clock. A draw with too many outcomes to try changed the delays of timers and nothing else, in
+ *     SAMPLES runs.
  *  4. If one of these fails, `refused` says why, and no more code of the user runs. */
 #pragma once
 
@@ -19,22 +23,22 @@
 
 #define ORDERS_MAX 8
 
-struct span { /* in lives.bytes */
+struct span { /* in input_logs.bytes */
     uint32_t at, size;
 };
 
 struct own_state {
     struct span saved; /* before the start: what is stored */
-    uint32_t lives[ORDERS_MAX], life_count;
+    uint32_t logs[ORDERS_MAX], log_count;
     uint32_t last_trial; /* its number + 1; 0: it has none */
-    void *shown;         /* a node in this state, which takes no more steps; NULL: none was needed */
+    void *shown;         /* a node in this state, which takes no more steps; NULL: not needed yet */
     uint16_t node;
     enum own_phase { OWN_NEW, OWN_STORED, OWN_RUNS, OWN_RAISED } phase; /* raised: `saved` is the error */
 };
 
 struct input_log {
     uint32_t state, length;
-    uint32_t before, trial; /* the life that it continues, and how; length 0: none */
+    uint32_t before, trial; /* the log that it extends, and the trial that extends it; unused if length is 0 */
     uint64_t order;         /* a hash of its description */
 };
 
@@ -49,9 +53,10 @@ struct trial {
     uint32_t from, to;             /* states */
     uint32_t earlier;              /* like own_state.last_trial */
     uint32_t draw;                 /* struct draws: `wanted` */
-    uint32_t effect, effect_count; /* in lives.done */
+    uint32_t effect, effect_count; /* in input_logs.done */
     uint64_t effects;              /* their hash, without the delays of timers and the order of sends */
-    /* Of the first trial of an input: how many trials the input has, and a number above the `draw` of each. 1: all come to the same. */
+    /* Of the first trial of an input: how many trials the input has, and a number above the `draw` of each. outcomes 1:
+     * all have the same result. */
     uint32_t count, outcomes;
 };
 
@@ -59,18 +64,18 @@ struct input_logs {
     const struct protocol *protocol;
     uint16_t members[EXPLORE_NODES_MAX], member_count;
     struct own_state *states;
-    struct input_log *lives;
+    struct input_log *logs;
     struct trial *trials;
     struct check {
-        uint32_t life, trial;
+        uint32_t log, trial;
     } * checks; /* what invariant 2 still asks for */
-    size_t state_count, state_capacity, life_count, life_capacity, trial_count, trial_capacity, check_count,
+    size_t state_count, state_capacity, log_count, log_capacity, trial_count, trial_capacity, check_count,
         check_capacity;
     struct lookup states_by, trials_by;
     struct {
         void *node;
-        uint32_t life;
-    } kept[EXPLORE_NODES_MAX]; /* the last node of each id, for a next step of the same life */
+        uint32_t log;
+    } kept[EXPLORE_NODES_MAX]; /* the last node of each id, for a next step of the same log */
     struct script_search search;
     struct outbox out, done;
     struct buffer bytes, scratch;
@@ -84,7 +89,7 @@ void input_logs_free(struct input_logs *l);
 uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct bytes *stored);
 /* The number of the first trial of that event in that state. Not valid if l->refused is set afterwards. */
 uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct event *event);
-/* The user's number of a node in that state; 0: l->refused is set. */
+/* The binding's handle of a node in that state; 0: l->refused is set. */
 uint64_t input_logs_node(struct input_logs *l, uint32_t state);
 
 static inline struct bytes input_logs_bytes(const struct input_logs *l, struct span s) {

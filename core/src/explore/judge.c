@@ -1,10 +1,12 @@
 /* See judge.h.
  *
- * Where the checkers tell what they remember (checkers_save), that decides which lists are one account, and the first list stands for it.
+ * If the checkers can save their state (checkers_save), lists with the same saved state are one account, and the first
+ * list represents it.
  *
- * The checker of consensus does not. Its accounts are in an order of their own: roles, proposals and ballots, as sets; then each node's starts and decisions, in the order in
- * which the node made them. While nothing is violated, this order tells the checkers the same: each decision came after its proposal and
- * its quorum, and nodes do not disagree. */
+ * The checker of consensus cannot. Its lists are sorted into a canonical order: roles, proposals and ballots, as sets;
+ * then each node's starts and decisions, in the order in which the node made them. While nothing is violated, this
+ * order tells the checkers the same: each decision came after its proposal and its quorum, and nodes do not
+ * disagree. */
 #include "explore/judge.h"
 
 #include <stdlib.h>
@@ -57,7 +59,7 @@ static uint32_t event_of(struct judges *j, const qrt_event *e) {
     return (uint32_t)j->event_count++;
 }
 
-/* Feeds them the events of that account, and returns how many these are. */
+/* Feeds the events of that account to the sink, and returns their number. */
 static size_t feed(const struct judges *j, const struct account *a, struct trace_sink sink) {
     size_t fed = a->before ? feed(j, &j->accounts[a->before], sink) : 0;
     for (uint32_t i = 0; i < a->count; i++) sink.event(sink.context, &j->events[j->lists[a->at + i]], fed++);
@@ -74,7 +76,7 @@ struct checkers *judges_checkers(const struct judges *j, uint32_t account) {
     return judge(j, &j->accounts[account]);
 }
 
-/* Where an event stands in an account; what is in a set, by its number too. */
+/* The sort key of an event in an account. Events of a set are also sorted by their number. */
 static uint64_t rank(const struct judges *j, uint32_t event) {
     const qrt_event *e = &j->events[event];
     switch (e->kind) {
@@ -85,8 +87,8 @@ static uint64_t rank(const struct judges *j, uint32_t event) {
     }
 }
 
-/* Moves the last event to its place, or drops it where it tells nothing: a set has it already, or it is a start without a decision of
- * that node since its last start. Returns how many there are. */
+/* Moves the last event to its place, or drops it if it adds nothing: a set has it already, or it is a start without a
+ * decision of that node since its last start. Returns the new length. */
 static size_t arrange(const struct judges *j, uint32_t *list, size_t count) {
     uint32_t last = list[count - 1];
     const qrt_event *e = &j->events[last];
@@ -101,7 +103,7 @@ static size_t arrange(const struct judges *j, uint32_t *list, size_t count) {
     return count;
 }
 
-/* A list that is arranged is kept whole; of any other, only the last event. */
+/* A sorted list is stored whole. Otherwise only the last event is stored, with a link to the account before it. */
 static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
     uint32_t copied = j->saves ? 0 : j->accounts[from].count;
     struct account a = {.before = j->saves ? from : 0, .at = (uint32_t)j->list_count, .count = copied + 1};
@@ -131,7 +133,7 @@ static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
     return (uint32_t)j->account_count++;
 }
 
-/* What the checker of consensus reads of an event; false: nothing. */
+/* Clears the fields that the checker of consensus does not read. False: it does not read the event at all. */
 static bool narrow(qrt_event *e) {
     bool accepts = e->detail == QRT_BALLOT_ACCEPT || e->detail == QRT_BALLOT_ACCEPTED;
     if (!kind_in(e->kind, KINDS) || (e->kind == QRT_KIND_BALLOT && !accepts)) return false;
@@ -152,9 +154,9 @@ static uint32_t made_of(const struct judges *j, uint32_t account, uint32_t event
     return UINT32_MAX;
 }
 
-/* Runs the checkers, if need be. Not part of judges_enter, which so stays short. */
-static __attribute__((noinline)) uint32_t enter_anew(struct judges *j, uint32_t account, const qrt_event *all,
-                                                     size_t at) {
+/* Runs the checkers, if need be. It is not inlined, to keep judges_enter short. */
+static __attribute__((noinline)) uint32_t enter_uncached(struct judges *j, uint32_t account, const qrt_event *all,
+                                                         size_t at) {
     qrt_event told = all[at];
     if (j->frozen) {
         j->missed = true;
@@ -176,5 +178,5 @@ uint32_t judges_enter(struct judges *j, uint32_t account, const qrt_event *all, 
     uint32_t number = at < j->number_count ? j->numbers[at] : 0;
     if (number == UNREAD) return account;
     uint32_t to = number ? made_of(j, account, number - 1) : UINT32_MAX;
-    return to != UINT32_MAX ? to : enter_anew(j, account, all, at);
+    return to != UINT32_MAX ? to : enter_uncached(j, account, all, at);
 }

@@ -1,5 +1,5 @@
-/* What the checkers must remember of the events so far. An account is a list of events; lists that come to the same for the checkers
- * are one account. Each account is judged once, by the checkers of check/, which see its events and nothing else. */
+/* The checkers' part of a state. An account is a list of events. Lists that leave the checkers in the same state are
+ * one account. Each account is judged once, by the checkers of check/, which see its events and nothing else. */
 #pragma once
 
 #include "base/lookup.h"
@@ -36,12 +36,12 @@ struct judges {
     size_t event_count, event_capacity, list_count, list_capacity, account_count, account_capacity, made_count,
         made_capacity;
     struct lookup events_by, accounts_by, made_by;
-    bool saves; /* the checkers tell what they remember */
+    bool saves; /* the checkers can save their state */
     struct buffer saved;
     bool frozen, missed; /* a frozen copy makes no account: it sets `missed`, and answers with the old one */
 };
 
-/* Account 0 is that of no event. The config's arrays outlive it. */
+/* Account 0 has no events. The config's arrays outlive it. */
 void judges_init(struct judges *j, const struct check_config *config);
 void judges_free(struct judges *j);
 /* The account after one more event, all[at]. The caller's array may move and grow, but its events stay as they are. */

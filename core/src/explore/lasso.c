@@ -1,8 +1,9 @@
 /* See lasso.h.
  *
- * An endless run stays in one strongly connected component at last, and it can visit all of that component again and again. So a
- * component has a fair run exactly if each duty that all its states owe is done by a step within it (Lichtenstein and Pnueli 1985).
- * The components of the waiting states come from Tarjan's algorithm (1972), with stacks of its own instead of recursion. */
+ * An endless run stays in one strongly connected component at last, and it can visit all of that component again and
+ * again. So a component has a fair run exactly if each duty that all its states owe is done by a step within it
+ * (Lichtenstein and Pnueli 1985). The components of the waiting states come from Tarjan's algorithm (1972), with stacks
+ * of its own instead of recursion. */
 #include "explore/lasso.h"
 
 #include <stdlib.h>
@@ -46,7 +47,8 @@ static bool is_within(const struct finder *f, uint32_t state, uint32_t root) {
 
 /* ---- components ---- */
 
-/* The tally of a duty: how many of the states owe it, or NONE once a step does it. Only what the root owes is counted, from 1. */
+/* The tally of a duty: how many of the states owe it, or NONE once a step does it. Only what the root owes is counted,
+ * from 1. */
 static bool is_fair(struct finder *f, const uint32_t *states, size_t count, uint32_t root) {
     const struct graph *g = f->g;
     bool fair = true;
@@ -178,8 +180,8 @@ static size_t settle(const struct graph *g, uint32_t state, const struct edge *s
     return left;
 }
 
-/* Appends the fewest steps within the component that settle one of the duties, or, without any, that lead to the entry. Returns the
- * state after them. */
+/* Appends the fewest steps within the component that settle one of the duties, or, without any, that lead to the entry.
+ * Returns the state after them. */
 static uint32_t go_on(struct finder *f, uint32_t from, uint32_t *duties, size_t *count, struct lasso *l) {
     begin_walk(f, from);
     for (size_t i = 0;; i++) {

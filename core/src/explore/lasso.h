@@ -1,7 +1,7 @@
 /* Fair endless runs in a graph of states. Nothing here knows of protocols.
  *
- * A duty is a number above 0. A state owes duties, and a step does duties. A run is weakly fair unless, from some point on, all its
- * states owe a duty that none of its steps does. A run may end in a state that owes nothing.
+ * A duty is a number above 0. A state owes duties, and a step does duties. A run is weakly fair unless, from some point
+ * on, all its states owe a duty that none of its steps does. A run may end in a state that owes nothing.
  *
  *   entries of a state   | OWES 7 | OWES 9 | to state 4, does 7 | ALSO 9 | to state 5, does 0 | ...
  *
@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define EDGE_OWES UINT32_MAX       /* no step: the state owes the duty. Each duty stands once */
+#define EDGE_OWES UINT32_MAX       /* no step: the state owes the duty. Each duty is listed once */
 #define EDGE_ALSO (UINT32_MAX - 1) /* no step: the step before it also does this duty */
 #define LASSO_STATE_BYTES 32u      /* what lasso_find takes for each state */
 
@@ -35,10 +35,10 @@ struct graph {
 struct lasso {
     uint32_t *edges; /* its steps, by their places in the graph's `edges`; free() it */
     size_t count, capacity;
-    size_t stem;    /* so many steps come before the cycle. All of them: the run ends there */
+    size_t stem;    /* the number of steps before the cycle. If it equals `count`, the run ends there */
     uint32_t depth; /* the most steps that any state is away from state 0 */
 };
 
-/* Whether a fair run stays in waiting states for ever. Then `found` is the one with the shortest stem. `goes_on` is asked now and then;
- * after it has said no, the answer is false and means nothing. */
+/* Whether a fair run stays in waiting states for ever. Then `found` is the one with the shortest stem. `goes_on` is
+ * asked now and then; if it returns false, the result is false and means nothing. */
 bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found);

@@ -40,7 +40,7 @@ uint64_t nodes_memory(const struct nodes *n) {
            n->event_capacity * sizeof *n->events + n->sent_capacity * sizeof *n->sent;
 }
 
-/* Keeps the bytes, and says where. */
+/* Stores the bytes, and returns their offset in n->bytes. */
 static uint32_t keep(struct nodes *n, const void *data, size_t size) {
     uint32_t at = (uint32_t)n->bytes.size;
     CHECK(n->bytes.size + size < UINT32_MAX);
@@ -81,7 +81,7 @@ static void share_disk(struct nodes *n, struct place *p) {
     lookup_add(&n->disks_by, hash, n->place_count);
 }
 
-/* The place takes both states. */
+/* Returns the number of that place, and adds it if it is new. Takes ownership of p->live and p->disk. */
 static uint32_t place_of(struct nodes *n, struct place *p) {
     buffer_clear(&n->scratch);
     buffer_append(&n->scratch, &p->node, sizeof p->node);
@@ -220,7 +220,8 @@ static void start(struct nodes *n, struct place *p, uint8_t how) {
     step(n, p, (struct event){.kind = EVENT_START, .as.start.how = how});
 }
 
-/* After the loss of a disk the clock begins anew, so that the node's state does not depend on the path to the crash. */
+/* After the loss of a disk the clock restarts at 0, so that the node's state does not depend on the path to the
+ * crash. */
 static void crash(struct nodes *n, struct place *p, bool wipes) {
     uint8_t how = wipes ? QRT_START_WIPED : p->damaged ? QRT_START_DAMAGED : QRT_START_RECOVERED;
     if (wipes) {
@@ -279,7 +280,7 @@ static uint64_t input_hash(struct input i) {
     return input_number(i) * UINT64_C(0x9e3779b97f4a7c15) >> 32;
 }
 
-/* Runs the protocol. Not part of nodes_step, which so stays short. */
+/* Runs the protocol. It is not inlined, to keep nodes_step short. */
 static __attribute__((noinline)) const struct reaction *compute(struct nodes *n, uint32_t place, struct input input) {
     struct reaction *r = &n->now;
     if (n->frozen) {

@@ -1,10 +1,11 @@
-/* What single nodes do, by the protocol's own code. A protocol is a pure function, so each step is computed once: from that state of a
- * node, with that input, come another state, messages and events. The search (search.h) combines them by their numbers.
+/* The steps of single nodes, computed by the protocol's own code. A place is a local state of one node, a parcel is a
+ * message, and a reaction is the result of one step. A protocol is a pure function, so each reaction is computed once.
+ * The search (search.h) combines them by their numbers.
  *
  *   place (a node's state, its disk, its timers) + input --nodes_step--> place + messages + events
  *
- * Two states of a node are one place when the protocol writes them alike (protocol_untimed). A step ends when its writes are durable,
- * or with a crash that loses some of them, and all that waited for them. */
+ * Two states of a node are one place if the protocol saves them as the same bytes (protocol_untimed). A step ends when
+ * its writes are durable, or with a crash that loses some of them, and all effects that waited for them. */
 #pragma once
 
 #include "base/lookup.h"
@@ -32,19 +33,19 @@ struct input {
     uint32_t what;    /* the number of the message, timer or proposal */
 };
 
-struct place { /* what a node may be like */
+struct place { /* a local state of one node */
     void *live;
-    void *disk;        /* a node that has read back what is written, and has not started */
-    uint32_t at, size; /* as the protocol writes both, in `bytes` */
+    void *disk;        /* a node that has read the durable records, and has not started */
+    uint32_t at, size; /* both as the protocol saves them, in `bytes` */
     uint32_t timers;   /* bit i: the timer i is set */
-    int64_t clock;     /* no part of what it is like */
+    int64_t clock;     /* not compared */
     uint16_t node;
     uint32_t round; /* where protocol_untimed.rounds is set */
     bool decided;   /* it knows the only decision */
     bool down;
     bool shares_disk;           /* `disk` belongs to an earlier place */
-    uint32_t disk_size;         /* the last so many of its bytes are those of the disk */
-    struct lookup reactions_by; /* its own: the steps of a state ask few places, so these stay in the cache */
+    uint32_t disk_size;         /* the disk's part of `size`, at the end */
+    struct lookup reactions_by; /* one index for each place: a state uses few places, so these stay in the cache */
     bool damaged; /* `disk` has stopped growing: the next start finds only what was written before the bad sector */
 };
 
@@ -63,8 +64,8 @@ struct reaction {
     struct draws draws;
     uint8_t written; /* records */
     bool early;      /* something left the node before the first of them was durable */
-    bool refused;    /* the proposal was */
-    bool ignored;    /* the message is, for ever */
+    bool refused;    /* the node refused the proposal */
+    bool ignored;    /* the node ignores the message for ever */
 };
 
 struct nodes {
@@ -78,7 +79,7 @@ struct nodes {
     qrt_event *events;
     size_t place_count, place_capacity, parcel_count, parcel_capacity, reaction_count, reaction_capacity, sent_count,
         sent_capacity, event_count, event_capacity;
-    size_t begun, begun_sent; /* the first so many events, and of `sent`, are those of the members' first starts */
+    size_t begun, begun_sent; /* how many of `events` and `sent` come from the members' first starts */
     struct lookup places_by, disks_by, parcels_by;
     struct buffer bytes, scratch;
     struct outbox out, ignored;
@@ -88,13 +89,15 @@ struct nodes {
     bool frozen, missed; /* a frozen copy computes no step: it sets `missed`, and answers that nothing happens */
 };
 
-/* The first places are those in which the members begin, in their order. What config and proposals point to outlives it. */
+/* The first places are those in which the members begin, in their order. What config and proposals point to outlives
+ * it. */
 void nodes_init(struct nodes *n, const struct protocol *protocol, const struct protocol_config *config,
                 const struct bytes *proposals);
 void nodes_free(struct nodes *n);
 /* Valid until the next call. */
 const struct reaction *nodes_step(struct nodes *n, uint32_t place, struct input input);
-/* Whether the protocol relies on a bound on delays. Then it matters which messages are under way, and who is down. */
+/* Whether the protocol relies on a bound on delays. Then it matters which messages are under way, and which nodes are
+ * down. */
 static inline bool nodes_synchronous(const struct nodes *n) {
     return n->protocol->model->synchrony;
 }
@@ -105,7 +108,7 @@ static inline bool nodes_tracked(const struct nodes *n) {
 static inline uint8_t nodes_kind(const struct nodes *n, uint32_t message) {
     return n->bytes.data[n->parcels[message].at + 9];
 }
-/* Bytes that all this takes, roughly. */
+/* An estimate of the memory in use, in bytes. */
 uint64_t nodes_memory(const struct nodes *n);
 /* "n2 receives prepare 1.n1 from n1". */
 void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out);

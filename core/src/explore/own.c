@@ -20,7 +20,7 @@ struct cluster_states {
 struct own {
     struct protocol protocol;
     struct protocol_user user;
-    struct input_logs lives;
+    struct input_logs logs;
     const struct explore_caller *caller;
     const json_t *invariants; /* their names */
     struct cluster_states *judged, last;
@@ -29,9 +29,9 @@ struct own {
     struct buffer why; /* empty: nothing is violated */
 };
 
-/* ---- the protocol that stands in ---- */
+/* ---- the proxy protocol ---- */
 
-struct stand_in {
+struct proxy {
     struct own *own;
     struct draws *draws;
     uint32_t state;
@@ -40,22 +40,22 @@ struct stand_in {
 
 static void *own_create(const struct protocol_config *c) {
     struct own *o = (struct own *)(uintptr_t)c->context;
-    return mem_copy(&(struct stand_in){o, c->draws, input_logs_begin(&o->lives, c->node, NULL), 0},
-                    sizeof(struct stand_in));
+    return mem_copy(&(struct proxy){o, c->draws, input_logs_begin(&o->logs, c->node, NULL), 0}, sizeof(struct proxy));
 }
 
 static void *own_clone(const void *state) {
-    return mem_copy(state, sizeof(struct stand_in));
+    return mem_copy(state, sizeof(struct proxy));
 }
 
 static void own_save(const void *state, struct buffer *out) {
-    const struct stand_in *s = state;
+    const struct proxy *s = state;
     buffer_append(out, &s->state, sizeof s->state);
     buffer_append(out, &s->open, sizeof s->open);
 }
 
-/* The search takes an error for a refused proposal, after which nothing has happened. So it hears of none where something has. */
-static void hand_over(const struct input_logs *l, const struct trial *t, struct outbox *out) {
+/* The search treats an error reply as a refused proposal, which changes nothing. So a reply is left out if the step has
+ * changed something. */
+static void copy_effects(const struct input_logs *l, const struct trial *t, struct outbox *out) {
     for (uint32_t i = 0; i < t->effect_count; i++) {
         struct effect e = l->done.effects[t->effect + i];
         if (e.kind == FX_RAISE || (e.kind == FX_REPLY && (t->effect_count > 1 || t->to != t->from))) continue;
@@ -66,9 +66,9 @@ static void hand_over(const struct input_logs *l, const struct trial *t, struct 
     }
 }
 
-/* All draws of a step are one draw for the search, and no draw if their outcomes come to the same. */
-static const struct trial *draw(struct stand_in *s, const struct trial *t) {
-    struct input_logs *l = &s->own->lives;
+/* All draws of a step are one draw for the search, and no draw if all outcomes have the same result. */
+static const struct trial *draw(struct proxy *s, const struct trial *t) {
+    struct input_logs *l = &s->own->logs;
     if (t->outcomes == 1) return t;
     bool first = t->input.kind == EVENT_START && t->input.what == QRT_START_FORMAT;
     uint64_t outcome = first ? 0 : draws_below(s->draws, NULL, t->outcomes);
@@ -83,9 +83,10 @@ static const struct trial *draw(struct stand_in *s, const struct trial *t) {
     return t; /* after its first draw, the step drew less than another outcome does */
 }
 
-/* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does not. */
-static void follow_answers(struct stand_in *s, const struct trial *t) {
-    struct input_logs *l = &s->own->lives;
+/* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does
+ * not. */
+static void follow_answers(struct proxy *s, const struct trial *t) {
+    struct input_logs *l = &s->own->logs;
     struct bytes error = input_logs_bytes(l, l->states[t->to].saved);
     if (t->input.kind == EVENT_PROPOSE) s->open |= 1u << t->input.what;
     for (uint32_t i = 0; i < t->effect_count; i++) {
@@ -100,19 +101,19 @@ static void follow_answers(struct stand_in *s, const struct trial *t) {
 }
 
 static bool own_waits(const void *state) {
-    return ((const struct stand_in *)state)->open;
+    return ((const struct proxy *)state)->open;
 }
 
 static void own_step(void *state, const struct event *e, struct outbox *out) {
-    struct stand_in *s = state;
-    struct input_logs *l = &s->own->lives;
+    struct proxy *s = state;
+    struct input_logs *l = &s->own->logs;
     if (e->kind == EVENT_RECORD) s->state = input_logs_begin(l, l->states[s->state].node, &e->as.record.data);
     if (e->kind == EVENT_RECORD || e->kind == EVENT_STORED) return;
     if (l->refused.status || l->states[s->state].phase == OWN_RAISED) return;
     uint32_t first = input_logs_step(l, s->state, e);
     if (l->refused.status) return;
     const struct trial *t = draw(s, &l->trials[first]);
-    hand_over(l, t, out);
+    copy_effects(l, t, out);
     if (s->own->eventually) follow_answers(s, t);
     s->state = t->to;
 }
@@ -128,8 +129,8 @@ static void own_say_message(struct bytes frame, struct buffer *out) {
 }
 
 static const char *own_timer_name(const void *state, uint32_t timer) {
-    const struct stand_in *s = state;
-    return s->own->lives.search.timers.names[timer];
+    const struct proxy *s = state;
+    return s->own->logs.search.timers.names[timer];
 }
 
 static const struct protocol_untimed untimed = {.save = own_save,
@@ -147,7 +148,7 @@ static qrt_status refuse(const struct wanted *w, const char *why) {
     return error_set(w->e, QRT_EUNSUPPORTED, "%s cannot be explored: %s", w->protocol->name, why);
 }
 
-/* A search must know when two runs are the same to the checkers. Of the checker of consensus it does by itself. */
+/* A search must know when two runs are the same to the checkers. For the checker of consensus, judge.c decides that. */
 static bool can_judge(const struct wanted *w) {
     const char *names = w->protocol->judged_by;
     struct buffer saved = {0};
@@ -160,7 +161,7 @@ static bool can_judge(const struct wanted *w) {
 }
 
 static qrt_status check_class(const struct wanted *w) {
-    const struct protocol *p = w->own->lives.protocol;
+    const struct protocol *p = w->own->logs.protocol;
     const struct script_class *class = protocol_class(p);
     if (protocol_operations(p))
         return refuse(w,
@@ -195,8 +196,8 @@ static qrt_status check_class(const struct wanted *w) {
 
 /* Starts each node, and gives it the first proposal. */
 static qrt_status check_beginning(const struct wanted *w) {
-    struct input_logs *l = &w->own->lives;
-    bool acts = false, deaf = true;
+    struct input_logs *l = &w->own->logs;
+    bool acts = false, no_handler = true;
     for (uint16_t node = 1; node <= w->nodes && !l->refused.status; node++) {
         struct event e = {.kind = EVENT_START, .as.start.how = QRT_START_FORMAT};
         uint32_t first = input_logs_step(l, input_logs_begin(l, node, NULL), &e);
@@ -212,10 +213,10 @@ static qrt_status check_beginning(const struct wanted *w) {
         first = input_logs_step(l, t->to, &e);
         if (l->refused.status) break;
         const struct effect *answer = l->trials[first].effect_count ? &l->done.effects[l->trials[first].effect] : NULL;
-        deaf = deaf && answer && answer->kind == FX_REPLY && (int64_t)answer->b == QRT_EUNSUPPORTED;
+        no_handler = no_handler && answer && answer->kind == FX_REPLY && (int64_t)answer->b == QRT_EUNSUPPORTED;
     }
     if (l->refused.status) return (*w->e = l->refused).status;
-    if (w->bounds.proposals && deaf) return refuse(w, "it has no on_propose; leave the proposals out");
+    if (w->bounds.proposals && no_handler) return refuse(w, "it has no on_propose; leave the proposals out");
     if (w->bounds.proposals || acts) return QRT_OK;
     return error_set(w->e, QRT_EINVAL,
                      "nothing happens in %s: no node sends a message when it starts; give the exploration a list of "
@@ -234,8 +235,8 @@ qrt_status own_read(struct wanted *w) {
     const struct explore_caller *caller = w->caller;
     struct own *o = w->own = mem_zero(1, sizeof *o);
     o->caller = caller;
-    o->lives.protocol = caller->own;
-    o->lives.ordered = w->ordered;
+    o->logs.protocol = caller->own;
+    o->logs.ordered = w->ordered;
     o->user = (struct protocol_user){.class = o, .byzantine = protocol_byzantine(caller->own)};
     o->protocol = *caller->own;
     o->protocol.create = own_create;
@@ -254,7 +255,7 @@ qrt_status own_read(struct wanted *w) {
 }
 
 qrt_status own_fits(struct wanted *w) {
-    struct input_logs *l = &w->own->lives;
+    struct input_logs *l = &w->own->logs;
     w->own->eventually = w->eventually;
     if (!w->protocol->model->tolerates_duplicates && !w->bounds.copies && !w->eventually) w->bounds.copies = 1;
     l->member_count = (uint16_t)w->nodes;
@@ -265,23 +266,23 @@ qrt_status own_fits(struct wanted *w) {
 
 void own_free(struct own *o) {
     if (!o) return;
-    input_logs_free(&o->lives);
+    input_logs_free(&o->logs);
     buffer_free(&o->why);
     free(o->judged);
     free(o);
 }
 
 const struct error *own_refused(const struct own *o) {
-    return &o->lives.refused;
+    return &o->logs.refused;
 }
 
 bool own_needs_order(const struct own *o) {
-    return o->lives.unseen && !o->lives.ordered;
+    return o->logs.unseen && !o->logs.ordered;
 }
 
 uint64_t own_memory(const struct own *o) {
-    const struct input_logs *l = &o->lives;
-    return l->bytes.capacity + l->state_capacity * sizeof *l->states + l->life_capacity * sizeof *l->lives +
+    const struct input_logs *l = &o->logs;
+    return l->bytes.capacity + l->state_capacity * sizeof *l->states + l->log_capacity * sizeof *l->logs +
            l->trial_capacity * sizeof *l->trials + l->done.capacity * sizeof *l->done.effects +
            (l->states_by.size + l->trials_by.size) * sizeof *l->trials_by.slots;
 }
@@ -292,10 +293,10 @@ static bool breaks_invariant(struct own *o) {
     uint64_t nodes[EXPLORE_NODES_MAX] = {0};
     struct cluster_states *known = &o->judged[hash_bytes(&o->last, sizeof o->last, 0) % JUDGED_MAX];
     if (!memcmp(known, &o->last, sizeof o->last)) return false;
-    for (size_t i = 0; i < o->lives.member_count; i++)
-        if (o->last.of[i]) nodes[i] = input_logs_node(&o->lives, o->last.of[i] - 1);
-    for (size_t i = 0; i < json_array_size(o->invariants) && !o->lives.refused.status; i++) {
-        o->caller->judge(o->caller->context, (uint32_t)i, nodes, o->lives.member_count, &o->why);
+    for (size_t i = 0; i < o->logs.member_count; i++)
+        if (o->last.of[i]) nodes[i] = input_logs_node(&o->logs, o->last.of[i] - 1);
+    for (size_t i = 0; i < json_array_size(o->invariants) && !o->logs.refused.status; i++) {
+        o->caller->judge(o->caller->context, (uint32_t)i, nodes, o->logs.member_count, &o->why);
         o->violated = i;
         if (o->why.size) return true;
     }
@@ -304,10 +305,10 @@ static bool breaks_invariant(struct own *o) {
 }
 
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) {
-    struct input_logs *l = &o->lives;
+    struct input_logs *l = &o->logs;
     o->last = (struct cluster_states){0};
     for (uint16_t i = 0; i < l->member_count; i++) {
-        uint32_t state = ((const struct stand_in *)n->places[places[i]].live)->state;
+        uint32_t state = ((const struct proxy *)n->places[places[i]].live)->state;
         if (l->states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, i + 1u)) o->last.of[i] = state + 1;
         if (l->states[state].phase != OWN_RAISED) continue;
         struct bytes error = input_logs_bytes(l, l->states[state].saved);
@@ -336,7 +337,7 @@ void own_properties(const struct own *o, bool complete, json_t *verdicts, struct
 }
 
 void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text) {
-    const struct outbox *done = &o->lives.done;
+    const struct outbox *done = &o->logs.done;
     const char *name, *before = "\nno node ever records an event for these properties to judge: ";
     uint64_t kinds = 0;
     json_t *verdict;
@@ -350,14 +351,14 @@ void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text) {
 }
 
 bool own_say(struct own *o, struct buffer *text) {
-    const struct script_class *class = protocol_class(o->lives.protocol);
+    const struct script_class *class = protocol_class(o->logs.protocol);
     struct buffer state = {0};
     if (!o->why.size || o->violated == NO_EXCEPTION) return false;
     buffer_printf(text, "\nthen the nodes have:");
-    for (uint16_t i = 0; i < o->lives.member_count; i++) {
+    for (uint16_t i = 0; i < o->logs.member_count; i++) {
         if (!o->last.of[i]) continue;
         buffer_clear(&state);
-        class->describe(class->context, input_logs_node(&o->lives, o->last.of[i] - 1), &state);
+        class->describe(class->context, input_logs_node(&o->logs, o->last.of[i] - 1), &state);
         buffer_printf(text, "\n  n%u: ", i + 1u);
         if (unicode_show(text, bytes_of(state.data, state.size), SHOWN_MAX, 0) < state.size) buffer_printf(text, "...");
     }

@@ -1,10 +1,11 @@
-/* A user's own protocol in a search. It stands in as a protocol with an untimed mode, whose state is the number of a state of input_logs.h.
- * The properties that no checker has are judged here too: no-exception, and the user's invariants over the states of all nodes. */
+/* A user's protocol in a search. A proxy protocol with an untimed mode replaces it. The proxy's state is the number of
+ * a state of input_logs.h. This file also judges the properties that no checker has: no-exception, and the user's
+ * invariants over the states of all nodes. */
 #pragma once
 
 #include "explore/wanted.h"
 
-/* Makes w->own of the caller's protocol, and lets it stand in as w->protocol. */
+/* Creates w->own from the caller's protocol, and sets w->protocol to the proxy. */
 qrt_status own_read(struct wanted *w);
 /* Once the bounds are read: whether the protocol can be searched within them. */
 qrt_status own_fits(struct wanted *w);
@@ -19,7 +20,7 @@ uint64_t own_memory(const struct own *o); /* bytes, roughly */
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places);
 /* Adds the verdicts of the properties that are judged here, and the words of a violated one. */
 void own_properties(const struct own *o, bool complete, json_t *verdicts, struct buffer *violated);
-/* Appends a warning if one of those properties had nothing to judge in any run. */
+/* Appends a warning if one of the properties had nothing to judge in any run. */
 void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text);
 /* Appends the states of the nodes that violate an invariant; false: all invariants hold. */
 bool own_say(struct own *o, struct buffer *text);

@@ -1,15 +1,15 @@
 /* Deliveries that commute are followed in one order.
  *
- * Two orders of the same deliveries often leave the nodes, the account and the bounds alike, and differ only in what was sent on the way:
- * a refusal, or an older commit index. The search then goes on from one state instead of two. That state, a pool, has the messages of
- * all orders that led to it. It is tried again whenever it gains a message.
+ * Two orders of the same deliveries often leave the nodes, the account and the bounds alike, and differ only in what
+ * was sent on the way: a refusal, or an older commit index. The search then goes on from one state instead of two. That
+ * state, a pool, has the messages of all orders that led to it. It is tried again whenever it gains a message.
  *
- * Why `complete` is right. A message may always stay undelivered, so a state with more messages can do all that it can do with fewer.
- * By induction each real state that is k steps away has a pool after k levels, with its places, its account and all its messages. So if
- * no pool violates a property, no real state does.
+ * Why `complete` is right. A message may always stay undelivered, so a state with more messages can do all that it can
+ * do with fewer. By induction each real state that is k steps away has a pool after k levels, with its places, its
+ * account and all its messages. So if no pool violates a property, no real state does.
  *
- * The converse does not hold: a pool may combine messages that no single run has. So a violation of a pool proves nothing, and the search
- * begins again without pools. That also gives the shortest run.
+ * The converse does not hold: a pool may combine messages that no single run has. So a violation of a pool proves
+ * nothing, and the search begins again without pools. That also gives the shortest run.
  *
  * Pools are numbered as `seen` numbers their fingerprints. Zero-initialise, then use. */
 #pragma once
@@ -29,7 +29,8 @@ struct pools {
     uint64_t words;     /* of all their states */
 };
 
-/* What names the pool of a state: its header, and its messages of the kind protocol_untimed.unpooled. Uses the room after the state. */
+/* The key of a state's pool: its header, and its messages of the kind protocol_untimed.unpooled. Uses the room after
+ * the state. */
 struct fingerprint pools_print(const struct system *s, struct words *state);
 /* Whether that pool has all messages of the state. Several threads may ask while nothing is added. */
 bool pools_have(const struct pools *p, uint32_t number, size_t header, const uint32_t *state, size_t count);

@@ -2,8 +2,9 @@
  *
  * The search builds the graph of all states, each in its normal form (forms.h), and looks for a lasso in it.
  *
- * The graph may be endless even so, because one node or message can lag behind by any number of rounds. So the states with the least
- * backlog come first, and the search looks for a lasso whenever the graph has doubled. A lasso in a part of the graph is a real run.
+ * The graph may be endless even so, because one node or message can lag by any number of rounds. So the states with the
+ * least backlog come first, and the search looks for a lasso whenever the graph has doubled. A lasso in a part of the
+ * graph is a real run.
  *
  *   a queue   | number of words | number of the state | words | ... | */
 #include "explore/progress.h"
@@ -51,7 +52,7 @@ static const struct place *place_in(const struct progress *p, const struct words
 
 /* ---- states ---- */
 
-/* Of a word of the state that is a place or a message. */
+/* The normal form of word i of the state, which is a place or a message. */
 static struct form form_at(struct progress *p, const struct words *state, size_t i, uint64_t base) {
     enum form_kind kind = i < p->system->node_count ? FORM_OF_PLACE : FORM_OF_MESSAGE;
     return forms_of(&p->forms, &p->system->nodes, kind, state->at[i], base);
@@ -84,7 +85,8 @@ static struct fingerprint print_of(struct progress *p, const struct words *state
     return fingerprint_of(p->normal.at, p->normal.count * sizeof *p->normal.at);
 }
 
-/* The messages under way, the rounds by which nodes are ahead, and the upsets so far. It only orders the search. */
+/* The messages under way, the rounds by which nodes are ahead, and the upsets so far (crashes and early timeouts). It
+ * only orders the search. */
 static size_t backlog_of(struct progress *p, const struct words *state, uint64_t base, uint32_t upsets) {
     uint64_t backlog = state->count - system_header(p->system) + (uint64_t)upsets * UPSET_BACKLOG;
     for (size_t i = 0; i < p->system->node_count; i++) {
@@ -149,7 +151,7 @@ static uint32_t waiting_in(const struct progress *p, const struct words *state) 
     return waiting;
 }
 
-/* Whether all nodes of p->now have the only decision on their disks. Then none waits again. */
+/* Whether all nodes of p->now have the only decision on their disks. Then no node waits again. */
 static bool is_settled(const struct progress *p) {
     for (uint16_t node = 1; node <= p->system->node_count; node++)
         if (!place_in(p, &p->now, node)->decided) return false;
@@ -193,8 +195,8 @@ static void add_owed(struct progress *p, uint64_t base) {
     }
 }
 
-/* The lowest round rises in this step, so messages have other normal forms after it. A cycle with such a step delivers every message
- * that has a round: one that stayed would keep the lowest round from rising for ever. */
+/* The lowest round rises in this step, so messages have other normal forms after it. A cycle with such a step delivers
+ * every message that has a round: one that stayed would keep the lowest round from rising for ever. */
 static void add_overtaken(struct progress *p, uint64_t base) {
     for (size_t i = system_header(p->system); i < p->now.count; i++) {
         struct form f = form_at(p, &p->now, i, base);
@@ -230,7 +232,7 @@ static void expand(struct progress *p, uint32_t number) {
     g->vertices[number] = (struct vertex){first, (uint32_t)g->edge_count - first, waits};
 }
 
-/* ---- the run that a lasso stands for ---- */
+/* ---- the run of a lasso ---- */
 
 /* Takes that step from p->now. The run's rounds may be higher than those of the state that was
  * expanded, and its actions may have another order. So the step is known by its duty and by where it leads. */
@@ -279,7 +281,7 @@ static uint64_t memory_of(const struct progress *p) {
     return memory + forms_memory(&p->forms) + nodes_memory(&p->system->nodes);
 }
 
-/* Ends the search when the time is up, or somebody wants that. */
+/* Ends the search when the time is up, or on an interrupt. */
 static bool goes_on(void *context) {
     struct progress *p = context;
     struct search *s = p->search;

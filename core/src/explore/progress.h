@@ -1,4 +1,5 @@
-/* Whether every fair run of a cluster (system.h) decides: no running node waits for a decision for ever (protocol_untimed.waits).
+/* Whether every fair run of a cluster (system.h) decides: no running node waits for a decision for ever
+ * (protocol_untimed.waits).
  *
  * A fair run does these duties in the end (lasso.h):
  *
@@ -16,9 +17,9 @@
 struct stall {              /* a fair run that never decides */
     struct step *path;      /* free() it */
     size_t count, unrolled; /* steps up to the end of the first lap, and of all */
-    size_t stem;     /* so many steps come before those that repeat for ever. All of them: nothing is owed then */
-    uint64_t rounds; /* by how many the rounds are higher in each repetition */
-    uint32_t waiting, down; /* the nodes that are so for ever; bit i - 1: node i */
+    size_t stem;            /* the steps before the cycle. If it equals `count`, the run ends, and nothing is owed */
+    uint64_t rounds;        /* by how many the rounds are higher in each repetition */
+    uint32_t waiting, down; /* the nodes that wait, or are down, for ever; bit i - 1: node i */
 };
 
 /* Like search_run, for a system whose nodes have `eventually` set. With SEARCH_VIOLATED, `found` is the run. */

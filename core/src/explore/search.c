@@ -45,8 +45,8 @@ struct walk {
     int64_t since;
 };
 
-/* All images of a state have one fingerprint. A state keeps its own names, so that a path is a real run. A pool has no path: it takes
- * the names of the least image. */
+/* All images of a state have one fingerprint. A state keeps its own names, so that a path is a real run. A pool has no
+ * path: it takes the names of the least image. */
 static struct fingerprint print_of(const struct search *s, struct system *system, struct words *w) {
     const uint32_t *least = symmetry_least(system, w);
     if (!s->pooled) return fingerprint_of(least, w->count * sizeof *least);
@@ -147,7 +147,8 @@ static uint64_t kept_with(const struct walk *w, uint64_t states) {
            symmetry_memory(&s->symmetry);
 }
 
-/* Ends the search unless its budget has room for all successors of the block. So the table never grows past the budget. */
+/* Ends the search unless its budget has room for all successors of the block. So the table never grows past the
+ * budget. */
 static void look(struct walk *w, const struct share *h) {
     struct search *s = w->search;
     const struct bounds *b = &s->system.bounds;
@@ -174,7 +175,7 @@ static void enter_block(struct walk *w, struct share *h) {
     if (s->kept + w->frontier.memory > s->memory) s->memory = s->kept + w->frontier.memory;
 }
 
-/* Takes the first blocks of the frontier. */
+/* Expands the first blocks of the frontier. */
 static void run_round(struct walk *w, size_t blocks) {
     const struct block *b = w->frontier.first;
     for (size_t i = 0; i < blocks; i++, b = b->next) {
@@ -240,7 +241,8 @@ static void walk(struct search *s, int64_t since) {
     walk_free(&w);
 }
 
-/* A walk counts for nothing if nodes turn out not to be alike (symmetry.h), or if a pool violates a property (pools.h). */
+/* A walk is discarded and repeated if nodes turn out not to be alike (symmetry.h), or if a pool violates a property
+ * (pools.h). */
 void search_run(struct search *s) {
     struct symmetry *symmetry = &s->system.symmetry;
     int64_t since = stopwatch_ns();
@@ -257,7 +259,7 @@ void search_run(struct search *s) {
 
 /* ---- a path ---- */
 
-/* The step that leads from a state to the next of the path, where `state` is then. */
+/* Finds the step from `state` to the state with that fingerprint, and advances `state` to it. */
 static struct step find(struct search *s, struct words *state, struct fingerprint wanted, struct actions *actions,
                         struct words *to) {
     size_t i = 0;

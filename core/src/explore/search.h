@@ -1,15 +1,18 @@
-/* Every order in which things may happen to a cluster (system.h), breadth first: the first violation that is met has the fewest steps.
+/* Searches all orders of a cluster's steps (system.h), breadth first. So the first violation that it finds has the
+ * fewest steps.
  *
- * Kept of a state is a fingerprint of 128 bits and the state before it (seen.h); a path is found again by its steps.
+ * For each state it keeps a fingerprint of 128 bits and the predecessor (seen.h). It rebuilds a path by taking the
+ * steps again.
  *
  * The search takes the frontier (frontier.h) in rounds of several blocks:
  *
- *   1. All threads try the steps of these states. Each uses a frozen copy of the system, which only reads the steps that were computed
- *      before (nodes.h, judge.h). A state that needs any other step is left undone.
- *   2. The calling thread goes through the blocks in their order. It tries the steps of the undone states, and enters the new states.
+ *   1. All threads try the steps of these states. Each uses a frozen copy of the system, which only reads the steps
+ *      that were computed before (nodes.h, judge.h). A state that needs any other step is left undone.
+ *   2. The calling thread goes through the blocks in their order. It tries the steps of the undone states, and enters
+ *      the new states.
  *
- * So a protocol's code runs on the calling thread only. All that changes anything happens in the order of the frontier, and the result
- * is the same for any number of threads.
+ * So a protocol's code runs on the calling thread only. Every change happens in the order of the frontier, and the
+ * result is the same for any number of threads.
  *
  * For this, system_actions and system_take must write to no memory that a frozen copy shares with its original. */
 #pragma once
@@ -31,7 +34,7 @@ struct space {
 
 struct search {
     struct system system;
-    const struct space *space; /* not NULL: this is searched, and of the system only the bounds count */
+    const struct space *space; /* not NULL: this is searched, and only the system's bounds are used */
     struct seen seen;
     size_t count;                /* distinct states */
     uint64_t steps;              /* that were tried: each leads to a state, known or new */
@@ -40,14 +43,15 @@ struct search {
     enum search_end end;
     bool pooled;           /* the states are pools (pools.h) */
     uint64_t memory, kept; /* the most bytes that it took; the same without the frontier */
-    /* NULL, or asked whenever the budgets are, on the thread that called search_run. False interrupts the search. */
+    /* Optional. Called with each check of the budgets, on the thread that called search_run. False interrupts the
+     * search. */
     bool (*goes_on)(void *context, uint64_t distinct, uint32_t depth);
-    /* NULL, or asked of each new state, on that thread too: whether its nodes, by their places, violate a property of the caller's. */
+    /* Optional. Called for each new state, on the same thread: whether its nodes violate a property of the caller's. */
     bool (*violates)(void *context, const struct nodes *n, const uint32_t *places);
     void *context;
 };
 
 void search_run(struct search *s);
 void search_free(struct search *s);
-/* The steps of the system to that state; free() it. */
+/* The steps from the first state to that state. The caller frees them. */
 struct step *search_path(struct search *s, uint32_t state, size_t *count);

@@ -1,10 +1,11 @@
-/* The states that a search has met, numbered in that order. Kept of each are its fingerprint and the state before it.
+/* The states that a search has met, numbered in that order. Each has its fingerprint and its predecessor.
  *
  *   index    | tag, number + 1 | 0 | .. |      4 bytes a slot, open addressing, between 3/8 and 3/4 full
  *   pages    | prints | befores |              20 bytes a state; a page never moves
  *
- * So a state takes at most 31 bytes. This also holds while the index grows: the old index is freed first, and the new one is built from
- * the pages. The bits of a slot that the number does not need hold bits of the fingerprint, so most probes read no page.
+ * So a state takes at most 31 bytes. This also holds while the index grows: the old index is freed first, and the new
+ * one is built from the pages. The bits of a slot that the number does not need hold bits of the fingerprint, so most
+ * probes read no page.
  *
  * Zero-initialise, then use. Several threads may call seen_find while nothing is added. */
 #pragma once

@@ -1,7 +1,7 @@
 /* See simulated.h. The plan holds all messages and timers, and lets one through for each step (runtime/sim/order.c).
  *
- * A plan names a message by its id, which only the simulator knows. So a first cluster takes the steps while the plan is written. Then
- * a second one runs the finished file, as `quorate replay` does, and is judged. */
+ * A plan names a message by its id, which only the simulator knows. So a first cluster takes the steps while the plan
+ * is written. Then a second one runs the finished file, as `quorate replay` does, and is judged. */
 #include "explore/simulated.h"
 
 #include <stdlib.h>
@@ -25,8 +25,8 @@ struct follower {
     int32_t draw; /* of the step under way, as in a directive */
     struct run_spec spec;
     struct cluster *cluster;
-    bool raised;           /* a handler did, before the hold ended. A run's result does not say when */
-    const char *invariant; /* of the user's, which the nodes violate after the last step; NULL: they violate none */
+    bool raised;           /* a handler raised before the hold ended. A run's result does not say when */
+    const char *invariant; /* the user's invariant that is violated after the last step; NULL: all hold */
     struct buffer why;
     struct error error; /* why the simulator does not confirm the search */
 };
@@ -35,7 +35,7 @@ static void wait_for(struct follower *f, int64_t ns) {
     f->cluster->class->run(f->cluster->runtime, cluster_now(f->cluster) + ns, NULL, 0);
 }
 
-/* Does it now, and writes it into the plan. */
+/* Applies the directive now, and adds it to the plan. */
 static void direct(struct follower *f, struct directive d) {
     d.timing = FAULT_AT;
     d.target = d.node ? FAULT_NODE : 0;
@@ -94,7 +94,7 @@ static void propose(struct follower *f, uint16_t node, struct input input) {
     direct(f, d);
 }
 
-/* Runs until so many more writes are durable. Those of one group commit become durable together. */
+/* Runs until that number of further writes are durable. Those of one group commit become durable together. */
 static void await_writes(struct follower *f, unsigned writes) {
     const struct trace *t = cluster_trace(f->cluster);
     int64_t until = cluster_now(f->cluster) + STEP_NS;
@@ -170,7 +170,7 @@ static void describe(const struct wanted *w, struct run_spec *spec) {
     if (bug && *bug) spec_set(spec, "bug", "%s", bug);
 }
 
-/* Those of the protocol that are not at their defaults, and have an effect. */
+/* Adds the protocol's options that are not at their defaults and have an effect. */
 static void describe_options(const struct wanted *w, struct run_spec *spec) {
     struct cluster_options cluster;
     const struct option_table tables[] = {w->protocol->options, cluster_option_table};
@@ -242,7 +242,7 @@ static void judge(struct follower *f, const struct run_result *result, json_t *p
     }
 }
 
-/* As a campaign reports one. */
+/* The violation in the form of a campaign's report. */
 static json_t *violation_of(const struct wanted *w, const struct runner *r, struct buffer *text) {
     struct buffer file = {0};
     struct save save;

@@ -1,11 +1,12 @@
-/* A path of a search as a run of the simulator: the file that a campaign would have written of it.
+/* Confirms a path of a search in the simulator, and writes it as a campaign's run file.
  *
- * The search has a driver, a network and disks of its own. The simulator shares none of them. So if it follows the path and its
- * checkers object as well, the violation is real. */
+ * The search has a driver, a network and disks of its own. The simulator shares none of them. So if it follows the path
+ * and its checkers report the violation too, the violation is real. */
 #pragma once
 
 #include "explore/wanted.h"
 
-/* Adds "violations" and "confirmed" to the report, and a line to its text. `properties` of the report says what must be violated. */
+/* Adds "violations" and "confirmed" to the report, and a line to its text. `properties` of the report says what must be
+ * violated. */
 void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count, json_t *report,
                       struct buffer *text);

@@ -58,7 +58,7 @@ static struct input renamed_input(const struct system *s, uint32_t renaming, str
     return input;
 }
 
-/* In all that decides which steps the system offers. */
+/* Whether two reactions agree in everything that decides which steps the system offers. */
 static bool look_alike(const struct nodes *n, const struct reaction *a, const struct reaction *b) {
     const struct place *p = &n->places[a->to], *q = &n->places[b->to];
     return a->sent_count == b->sent_count && a->event_count == b->event_count && a->written == b->written &&
@@ -66,7 +66,8 @@ static bool look_alike(const struct nodes *n, const struct reaction *a, const st
            p->decided == q->decided && p->down == q->down && (!n->protocol->untimed->rounds || p->round == q->round);
 }
 
-/* Reactions are tested in their order, so the images of the place and the message are known: an earlier reaction made them. */
+/* Reactions are tested in their order, so the images of the place and the message are known: an earlier reaction made
+ * them. */
 static void test_reaction(struct system *s, uint32_t number, uint32_t renaming) {
     struct symmetry *y = &s->symmetry;
     struct nodes *n = &s->nodes;
@@ -131,7 +132,7 @@ static void rename_places(const struct system *s, uint32_t renaming, const uint3
     for (uint16_t i = 0; i < s->node_count; i++) to[y->names[renaming][i]] = image(y, &y->places, state[i], renaming);
 }
 
-/* All but the places. */
+/* Renames the words after the places. */
 static void rename_rest(struct system *s, uint32_t renaming, const uint32_t *state, size_t count, uint32_t *to) {
     to[s->node_count] = account_image(s, state[s->node_count], renaming);
     to[s->node_count + 1] = state[s->node_count + 1];
@@ -163,7 +164,8 @@ const uint32_t *symmetry_least(struct system *s, struct words *state) {
 
 /* ---- the renamings ---- */
 
-/* Adds to each renaming those that also exchange the names of `node` and of one of the earlier nodes that are like it. */
+/* Adds to each renaming those that also exchange the names of `node` and of one of the earlier nodes that are like
+ * it. */
 static void add_renamings(struct symmetry *y, uint16_t node, uint32_t alike) {
     uint32_t before = y->count;
     if (before * ((uint32_t)__builtin_popcount(alike) + 1) > RENAMINGS_MAX) return;

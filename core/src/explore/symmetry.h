@@ -1,12 +1,12 @@
 /* States that differ only in the names of nodes count as one (Ip and Dill 1996).
  *
- * A protocol declares which nodes are alike (protocol_untimed.role). A renaming exchanges such nodes. The protocol has no code that
- * renames: the image of a place, a message or an account is what its own code makes of the renamed steps.
+ * A protocol declares which nodes are alike (protocol_untimed.role). A renaming exchanges such nodes. The protocol has
+ * no code that renames: the image of a place, a message or an account is what its own code makes of the renamed steps.
  *
- * Why the answer is the same. Each step that the search computes is also computed under each renaming, and must lead to the image of
- * its place and send the images of its messages. So each run from a state has an image from the renamed state, with as many steps. The
- * checkers treat all nodes alike, so both runs violate the same properties. If a step fails that test, `broken` is set, and the search
- * begins again without symmetry. */
+ * Why the answer is the same. Each step that the search computes is also computed under each renaming, and must lead to
+ * the image of its place and send the images of its messages. So each run from a state has an image from the renamed
+ * state, with as many steps. The checkers treat all nodes alike, so both runs violate the same properties. If a step
+ * fails that test, `broken` is set, and the search begins again without symmetry. */
 #pragma once
 
 #include "explore/nodes.h"
@@ -16,7 +16,7 @@
 struct system;
 struct words;
 
-struct images {   /* of numbered things */
+struct images {   /* of places, parcels, reactions or accounts */
     uint32_t *at; /* of each thing, under each renaming: the image + 1; 0: not known yet */
     size_t count, capacity;
 };
@@ -28,7 +28,7 @@ struct origin { /* the first step that led to an account */
 
 struct symmetry {
     uint8_t (*names)
-        [EXPLORE_NODES_MAX]; /* of each renaming: the new name of each node, both from 0. The first changes none */
+        [EXPLORE_NODES_MAX]; /* of each renaming: the new name of each node, both from 0. The first is the identity */
     uint32_t count;          /* renamings; below 2: there is no symmetry */
     struct images places, parcels, reactions, accounts;
     struct origin *origins; /* by account */
@@ -44,6 +44,7 @@ void symmetry_free(struct symmetry *y);
 void symmetry_test(struct system *s);
 /* That reaction, by its number, has led from one account to another. */
 void symmetry_note(struct system *s, uint32_t from, uint32_t reaction, uint32_t to);
-/* The words of the state's least image, which is the same for all its images. They are the state's own, or follow them. */
+/* The words of the state's least image, which is the same for all its images. They are the state's own, or follow
+ * them. */
 const uint32_t *symmetry_least(struct system *s, struct words *state);
 uint64_t symmetry_memory(const struct symmetry *y);

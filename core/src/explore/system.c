@@ -5,7 +5,8 @@
 
 #include "base/check.h"
 
-/* What is used up: a byte each, and the proposals that were made, a bit each. The highest bit is the loss of a disk. */
+/* The word `used` of a state: one byte for each bound. Proposals have one bit each. The highest bit is the lost
+ * disk. */
 enum { USED_CRASHES = 0, USED_TIMEOUTS = 8, USED_PROPOSALS = 16, USED_DUPLICATES = 24, USED_DISK = 31 };
 
 static uint32_t used(const struct system *s, const uint32_t *state, unsigned what) {
@@ -26,7 +27,8 @@ static uint16_t proposer_of(const struct system *s, uint32_t proposal) {
     return s->proposer_count && !s->nodes.protocol->untimed->symmetric ? s->proposers[proposal % s->proposer_count] : 0;
 }
 
-/* Symmetry of values: proposals for the same node are made in their order. Any other run is such a run with the values exchanged. */
+/* Symmetry of values: proposals for the same node are made in their order. Any other run is such a run with the values
+ * exchanged. */
 static bool is_due(const struct system *s, uint32_t made, uint32_t proposal) {
     for (uint32_t i = 0; s->values_alike && i < proposal; i++)
         if (!(made >> i & 1) && proposer_of(s, i) == proposer_of(s, proposal)) return false;
@@ -57,8 +59,8 @@ static void list_messages(const struct system *s, const uint32_t *state, size_t 
     }
 }
 
-/* Each step so far once more for each of its records, with a crash that loses that record and those after it. If nothing has left the
- * node and nothing is durable, this is a crash before the step. */
+/* Adds a variant of each listed step for each record that it writes: a crash loses that record and the later ones. If
+ * nothing has left the node and nothing is durable, the variant equals a crash before the step, and is left out. */
 static void list_lost_writes(struct system *s, const uint32_t *state, struct actions *a) {
     for (size_t i = 0, count = a->count; i < count; i++) {
         struct action torn = a->at[i];
@@ -68,7 +70,8 @@ static void list_lost_writes(struct system *s, const uint32_t *state, struct act
     }
 }
 
-/* Each crash between two steps once more with a wiped disk, and each step that writes once more with a bad sector. */
+/* Adds a variant of each crash between two steps, with a wiped disk, and of each step that writes, with a bad
+ * sector. */
 static void list_lost_disks(struct system *s, const uint32_t *state, struct actions *a) {
     for (size_t i = 0, count = a->count; i < count; i++) {
         struct action lost = a->at[i];
@@ -80,7 +83,7 @@ static void list_lost_disks(struct system *s, const uint32_t *state, struct acti
     }
 }
 
-/* Each step from `first` on once more for each other outcome of its random draws. */
+/* Adds a variant of each step from `first` on for each other outcome of its random draws. */
 static void list_draws(struct system *s, const uint32_t *state, size_t first, struct actions *a) {
     for (size_t i = first; s->nodes.protocol->untimed->draws && i < a->count; i++) {
         struct action other = a->at[i];
@@ -149,7 +152,8 @@ static void send(struct system *s, struct words *to, uint32_t message) {
     to->at[i] = message;
 }
 
-/* Forgets the message that has arrived or is lost, where that matters, and those that their receivers ignore for ever. */
+/* Forgets the message that has arrived or is lost, where that matters, and those that their receivers ignore for
+ * ever. */
 static void forget(struct system *s, const struct action *a, bool gone, struct words *to) {
     size_t kept = system_header(s);
     if (!gone && !system_forgets(s)) return;
@@ -169,8 +173,8 @@ uint32_t system_judge(struct system *s, uint32_t account, const struct reaction 
     return account;
 }
 
-/* A node whose crash changes nothing may as well not have crashed. A message that changes nothing may as well not have arrived, unless
- * it matters which messages are under way. */
+/* A crash that changes nothing is not a step. Nor is a message that changes nothing, unless it matters which messages
+ * are under way. */
 static bool take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to) {
     const struct reaction *computed = nodes_step(&s->nodes, state[a->node - 1], a->input), r = *computed;
     if (s->nodes.missed) return false;

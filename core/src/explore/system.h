@@ -1,16 +1,19 @@
-/* A whole cluster as states and steps: what may happen next, and the state that it leads to. A search (search.h) walks over these.
+/* A whole cluster as states and steps: what may happen next, and the state that it leads to. A search (search.h) walks
+ * over these.
  *
  *   words of a state   | place of n1 | .. | place of nN | account | used | messages, ascending |
  *
- * A state is the place of each node (nodes.h), the account of the checkers (judge.h), what is used up of the bounds, and all messages
- * that were sent.
+ * A state is the place of each node (nodes.h), the account of the checkers (judge.h), what is used up of the bounds,
+ * and all messages that were sent.
  *
- * A message stays: it may arrive at any time, again, or never. So loss needs no step of its own, nor does a node that stays down.
+ * A message stays in the state: it may arrive at any time, again, or never. So loss needs no step of its own, nor does
+ * a node that stays down.
  *
- * With a bound on duplicates, a message leaves the state when it arrives, unless a copy stays. It is there as often as it was sent.
+ * With a bound on duplicates, a message leaves the state when it arrives, unless a copy stays. It is there as often as
+ * it was sent.
  *
- * A synchronous protocol is another exception, as its timers wait until no message is under way. There a message leaves the state when it
- * arrives, unless a copy stays; it is lost only if its sender or its receiver is down. */
+ * A synchronous protocol is another exception, as its timers wait until no message is under way. There a message leaves
+ * the state when it arrives, unless a copy stays; it is lost only if its sender or its receiver is down. */
 #pragma once
 
 #include "explore/judge.h"
@@ -21,7 +24,7 @@
 #define BOUND_NONE 255 /* of timeouts, where the protocol has few states without a bound */
 
 struct bounds {
-    uint32_t proposals, crashes, timeouts; /* each of them happens at most so often */
+    uint32_t proposals, crashes, timeouts; /* the most of each in one run */
     uint32_t rounds;                       /* no node goes beyond this round; 0: no bound */
     uint64_t memory;                       /* bytes */
     int64_t time_ns;                       /* 0: as long as it takes */
@@ -29,7 +32,7 @@ struct bounds {
     uint32_t copies;     /* 0: a message may arrive any number of times; else 1 + how many duplicates there may be */
     bool disk_loss;      /* one of the crashes may find its disk wiped or damaged */
     bool early_timeouts; /* timers of a synchronous protocol do not wait for messages */
-    bool symmetry;       /* states that differ only in the names of nodes or values are one */
+    bool symmetry;       /* merge states that differ only in the names of nodes or values */
     bool partial_order;  /* deliveries that commute are followed in one order. Both keep only safety */
 };
 
@@ -74,7 +77,8 @@ static inline size_t system_header(const struct system *s) {
     return s->node_count + 2u;
 }
 
-/* Whether states forget the messages that their receivers ignore for ever. A node that loses its disk may heed them again. */
+/* Whether states forget the messages that their receivers ignore for ever. A node that loses its disk may react to them
+ * again. */
 static inline bool system_forgets(const struct system *s) {
     return s->bounds.partial_order && s->nodes.protocol->untimed->ignores && !s->bounds.disk_loss;
 }
@@ -85,7 +89,7 @@ bool system_pools(const struct system *s);
 uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r);
 /* Appends the first state. */
 void system_begin(struct system *s, struct words *first);
-/* All that may happen next. */
+/* Lists all steps that are enabled in the state. */
 void system_actions(struct system *s, const uint32_t *state, size_t count, struct actions *a);
 /* The state after that step; false: nothing has changed. */
 bool system_take(struct system *s, const uint32_t *state, size_t count, const struct action *a, struct words *to);

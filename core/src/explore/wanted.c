@@ -14,7 +14,7 @@
 #define VALUE_MAX 64
 #define MEMORY_DEFAULT (UINT64_C(1) << 30)
 
-/* Names those that can be explored. */
+/* The error lists the protocols that can be explored. */
 static qrt_status refuse_protocol(struct wanted *w) {
     struct buffer names = {0};
     const struct protocol *p;
@@ -113,7 +113,7 @@ static qrt_status read_bounds(struct wanted *w) {
     return QRT_OK;
 }
 
-/* What does not go together, or would search nothing. */
+/* Refuses timeout options that conflict, or with which nothing would happen. */
 static qrt_status read_timeouts(struct wanted *w) {
     const json_t *early = json_object_get(w->root, "early_timeouts");
     if (early && !json_is_boolean(early))
@@ -185,8 +185,8 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
     return QRT_OK;
 }
 
-/* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks and sockets, or
- * prefers one order among many. */
+/* All other fields are options of the protocol, and only those that decide an outcome: the rest is about time, disks
+ * and sockets, or prefers one order among many. */
 static qrt_status read_options(struct wanted *w) {
     const char *name, *taken = w->protocol->untimed->options;
     json_t *value;

@@ -1,4 +1,4 @@
-/* What a user wants to be searched: the protocol, its options and the bounds. */
+/* The spec of a search: the protocol, its options and the bounds. */
 #pragma once
 
 #include <jansson.h>
@@ -17,7 +17,7 @@ struct wanted {
     uint64_t nodes, bugs;
     struct bytes proposals[EXPLORE_PROPOSALS_MAX];
     struct bounds bounds;
-    bool eventually, fixed_coins; /* as of struct nodes */
+    bool eventually, fixed_coins; /* see struct nodes */
     uint16_t members[EXPLORE_NODES_MAX];
 };
 
