@@ -9,7 +9,7 @@ void found_add(struct found *f, enum anomaly anomaly, uint32_t transaction, uint
     f->steps[anomaly] = mem_zero(2, sizeof(struct step));
     f->steps[anomaly][0] = (struct step){transaction, version, key, 0};
     f->steps[anomaly][1] = (struct step){other, version, key, 0};
-    f->counts[anomaly] = other == NOBODY ? 1 : 2;
+    f->counts[anomaly] = other == NONE ? 1 : 2;
 }
 
 void found_free(struct found *f) {
@@ -22,10 +22,11 @@ void dependency_add(struct graph *g, const struct transactions *t, uint32_t from
     if (from != to && is_possible(t, from) && is_possible(t, to)) graph_add(g, from, to, relation, version);
 }
 
-/* What the transaction had read of the key just before it wrote it; false when it had not read it since its last write. */
+/* Finds the version that the transaction read just before this write. False if it has not read the key since its
+ * previous write. */
 static bool update_read(const struct transactions *t, const struct action *a, uint32_t *version) {
     const struct action *write = a;
-    while (a->before != NOBODY && !t->actions[a->before].writes) a = &t->actions[a->before];
+    while (a->before != NONE && !t->actions[a->before].writes) a = &t->actions[a->before];
     *version = a->version;
     return a != write && a->version != write->version;
 }
@@ -37,8 +38,8 @@ void updates_judge(struct transactions *t, struct found *f) {
             const struct action *a = &t->actions[k];
             uint32_t read;
             if (!a->writes || !update_read(t, a, &read)) continue;
-            uint32_t *update = read == NOBODY ? &t->keys[a->key].update : &t->versions[read].update;
-            if (*update == NOBODY)
+            uint32_t *update = read == NONE ? &t->keys[a->key].update : &t->versions[read].update;
+            if (*update == NONE)
                 *update = a->version;
             else
                 found_add(f, ANOMALY_LOST_UPDATE, t->versions[*update].writer, i, a->key, read);
@@ -46,13 +47,14 @@ void updates_judge(struct transactions *t, struct found *f) {
     }
 }
 
-/* One transaction of a sweep: what it has not seen are the writes of all that the sweep has met before it. */
+/* Visits one transaction in a sweep. It has missed the unordered writes of all transactions that the sweep visited
+ * earlier. */
 static void unseen_visit(struct graph *g, struct transactions *t, uint32_t transaction) {
     for (uint32_t i = t->items[transaction].first; i < actions_end(t, transaction); i++) {
         const struct action *a = &t->actions[i];
         const struct key *key = &t->keys[a->key];
-        if (!a->writes && a->version == key->last && key->head != NOBODY)
-            graph_add(g, transaction, key->head, READ_WRITE, NOBODY);
+        if (!a->writes && a->version == key->last && key->head != NONE)
+            graph_add(g, transaction, key->head, READ_WRITE, NONE);
     }
     for (uint32_t i = t->items[transaction].first; i < actions_end(t, transaction); i++) {
         const struct action *a = &t->actions[i];
@@ -61,9 +63,10 @@ static void unseen_visit(struct graph *g, struct transactions *t, uint32_t trans
     }
 }
 
-/* Two sweeps, one for the transactions after each and one for those before it, so that none comes before itself. */
+/* One sweep connects each transaction to later ones, the other to earlier ones, so that no transaction gets an edge to
+ * itself. */
 void unseen_connect(struct graph *g, struct transactions *t) {
     for (uint32_t i = (uint32_t)t->count; i-- > 0;) unseen_visit(g, t, i);
-    for (size_t i = 0; i < t->key_count; i++) t->keys[i].head = NOBODY;
+    for (size_t i = 0; i < t->key_count; i++) t->keys[i].head = NONE;
     for (uint32_t i = 0; i < t->count; i++) unseen_visit(g, t, i);
 }

@@ -1,12 +1,13 @@
-/* Cycles: transactions of which each comes before the next, and the last before the first. No order of the transactions has them,
- * so each kind of cycle rules out a level of isolation (Adya 1999, chapter 3; Elle, section 6).
+/* Finds cycles in the dependency graph. No order of the transactions satisfies a cycle, so each kind of cycle rules out
+ * a level of isolation (Adya 1999, chapter 3; Elle, section 6).
  *
- * Every cycle lies in a strongly connected component of the edges that its kind may have. These are found first, in linear time
- * (Tarjan 1972), and a history without any is done. Then a search in breadth from each transaction of a component gives the
- * shortest cycle through it. In a large component only some are tried: a cycle of its kind is found always, the shortest one not.
+ * Every cycle lies in a strongly connected component of the edges that its kind may have. These are found first, in
+ * linear time (Tarjan 1972), and a history without any is done. Then a breadth-first search from each transaction of a
+ * component gives the shortest cycle through it. In a large component only some transactions are tried: a cycle is
+ * always found, but it may not be the shortest.
  *
- * G-single and G-nonadjacent may not have two edges READ_WRITE one after the other (`apart`). For them a transaction is two nodes: it
- * was reached by such an edge (state 1), or not (state 0). */
+ * G-single and G-nonadjacent may not have two consecutive READ_WRITE edges (`apart`). For them a transaction is two
+ * nodes: it was reached by such an edge (state 1), or not (state 0). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,7 +16,8 @@
 
 #define WORK_MAX ((size_t)1 << 24) /* edges that the searches for one kind may follow */
 
-/* Edges to the writer of a version that the earlier transaction did not see; and the others, without and with real time. */
+/* BLIND: anti-dependencies, to the writer of a version that the earlier transaction did not see. PLAIN: all other
+ * edges. TIMED adds those that rest on real time. */
 enum {
     BLIND = READ_WRITE | SEEN_MISS,
     BLIND_TIMED = BLIND | LATE_MISS,
@@ -58,26 +60,26 @@ struct search {
     uint32_t *components; /* of each place; 0: it is in no cycle */
     uint32_t component_count;
 
-    const struct kind *kind; /* that is looked for */
+    const struct kind *kind; /* the wanted kind */
     struct found *found;
     uint32_t start;
-    uint32_t *seen, round; /* of each place: the last search that came there */
+    uint32_t *seen, round; /* per place: the last search that reached it */
     struct arrival *arrivals;
     uint32_t *queue;
     size_t queued, work;
-    uint32_t *walked, walk; /* of each transaction: the last closed path that has it */
+    uint32_t *walked, walk; /* per transaction: the last closed path through it */
 };
 
-/* The next place behind one; false when there is none left. */
+/* The next successor of a place; false when all have been returned. */
 static bool place_next(const struct search *s, uint32_t place, uint32_t *cursor, uint32_t *to) {
     const struct graph *g = s->graph;
     uint32_t node = place / 2, state = place % 2;
     const struct link *link = graph_link_at(g, node);
     if (link) {
-        uint32_t next = *cursor == 0 ? link->transaction : *cursor == 1 ? link->next : NOBODY;
+        uint32_t next = *cursor == 0 ? link->transaction : *cursor == 1 ? link->next : NONE;
         ++*cursor;
         *to = 2 * next + state;
-        return next != NOBODY;
+        return next != NONE;
     }
     while (g->from[node] + *cursor < g->from[node + 1]) {
         const struct edge *e = &g->edges[g->from[node] + (*cursor)++];
@@ -89,7 +91,7 @@ static bool place_next(const struct search *s, uint32_t place, uint32_t *cursor,
     return false;
 }
 
-/* --- Components ---------------------------------------------------------------------------------------------------------- */
+/* ---- Components ---- */
 
 struct visit {
     uint32_t place, cursor;
@@ -107,7 +109,7 @@ static void place_enter(struct tarjan *t, uint32_t place) {
     t->visits[t->depth++] = (struct visit){place, 0};
 }
 
-/* All places behind this one are visited: it may have been the first of its component. */
+/* All successors of this place are visited. If it is the root of a component, pops that component. */
 static void place_leave(struct search *s, struct tarjan *t, uint32_t place) {
     t->depth--;
     if (t->depth && t->low[place] < t->low[t->visits[t->depth - 1].place])
@@ -115,9 +117,9 @@ static void place_leave(struct search *s, struct tarjan *t, uint32_t place) {
     if (t->low[place] != t->order[place]) return;
     bool alone = t->stack[t->stacked - 1] == place;
     if (!alone) s->component_count++;
-    for (uint32_t member = NOBODY; member != place;) {
+    for (uint32_t member = NONE; member != place;) {
         member = t->stack[--t->stacked];
-        t->low[member] = NOBODY; /* no longer on the stack */
+        t->low[member] = NONE; /* no longer on the stack */
         s->components[member] = alone ? 0 : s->component_count;
     }
 }
@@ -139,7 +141,7 @@ static void components_find(struct search *s, uint8_t relations, bool apart) {
                 place_leave(s, &t, place);
             else if (!t.order[to])
                 place_enter(&t, to);
-            else if (t.low[to] != NOBODY && t.order[to] < t.low[place])
+            else if (t.low[to] != NONE && t.order[to] < t.low[place])
                 t.low[place] = t.order[to];
         }
     }
@@ -149,7 +151,7 @@ static void components_find(struct search *s, uint8_t relations, bool apart) {
     free(t.visits);
 }
 
-/* --- The shortest cycle through a transaction ------------------------------------------------------------------------------- */
+/* ---- The shortest cycle through a transaction ---- */
 
 static enum anomaly cycle_name(const struct step *steps, size_t count) {
     size_t blind = 0;
@@ -165,8 +167,9 @@ static enum anomaly cycle_name(const struct step *steps, size_t count) {
     return kinds[kind + (all & (REAL_TIME | LATE_WRITE | LATE_MISS) ? KINDS / 2 : 0)].anomaly;
 }
 
-/* The search has come back to its start. Keeps the cycle if it is the shortest of its kind; the transaction that began first stands
- * first. One that comes through a transaction twice is two. True when it is of the kind that is looked for. */
+/* The search has returned to its start. Keeps the cycle if it is the shortest of its kind, rotated so that the earliest
+ * transaction is first. A path through one transaction twice is two cycles, and is dropped. True if the cycle has the
+ * wanted kind. */
 static bool cycle_keep(struct search *s) {
     uint32_t place = 2 * s->start;
     size_t count = s->arrivals[place].depth, first = 0, *known = s->found->counts;
@@ -209,7 +212,7 @@ static bool edge_follow(struct search *s, uint32_t from, const struct edge *e) {
     uint32_t state = s->apart && e->relation & BLIND_TIMED, node = e->to;
     s->work++;
     if (node < s->graph->transactions) return transaction_reach(s, from, node, e, e->version);
-    while (node != NOBODY && s->seen[2 * node + state] != s->round &&
+    while (node != NONE && s->seen[2 * node + state] != s->round &&
            s->components[2 * node + state] == s->components[2 * s->start]) {
         const struct link *link = graph_link_at(s->graph, node);
         s->seen[2 * node + state] = s->round;

@@ -1,20 +1,22 @@
-/* Anomalies while they are looked for: the first of each kind, of cycles the shortest. Internal to check/transactions. */
+/* The anomalies found so far: the first of each kind, and the shortest cycle of each kind. Internal to
+ * check/transactions. */
 #pragma once
 
 #include "check/transactions/graph.h"
 #include "check/transactions/transactions.h"
 
-struct step { /* a transaction and, of a cycle, why the next one depends on it */
+struct step { /* a transaction and, in a cycle, why the next one depends on it */
     uint32_t transaction, version, key;
-    uint8_t relation; /* enum relation; 0: it is no cycle */
+    uint8_t relation; /* enum relation; 0: the anomaly is not a cycle */
 };
 
 struct found {
     struct step *steps[ANOMALY_KINDS];
-    size_t counts[ANOMALY_KINDS]; /* 0: there is none */
+    size_t counts[ANOMALY_KINDS]; /* 0: not found */
 };
 
-/* Of a single anomaly: the transaction that shows it, another one or NOBODY, and the version of the key that it is about. */
+/* Records an anomaly that is not a cycle: the transaction that shows it, a second transaction or NONE, and the version
+ * of the key that it is about. */
 void found_add(struct found *f, enum anomaly anomaly, uint32_t transaction, uint32_t other, uint32_t key,
                uint32_t version);
 void found_free(struct found *f);
@@ -22,15 +24,17 @@ void found_free(struct found *f);
 /* lists.c and registers.c: single anomalies, and the dependencies that do not rest on real time. */
 void lists_judge(struct transactions *t, struct graph *g, struct found *f);
 void registers_judge(struct transactions *t, struct graph *g, struct found *f);
-/* inferred.c: more dependencies of registers. timed: also those that only strict serializability knows. */
+/* inferred.c: more dependencies of registers. timed: include those that only strict serializability implies. */
 void orders_infer(struct transactions *t, struct graph *g, bool timed);
-/* common.c: what both have. An edge between two that may have taken effect, and are not the same. */
+/* common.c: shared by lists and registers. Adds an edge between two different transactions that may both have
+ * committed. */
 void dependency_add(struct graph *g, const struct transactions *t, uint32_t from, uint32_t to, enum relation relation,
                     uint32_t version);
 /* Finds two transactions that read the same version and then wrote the key. Also notes what each version was updated to
  * (version.update). */
 void updates_judge(struct transactions *t, struct found *f);
-/* A transaction that read the last known version of a key comes before all writes whose place in the order is not known. */
+/* A transaction that read the last known version of a key comes before all writes whose place in the order is not
+ * known. */
 void unseen_connect(struct graph *g, struct transactions *t);
 
 /* cycles.c: cycles of all kinds that violate the level or a weaker one. */

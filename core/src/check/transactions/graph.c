@@ -18,7 +18,7 @@ uint32_t graph_link(struct graph *g, uint32_t transaction, uint32_t version, uin
     return g->transactions + (uint32_t)g->link_count++;
 }
 
-/* How many began before that position. */
+/* How many transactions began before that position. */
 static uint32_t begun_before(const struct transactions *t, uint64_t position) {
     uint32_t low = 0, high = (uint32_t)t->count;
     while (low < high) {
@@ -31,25 +31,25 @@ static uint32_t begun_before(const struct transactions *t, uint64_t position) {
     return low;
 }
 
-/* Events of one time are in no order, but a client's own follow each other. */
+/* Events with equal times are unordered, but the transactions of one client follow each other. */
 static void clients_add(struct graph *g, const struct transactions *t) {
     struct callers callers = {0};
     for (uint32_t i = 0; i < t->count; i++) {
         const struct history_operation *op = &t->history->operations[t->items[i].operation];
         size_t *last = &callers_at(&callers, op->process)->last;
-        if (op->flags & HISTORY_AFTER && *last != SIZE_MAX) graph_add(g, (uint32_t)*last, i, REAL_TIME, NOBODY);
+        if (op->flags & HISTORY_AFTER && *last != SIZE_MAX) graph_add(g, (uint32_t)*last, i, REAL_TIME, NONE);
         *last = op->outcome == HISTORY_OK ? i : SIZE_MAX;
     }
     callers_free(&callers);
 }
 
 void graph_add_time(struct graph *g, const struct transactions *t) {
-    uint32_t next = NOBODY, count = (uint32_t)t->count;
-    for (uint32_t i = count; i-- > 0;) next = graph_link(g, i, NOBODY, next);
+    uint32_t next = NONE, count = (uint32_t)t->count;
+    for (uint32_t i = count; i-- > 0;) next = graph_link(g, i, NONE, next);
     for (uint32_t i = 0; i < count; i++) {
         if (t->items[i].outcome != HISTORY_OK) continue;
         uint32_t after = begun_before(t, t->history->operations[t->items[i].operation].return_order);
-        if (after < count) graph_add(g, i, next - after, REAL_TIME, NOBODY);
+        if (after < count) graph_add(g, i, next - after, REAL_TIME, NONE);
     }
     clients_add(g, t);
 }

@@ -1,7 +1,8 @@
-/* Which transaction comes before which, and why. Internal to check/transactions.
+/* The dependency graph: which transaction comes before which, and why. Internal to check/transactions.
  *
- * The nodes are the transactions and the links of chains. A chain stands for edges to many transactions, so that the graph grows
- * with the history and not with its square: a transaction that points to a link comes before all from there on.
+ * The nodes are the transactions and the links of chains. A chain stands for edges to many transactions, so that the
+ * graph's size is linear in the history, not quadratic. A transaction that points to a link comes before the
+ * transactions of that link and of all later links.
  *
  *   T1 --> [link] --> [link] --> [link]         T1 comes before T5, T6 and T8
  *             |          |          |
@@ -17,19 +18,19 @@ enum relation {
     READ_WRITE = 4,  /* the earlier one did not see the version */
     REAL_TIME = 8,   /* the earlier one had ended before the later one began */
     SEEN_WRITE = 16, /* as WRITE_WRITE and READ_WRITE, where a third transaction shows the order of the versions: */
-    SEEN_MISS = 32,  /* one that has seen another write of the earlier writer, */
-    LATE_WRITE = 64, /* or real time does; see inferred.c */
+    SEEN_MISS = 32,  /* by seeing another write of the earlier writer; */
+    LATE_WRITE = 64, /* or where real time shows it. See inferred.c */
     LATE_MISS = 128,
 };
 
 struct edge {
     uint32_t to;      /* a node */
-    uint32_t version; /* the one that `relation` speaks of; NOBODY: of real time, or a link says it */
+    uint32_t version; /* the version that `relation` is about; NONE: real time, or the link has it */
     uint8_t relation;
 };
 
 struct link {
-    uint32_t transaction, next; /* next: a node; NOBODY: it is the last */
+    uint32_t transaction, next; /* next: a node; NONE at the end of the chain */
     uint32_t version;
 };
 
@@ -37,17 +38,19 @@ struct graph {
     uint32_t transactions; /* nodes from here on are links */
     struct link *links;
     size_t link_count, link_capacity;
-    uint32_t *from; /* of each edge while they are gathered; then the first edge of each transaction, and the end */
+    /* Before graph_finish: the source of each edge. After it: the first edge of each transaction, then the edge
+     * count. */
+    uint32_t *from;
     struct edge *edges;
     size_t edge_count, edge_capacity, from_capacity;
 };
 
 void graph_add(struct graph *g, uint32_t from, uint32_t to, enum relation relation, uint32_t version);
-/* A link before `next`; its node. */
+/* Adds a link that precedes `next`, and returns its node. */
 uint32_t graph_link(struct graph *g, uint32_t transaction, uint32_t version, uint32_t next);
-/* Real time: each comes before those that began after it had ended. */
+/* Adds real time: a transaction comes before all that began after it had ended. */
 void graph_add_time(struct graph *g, const struct transactions *t);
-/* Sorts the edges by where they begin. Nothing may be added after that. */
+/* Sorts the edges by source. Nothing may be added afterwards. */
 void graph_finish(struct graph *g);
 void graph_free(struct graph *g);
 

@@ -1,13 +1,13 @@
-/* What else shows the order of a register's versions. A transaction that comes after the writer of a version cannot read an older
- * one. So x = 1 came before x = 2 if
+/* Infers more of the order of a register's versions. A transaction that comes after the writer of a version cannot read
+ * an older one. So x = 1 came before x = 2 if
  *
  *   T1 wrote x = 1 and y = 1, and T3 read y = 1 and x = 2;
  *   T1 wrote x = 1 and had ended before T3 began, which read x = 2;
  *   T1 wrote x = 1 and had ended before T2 began, which wrote x = 2.
  *
- * The first rule holds from snapshot isolation on, the others in strict serializability alone. Then the writer of x = 1 and all its
- * readers come before the writer of x = 2. Each write is compared with those that began next; real time connects it with the
- * others. */
+ * The first rule holds from snapshot isolation on, the others in strict serializability alone. Then the writer of x = 1
+ * and all its readers come before the writer of x = 2. Each write is compared with those that began next; real time
+ * connects it with the others. */
 #include <stdlib.h>
 
 #include "check/transactions/found.h"
@@ -18,7 +18,7 @@ struct pair {
     uint32_t key, item;
 };
 
-struct list { /* pairs by their keys: the items of i stand from first[i] to first[i + 1] */
+struct list { /* pairs grouped by key: the items of key i are from first[i] to first[i + 1] */
     struct pair *pairs;
     size_t count, capacity;
     uint32_t *first, *items;
@@ -27,9 +27,9 @@ struct list { /* pairs by their keys: the items of i stand from first[i] to firs
 struct inference {
     struct transactions *t;
     struct graph *g;
-    struct list writes;  /* of each key, the last versions of its transactions, in the order of their beginnings */
-    struct list readers; /* of each version, in the same order */
-    uint32_t *visited;   /* of each transaction: the last one that has read from it */
+    struct list writes;  /* per key: each transaction's last version, in order of invocation */
+    struct list readers; /* per version, in the same order */
+    uint32_t *visited;   /* per transaction: the last transaction that read from it */
 };
 
 static void list_add(struct list *l, uint32_t key, uint32_t item) {
@@ -52,7 +52,7 @@ static void list_free(struct list *l) {
 }
 
 static bool is_external_read(const struct action *a) {
-    return !a->writes && a->before == NOBODY && a->version != NOBODY;
+    return !a->writes && a->before == NONE && a->version != NONE;
 }
 
 static void lists_make(struct inference *x) {
@@ -69,17 +69,17 @@ static void lists_make(struct inference *x) {
     list_sort(&x->readers, t->version_count);
 }
 
-/* Edges from the writer and the readers of each version to the writers of later ones, which `orders` has. A few of these are enough,
- * since most often they are in order themselves. */
+/* Adds edges from the writer and the readers of each version to the writers of the later versions in `orders`. A few
+ * later versions are enough, because they are usually ordered among themselves. */
 static void orders_connect(struct inference *x, struct list *orders, enum relation writes, enum relation misses) {
     struct transactions *t = x->t;
     list_sort(orders, t->version_count);
-    for (size_t i = 0; i < t->version_count; i++) t->versions[i].mark = NOBODY;
+    for (size_t i = 0; i < t->version_count; i++) t->versions[i].mark = NONE;
     for (uint32_t i = 0; i < t->version_count; i++) {
         int left = NEIGHBOURS_MAX;
         for (uint32_t k = orders->first[i]; k < orders->first[i + 1] && left; k++) {
             struct version *later = &t->versions[orders->items[k]];
-            if (later->mark == i) continue; /* it is there twice */
+            if (later->mark == i) continue; /* a duplicate */
             later->mark = i;
             left--;
             dependency_add(x->g, t, t->versions[i].writer, later->writer, writes, orders->items[k]);
@@ -90,14 +90,15 @@ static void orders_connect(struct inference *x, struct list *orders, enum relati
     list_free(orders);
 }
 
-/* One transaction that has read from others: what else those wrote is older than what it has read there. */
+/* A transaction has seen every writer that it read from. So their other writes are older than the versions that it read
+ * of those keys. */
 static void seen_find(struct inference *x, uint32_t transaction, struct list *orders) {
     const struct transactions *t = x->t;
     uint32_t first = t->items[transaction].first, end = actions_end(t, transaction);
     for (uint32_t i = first; i < end; i++)
         if (is_external_read(&t->actions[i])) t->keys[t->actions[i].key].recent = i;
     for (uint32_t i = first; i < end; i++) {
-        uint32_t writer = is_external_read(&t->actions[i]) ? t->versions[t->actions[i].version].writer : NOBODY;
+        uint32_t writer = is_external_read(&t->actions[i]) ? t->versions[t->actions[i].version].writer : NONE;
         if (writer == transaction || !is_possible(t, writer) || x->visited[writer] == transaction) continue;
         x->visited[writer] = transaction;
         for (uint32_t k = t->items[writer].first; k < actions_end(t, writer); k++) {
@@ -128,7 +129,7 @@ static void late_find(const struct inference *x, uint32_t key, struct list *orde
     const struct transactions *t = x->t;
     for (uint32_t i = x->writes.first[key]; i < x->writes.first[key + 1]; i++) {
         uint32_t one = x->writes.items[i];
-        uint64_t next = UINT64_MAX; /* when the first of those that began after it had ended */
+        uint64_t next = UINT64_MAX; /* the earliest end among the writers that began after this writer ended */
         for (uint32_t k = i + 1; k < x->writes.first[key + 1] && k <= i + NEIGHBOURS_MAX; k++) {
             uint32_t other = x->writes.items[k];
             const struct history_operation *op = operation_of(t, other);
@@ -146,7 +147,7 @@ void orders_infer(struct transactions *t, struct graph *g, bool timed) {
     struct list seen = {0}, late = {0};
     lists_make(&x);
     x.visited = mem_alloc(t->count * sizeof *x.visited);
-    for (uint32_t i = 0; i < t->count; i++) x.visited[i] = i; /* none has read from itself */
+    for (uint32_t i = 0; i < t->count; i++) x.visited[i] = i; /* means "not visited": reads from itself are skipped */
     for (uint32_t i = 0; i < t->count; i++) seen_find(&x, i, &seen);
     orders_connect(&x, &seen, SEEN_WRITE, SEEN_MISS);
     for (uint32_t i = 0; i < t->key_count && timed; i++) late_find(&x, i, &late);

@@ -1,5 +1,5 @@
-/* Lists. A read shows all appends before it in their order, so the longest read of a key is the order of its versions. Appends
- * that no transaction has read came later: else the longest read would have them. */
+/* Lists. A read shows all appends before it in their order, so the longest read of a key is the order of its versions.
+ * Appends that no transaction has read came later: otherwise the longest read would contain them. */
 #include <string.h>
 
 #include "check/transactions/found.h"
@@ -13,19 +13,19 @@ static bool is_prefix(const struct transactions *t, const struct action *a, cons
            (a->count == 0 || !memcmp(elements_of(t, a), elements_of(t, whole), a->count * sizeof *t->elements));
 }
 
-/* --- Single anomalies ------------------------------------------------------------------------------------------------- */
+/* ---- Single anomalies ---- */
 
-/* What one read saw. */
+/* Judges the elements that one read saw. */
 static void elements_judge(struct transactions *t, uint32_t transaction, uint32_t action, struct found *f) {
     const struct action *a = &t->actions[action];
     for (uint32_t i = 0; i < a->count; i++) {
         uint32_t version = elements_of(t, a)[i];
         struct version *v = &t->versions[version];
-        if (v->mark == action) found_add(f, ANOMALY_DUPLICATE_ELEMENTS, transaction, NOBODY, a->key, version);
+        if (v->mark == action) found_add(f, ANOMALY_DUPLICATE_ELEMENTS, transaction, NONE, a->key, version);
         v->mark = action;
         if (!is_possible(t, v->writer)) found_add(f, ANOMALY_G1A, transaction, v->writer, a->key, version);
         if (v->writer == transaction && v->action > action)
-            found_add(f, ANOMALY_FUTURE_READ, transaction, NOBODY, a->key, version);
+            found_add(f, ANOMALY_FUTURE_READ, transaction, NONE, a->key, version);
     }
     if (a->count == 0) return;
     const struct version *last = &t->versions[a->version];
@@ -37,34 +37,34 @@ static void elements_judge(struct transactions *t, uint32_t transaction, uint32_
 static void internal_judge(const struct transactions *t, uint32_t transaction, uint32_t action, struct found *f) {
     const struct action *a = &t->actions[action];
     uint32_t left = a->count;
-    for (uint32_t i = a->before; i != NOBODY; i = t->actions[i].before) {
+    for (uint32_t i = a->before; i != NONE; i = t->actions[i].before) {
         const struct action *before = &t->actions[i];
         bool fits = before->writes ? left > 0 && elements_of(t, a)[left - 1] == before->version
                                    : before->count == left && is_prefix(t, before, a);
-        if (!fits) found_add(f, ANOMALY_INTERNAL, transaction, NOBODY, a->key, a->version);
+        if (!fits) found_add(f, ANOMALY_INTERNAL, transaction, NONE, a->key, a->version);
         if (!fits || !before->writes) return;
         left--;
     }
 }
 
-/* --- The order of versions --------------------------------------------------------------------------------------------- */
+/* ---- The order of versions ---- */
 
-/* Also finds updates of what an aborted transaction has left. */
+/* Takes the order from the longest read. Also finds appends on top of an aborted transaction's append. */
 static void order_take(struct transactions *t, struct key *key, struct found *f) {
     const struct action *longest = &t->actions[key->longest];
-    uint32_t aborted = NOBODY;
+    uint32_t aborted = NONE;
     for (uint32_t i = 0; i < longest->count; i++) {
         uint32_t number = elements_of(t, longest)[i];
         struct version *v = &t->versions[number];
-        if (v->ordered) continue; /* it is there twice */
+        if (v->ordered) continue; /* a duplicate */
         v->ordered = true;
-        *(key->last == NOBODY ? &key->first : &t->versions[key->last].next) = number;
+        *(key->last == NONE ? &key->first : &t->versions[key->last].next) = number;
         key->last = number;
         uint8_t outcome = t->items[v->writer].outcome;
         if (outcome == HISTORY_FAILED) aborted = v->writer;
         if (outcome != HISTORY_OK) continue;
-        if (aborted != NOBODY) found_add(f, ANOMALY_DIRTY_UPDATE, v->writer, aborted, v->key, number);
-        aborted = NOBODY;
+        if (aborted != NONE) found_add(f, ANOMALY_DIRTY_UPDATE, v->writer, aborted, v->key, number);
+        aborted = NONE;
     }
 }
 
@@ -73,30 +73,30 @@ static void orders_find(struct transactions *t, struct found *f) {
         for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) {
             const struct action *a = &t->actions[k];
             struct key *key = &t->keys[a->key];
-            if (a->count <= (key->longest == NOBODY ? 0 : t->actions[key->longest].count)) continue;
+            if (a->count <= (key->longest == NONE ? 0 : t->actions[key->longest].count)) continue;
             key->longest = k;
             key->reader = i;
         }
     }
     for (size_t i = 0; i < t->key_count; i++)
-        if (t->keys[i].longest != NOBODY) order_take(t, &t->keys[i], f);
+        if (t->keys[i].longest != NONE) order_take(t, &t->keys[i], f);
 }
 
-/* --- Dependencies --------------------------------------------------------------------------------------------------------- */
+/* ---- Dependencies ---- */
 
 static void writes_connect(struct graph *g, const struct transactions *t) {
     for (uint32_t i = 0; i < t->version_count; i++) {
         const struct version *v = &t->versions[i];
         uint32_t last = t->keys[v->key].last;
-        if (v->next != NOBODY) dependency_add(g, t, v->writer, t->versions[v->next].writer, WRITE_WRITE, v->next);
-        if (!v->ordered && last != NOBODY) dependency_add(g, t, t->versions[last].writer, v->writer, WRITE_WRITE, i);
+        if (v->next != NONE) dependency_add(g, t, v->writer, t->versions[v->next].writer, WRITE_WRITE, v->next);
+        if (!v->ordered && last != NONE) dependency_add(g, t, t->versions[last].writer, v->writer, WRITE_WRITE, i);
     }
 }
 
 static void read_connect(struct graph *g, const struct transactions *t, uint32_t transaction, const struct action *a) {
     uint32_t next = a->count ? t->versions[a->version].next : t->keys[a->key].first;
     if (a->count) dependency_add(g, t, t->versions[a->version].writer, transaction, WRITE_READ, a->version);
-    if (next != NOBODY) dependency_add(g, t, transaction, t->versions[next].writer, READ_WRITE, next);
+    if (next != NONE) dependency_add(g, t, transaction, t->versions[next].writer, READ_WRITE, next);
 }
 
 void lists_judge(struct transactions *t, struct graph *g, struct found *f) {

@@ -1,4 +1,4 @@
-/* Transactions out of a history. See read.h.
+/* Reads the transactions of a history. See read.h.
  *
  *   [[:append :x 1] [:r :y nil]]     as it was asked     [[:append :x 1] [:r :y [3 4]]]     as it was answered */
 #include "check/transactions/read.h"
@@ -35,7 +35,7 @@ static qrt_status wrong(const struct reading *s, struct buffer *why) {
     return QRT_EPARSE;
 }
 
-/* --- Keys and versions ------------------------------------------------------------------------------------------------- */
+/* ---- Keys and versions ---- */
 
 static uint32_t key_find(struct transactions *t, struct bytes text) {
     uint64_t hash = hash_bytes(text.data, text.size, 0);
@@ -45,7 +45,7 @@ static uint32_t key_find(struct transactions *t, struct bytes text) {
     t->keys = mem_grow(t->keys, &t->key_capacity, t->key_count + 1, sizeof *t->keys);
     struct key *key = &t->keys[t->key_count];
     *key = (struct key){.text = text};
-    key->recent = key->longest = key->reader = key->first = key->last = key->update = key->head = NOBODY;
+    key->recent = key->longest = key->reader = key->first = key->last = key->update = key->head = NONE;
     return (uint32_t)t->key_count++;
 }
 
@@ -57,14 +57,14 @@ static uint32_t version_find(struct transactions *t, uint32_t key, struct bytes 
     t->versions = mem_grow(t->versions, &t->version_capacity, t->version_count + 1, sizeof *t->versions);
     t->versions[t->version_count] = (struct version){.text = text, .key = key};
     struct version *v = &t->versions[t->version_count];
-    v->writer = v->action = v->reader = v->next = v->update = v->mark = NOBODY;
+    v->writer = v->action = v->reader = v->next = v->update = v->mark = NONE;
     return (uint32_t)t->version_count++;
 }
 
 static uint32_t version_read(const struct reading *s, uint32_t key, struct bytes text) {
     uint32_t number = version_find(s->t, key, text);
     struct version *v = &s->t->versions[number];
-    if (v->reader == NOBODY) v->reader = s->transaction;
+    if (v->reader == NONE) v->reader = s->transaction;
     return number;
 }
 
@@ -73,7 +73,7 @@ static qrt_status version_write(const struct reading *s, struct action *a, struc
     struct transactions *t = s->t;
     a->version = version_find(t, a->key, text);
     struct version *v = &t->versions[a->version];
-    if (v->writer != NOBODY && s->op->outcome == HISTORY_FAILED) return QRT_OK;
+    if (v->writer != NONE && s->op->outcome == HISTORY_FAILED) return QRT_OK;
     if (is_possible(t, v->writer)) {
         struct buffer why = {0};
         buffer_printf(&why, "the value ");
@@ -89,14 +89,14 @@ static qrt_status version_write(const struct reading *s, struct action *a, struc
     v->action = (uint32_t)t->action_count;
     v->passing = false;
     uint32_t before = a->before;
-    while (before != NOBODY && !t->actions[before].writes) before = t->actions[before].before;
-    if (before == NOBODY) return QRT_OK;
+    while (before != NONE && !t->actions[before].writes) before = t->actions[before].before;
+    if (before == NONE) return QRT_OK;
     struct version *passed = &t->versions[t->actions[before].version];
     if (passed->writer == s->transaction) passed->passing = true;
     return QRT_OK;
 }
 
-/* --- One operation of a transaction ------------------------------------------------------------------------------------- */
+/* ---- One operation of a transaction ---- */
 
 static bool is_called(struct bytes name, const char *letter, const char *word) {
     if (name.size > 1 && name.data[0] == ':') name = bytes_of(name.data + 1, name.size - 1);
@@ -112,7 +112,7 @@ static qrt_status malformed(const struct reading *s, struct bytes text) {
     return wrong(s, &why);
 }
 
-/* A function that this model does not have. */
+/* The error for a function that this model does not have. */
 static qrt_status strange(const struct reading *s, struct bytes function) {
     struct buffer why = {0};
     bool other = s->t->registers ? is_called(function, "append", "append") : is_called(function, "w", "write");
@@ -123,8 +123,8 @@ static qrt_status strange(const struct reading *s, struct bytes function) {
     return wrong(s, &why);
 }
 
-/* How many elements of the longest list the first `size` bytes of its text are; UINT32_MAX: they end within one. Counts from the
- * end, since a read mostly lacks no more than what was appended lately. */
+/* How many elements the first `size` bytes of the longest list's text hold; UINT32_MAX if they end inside an element.
+ * Counts from the end, because a read usually lacks only the latest appends. */
 static uint32_t elements_count(const struct transactions *t, const struct key *key, uint32_t size) {
     uint32_t count = key->seen_count, left = key->seen.size;
     while (count && left > size) {
@@ -134,7 +134,8 @@ static uint32_t elements_count(const struct transactions *t, const struct key *k
     return left == size ? count : UINT32_MAX;
 }
 
-/* The elements of a list that was read. Most reads of a key begin alike, so only what the longest one lacks is read as EDN. */
+/* The elements of a list that was read. Most reads of a key begin alike, so only the part beyond the longest read is
+ * parsed. */
 static void elements_take(const struct reading *s, struct edn_reader inside, struct action *a) {
     struct transactions *t = s->t;
     struct key *key = &t->keys[a->key];
@@ -173,7 +174,7 @@ static qrt_status list_take(const struct reading *s, const struct edn_reader *r,
     return wrong(s, &why);
 }
 
-/* The function, the key and the value of the next operation. QRT_MORE: there is none. */
+/* The function, the key and the value of the next operation. QRT_MORE: no operation is left. */
 static qrt_status forms_take(const struct reading *s, struct edn_reader *r, struct edn_form of[3]) {
     struct edn_reader inside, before = *r;
     struct edn_form whole = {0}, rest;
@@ -195,9 +196,9 @@ static qrt_status action_take(const struct reading *s, const struct edn_reader *
     qrt_status status = QRT_OK;
     if (!reads && !writes) return strange(s, of[0].text);
     if (reads && !answered) return QRT_OK;
-    struct action a = {.key = key_find(t, of[1].text), .version = NOBODY, .before = NOBODY, .writes = writes};
+    struct action a = {.key = key_find(t, of[1].text), .version = NONE, .before = NONE, .writes = writes};
     uint32_t *recent = &t->keys[a.key].recent;
-    if (*recent != NOBODY && *recent >= t->items[s->transaction].first) a.before = *recent;
+    if (*recent != NONE && *recent >= t->items[s->transaction].first) a.before = *recent;
     *recent = (uint32_t)t->action_count;
     if (writes)
         status = of[2].kind == EDN_NIL ? malformed(s, bytes_text("a write of nil")) : version_write(s, &a, of[2].text);
@@ -210,7 +211,7 @@ static qrt_status action_take(const struct reading *s, const struct edn_reader *
     return status;
 }
 
-/* --- Transactions --------------------------------------------------------------------------------------------------------- */
+/* ---- Transactions ---- */
 
 static struct edn_reader operations_of(struct bytes text) {
     bool list = text.size > 1 && text.data[0] == '[';
@@ -218,7 +219,7 @@ static struct edn_reader operations_of(struct bytes text) {
     return list ? edn_inside(&whole, &(struct edn_form){EDN_SEQUENCE, text}) : whole;
 }
 
-/* Whether the answer is one to what was asked: all of its operations, and the same values written. */
+/* Whether the answer matches the request: the same function and key, and the same value written. */
 static bool is_answer(const struct edn_form asked[3], const struct edn_form answered[3]) {
     return bytes_equal(asked[0].text, answered[0].text) && bytes_equal(asked[1].text, answered[1].text) &&
            (asked[2].kind == EDN_NIL || is_called(asked[0].text, "r", "read") ||
@@ -260,13 +261,13 @@ static qrt_status no_transaction(const struct reading *s) {
     return wrong(s, &why);
 }
 
-/* Elements of lists that were never appended. A register may have had such a value from the beginning. */
+/* Refuses elements of lists that were never appended. A register may have had such a value from the beginning. */
 static qrt_status unwritten_refuse(struct reading *s) {
     struct transactions *t = s->t;
     for (size_t i = 0; i < t->version_count && !t->registers; i++) {
         const struct version *v = &t->versions[i];
         struct buffer why = {0};
-        if (v->writer != NOBODY) continue;
+        if (v->writer != NONE) continue;
         s->transaction = v->reader;
         buffer_printf(&why, "the element ");
         unicode_show(&why, v->text, SHOWN_MAX, 0);

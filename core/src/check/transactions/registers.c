@@ -1,25 +1,26 @@
-/* Registers. A read shows one version, and so its writer, but not what was there before it. Of the order of versions this much is
- * known: nil came first, and a transaction that read a version and then wrote the key wrote a later one. */
+/* Registers. A read shows one version, and so its writer, but not what was there before it. Two facts about the order
+ * of versions are known: nil came first, and a transaction that read a version and then wrote the key wrote a later
+ * one. */
 #include "check/transactions/found.h"
 
 static void read_judge(const struct transactions *t, uint32_t transaction, uint32_t action, struct found *f) {
     const struct action *a = &t->actions[action];
-    const struct version *v = a->version == NOBODY ? NULL : &t->versions[a->version];
-    if (a->before != NOBODY && t->actions[a->before].version != a->version)
-        found_add(f, ANOMALY_INTERNAL, transaction, NOBODY, a->key, a->version);
-    if (!v || v->writer == NOBODY) return;
+    const struct version *v = a->version == NONE ? NULL : &t->versions[a->version];
+    if (a->before != NONE && t->actions[a->before].version != a->version)
+        found_add(f, ANOMALY_INTERNAL, transaction, NONE, a->key, a->version);
+    if (!v || v->writer == NONE) return;
     if (v->writer == transaction && v->action > action)
-        found_add(f, ANOMALY_FUTURE_READ, transaction, NOBODY, a->key, a->version);
+        found_add(f, ANOMALY_FUTURE_READ, transaction, NONE, a->key, a->version);
     if (v->writer == transaction) return;
     if (!is_possible(t, v->writer)) found_add(f, ANOMALY_G1A, transaction, v->writer, a->key, a->version);
     if (v->passing) found_add(f, ANOMALY_G1B, transaction, v->writer, a->key, a->version);
 }
 
 static void read_connect(struct graph *g, const struct transactions *t, uint32_t transaction, const struct action *a) {
-    if (a->version == NOBODY) return;
+    if (a->version == NONE) return;
     const struct version *v = &t->versions[a->version];
     dependency_add(g, t, v->writer, transaction, WRITE_READ, a->version);
-    if (v->update != NOBODY) dependency_add(g, t, transaction, t->versions[v->update].writer, READ_WRITE, v->update);
+    if (v->update != NONE) dependency_add(g, t, transaction, t->versions[v->update].writer, READ_WRITE, v->update);
 }
 
 void registers_judge(struct transactions *t, struct graph *g, struct found *f) {

@@ -1,8 +1,9 @@
 /* See search.h.
  *
- * Keys that no transaction connects are searched apart. A value is its rolling hash, so appends and the digests of long values cost the
- * same as anything else. Operations wait in a list, in the order of their beginnings. One may come next if no other one that waits had
- * ended before it began. One whose outcome is unknown never has to come, and is tried last. */
+ * Keys that no transaction connects are searched separately. A value is its rolling hash, so appends and the digests of
+ * long values cost the same as anything else. Operations wait in a list, in order of invocation. An operation may come
+ * next if no other waiting operation ended before it began. An operation with an unknown outcome may be left out, and
+ * is tried last. */
 #include "check/transactions/search.h"
 
 #include <stdlib.h>
@@ -16,13 +17,13 @@
 #define NONE UINT32_MAX
 
 struct content {
-    uint64_t hash, length; /* as of struct rolling */
+    uint64_t hash, length; /* as in struct rolling */
     bool there;
 };
 
 enum effect_kind {
     EXPECTS,         /* the key has this content */
-    EXPECTS_SOME,    /* it is there */
+    EXPECTS_SOME,    /* the key exists */
     EXPECTS_NO_TEXT, /* it is absent or empty: a cas that failed does not say which */
     EXPECTS_LENGTH,
     WRITES,
@@ -38,15 +39,15 @@ struct effect {
 struct candidate {
     const struct history_operation *op;
     uint32_t first, end;     /* its effects */
-    uint32_t previous, next; /* in the list of those that wait */
+    uint32_t previous, next; /* in the list of waiting operations */
     bool writes;
 };
 
 struct place {
     struct bytes key;
     struct content content;
-    uint32_t joined;     /* towards the key that stands for all that are connected */
-    uint32_t head, tail; /* of that key: their operations */
+    uint32_t joined;     /* union-find: the parent among connected keys */
+    uint32_t head, tail; /* of a root: the operations on its connected keys */
 };
 
 struct search {
@@ -59,7 +60,7 @@ struct search {
     struct lookup keys, states;
     uint64_t *tried; /* fingerprints of states */
     size_t tried_count, tried_capacity;
-    uint64_t fingerprint; /* of which operations are taken, and of what all keys have */
+    uint64_t fingerprint; /* of the taken operations and the contents of all keys */
     struct history texts; /* keys, as they are decoded */
     struct buffer scratch;
 };
@@ -122,7 +123,7 @@ static struct bytes decoded(struct search *s, const struct edn_reader *r, const 
     return edn_decode(r, form, &s->scratch, &text, &(struct error){0}) ? (struct bytes){0} : text;
 }
 
-/* Without an answer, nil may stand for what a read was to find. */
+/* In a transaction without an answer, a read of nil is only a placeholder. */
 static void add_transaction(struct search *s, const struct history_operation *op) {
     bool answered = op->outcome == HISTORY_OK;
     struct edn_reader r = history_actions(answered ? op->result : op->value);
@@ -192,7 +193,7 @@ static bool effect_apply(struct search *s, struct effect *e) {
     return true;
 }
 
-/* Of its effects those before `end`. */
+/* Undoes the operation's effects before `end`. */
 static void take_back(struct search *s, uint32_t number, uint32_t end) {
     s->fingerprint ^= hash_fold(0, number + 1u);
     while (end-- > s->all[number].first)
@@ -217,7 +218,7 @@ static bool take(struct search *s, uint32_t number) {
     return true;
 }
 
-/* Out of the list, or back to where it was. */
+/* Removes an operation from the waiting list, or puts it back. */
 static void list_change(struct search *s, struct place *p, uint32_t number, bool waits) {
     const struct candidate *c = &s->all[number];
     *(c->previous == NONE ? &p->head : &s->all[c->previous].next) = waits ? number : c->next;
@@ -232,7 +233,8 @@ static uint64_t rank_of(const struct search *s, uint32_t number) {
     return (uint64_t)(c->op->outcome != HISTORY_OK ? 3 : 1 + c->writes) << 32 | number;
 }
 
-/* Of those that may come next, the first after that rank; NONE: there is no other. *due: the one that ends first; NONE: none has to. */
+/* Among the operations that may come next, returns the first after that rank, or NONE. *due: the answered operation
+ * that ends first; NONE if all of them are taken. */
 static uint32_t choose(const struct search *s, const struct place *p, uint64_t after, uint32_t *due) {
     uint64_t end = UINT64_MAX, best = UINT64_MAX;
     *due = NONE;

@@ -1,12 +1,13 @@
-/* Whether the operations of a key-value store and its transactions are strictly serializable, by a search for their order (Wing and Gong
- * 1993, with Lowe's memory of states). Values may repeat, and keys may be deleted or appended to. It can take exponential time, so it is
- * for histories that transactions_check cannot judge. Every key is absent at first. */
+/* Whether the operations of a key-value store and its transactions are strictly serializable, by a search for their
+ * order (Wing and Gong 1993, with Lowe's memoisation of states). Values may repeat, and keys may be deleted or appended
+ * to. It can take exponential time, so it is for histories that transactions_check cannot judge. Every key is absent at
+ * first. */
 #pragma once
 
 #include "check/verdict.h"
 #include "history/history.h"
 
-#define SEARCH_STATES_MAX 1000000 /* beyond one for each operation: then the verdict is unknown */
+#define SEARCH_STATES_MAX 1000000 /* in addition to one per operation; beyond that the verdict is unknown */
 
-/* *unfit: of a violation, the operation that no order explains. */
+/* After a violation, *unfit is the operation that no order explains. */
 enum verdict transactions_search(const struct history *h, size_t *unfit);

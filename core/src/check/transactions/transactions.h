@@ -1,10 +1,10 @@
-/* Whether a history of transactions has the isolation level that it should have. What is inferred and named follows Adya
- * ("Weak Consistency", 1999) and Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental
- * Observations", 2020).
+/* Whether a history of transactions has the isolation level that it should have. What is inferred and named follows
+ * Adya ("Weak Consistency", 1999) and Elle (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from
+ * Experimental Observations", 2020).
  *
  *   read.c        the operations of each transaction, and the versions that they write and see
  *   lists.c       single anomalies and dependencies of lists: reads show the order of the appends
- *   registers.c   the same of registers, where less of the order is known
+ *   registers.c   the same for registers, where less of the order is known
  *   inferred.c    what other transactions and real time show of that order
  *   common.c      what lists and registers share
  *   graph.c       dependencies as a graph, with real time in linear size
@@ -16,7 +16,7 @@
 #include "check/verdict.h"
 #include "history/history.h"
 
-/* Each forbids what those before it forbid. */
+/* Each level forbids all that the levels before it forbid. */
 enum isolation {
     ISOLATION_NONE = 0,
     READ_UNCOMMITTED,
@@ -26,7 +26,7 @@ enum isolation {
     STRICT_SERIALIZABLE,
 };
 
-/* By the weakest level that each violates, as Elle calls them. */
+/* Sorted by the weakest level that each violates. The names are Elle's. */
 #define ANOMALIES(A)                                                              \
     A(DUPLICATE_ELEMENTS, "duplicate-elements", READ_UNCOMMITTED)                 \
     A(G0, "G0", READ_UNCOMMITTED)                                                 \
@@ -54,8 +54,9 @@ enum anomaly { ANOMALIES(ANOMALY) ANOMALY_KINDS };
 /* One anomaly that was found: the transactions that show it, and why. */
 struct anomaly_case {
     enum anomaly anomaly;
-    size_t *operations; /* of the history; of a cycle: each depends on the one before it, and the first on the last */
-    char **reasons;     /* of a cycle: why the next one depends on each; else one sentence alone */
+    /* Numbers in the history. In a cycle each depends on the one before it, and the first on the last. */
+    size_t *operations;
+    char **reasons; /* in a cycle: why the next one depends on each; otherwise one sentence */
     size_t count, reason_count;
     bool cycle;
 };
@@ -65,24 +66,24 @@ struct transactions_result {
     enum isolation violated;    /* the weakest level that is violated */
     struct anomaly_case *cases; /* one of each kind, the weakest levels first */
     size_t count;
-    char *note; /* what the verdict rests on, where that is worth a sentence; NULL: nothing */
+    char *note; /* a sentence on what the verdict rests on, or NULL */
     double seconds;
 };
 
 struct transactions_options {
-    bool registers; /* and not lists */
+    bool registers; /* false: lists */
     enum isolation isolation;
 };
 
-/* Names the line of what is no history of such transactions. QRT_MORE: Ctrl-C has ended it, where it is watched
- * (base/interrupt.h), and nothing is known. */
+/* An error names the line that does not fit the model. QRT_MORE: Ctrl-C ended the check (base/interrupt.h), and there
+ * is no result. */
 qrt_status transactions_check(const struct history *h, const struct transactions_options *options,
                               struct transactions_result *out, struct error *e);
 void transactions_free(struct transactions_result *r);
-/* The worst finding in lines for people: its transactions, where they stand in the file, and why each depends on the other. */
+/* Prints the worst finding: its transactions, their lines in the file, and why each depends on the other. */
 void transactions_print(const struct history *h, const struct transactions_result *r, struct buffer *out);
 
 const char *anomaly_name(enum anomaly anomaly);
 enum isolation anomaly_level(enum anomaly anomaly); /* the weakest that it violates */
 const char *isolation_name(enum isolation level);
-enum isolation isolation_find(const char *name); /* ISOLATION_NONE: there is none */
+enum isolation isolation_find(const char *name); /* ISOLATION_NONE: unknown name */

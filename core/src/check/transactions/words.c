@@ -4,9 +4,10 @@
 #include "base/unicode.h"
 #include "check/transactions/found.h"
 
-enum { SHOWN_MAX = 40 /* characters of a user's text */, TRANSACTIONS_MAX = 20 /* in lines for people */ };
+enum { SHOWN_MAX = 40 /* characters of a user's text */, TRANSACTIONS_MAX = 20 /* that are printed */ };
 
-/* {1}, {2}: the two transactions; {v}: the version's value; {k}: its key. Of lists, and of registers. */
+/* {1}, {2}: the two transactions; {v}: the version's value; {k}: its key. The first text is for lists, the second for
+ * registers. */
 static const char *const single_words[ANOMALY_KINDS][2] = {
     [ANOMALY_DUPLICATE_ELEMENTS] = {"{1} read {v} twice in key {k}, but it was appended once", ""},
     [ANOMALY_G1A] = {"{1} read {v} in key {k}, which {2} appended, but {2} failed",
@@ -38,12 +39,12 @@ static const struct history_operation *operation_of(const struct transactions *t
     return &t->history->operations[t->items[transaction].operation];
 }
 
-/* Whether the transaction read the version before it wrote the key; of NOBODY: or any version of that writer. */
+/* Whether the transaction's first action on a key read `version`; or, if that is NONE, any version of `writer`. */
 static bool has_read(const struct transactions *t, uint32_t transaction, uint32_t version, uint32_t writer) {
     for (uint32_t i = t->items[transaction].first; i < actions_end(t, transaction); i++) {
         const struct action *a = &t->actions[i];
-        if (a->writes || a->before != NOBODY || a->version == NOBODY) continue;
-        if (a->version == version || (version == NOBODY && t->versions[a->version].writer == writer)) return true;
+        if (a->writes || a->before != NONE || a->version == NONE) continue;
+        if (a->version == version || (version == NONE && t->versions[a->version].writer == writer)) return true;
     }
     return false;
 }
@@ -56,7 +57,8 @@ static uint32_t earlier_writer(const struct transactions *t, const struct step *
     return t->versions[t->actions[i].version].writer;
 }
 
-/* How it is known which of two versions of a register is the later one (inferred.c). next: the later writer's place. */
+/* Prints why one version of a register is known to be later than another (inferred.c). next: the later writer's
+ * position in the finding. */
 static void proof_print(const struct transactions *t, const struct step *s, size_t next, struct buffer *out) {
     if (!(s->relation & (SEEN_WRITE | SEEN_MISS | LATE_WRITE | LATE_MISS))) return;
     uint32_t earlier = earlier_writer(t, s), i = 0;
@@ -66,8 +68,8 @@ static void proof_print(const struct transactions *t, const struct step *s, size
         buffer_printf(out, " (T%zu began after the writer of the earlier value had ended)", next + 1);
         return;
     }
-    while (i < t->count && (!has_read(t, i, s->version, NOBODY) ||
-                            !(late ? operation_of(t, i)->invoke_order > ended : has_read(t, i, NOBODY, earlier))))
+    while (i < t->count && (!has_read(t, i, s->version, NONE) ||
+                            !(late ? operation_of(t, i)->invoke_order > ended : has_read(t, i, NONE, earlier))))
         i++;
     if (i == t->count) return;
     buffer_printf(out, " (");
@@ -78,11 +80,11 @@ static void proof_print(const struct transactions *t, const struct step *s, size
                             : " and had seen the writer of the earlier value)");
 }
 
-/* The caller frees it. one, two: places among the transactions of the finding. */
+/* Fills in a pattern; the caller frees the text. one, two: positions among the transactions of the finding. */
 static char *sentence(const struct transactions *t, const char *const pattern[2], const struct step *s, size_t one,
                       size_t two) {
     struct buffer out = {0};
-    uint32_t key = s->version == NOBODY ? s->key : t->versions[s->version].key;
+    uint32_t key = s->version == NONE ? s->key : t->versions[s->version].key;
     for (const char *p = pattern[t->registers]; *p; p++) {
         if (*p != '{') {
             buffer_append(&out, p, 1);
@@ -90,15 +92,15 @@ static char *sentence(const struct transactions *t, const char *const pattern[2]
         }
         if (p[1] == '1' || p[1] == '2') buffer_printf(&out, "T%zu", (p[1] == '1' ? one : two) + 1);
         if (p[1] == 'k') unicode_show(&out, t->keys[key].text, SHOWN_MAX, 0);
-        if (p[1] == 'v' && s->version == NOBODY) buffer_printf(&out, "nil");
-        if (p[1] == 'v' && s->version != NOBODY) unicode_show(&out, t->versions[s->version].text, SHOWN_MAX, 0);
+        if (p[1] == 'v' && s->version == NONE) buffer_printf(&out, "nil");
+        if (p[1] == 'v' && s->version != NONE) unicode_show(&out, t->versions[s->version].text, SHOWN_MAX, 0);
         p += 2;
     }
     proof_print(t, s, two, &out);
     return buffer_text(&out);
 }
 
-/* The relation that an inferred one is. */
+/* The basic relation that an inferred relation stands for. */
 static enum relation plain_relation(uint8_t relation) {
     if (relation & (SEEN_WRITE | LATE_WRITE)) return WRITE_WRITE;
     return relation & (SEEN_MISS | LATE_MISS) ? READ_WRITE : (enum relation)relation;
@@ -106,7 +108,7 @@ static enum relation plain_relation(uint8_t relation) {
 
 static void case_make(const struct transactions *t, enum anomaly anomaly, const struct step *steps, size_t count,
                       struct anomaly_case *out) {
-    bool cycle = steps[0].relation || anomaly == ANOMALY_FUTURE_READ; /* which depends on itself */
+    bool cycle = steps[0].relation || anomaly == ANOMALY_FUTURE_READ; /* a future read depends on itself */
     *out = (struct anomaly_case){.anomaly = anomaly, .count = count, .reason_count = cycle ? count : 1, .cycle = cycle};
     out->operations = mem_alloc(count * sizeof *out->operations);
     out->reasons = mem_alloc(out->reason_count * sizeof *out->reasons);
@@ -118,12 +120,12 @@ static void case_make(const struct transactions *t, enum anomaly anomaly, const 
     }
 }
 
-/* What a verdict rests on that may be a mistake of the history. */
+/* Describes an assumption of the verdict that may hide a mistake in the history. */
 static char *note_make(const struct transactions *t) {
     struct buffer out = {0};
     for (size_t i = 0; i < t->version_count; i++) {
         const struct version *v = &t->versions[i];
-        if (v->writer != NOBODY) continue;
+        if (v->writer != NONE) continue;
         transaction_place(t, v->reader, &out);
         buffer_printf(&out, ": ");
         unicode_show(&out, t->keys[v->key].text, SHOWN_MAX, 0);
