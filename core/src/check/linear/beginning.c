@@ -7,12 +7,12 @@ static bool is_demand(const struct step *s) {
     return s->kind == STEP_OBSERVE || s->kind == STEP_SWAP || s->kind == STEP_EMPTY;
 }
 
-/* What the step sees; of "nil or empty", nil. */
+/* The value that the step sees; nil for "nil or empty". */
 static uint32_t seen_by(const struct step *s) {
     return s->kind == STEP_EMPTY ? STATE_NIL : s->a;
 }
 
-/* The first operation to return that saw a value before anybody began to make it; SIZE_MAX: there is none. */
+/* The first operation to return that saw a value before any write of it began, or SIZE_MAX. */
 static size_t forced_find(const struct partition *p) {
     uint64_t *made = mem_alloc(p->model.value_count * sizeof *made), first = UINT64_MAX;
     size_t number = SIZE_MAX;
@@ -34,7 +34,8 @@ static size_t forced_find(const struct partition *p) {
     return number;
 }
 
-/* The operation that saw the value to be tried after so many others. False when there is none. */
+/* Finds the operation that saw the next candidate value, after `tried` refuted values. False if no candidate is
+ * left. */
 static bool seen_find(const struct partition *p, size_t tried, size_t *number) {
     uint64_t written = UINT64_MAX;
     bool *known = mem_zero(p->model.value_count, sizeof *known), found = tried == 0;

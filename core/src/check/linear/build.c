@@ -1,23 +1,22 @@
-/* A partition's operations made ready for the search: steps, the list of events, bits, and four reductions
- * that need no search.
+/* A partition's operations made ready for the search: steps, the list of events, bits, and four reductions that need no
+ * search.
  *
- * Twins. Of two open calls with the same step, the one invoked first can stand wherever the other stands, so
+ * Twins. Of two open calls with the same step, the one invoked first can take the place of the other in any order, so
  * only orders in which it goes first are tried.
  *
- * Unseen writes. Let an open call make the value v, while no call demands v, and let every call that is no
- * write demand one value (no append, no delete that found something, no cas that only says "another value").
- * In a legal order with that call, what follows it up to the next write has to be legal at v, so it is open
- * swaps without effect; without these and the call the order is legal still. So it is left out, and again
- * from the beginning, because a swap left out demands nothing any more. Every beginning of the history has
- * fewer demands, so this changes no first bad event either.
+ * Unseen writes. Let an open call make the value v, while no call demands v, and let every call that is not a write
+ * demand one value (no append, no delete that found something, no cas that only says "another value"). In a legal order
+ * with that call, what follows it up to the next write has to be legal at v, so it is open swaps without effect;
+ * without these and the call the order is legal still. So the call is dropped. This is repeated, because a dropped swap
+ * no longer demands a value. Every prefix of the history has fewer demands, so this changes no first bad event either.
  *
- * Unseen values. Where no value is appended to, a state is no different from another when both are values
- * (not nil) that no call demands or excludes: what is legal after one is legal after the other. They become
- * one value, which makes twins of their open writes. Not where a violation is explained, because people want
- * their values' names.
+ * Unseen values. Where no value is appended to, a state is no different from another when both are values (not nil)
+ * that no call demands or excludes: what is legal after one is legal after the other. They become one value, which
+ * makes twins of their open writes. This is skipped when a violation is explained, because the explanation names the
+ * values.
  *
- * Demands. Where no value is appended to, a value that calls still have to see, and that no call is left to
- * make, must not be overwritten: for each value both are counted. */
+ * Demands. Where no value is appended to, a value that calls still have to see, and that no call is left to make, must
+ * not be overwritten: for each value both are counted. */
 #include <stdlib.h>
 
 #include "base/check.h"
@@ -44,7 +43,7 @@ static bool calls_make(struct partition *p, const struct partition_task *task) {
     return true;
 }
 
-/* Counts, for every value, who demands it; false when somebody's demand is none of one value. */
+/* Counts the calls that demand each value; false if a call accepts several values. */
 static bool demands_count(const struct partition *p, uint32_t *demands) {
     for (size_t i = 0; i < p->call_count; i++) {
         const struct step *s = &p->calls[i].step;
@@ -83,7 +82,7 @@ uint32_t step_makes(const struct step *s) {
     return s->kind == STEP_TAKE ? STATE_NIL : STATE_ILLEGAL;
 }
 
-/* "Nil or empty" is nil where nobody writes the empty value. */
+/* "Nil or empty" means nil if no call writes the empty value. */
 static void empty_resolve(struct partition *p) {
     uint32_t empty = STATE_NIL;
     for (size_t i = 0; i < p->call_count; i++)
@@ -184,7 +183,7 @@ static int client_order(const void *a, const void *b, void *context) {
     return (x->number > y->number) - (x->number < y->number);
 }
 
-/* A client's operations of one moment, which overlap by their positions, go one after another (HISTORY_AFTER). */
+/* A client's operations with equal times overlap by their positions, but must stay in order (HISTORY_AFTER). */
 static void successions_find(struct partition *p) {
     const struct history_operation *operations = p->history->operations;
     size_t flagged = 0;

@@ -8,13 +8,14 @@
 
 #define NONE SIZE_MAX
 
-/* The operations that may have changed a key, by what they leave there: a hash of key and value, chained. What an append leaves is
- * known by its end only, and what an addition leaves where it was answered: those are chained by key alone. */
+/* The operations that may have changed a key, by what they leave there: a hash of key and value, chained. Only the
+ * suffix of an append's result is known, and an addition's result only if it was answered, so these two are chained by
+ * key alone. */
 struct writers {
     size_t *heads, *next, mask;
 };
 
-static bool is_told(const struct history_operation *op) {
+static bool is_stale_answer(const struct history_operation *op) {
     bool reads = op->function == HISTORY_GET || op->function == HISTORY_READ;
     return op->flags & HISTORY_STALE && reads && op->outcome == HISTORY_OK && op->result.data;
 }
@@ -81,11 +82,11 @@ static void say(const struct history *h, size_t bad, struct committed *c) {
 
 void committed_judge(const struct history *h, struct committed *c) {
     *c = (struct committed){.bad = NONE};
-    for (size_t i = 0; i < h->count; i++) c->reads += is_told(&h->operations[i]);
+    for (size_t i = 0; i < h->count; i++) c->reads += is_stale_answer(&h->operations[i]);
     if (!c->reads) return;
     struct writers w = index_writers(h);
     for (size_t i = 0; i < h->count && c->bad == NONE; i++)
-        if (is_told(&h->operations[i]) && !is_explained(h, &w, &h->operations[i])) c->bad = i;
+        if (is_stale_answer(&h->operations[i]) && !is_explained(h, &w, &h->operations[i])) c->bad = i;
     if (c->bad != NONE) say(h, c->bad, c);
     free(w.heads);
     free(w.next);

@@ -1,5 +1,5 @@
-/* What stale reads promise, who say nothing about order: each tells a value that its key once had. A history proves the opposite
- * where nobody had written such a value by then, or its writers certainly failed. */
+/* Checks stale reads. They promise no order, only a value that the key once had. A history refutes that if no client
+ * had written the value by then, or if all its writers certainly failed. */
 #pragma once
 
 #include "check/verdict.h"
@@ -9,8 +9,8 @@
 #define READ_COMMITTED_SAYS "a stale read returns a value that was once committed"
 
 struct committed {
-    size_t reads; /* that were judged; 0: nobody was told anything so */
-    size_t bad;   /* the first that is violated; SIZE_MAX: none is */
+    size_t reads; /* that were judged; 0: no stale read returned a value */
+    size_t bad;   /* the first violating read, or SIZE_MAX */
     char text[256];
 };
 

@@ -8,9 +8,9 @@ struct span { /* of a write; positions count from 1, so that 0 is before everyth
 };
 
 struct makers {
-    uint32_t *first;       /* in `calls`, of each value; and behind the last one */
+    uint32_t *first;       /* per value: its first index in `calls`; an extra entry marks the end */
     uint32_t *calls;       /* that write it, in order of invocation */
-    uint64_t *last_return; /* the latest one of these calls up to each */
+    uint64_t *last_return; /* the latest return among the value's calls up to each index */
     struct span *done;     /* writes that returned, in that order; invoked: the latest invocation up to each */
     size_t done_count;
 };
@@ -25,7 +25,7 @@ static int return_order(const void *a, const void *b) {
     return (x > y) - (x < y);
 }
 
-/* first[v + 1] goes from where v begins to where the next value does, while each call finds its place. */
+/* A counting sort: as calls are placed, first[v + 1] moves from the start of value v to the start of the next value. */
 static void makers_list(struct makers *m, const struct partition *p) {
     size_t values = p->model.value_count;
     memset(m->first, 0, (values + 2) * sizeof *m->first);
@@ -55,7 +55,7 @@ static void done_list(struct makers *m, const struct partition *p) {
         if (m->done[i].invoked < m->done[i - 1].invoked) m->done[i].invoked = m->done[i - 1].invoked;
 }
 
-/* When the last write was invoked of those that had returned before that; 0: none had. */
+/* The latest invocation among the writes that returned before that position; 0 if no write did. */
 static uint64_t latest_done(const struct makers *m, uint64_t invoked) {
     size_t low = 0, high = m->done_count;
     while (low < high) {
@@ -91,28 +91,28 @@ static int eras_of(const struct makers *m, const struct partition *p, uint32_t c
     return found;
 }
 
-/* The value that a step demands; STATE_ILLEGAL when zones cannot tell, or it demands none. */
+/* The value that a step demands; STATE_ILLEGAL if zones cannot express the demand, or there is no demand. */
 static uint32_t value_demanded(const struct step *s, bool *exact) {
     if (s->kind == STEP_OBSERVE || s->kind == STEP_SWAP) return s->a;
     if (s->kind != STEP_PUT && s->kind != STEP_IMPOSSIBLE) *exact = false;
     return STATE_ILLEGAL;
 }
 
-static void deed_find(struct deeds *d, const struct makers *m, const struct partition *p, uint32_t call) {
+static void access_find(struct accesses *d, const struct makers *m, const struct partition *p, uint32_t call) {
     const struct call *c = &p->calls[call];
     uint32_t era = ERA_NONE, value = value_demanded(&c->step, &d->exact);
     int found = value == STATE_ILLEGAL ? 1 : eras_of(m, p, call, value, &era);
     bool impossible = found == 0 || c->step.kind == STEP_IMPOSSIBLE;
     if (impossible && c->returned < d->impossible) d->impossible = c->returned;
     if (found > 1) d->exact = false;
-    d->items[call] = (struct deed){found == 1 ? era : ERA_NONE, value_made(c) != STATE_ILLEGAL, impossible};
+    d->items[call] = (struct access){found == 1 ? era : ERA_NONE, value_made(c) != STATE_ILLEGAL, impossible};
 }
 
-bool deeds_find(struct deeds *d, const struct partition *p) {
+bool accesses_find(struct accesses *d, const struct partition *p) {
     struct makers m = {0};
     size_t calls = p->call_count, values = p->model.value_count + 2;
     size_t size = calls * (sizeof *m.calls + sizeof *m.last_return + sizeof *m.done) + values * sizeof *m.first;
-    *d = (struct deeds){.exact = true, .impossible = UINT64_MAX};
+    *d = (struct accesses){.exact = true, .impossible = UINT64_MAX};
     if (!budget_take(p->budget, size, 1)) return false;
     d->items = mem_alloc(calls * sizeof *d->items);
     m.first = mem_alloc(values * sizeof *m.first);
@@ -121,7 +121,7 @@ bool deeds_find(struct deeds *d, const struct partition *p) {
     m.done = mem_alloc(calls * sizeof *m.done);
     makers_list(&m, p);
     done_list(&m, p);
-    for (uint32_t i = 0; i < calls; i++) deed_find(d, &m, p, i);
+    for (uint32_t i = 0; i < calls; i++) access_find(d, &m, p, i);
     free(m.first);
     free(m.calls);
     free(m.last_return);

@@ -1,5 +1,5 @@
-/* Why an operation fits nowhere, in a sentence: who did what and was told what, and what the state could
- * have been after any order of what came before. */
+/* Explains why an operation fits in no order: the client, its request and its answer, and what the state could have
+ * been after any order of what came before. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -49,7 +49,7 @@ static void answer_print(const struct history_operation *op, struct buffer *out)
     }
 }
 
-/* As the file numbers it, where it does. */
+/* Uses the file's numbers, if the history came from a file. */
 void linear_name(const struct history *h, size_t number, struct buffer *out) {
     const struct history_operation *op = &h->operations[number];
     operation_print(h, op, out);
@@ -73,7 +73,7 @@ static bool is_possible(const struct partition *p, const uint32_t *states, size_
     return found;
 }
 
-/* Values that are shown as possible: states, and beside them those of writes of unknown outcome that nobody saw. */
+/* Values that are shown as possible: states, and beside them those of unseen writes with an unknown outcome. */
 struct shown {
     const struct partition *partition;
     size_t states, count;
@@ -91,7 +91,7 @@ static bool is_shown(const struct shown *s, struct bytes value, bool form) {
     return false;
 }
 
-/* The next one that could have left its value there as well; a cas where what it expects could be there. */
+/* The next unseen write that could also have left its value; a cas only if its expected value is possible. */
 static const struct history_operation *unseen_find(const struct shown *s, uint64_t until) {
     const struct partition *p = s->partition;
     for (size_t i = 0; i < p->dropped_count; i++) {
@@ -119,7 +119,7 @@ static void possible_print(const struct partition *p, uint64_t until, bool compl
         buffer_printf(out, " or others");
 }
 
-/* A file does not say with what its register began, and nothing is the least likely. */
+/* A file does not state its register's initial value, and nil is often the wrong guess: advises `initial`. */
 static const char *beginning(const struct partition *p, const struct history_operation *op) {
     bool untouched = p->possible_count == 1 && p->possible[0] == STATE_NIL;
     if (!op->line || !untouched || p->model.kind != LINEAR_CAS_REGISTER) return "";
@@ -143,7 +143,8 @@ static bool holder_print(const struct partition *p, struct buffer *out) {
     return false;
 }
 
-/* Whether a value that could be there differs from what was read in this alone: one is a number, the other its digits as text. */
+/* Whether a value that could be there differs from the value read only in its type: one is a number, the other its
+ * digits as text. */
 static bool is_number_as_text(const struct partition *p, const struct history_operation *op) {
     size_t count = p->possible_count < POSSIBLE_MAX ? p->possible_count : POSSIBLE_MAX;
     bool values = p->model.kind != LINEAR_COUNTER && p->model.kind != LINEAR_LOCK, form = op->flags & HISTORY_RESULT;

@@ -1,9 +1,9 @@
-/* The check of a whole history: its partitions one after another, within the budget. See linear.h. Zones judge first (zones.h);
- * where they cannot tell, or only that there is a violation and not which is the first, the search does (partition.c).
+/* The check of a whole history: its partitions one after another, within the budget. See linear.h. Zones judge first
+ * (zones.h); the search (partition.c) takes over if they cannot decide, or cannot tell which violation is the first.
  *
- * A hard partition must not hide an easy violation in another, so each gets little work at first, and those
- * that are left go on in further rounds with four times as much each. After a violation the others are searched
- * only for an earlier one, and only to the end of the round.
+ * A hard partition must not hide an easy violation in another, so each gets little work at first, and those that are
+ * left go on in further rounds with four times as much each. After a violation the others are searched only for an
+ * earlier one, and only to the end of the round.
  *
  *   SEARCH --violated, demands counted--> EXPLAIN (up to a return, its own demand not counted) <--> NARROW (halving)
  *     |                                      |
@@ -11,8 +11,8 @@
  *                                   v        v
  *                             the first bad event, its partition's longest order, what could have been
  *
- * A search in vain was stuck at some return, and there is an order of all that happened before. So the first bad
- * event is there or later. Mostly it is there, so EXPLAIN tries that return first. */
+ * A failed search was stuck at some return, and all that happened before it has an order. So the first bad event is
+ * there or later. Mostly it is there, so EXPLAIN tries that return first. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -32,8 +32,8 @@ enum stage { STAGE_ZONES, STAGE_SEARCH, STAGE_NARROW, STAGE_EXPLAIN };
 struct part {
     size_t start, count; /* in numbers */
     bool decided;
-    bool zoned;             /* zones have said what they can */
-    struct partition *kept; /* its search, to be gone on with in the next round */
+    bool zoned;             /* zones have been tried */
+    struct partition *kept; /* its search, to be resumed in the next round */
 };
 
 struct linear {
@@ -48,16 +48,16 @@ struct linear {
     struct partition partition;   /* under way */
     struct partition_task task;
     struct zones zones;         /* ZONES: of the partition */
-    struct beginning beginning; /* of the partition, where it is not known */
+    struct beginning beginning; /* the partition's initial value, if that is unknown */
     struct budget budget;
     enum stage stage;
     uint64_t *returns;           /* NARROW: the partition's, in order */
-    size_t low, high;            /* up to those below low there is an order, from high on there is none */
+    size_t low, high;            /* an order exists up to each return below low, and up to no return from high on */
     size_t asked;                /* which return the present question is about */
     size_t stride;               /* how far above low the next question is */
-    size_t likely;               /* which return is probably the answer; SIZE_MAX: no idea */
-    size_t prefix_part;          /* how many operations the partition has whose order the result shows */
-    int64_t spent_ns, worked_ns; /* real time; the processor's, of calls before the present one */
+    size_t likely;               /* which return is probably the answer; SIZE_MAX: no guess */
+    size_t prefix_part;          /* the size of the partition whose order the result shows */
+    int64_t spent_ns, worked_ns; /* wall time and processor time of earlier calls */
     bool under_way, done;
 };
 
@@ -127,7 +127,7 @@ struct linear *linear_new(const struct history *h, const struct linear_options *
     return l;
 }
 
-static void restorable_free(struct part *part) {
+static void kept_search_free(struct part *part) {
     if (part->kept) partition_free(part->kept);
     free(part->kept);
     part->kept = NULL;
@@ -139,7 +139,7 @@ void linear_free(struct linear *l) {
     history_free(&l->history);
     free(l->initial);
     free(l->numbers);
-    for (size_t i = 0; i < l->part_count; i++) restorable_free(&l->parts[i]);
+    for (size_t i = 0; i < l->part_count; i++) kept_search_free(&l->parts[i]);
     free(l->parts);
     free(l->returns);
     free(l->result.prefix);
@@ -167,7 +167,7 @@ static void take_ok(struct linear *l) {
     if (l->result.verdict == VERDICT_OK && larger) prefix_take(l);
 }
 
-/* False when a verdict is known that says more. */
+/* Makes the verdict unknown. False if the result already says more. */
 static bool take_unknown(struct linear *l, const char *why) {
     if (l->result.verdict == VERDICT_VIOLATED) return false;
     bool first = l->result.verdict == VERDICT_OK;
@@ -201,7 +201,7 @@ static void take_violated(struct linear *l, size_t number, bool complete) {
     partition_explain(&l->partition, number, complete, l->result.explanation, sizeof l->result.explanation);
 }
 
-/* Of the models that know a function, the one that knows most of the history; 0: none does. */
+/* Among the models that know a function, the one that knows most operations of the history; 0 if no model knows it. */
 static enum linear_model model_for(const struct history *h, uint8_t function) {
     enum linear_model best = 0;
     size_t most = 0;
@@ -215,8 +215,8 @@ static enum linear_model model_for(const struct history *h, uint8_t function) {
     return best;
 }
 
-/* An operation that the model does not know, and a model that does. */
-static void take_strange(struct linear *l) {
+/* Reports an operation that the model does not know, and names a model that does. */
+static void take_unsupported(struct linear *l) {
     const struct partition *p = &l->partition;
     uint8_t function = l->history.operations[p->unknown].function;
     struct buffer text = {0};
@@ -229,7 +229,7 @@ static void take_strange(struct linear *l) {
     buffer_free(&text);
 }
 
-/* Takes up the present part, up to an event. False when the budget does not allow its values. */
+/* Begins the current part, up to an event. False when the budget does not allow its values. */
 static bool partition_begin(struct linear *l, enum stage stage, uint64_t until) {
     struct part *part = &l->parts[l->next];
     l->task =
@@ -244,7 +244,7 @@ static bool partition_begin(struct linear *l, enum stage stage, uint64_t until) 
         part->kept = NULL;
         return true;
     }
-    restorable_free(part);
+    kept_search_free(part);
     if (!partition_read(&l->partition, &l->history, &l->task, &l->options, &l->budget)) return false;
     if (stage == STAGE_SEARCH && !part->zoned && !l->options.search && zones_init(&l->zones, &l->partition))
         l->stage = STAGE_ZONES;
@@ -279,8 +279,8 @@ static void part_end(struct linear *l, bool decided) {
     l->next++;
 }
 
-/* There is no order if the register began as it was assumed to: takes the partition up again with another value. False when there
- * is none. */
+/* No order exists under the assumed initial value: restarts the partition with the next value. False if no value is
+ * left. */
 static bool beginning_change(struct linear *l) {
     if (!l->options.any || l->beginning.last) return false;
     l->beginning.tried++;
@@ -301,7 +301,7 @@ static bool part_find(struct linear *l) {
     return true;
 }
 
-/* Takes up a partition; false when nothing is left to search. */
+/* Begins the next partition; false when nothing is left to search. */
 static bool part_begin(struct linear *l) {
     while (part_find(l)) {
         uint64_t until = l->result.verdict == VERDICT_VIOLATED ? l->result.bad_event - 1 : UINT64_MAX;
@@ -312,7 +312,7 @@ static bool part_begin(struct linear *l) {
             take_unknown(l,
                          "a key with appends needs a known first value: give it in `initial`; `any` cannot be judged");
         else if (room)
-            take_strange(l);
+            take_unsupported(l);
         else
             take_unfinished(l, "the budget of memory is smaller than the values of the history");
         part_end(l, true);
@@ -327,8 +327,9 @@ static size_t returned_at(const struct linear *l, uint64_t position) {
     return *number;
 }
 
-/* There is no order of the whole: tries to explain why at the first bad event if it is known or likely, or asks whether there is
- * an order up to a later return. Orders are found much faster than it is shown that there is none, so it comes from below. */
+/* The whole partition has no order. If the first bad event is known or likely, tries to explain it. Otherwise asks
+ * whether an order exists up to a later return. Finding an order is much faster than refuting one, so the questions
+ * move up from below. */
 static void narrow(struct linear *l) {
     bool known = l->low == l->high, likely = !known && l->likely != SIZE_MAX;
     size_t middle = (l->low + l->high) / 2, near = l->low + l->stride;
@@ -338,7 +339,7 @@ static void narrow(struct linear *l) {
     if (likely) l->work_left = WORK_FIRST;
 }
 
-/* Up to the return that a search in vain was stuck at, there is an order. */
+/* An order exists up to the return where a failed search was stuck. */
 static void stuck_take(struct linear *l) {
     if (l->partition.furthest == 0) return; /* there was no need to search */
     uint64_t stuck = partition_stuck(&l->partition)->returned;
@@ -360,7 +361,8 @@ static void narrow_begin(struct linear *l) {
     narrow(l);
 }
 
-/* Where the search was long, or short of memory, a question of NARROW counts as answered: there is no order up to `high`. */
+/* If a question of NARROW runs out of work or memory, narrowing stops, and returns[high] is reported: no order exists
+ * up to it. */
 static void narrow_answer(struct linear *l, enum partition_answer answer) {
     bool explains = l->stage == STAGE_EXPLAIN, known = l->low == l->high, violated = answer == PARTITION_VIOLATED;
     if (violated) l->high = l->asked;
@@ -400,7 +402,7 @@ static void search_answer(struct linear *l, enum partition_answer answer) {
 static void zones_violated(struct linear *l) {
     struct zones *z = &l->zones;
     uint64_t bad = z->returns[z->high];
-    if (!z->deeds.exact) { /* and the search whether there is an earlier one */
+    if (!z->accesses.exact) { /* the search looks for an earlier violation */
         free(l->returns);
         l->returns = z->returns;
         z->returns = NULL;
@@ -419,7 +421,7 @@ static void zones_violated(struct linear *l) {
 static void zones_answer(struct linear *l, enum partition_answer answer) {
     if (answer == PARTITION_VIOLATED) {
         if (!beginning_change(l)) zones_violated(l);
-    } else if (answer == PARTITION_OK && l->zones.deeds.exact) {
+    } else if (answer == PARTITION_OK && l->zones.accesses.exact) {
         if (zones_show(&l->zones, UINT64_MAX))
             take_ok(l);
         else
@@ -436,15 +438,15 @@ static void zones_answer(struct linear *l, enum partition_answer answer) {
 /* The search came to an end, or to the end of the work that it was given. */
 static void part_answer(struct linear *l, enum partition_answer answer) {
     switch (l->stage) {
-    case STAGE_ZONES: break; /* is asked elsewhere */
+    case STAGE_ZONES: break; /* see zones_answer */
     case STAGE_SEARCH: search_answer(l, answer); break;
     case STAGE_NARROW:
     case STAGE_EXPLAIN: narrow_answer(l, answer); break;
     }
 }
 
-/* What counts is work: a busy machine, or a stop of the whole program, makes no verdict unknown. Work is at most the time that
- * has passed, which is cheaper to read. */
+/* The budget counts processor time, so a busy machine or a stopped process makes no verdict unknown. Wall time is an
+ * upper bound and cheaper to read, so it is tested first. */
 static bool budget_is_spent(const struct linear *l, int64_t elapsed_ns, int64_t work_start) {
     double limit = l->options.seconds * 1e9;
     if (limit <= 0 || (double)(l->spent_ns + elapsed_ns) < limit) return false;

@@ -24,11 +24,11 @@ enum linear_model {
 struct linear_options {
     enum linear_model model;
     struct bytes initial; /* the register's or key's first value; NULL data: nil (absent) */
-    bool any;             /* it may have begun with any value: of registers and keys */
-    double seconds;       /* of the processor's time, for the whole check; <= 0: none */
+    bool any;             /* registers and keys may have any initial value */
+    double seconds;       /* processor time for the whole check; <= 0: no limit */
     size_t memory;        /* bytes for memoised states; 0: 256 MiB */
-    bool search;          /* alone, without zones: to compare the two */
-    bool wants_answers;   /* a history in which nobody was answered proves nothing: unknown */
+    bool search;          /* search without zones, so that tests can compare the two */
+    bool wants_answers;   /* a history without any answer proves nothing: the verdict is unknown */
 };
 
 struct linear_result {
@@ -47,11 +47,11 @@ struct linear; /* a check under way */
 
 /* Keeps what it needs of h (a clone, which shares the text). */
 struct linear *linear_new(const struct history *h, const struct linear_options *options);
-/* Works for about `slice_ns` of wall time; true when the verdict stands. */
+/* Works for about `slice_ns` of wall time; true when the verdict is final. */
 bool linear_step(struct linear *l, int64_t slice_ns);
 const struct linear_result *linear_result(const struct linear *l);
 void linear_free(struct linear *l);
-/* An operation in words, with its answer and where it stands. */
+/* An operation in words, with its answer and its place in the history. */
 void linear_name(const struct history *h, size_t number, struct buffer *out);
 enum linear_model linear_model_find(const char *name); /* "cas-register", "append-kv", ...; 0 for none */
 const char *linear_model_name(enum linear_model model);

@@ -98,7 +98,7 @@ static void tail_move(const struct model *m, struct tail *t, uint64_t size) {
 
 /* Whether two values of one length have the same bytes; ropes on the same stem are not compared below it. */
 static bool values_same(const struct model *m, uint32_t a, uint32_t b) {
-    if (m->values[a].digest || m->values[b].digest) return true; /* their hashes are all that there is */
+    if (m->values[a].digest || m->values[b].digest) return true; /* only their hashes are known */
     struct tail x = tail_of(m, a), y = tail_of(m, b);
     tail_move(m, &x, 0);
     tail_move(m, &y, 0);
@@ -160,7 +160,7 @@ uint32_t model_value(struct model *m, struct bytes text, bool form) {
     return value_intern(m, v);
 }
 
-/* What was there with a suffix after it. Each pair is looked at once; nil is as good as nothing. */
+/* The value `parent` with a suffix appended. Each pair is hashed once; nil counts as empty. */
 static uint32_t rope_intern(struct model *m, uint32_t parent, uint32_t suffix) {
     if (parent == STATE_NIL) return suffix;
     size_t known = m->ropes.count;
@@ -244,8 +244,8 @@ static uint32_t result_of(struct model *m, const struct history_operation *op) {
     return model_value(m, op->result, op->flags & HISTORY_RESULT);
 }
 
-/* A cas that found another value tells which; but a machine answers "" both for nil and for "", and a file
- * may tell nothing at all. */
+/* A cas that failed tells which value it found. But a machine answers "" both for nil and for "", and a file may tell
+ * nothing at all. */
 static struct step step_of_mismatch(struct model *m, const struct history_operation *op) {
     struct bytes expected = op->expected, found = op->result, empty = bytes_text("");
     if (!found.data) return (struct step){.kind = STEP_DIFFER, .pure = true, .a = expected_of(m, op)};
@@ -296,8 +296,8 @@ static struct step step_of_counter(const struct history_operation *op, bool open
     return add;
 }
 
-/* Whether the operation means something else elsewhere: an add to a set, an append to a list. */
-static bool is_strange(const struct model *m, const struct history_operation *op) {
+/* Whether the operation belongs to another data type: an add to a set, an append to a list. */
+static bool is_other_type(const struct model *m, const struct history_operation *op) {
     int64_t number;
     bool form = op->flags & HISTORY_RESULT;
     if (m->kind == LINEAR_COUNTER && op->function == HISTORY_ADD) return !number_parse(op->value, &number);
@@ -331,9 +331,9 @@ static struct step step_of_lock(struct model *m, const struct history_operation 
 enum step_use model_step_of(struct model *m, const struct history_operation *op, struct step *step) {
     bool open = op->outcome != HISTORY_OK;
     if (op->outcome == HISTORY_FAILED || op->function == HISTORY_SCAN || op->flags & HISTORY_STALE) return STEP_DROPPED;
-    if (!model_knows(m->kind, op->function) || is_strange(m, op)) return STEP_UNKNOWN;
+    if (!model_knows(m->kind, op->function) || is_other_type(m, op)) return STEP_UNKNOWN;
     bool answered = op->status == QRT_OK || op->status == QRT_ECAS || op->status == QRT_ENOTFOUND;
-    if (!open && !answered) return STEP_DROPPED; /* refused by the machine, which changes nothing then */
+    if (!open && !answered) return STEP_DROPPED; /* the machine refused it, and changed nothing */
     if (open && (op->function == HISTORY_GET || op->function == HISTORY_READ)) return STEP_DROPPED;
     bool told = op->result.data || op->status != QRT_OK || op->function != HISTORY_READ;
     if (!told) return STEP_DROPPED; /* as knossos reads nil; see history/events.h */
@@ -407,7 +407,7 @@ void model_print_text(struct bytes text, bool form, struct buffer *out) {
     if (shown < text.size) buffer_printf(out, "... (%" PRIu32 " bytes)", text.size);
 }
 
-/* The end of a rope is what tells one from another. */
+/* Prints the end of a rope, because ropes differ at their ends. */
 static void rope_print(const struct model *m, uint32_t value, struct buffer *out) {
     uint8_t tail[PRINT_MAX];
     size_t left = PRINT_MAX;

@@ -21,7 +21,7 @@ struct budget {
 };
 /* Room for `need` elements; false when the budget does not allow it, and nothing has changed then. */
 bool budget_grow(struct budget *b, void *array, size_t *capacity, size_t need, size_t element_size);
-/* Takes count elements out of the budget, for memory that the caller gets himself. */
+/* Charges count elements to the budget, for memory that the caller allocates. */
 bool budget_take(struct budget *b, size_t count, size_t element_size);
 void budget_free(struct budget *b, void *array, size_t *capacity, size_t element_size);
 
@@ -30,7 +30,7 @@ struct value {
     const uint8_t *text;     /* NULL: a rope */
     uint32_t written;        /* bytes of the text */
     uint32_t parent, suffix; /* of a rope; the suffix is never one */
-    bool form;               /* no string but 7, :a or [1 2]: the string "7" is another value */
+    bool form;               /* not a string but a form such as 7, :a or [1 2]; "7" is another value */
     bool digest;             /* the text, or one in the rope, is that of history_digest */
 };
 
@@ -55,12 +55,12 @@ enum step_kind {
     STEP_APPEND,      /* a is appended; checked: the length is number then */
     STEP_ADD,         /* number is added; checked: the sum is `sum` then */
     STEP_SUM,         /* the sum is number */
-    STEP_ACQUIRE,     /* nobody owns the lock; a does then, with token b (0: not told) */
-    STEP_RELEASE,     /* a owns the lock; nobody does then */
-    STEP_OWNED,       /* a owns the lock; a nil: somebody */
-    STEP_FOREIGN,     /* somebody other than a owns the lock */
-    STEP_FREE,        /* nobody owns the lock */
-    STEP_IMPOSSIBLE,  /* no machine answers so */
+    STEP_ACQUIRE,     /* the lock is free; then a owns it, with token b (0: not told) */
+    STEP_RELEASE,     /* a owns the lock; then it is free */
+    STEP_OWNED,       /* a owns the lock; if a is nil, any owner will do */
+    STEP_FOREIGN,     /* the lock has an owner other than a */
+    STEP_FREE,        /* the lock is free */
+    STEP_IMPOSSIBLE,  /* no correct machine gives this answer */
 };
 
 struct step {
@@ -73,7 +73,7 @@ struct step {
 
 struct model {
     enum linear_model kind;
-    bool joins; /* somebody appends: all values are text then */
+    bool joins; /* an operation appends, so all values are text */
     struct budget *budget;
     struct value *values;
     size_t value_count, value_capacity;
@@ -92,7 +92,8 @@ bool model_init(struct model *m, enum linear_model kind, bool joins, struct budg
 void model_free(struct model *m);
 /* The number of a value, whose text is borrowed. STATE_FULL when the budget is spent. */
 uint32_t model_value(struct model *m, struct bytes text, bool form);
-/* May be STATE_FULL. After the steps, for a form that one of them has is meant before a string of the same text. */
+/* May be STATE_FULL. Call it after making the steps: if a step has a form with this text, the form is meant, not the
+ * string. */
 uint32_t model_initial(struct model *m, struct bytes initial);
 
 bool model_knows(enum linear_model kind, uint8_t function);
@@ -103,7 +104,7 @@ enum step_use { STEP_USED, STEP_DROPPED, STEP_UNKNOWN, STEP_NO_ROOM };
 enum step_use model_step_of(struct model *m, const struct history_operation *op, struct step *step);
 /* The state after the step, STATE_ILLEGAL or STATE_FULL. */
 uint32_t model_step(struct model *m, const struct step *step, uint32_t state);
-/* The state in words, such as "v5" or "nobody"; cut to about 40 characters. */
+/* The state in words, such as "v5" or "no client"; cut to about 40 characters. */
 void model_print(const struct model *m, uint32_t state, struct buffer *out);
-/* Text for people: as it is written, so that of a string in quotes; cut to about 40 characters; nil for NULL. */
+/* Prints a form as it is written, a string in quotes, and NULL as nil; cut to about 40 characters. */
 void model_print_text(struct bytes text, bool form, struct buffer *out);

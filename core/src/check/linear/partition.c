@@ -3,9 +3,8 @@
  *   list:  call 0, call 1, return 1, call 2, return 0, return 2     first = return 1: calls 0, 1 may go next
  *   open:  call 3 (position 4), call 4 (position 9)                 may go next when invoked before `first`
  *
- * A configuration is what is linearised and the state after it. Linearising a call takes its two nodes out
- * of the list; undoing it puts them back. When no call before `first` can go next, the configuration is a
- * dead end.
+ * A configuration is what is linearised and the state after it. Linearising a call takes its two nodes out of the list;
+ * undoing it puts them back. When no call before `first` can go next, the configuration is a dead end.
  *
  * Invariants:
  *  1. All calls that returned before `first` are linearised, and none that was invoked after it. So `first`
@@ -13,7 +12,7 @@
  *     linearised calls: of those that returned before `first` there is a fixed number, and at most one other
  *     is under way.
  *  2. A configuration is looked into once: `seen` holds it exactly, not a hash of it.
- *  3. A legal call that changes no state whatever that is (a read, a failed cas) goes at once and alone: in
+ *  3. A legal call that never changes the state (a read, a failed cas) goes at once and alone: in
  *     a legal order in which it goes later it can be moved to here.
  *  4. Where nothing is counted, the furthest `first` of all dead ends is the first bad event: to get past a
  *     return, all calls that returned up to it are linearised, with calls invoked before it only, and the
@@ -41,7 +40,7 @@ static void node_unlift(struct partition *p, uint32_t node) {
     p->nodes[n->next].previous = node;
 }
 
-/* Whether all is done that the call's client was answered before it. */
+/* Whether the previous call of the same client, if one must go first, is linearised. */
 static bool call_may_go(const struct partition *p, uint32_t call) {
     uint32_t before = p->calls[call].before;
     return before == CALL_NONE || p->calls[before].done;
@@ -87,7 +86,7 @@ static bool call_linearise(struct partition *p, uint32_t call, uint32_t state, b
     return true;
 }
 
-/* Back to before the last call, to go on with what comes after it. */
+/* Undoes the last call, so that the search goes on with the next candidate. */
 static struct frame call_undo(struct partition *p) {
     struct frame f = p->stack[--p->depth];
     if (p->best_common > p->depth) p->best_common = p->depth;
@@ -165,7 +164,7 @@ static enum seen seen_insert(struct partition *p, const uint64_t *configuration)
     return SEEN_NEW;
 }
 
-/* `first` counts from 1 in a configuration, so that none is all 0. */
+/* `first` counts from 1 in a configuration, so that no configuration is all zeros. */
 static enum seen seen_add(struct partition *p) {
     uint64_t local[8], *configuration = p->seen_words <= 8 ? local : mem_alloc(p->seen_words * sizeof *local);
     configuration[0] = (uint64_t)(p->first + 1) << 32 | p->state;
@@ -238,8 +237,8 @@ static enum partition_answer configuration_enter(struct partition *p) {
     return PARTITION_MORE;
 }
 
-/* The next call to try in this configuration; CALL_NONE when there is none. An open call that would change
- * nothing is not worth a try. */
+/* The next call to try in this configuration; CALL_NONE if all were tried. An open call that would change nothing is
+ * not worth a try. */
 static uint32_t candidate_next(struct partition *p) {
     if (p->cursor != p->head && p->cursor % 2 == 0) {
         uint32_t call = p->cursor / 2;

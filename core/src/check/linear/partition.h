@@ -1,4 +1,4 @@
-/* One partition of a history (the operations on one key) under search. Internal to check/linear*.c. */
+/* One partition of a history (the operations on one key) under search. Internal to check/linear. */
 #pragma once
 
 #include "check/linear/model.h"
@@ -12,19 +12,20 @@ struct partition_task {
     const size_t *numbers; /* in order of invocation */
     size_t count;
     uint64_t until;              /* UINT64_MAX: the whole history */
-    bool explain;                /* the call that returns there is the first bad one: what could have been instead? */
-    struct beginning *beginning; /* where it may have begun with any value */
+    bool explain;                /* the call that returns at `until` is the first bad one: find the legal values */
+    struct beginning *beginning; /* used if the initial value is unknown */
 };
 
 struct call {                   /* an operation that takes part */
     size_t number;              /* in the history */
     uint64_t invoked, returned; /* positions; returned UINT64_MAX: open */
     struct step step;
-    uint32_t slot;   /* its bit in a configuration's mask */
-    uint32_t twin;   /* open: the call before it with the same step, which goes first */
-    uint32_t before; /* closed: a call of the same client that goes first, though their positions say the same moment */
-    bool done;       /* linearised */
-    bool demands;    /* its demand on the value is counted */
+    uint32_t slot; /* its bit in a configuration's mask */
+    uint32_t twin; /* open: the call before it with the same step, which goes first */
+    /* Closed: the same client's previous call, which goes first although the two overlap by position. */
+    uint32_t before;
+    bool done;    /* linearised */
+    bool demands; /* its demand on the value is counted */
 };
 
 /* The doubly linked list of the calls that return: node 2i is call i's invocation, 2i + 1 its return. */
@@ -46,13 +47,13 @@ struct partition {
     size_t call_count, closed_count;
     struct node *nodes; /* the last one is the list's head */
     uint32_t head;
-    size_t *dropped; /* open writes of values that nobody sees; they explain nothing and forbid nothing */
+    size_t *dropped; /* open writes of values that no call sees; they explain and forbid nothing */
     size_t dropped_count;
     size_t unknown; /* number of an operation that the model does not know; SIZE_MAX */
 
     /* For each value, how many calls that are left must see it, and how many may still make it. */
     bool counting;
-    bool hopeless; /* a value must be seen that nobody makes */
+    bool hopeless; /* a call must see a value that no call makes */
     uint32_t *demands, *makers;
 
     /* The configuration: what is linearised, the state after it, and how it was reached. */
@@ -62,7 +63,7 @@ struct partition {
     struct frame *stack;
     size_t depth, stack_capacity;
 
-    /* Where the search stands in the configuration. */
+    /* The search's position within the configuration. */
     bool fresh;
     uint32_t cursor; /* node to try next; the head: go on with the open calls */
     size_t open_next;
@@ -71,12 +72,12 @@ struct partition {
     uint64_t *seen, *seen_old; /* old: what is left of the table before, being moved while the search goes on */
     size_t seen_words, seen_count, seen_capacity, seen_old_capacity, seen_moved; /* capacities in words */
 
-    /* The furthest return that the search was stuck at, the longest order that leads there, what could be
-     * then. */
+    /* The furthest return that the search was stuck at, the longest order that leads there, and the states possible
+     * there. */
     uint64_t furthest;
     uint32_t furthest_node;
     uint32_t *best;
-    size_t best_count, best_capacity, best_common; /* common: how much of it is still the stack's beginning */
+    size_t best_count, best_capacity, best_common; /* common: the length of its prefix that is still on the stack */
     uint32_t possible[POSSIBLE_MAX];
     size_t possible_count; /* POSSIBLE_MAX + 1: more than that */
     size_t states;
@@ -89,7 +90,7 @@ enum partition_answer {
     PARTITION_MORE, /* not decided yet */
 };
 
-/* The value that a step makes; STATE_ILLEGAL when it makes none. */
+/* The value that a step makes; STATE_ILLEGAL if it does not write. */
 uint32_t step_makes(const struct step *step);
 /* The calls, in order of invocation. False when the budget does not allow their values. */
 bool partition_read(struct partition *p, const struct history *h, const struct partition_task *task,
@@ -99,12 +100,12 @@ void partition_prepare(struct partition *p, const struct partition_task *task);
 void partition_free(struct partition *p);
 /* The positions of all returns, in order; the caller frees them. */
 uint64_t *partition_returns(const struct partition *p, size_t *count);
-/* A value that could be there where the search was stuck. */
+/* Records a value that is possible at the return where the search was stuck. */
 void partition_offer(struct partition *p, uint32_t value);
 /* Up to `work` tries. */
 enum partition_answer partition_search(struct partition *p, size_t work);
-/* The return that the search was stuck at: exactly the first bad event where nothing is counted; else there
- * or later. */
+/* The return that the search was stuck at: exactly the first bad event if demands are not counted; otherwise the first
+ * bad event is there or later. */
 const struct call *partition_stuck(const struct partition *p);
 /* One or two sentences on why an operation fits nowhere, and what could have been where the search was stuck.
  * complete: the search came to its end. */

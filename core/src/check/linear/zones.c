@@ -4,10 +4,10 @@
 #include <stdlib.h>
 
 struct era {
-    uint32_t readers;                   /* the first of the calls that read its value; ERA_NONE: nobody did */
+    uint32_t readers;                   /* the first call that read its value, or ERA_NONE */
     uint32_t swap;                      /* call that ended it by a cas, for the present question; ERA_NONE */
     uint64_t first_return, last_invoke; /* of its readers; likewise */
-    bool seen;                          /* by somebody who has returned; likewise */
+    bool seen;                          /* by a call that has returned; likewise */
 };
 
 struct zone {
@@ -19,11 +19,11 @@ bool zones_init(struct zones *z, struct partition *p) {
     *z = (struct zones){.partition = p};
     size_t calls = p->call_count;
     size_t size = (calls + 1) * (sizeof *z->eras + sizeof *z->chains) +
-                  calls * (sizeof *z->returns + sizeof *z->readers + sizeof *z->deeds.items);
+                  calls * (sizeof *z->returns + sizeof *z->readers + sizeof *z->accesses.items);
     if (p->model.joins || p->model.kind == LINEAR_COUNTER || p->model.kind == LINEAR_LOCK) return false;
     if (!budget_take(p->budget, size, 1)) return false;
     z->taken = size;
-    if (!deeds_find(&z->deeds, p)) {
+    if (!accesses_find(&z->accesses, p)) {
         zones_free(z);
         return false;
     }
@@ -32,7 +32,7 @@ bool zones_init(struct zones *z, struct partition *p) {
     z->readers = mem_alloc(calls * sizeof *z->readers);
     for (size_t i = 0; i <= calls; i++) z->eras[i] = (struct era){.readers = ERA_NONE};
     for (uint32_t i = (uint32_t)calls; i-- > 0;) {
-        const struct deed *d = &z->deeds.items[i];
+        const struct access *d = &z->accesses.items[i];
         if (d->writes || d->demands == ERA_NONE) continue;
         z->readers[i] = z->eras[d->demands].readers;
         z->eras[d->demands].readers = i;
@@ -42,7 +42,7 @@ bool zones_init(struct zones *z, struct partition *p) {
 
 void zones_free(struct zones *z) {
     free(z->eras);
-    free(z->deeds.items);
+    free(z->accesses.items);
     free(z->chains);
     free(z->readers);
     free(z->returns);
@@ -50,7 +50,7 @@ void zones_free(struct zones *z) {
     *z = (struct zones){0};
 }
 
-/* --- Is there a legal order of what happened up to an event? --------------------------------------------------------- */
+/* ---- Is there a legal order of what happened up to an event? ---- */
 
 /* Positions count from 1 here: the initial value was written at 0. */
 static uint64_t invoked(const struct zones *z, uint32_t call) {
@@ -66,13 +66,14 @@ static uint64_t returned(const struct zones *z, uint32_t call, uint64_t until) {
     return is_closed(z, call, until) ? z->partition->calls[call].returned + 1 : UINT64_MAX;
 }
 
-/* Somebody has seen the era's value: who wrote it took part, and so did whoever wrote what that one swapped. */
+/* A call has seen the era's value. So its writer took effect and, if that is a cas, so did the writer of the value that
+ * it replaced. */
 static bool era_see(struct zones *z, uint32_t era, uint64_t until) {
     while (era != ERA_NONE && !z->eras[era].seen) {
         z->eras[era].seen = true;
         if (era == 0) return true;
-        if (z->partition->calls[era - 1].invoked > until || z->deeds.items[era - 1].impossible) return false;
-        era = z->deeds.items[era - 1].demands;
+        if (z->partition->calls[era - 1].invoked > until || z->accesses.items[era - 1].impossible) return false;
+        era = z->accesses.items[era - 1].demands;
     }
     return true;
 }
@@ -86,7 +87,7 @@ static bool readers_take(struct zones *z, uint64_t until) {
         era->last_invoke = 0;
     }
     for (uint32_t i = 0; i < z->partition->call_count; i++) {
-        const struct deed *d = &z->deeds.items[i];
+        const struct access *d = &z->accesses.items[i];
         if (d->demands == ERA_NONE || !is_closed(z, i, until)) continue;
         if (!era_see(z, d->demands, until)) return false;
         struct era *era = &z->eras[d->demands];
@@ -103,7 +104,7 @@ static bool writers_take(struct zones *z, uint64_t until, size_t *swaps) {
     z->chain_count = 1;
     *swaps = 0;
     for (uint32_t i = 0; i < z->partition->call_count; i++) {
-        const struct deed *d = &z->deeds.items[i];
+        const struct access *d = &z->accesses.items[i];
         bool part = z->partition->calls[i].invoked <= until && (z->eras[i + 1].seen || is_closed(z, i, until));
         if (!d->writes || !part) continue;
         if (d->demands == ERA_NONE) {
@@ -117,8 +118,8 @@ static bool writers_take(struct zones *z, uint64_t until, size_t *swaps) {
     return true;
 }
 
-/* Takes a group of operations that overlap each other into a zone; false when one of them returned before one of the zone, which
- * must precede it, was invoked. */
+/* Takes a group of operations that overlap each other into a zone; false when one of them returned before one of the
+ * zone, which must precede it, was invoked. */
 static bool zone_extend(struct zone *c, uint64_t first_return, uint64_t last_invoke) {
     if (first_return < c->last_invoke) return false;
     if (first_return < c->first_return) c->first_return = first_return;
@@ -154,11 +155,11 @@ static bool zones_conflict(const struct zone *a, const struct zone *b) {
     return a->first_return < b->last_invoke && b->first_return < a->last_invoke;
 }
 
-/* Leaves the chains in a legal order. Of those whose first return precedes their last invocation, no two may overlap; so the
- * last one before a zone is the only one that can conflict with it. */
+/* Leaves the chains in a legal order. Of those whose first return precedes their last invocation, no two may overlap;
+ * so the last one before a zone is the only one that can conflict with it. */
 static bool order_exists(struct zones *z, uint64_t until) {
     size_t swaps, chained = 0;
-    if (z->deeds.impossible != UINT64_MAX && z->deeds.impossible <= until) return false;
+    if (z->accesses.impossible != UINT64_MAX && z->accesses.impossible <= until) return false;
     if (!readers_take(z, until) || !writers_take(z, until, &swaps)) return false;
     for (size_t i = 0; i < z->chain_count; i++)
         if (!chain_measure(z, &z->chains[i], until, &chained)) return false;
@@ -173,7 +174,7 @@ static bool order_exists(struct zones *z, uint64_t until) {
     return true;
 }
 
-/* --- The questions --------------------------------------------------------------------------------------------------- */
+/* ---- The questions ---- */
 
 enum partition_answer zones_step(struct zones *z) {
     if (!z->returns) {
@@ -191,7 +192,7 @@ enum partition_answer zones_step(struct zones *z) {
     return PARTITION_MORE;
 }
 
-/* --- What is shown ---------------------------------------------------------------------------------------------------- */
+/* ---- What is shown ---- */
 
 static bool order_add(struct partition *p, uint32_t call) {
     if (!budget_grow(p->budget, &p->best, &p->best_capacity, p->best_count + 1, sizeof *p->best)) return false;
@@ -210,7 +211,7 @@ static bool chain_show(struct zones *z, const struct zone *c, uint64_t until) {
     }
 }
 
-/* The values of a chain that could be there after that event: nothing behind them had been answered. */
+/* The values of a chain that could be there after that event: no later operation of the chain had returned. */
 static void chain_offer(struct zones *z, const struct zone *c, uint64_t event) {
     struct partition *p = z->partition;
     size_t before = p->possible_count;
@@ -224,8 +225,8 @@ static void chain_offer(struct zones *z, const struct zone *c, uint64_t event) {
     }
 }
 
-/* What the register can hold after all that had returned by that event: the values of chains that need not end before another
- * one of which something had. */
+/* What the register can hold after all that had returned by that event: the values of the chains that need not precede
+ * another chain in which an operation had returned. */
 static void possible_find(struct zones *z, uint64_t event) {
     uint64_t latest = 0, second = 0; /* last invocations of such chains */
     const struct zone *owner = NULL;
@@ -253,7 +254,7 @@ bool zones_show(struct zones *z, uint64_t bad) {
     if (bad == UINT64_MAX || !room) return room;
     for (uint32_t i = 0; i < p->call_count; i++) {
         const struct call *c = &p->calls[i];
-        bool unseen = z->deeds.items[i].writes && !z->eras[i + 1].seen && !is_closed(z, i, bad);
+        bool unseen = z->accesses.items[i].writes && !z->eras[i + 1].seen && !is_closed(z, i, bad);
         if (unseen && c->invoked <= bad) p->dropped[p->dropped_count++] = c->number;
         if (c->returned != bad) continue;
         p->furthest_node = 2 * i;
