@@ -1,4 +1,5 @@
-/* The actions of transactions as text. And single operations as transactions, so that a history that has both is judged by one check. */
+/* Prints and reads the actions of transactions. Also converts single operations to transactions, so that one check
+ * judges a history that has both. */
 #include "base/hex.h"
 #include "base/unicode.h"
 #include "history/edn.h"
@@ -70,7 +71,7 @@ static bool print_actions(const struct history_operation *op, struct buffer *out
     return true;
 }
 
-/* Quotes within a text are written as \\", so that this is no part of one. */
+/* Quotes within a string are escaped, so this pattern cannot match inside a string. */
 static bool deletes(struct bytes transaction) {
     return transaction.size && memmem(transaction.data, transaction.size, "[:d \"", 5);
 }

@@ -21,7 +21,7 @@ static uint64_t name_hash(struct bytes name) {
 }
 
 uint32_t callers_named(struct callers *c, struct history *h, struct bytes name) {
-    for (size_t i = c->names.count; i < h->name_count; i++) /* which an earlier reading gave it */
+    for (size_t i = c->names.count; i < h->name_count; i++) /* names from an earlier parse */
         lookup_add(&c->names, name_hash(h->names[i]), i);
     uint64_t hash = name_hash(name);
     for (struct probe p = lookup_probe(&c->names, hash); lookup_next(&p);)

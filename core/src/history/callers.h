@@ -6,9 +6,9 @@
 
 struct caller {
     uint32_t process;
-    size_t open;    /* number of the operation under way; SIZE_MAX: none */
-    size_t last;    /* of the last one that was answered; SIZE_MAX: none */
-    int64_t latest; /* when it began, the latest beginning of any operation that had ended; see order.c */
+    size_t open;    /* number of its open operation, or SIZE_MAX */
+    size_t last;    /* number of its last answered operation, or SIZE_MAX */
+    int64_t latest; /* events.latest_begin at the time of its invocation; see order.c */
 };
 
 struct callers {

@@ -16,7 +16,7 @@ enum {
     NOTED_MAX = 4096, /* operations, after which a column has shown what it is */
 };
 
-/* Of each role, the names that tools and people give it; what is first in a row is meant where several are there. */
+/* The names that tools and people give each role. If a file has several of them, the earliest in this list wins. */
 static const char *const role_names[ROLES] = {
     [ROLE_PROCESS] = " process processid client clientid clientname worker workerid session sessionid actor user pid "
                      "thread threadid goroutine ",
@@ -37,14 +37,14 @@ static const char *const role_names[ROLES] = {
     [ROLE_OUTCOME] = " outcome status success succeeded ok state ",
 };
 
-/* Names that nobody gives to a key or to a value. */
+/* Names that never mean a key or a value. */
 static const char aside_names[] =
     " node nodeid host hostname server serverid address addr url port ip region zone datacenter dc latency latencyms "
     "duration durationms elapsed rtt comment note notes message msg reason level logger caller stack attempt attempts "
     "retry retries id uuid requestid opid seq sequence sequencenumber leader term epoch thread threadid worker debug "
     "final run seed test line timezone late invokeorder returnorder ";
 
-/* Letters and digits alone, small, between two spaces; empty when there are too many. */
+/* The name in lower case without punctuation, between two spaces; empty if it is too long. */
 static void name_plain(struct bytes name, char plain[LETTERS_MAX + 3]) {
     size_t size = 1;
     plain[0] = ' ';
@@ -62,7 +62,8 @@ static void name_plain(struct bytes name, char plain[LETTERS_MAX + 3]) {
     if (size < 3) plain[0] = 0;
 }
 
-/* Words for the two moments of an operation, with or without what says that they are times: start, invoke_ts, returnTimeNs. */
+/* Words for the two moments of an operation, with or without what says that they are times: start, invoke_ts,
+ * returnTimeNs. */
 static const char begin_names[] = " start started begin began invoke invoked invocation call called tstart ",
                   end_names[] = " end ended return finish finished complete completed stop stopped tend ",
                   begin_stems[] = " request requested sent send submit submitted ",
@@ -78,7 +79,7 @@ static enum role moment_role(char *plain) {
         size -= length;
         memcpy(plain + size - 1, " ", 2);
         told = true;
-        i = SIZE_MAX; /* another unit may stand before it */
+        i = SIZE_MAX; /* another unit may precede it */
     }
     if (strstr(begin_names, plain) || (told && strstr(begin_stems, plain))) return ROLE_START;
     return strstr(end_names, plain) || (told && strstr(end_stems, plain)) ? ROLE_END : ROLE_NONE;
@@ -99,7 +100,7 @@ struct column_name column_find(struct bytes name) {
     return found;
 }
 
-/* --- Those that are not read -------------------------------------------------------------------------------------- */
+/* ---- Unknown columns ---- */
 
 static void marks_add(struct marks *m, uint64_t hash) {
     for (struct probe p = lookup_probe(&m->places, hash); lookup_next(&p);)

@@ -1,7 +1,7 @@
 /* What people call the columns of a history: the keys of EDN and JSON, the headings of tables.
  *
- * A name that is not known may still matter: it can hold what a read returned, or say which register an operation is about. So
- * each one is remembered with what it held, and a history whose verdict could depend on it is refused. */
+ * An unknown column may still matter: it can hold what a read returned, or say which register an operation is about. So
+ * each unknown column is recorded with its values, and a history whose verdict could depend on it is refused. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,7 +24,7 @@ enum role {
     ROLE_STALE,
     ROLE_INDEX,
     ROLE_EXPECTED, /* of a cas */
-    ROLE_OUTCOME,  /* how an operation ended, beside a type that does not say it */
+    ROLE_OUTCOME,  /* how an operation ended, if the type does not say it */
     ROLE_START,
     ROLE_END,
     ROLES,
@@ -34,7 +34,7 @@ enum role {
 struct column_name {
     struct bytes text;
     enum role role;
-    uint16_t rank; /* of two names for one role, the smaller one is meant; 0: the name that our own files have */
+    uint16_t rank; /* if a role has two columns, the lower rank wins; 0: the name in our own files */
 };
 /* Case, spaces and punctuation do not matter: clientId, client_id and "Client ID" are the same. */
 struct column_name column_find(struct bytes name);
@@ -50,8 +50,8 @@ struct marks {
 struct column {
     struct bytes name;
     bool aside;        /* its name says that no verdict depends on it: node, latency */
-    uint32_t line;     /* where it has something first */
-    size_t operations; /* that began with something in it */
+    uint32_t line;     /* the first line with a value in it */
+    size_t operations; /* invocations with a value in it */
     struct marks values, clients, pairs;
 };
 
@@ -64,8 +64,8 @@ struct columns {
 bool columns_note(struct columns *c, struct history *h, struct bytes name, struct bytes value, uint32_t process,
                   uint32_t line, bool begins);
 /* The first column that may say which register an operation is about: a client's operations differ in it, and several
- * operations share a value. NULL: none. */
+ * operations share a value. NULL if no column does. */
 const struct column *columns_suspect(const struct columns *c);
-/* Their names with commas between them. aside: all of them; else those on which a verdict may depend. */
+/* Prints their names, separated by commas. aside: all names; otherwise only those on which a verdict may depend. */
 void columns_print(const struct columns *c, bool aside, struct buffer *out);
 void columns_free(struct columns *c);

@@ -108,7 +108,8 @@ static qrt_status collection_read(struct edn_reader *r, bool map, int depth, str
     }
 }
 
-/* #{a set}, #tag form, ##Inf; and what Clojure prints beside EDN: #"a pattern", #'a/name. Of the tags we know our own. */
+/* #{a set}, #tag form, ##Inf; and what Clojure prints beside EDN: #"a pattern", #'a/name. Only our own tag has a
+ * meaning. */
 static qrt_status dispatch_read(struct edn_reader *r, struct edn_form *form, int depth, struct error *e) {
     const uint8_t *start = r->at++, next = r->at < r->end ? *r->at : 0;
     form->kind = next == '{' ? EDN_SET : EDN_TAGGED;
@@ -207,17 +208,17 @@ void edn_leave(struct edn_reader *r, const struct edn_reader *inside) {
     r->at = inside->at + 1;
 }
 
-/* It was accepted, so nothing here can go wrong. */
-struct edn_form edn_behind(const struct edn_reader *r, const struct edn_form *form, struct bytes *tag) {
+/* edn_next has validated the form, so this cannot fail. */
+struct edn_form edn_untag(const struct edn_reader *r, const struct edn_form *form, struct bytes *tag) {
     const uint8_t *start = form->text.data;
-    struct edn_reader behind = *r;
+    struct edn_reader rest = *r;
     struct edn_form inner;
-    behind.at = start;
-    behind.end = start + form->text.size;
-    behind.opened = NULL;
-    atom_read(&behind);
-    *tag = bytes_of(start, (size_t)(behind.at - start));
-    return form_read(&behind, &inner, 0, NULL) == QRT_OK ? inner : (struct edn_form){0};
+    rest.at = start;
+    rest.end = start + form->text.size;
+    rest.opened = NULL;
+    atom_read(&rest);
+    *tag = bytes_of(start, (size_t)(rest.at - start));
+    return form_read(&rest, &inner, 0, NULL) == QRT_OK ? inner : (struct edn_form){0};
 }
 
 bool edn_is(const struct edn_form *form, const char *atom) {

@@ -1,6 +1,6 @@
 /* What an EDN form stands for, as text that is the same exactly when the forms are equal. See edn.h.
  *
- * Sequences of either kind are vectors, the members of sets and maps stand in the order of their text, numbers have their
+ * Sequences of either kind are vectors, the members of sets and maps are sorted by their text, numbers have their
  * shortest form. So a checker compares bytes. */
 #include <stdlib.h>
 
@@ -9,9 +9,9 @@
 #include "history/edn.h"
 #include "history/text.h"
 
-/* --- Strings ------------------------------------------------------------------------------------------------- */
+/* ---- Strings ---- */
 
-/* The four hexadecimal digits of \uXXXX at p; false when they are none. */
+/* The four hexadecimal digits of \uXXXX at p; false if they are malformed. */
 static bool unit_parse(const uint8_t *p, const uint8_t *end, uint32_t *unit) {
     *unit = 0;
     if (end - p < 6 || p[0] != '\\' || p[1] != 'u') return false;
@@ -62,7 +62,7 @@ static qrt_status string_decode(const struct edn_reader *r, struct bytes inner, 
     return QRT_OK;
 }
 
-/* --- Numbers and characters -------------------------------------------------------------------------------------- */
+/* ---- Numbers and characters ---- */
 
 static bool is_digit(uint8_t c) {
     return c >= '0' && c <= '9';
@@ -78,7 +78,7 @@ static struct bytes integer_plain(struct bytes text) {
     return bytes_equal(plain, bytes_text("-0")) ? bytes_text("0") : plain;
 }
 
-/* A decimal number: sign, digits without needless zeros, and where the point stands among them. */
+/* A decimal number: sign, digits without needless zeros, and the position of the point. */
 struct decimal {
     bool negative, exact; /* exact: with the suffix M, which makes it another kind of number */
     char digits[40];
@@ -97,7 +97,7 @@ static bool exponent_parse(struct bytes text, uint32_t at, int *exponent) {
     return true;
 }
 
-/* False for what is no decimal fraction, or one with more digits than any double has. */
+/* False if the text is not a decimal fraction, or has more digits than any double has. */
 static bool decimal_parse(struct bytes text, struct decimal *d) {
     *d = (struct decimal){0};
     uint32_t i = text.size && (text.data[0] == '-' || text.data[0] == '+'), start = i;
@@ -151,7 +151,7 @@ static bool digit_add(int64_t *number, char digit, bool negative) {
            !__builtin_add_overflow(*number, negative ? -value : value, number);
 }
 
-/* The decimal times ten to the power of places, without what is left behind the point. */
+/* The decimal times ten to the power of places, truncated to a whole number. */
 static bool decimal_scale(const struct decimal *d, int places, int64_t *number) {
     *number = 0;
     for (int i = 0; i < d->point + places; i++)
@@ -190,7 +190,7 @@ static struct bytes atom_decode(const struct edn_reader *r, struct bytes text, s
     return bytes_of(buffer_text(scratch) + start, scratch->size - start);
 }
 
-/* --- Collections --------------------------------------------------------------------------------------------------- */
+/* ---- Collections ---- */
 
 struct item {
     size_t start, size; /* in the text of all */
@@ -256,7 +256,7 @@ static qrt_status sequence_print(const struct edn_reader *r, const struct edn_fo
 static qrt_status tagged_print(const struct edn_reader *r, const struct edn_form *form, struct buffer *out,
                                struct error *e) {
     struct bytes tag;
-    struct edn_form inner = edn_behind(r, form, &tag);
+    struct edn_form inner = edn_untag(r, form, &tag);
     buffer_append(out, tag.data, tag.size);
     if (tag.size > 1) buffer_append(out, " ", 1);
     return edn_print(r, &inner, out, e);

@@ -25,7 +25,7 @@ static bool is_among(struct bytes word, const char *list) {
     return !memchr(word.data, 0, word.size) && strstr(list, spaced);
 }
 
-/* As other tools call the functions. */
+/* Other tools' names for the functions. */
 static const struct {
     uint8_t function;
     const char *names;
@@ -50,7 +50,8 @@ uint8_t event_function(const struct edn_form *form) {
     return 0;
 }
 
-/* Whether a value is a list of operations, such as [[:r :x nil] [:append :y 1]]: elle-cli's samples do without a function. */
+/* Whether a value is a list of operations, such as [[:r :x nil] [:append :y 1]]: elle-cli's samples do without a
+ * function. */
 static bool is_transaction(struct edn_reader r, const struct edn_form *value) {
     struct edn_reader inside, operation;
     struct edn_form name;
@@ -72,8 +73,8 @@ enum history_outcome event_outcome(const struct edn_form *form) {
     return unknown ? HISTORY_UNKNOWN : HISTORY_PENDING;
 }
 
-/* Jepsen's four words; or those of others, where the event has a function and so is no record of another kind. An end that does
- * not say how is a good one, unless an outcome or an error stands beside it. */
+/* Accepts Jepsen's four words. Accepts other tools' words only if the event has a function, so that it cannot be
+ * another kind of record. An end that does not say how it ended is ok, unless it has an outcome or an error. */
 static enum event_type type_of(const struct event *v) {
     static const char *const names[] = {"invoke", "ok", "fail", "info"};
     static const enum event_type types[] = {TYPE_INFO, TYPE_OK, TYPE_FAIL, TYPE_INFO};
@@ -100,9 +101,9 @@ static bool number_of(const struct edn_form *form, int places, int64_t *number) 
     return digits.text.size > 0 && edn_number(&digits, places, number);
 }
 
-/* --- Who ------------------------------------------------------------------------------------------------------ */
+/* ---- Clients ---- */
 
-/* A name as it is shown and told from others: a plain word without its quotes, any other form as it is written. */
+/* Numbers a client by its name: a plain word without its quotes, any other form as it is written. */
 static qrt_status name_client(struct events *s, const struct edn_reader *r, const struct edn_form *form,
                               uint32_t *process, struct error *e) {
     struct bytes text = form->text;
@@ -119,7 +120,8 @@ static qrt_status name_client(struct events *s, const struct edn_reader *r, cons
     return *process ? QRT_OK : edn_error(e, r, form->text.data, "there are more than 16 million clients with names");
 }
 
-/* False when the event is no client's. nil is a name, too, for who does something. */
+/* False if the event does not belong to a client. nil counts as a client's name, except in an :info or an event without
+ * a type. */
 static bool has_client(const struct event *v, enum event_type type) {
     if (!is_there(&v->process)) return type != TYPE_INFO && type != TYPE_NONE;
     return !bytes_equal(name_of(&v->process), bytes_text("nemesis"));
@@ -135,7 +137,7 @@ static qrt_status client_find(struct events *s, const struct edn_reader *r, cons
     return QRT_OK;
 }
 
-/* --- What ------------------------------------------------------------------------------------------------------ */
+/* ---- Arguments ---- */
 
 static qrt_status text_keep(struct events *s, const struct edn_reader *r, const struct edn_form *form,
                             struct bytes *kept, struct history_operation *op, enum history_flag flag, struct error *e) {
@@ -175,10 +177,10 @@ static qrt_status arguments_take(struct events *s, const struct edn_reader *r, c
     return text_keep(s, r, &v->value, &op->value, op, HISTORY_VALUE, e);
 }
 
-/* --- When ------------------------------------------------------------------------------------------------------- */
+/* ---- Times ---- */
 
-/* A tool that writes 0.5 and 1.5 may write 1 between them: so all are seconds where one has a fraction, which shows in the course of
- * the text (events_read). */
+/* A tool that writes 0.5 and 1.5 may write 1 between them. So if any time has a fraction, all times are seconds; that
+ * may show only later in the text (events_read). */
 static bool time_of(struct events *s, const struct event *v, int64_t *time) {
     int64_t seconds = 0, ns;
     bool fraction = false;
@@ -204,7 +206,7 @@ static qrt_status time_take(struct events *s, const struct edn_reader *r, const 
                      "2026-05-03T12:00:00.1Z; leave it out if the lines are in order");
 }
 
-/* Notes whether the lines stand in the order of indices and times. */
+/* Notes whether the lines are in the order of indices and times. */
 static void order_watch(struct events *s, const struct event *v, int64_t time) {
     int64_t index = 0;
     bool indexed = number_of(&v->index, 0, &index), timed = is_there(&v->time);
@@ -224,7 +226,7 @@ static uint32_t line_of(struct events *s, const uint8_t *at) {
     return s->line;
 }
 
-/* Where the event that is read stands. */
+/* The position of the current event. */
 static struct event_place place_of(struct events *s, const struct event *v) {
     if (s->place) return *s->place;
     struct event_place place = {.at = v->at, .number = s->whole ? s->rows : s->count, .line = line_of(s, v->at)};
@@ -236,9 +238,9 @@ static struct event_place place_of(struct events *s, const struct event *v) {
     return place;
 }
 
-/* --- Columns that are not read ---------------------------------------------------------------------------------------- */
+/* ---- Columns that are not read ---- */
 
-/* Whether the event has something in one of them on which a verdict may depend. */
+/* Whether the event has a value in an unknown column on which a verdict may depend. */
 static bool unread_note(struct events *s, const struct event *v, uint32_t process, uint32_t line, bool begins) {
     bool matters = false;
     for (int i = 0; i < v->unread; i++)
@@ -251,7 +253,7 @@ static bool wants_value(uint8_t function) {
            function == HISTORY_ADD || function == HISTORY_TRANSACTION;
 }
 
-/* --- Both ends of an operation -------------------------------------------------------------------------------------- */
+/* ---- Both ends of an operation ---- */
 
 static qrt_status invocation_take(struct events *s, const struct edn_reader *r, const struct event *v,
                                   const struct event_place *at, uint32_t process, uint8_t function, struct error *e) {
@@ -282,8 +284,8 @@ static qrt_status invocation_take(struct events *s, const struct edn_reader *r, 
     return QRT_OK;
 }
 
-/* How the operation ended. :error names a status in our own files; elsewhere it is somebody's word, which tells no more than
- * the type does. */
+/* How the operation ended. :error names a status in our own files; in other files it is free text, which tells no more
+ * than the type does. */
 static void outcome_take(const struct event *v, enum event_type type, struct history_operation *op) {
     static const enum history_outcome outcomes[] = {0, HISTORY_OK, HISTORY_FAILED, HISTORY_UNKNOWN};
     static const qrt_status statuses[] = {0, QRT_OK, QRT_EFAILED, QRT_EUNKNOWN};
@@ -313,8 +315,8 @@ static qrt_status cas_answer_check(const struct edn_reader *r, const struct even
         "did this cas swap? Its result is neither true nor false: :ok says that it did, :fail that it did not");
 }
 
-/* What a read returned stands under value or, where that is empty, under result; other operations may have there how they ended,
- * which the type says already. */
+/* A read's answer is under value or, if that is empty, under result. Other operations may have their outcome under
+ * result, which repeats the type. */
 static qrt_status result_find(const struct events *s, const struct edn_reader *r, const struct event *v,
                               const struct history_operation *op, const struct edn_form **result, struct error *e) {
     static const struct edn_form nothing;
@@ -327,7 +329,7 @@ static qrt_status result_find(const struct events *s, const struct edn_reader *r
     return edn_error(e, r, answer->text.data, "what did this read return? It has both a value and a result");
 }
 
-/* What the answer tells, and arguments that only it has: a server's choice, say. */
+/* Takes the answer, and arguments that only the answer has, such as a value that the server chose. */
 static qrt_status answer_take(struct events *s, const struct edn_reader *r, const struct event *v,
                               struct history_operation *op, struct error *e) {
     const struct edn_form *result;
@@ -385,7 +387,7 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
     return QRT_OK;
 }
 
-/* --- One event ------------------------------------------------------------------------------------------------------- */
+/* ---- One event ---- */
 
 static qrt_status function_error(const struct edn_reader *r, const struct event *v, struct error *e) {
     if (!is_there(&v->function)) return edn_error(e, r, v->at, "the event has no function, such as :f :read");

@@ -1,24 +1,24 @@
-/* Events, as most tools tell a history: a client invokes an operation, and learns later how it ended. Whatever syntax they
- * come in (EDN, JSON, log lines), they are forms of EDN here, and mean what Jepsen means:
+/* Events, as most tools record a history: a client invokes an operation, and learns later how it ended. Whatever syntax
+ * they come in (EDN, JSON, log lines), they are forms of EDN here, and mean what Jepsen means:
  *
- *   :process  who; any value. What :nemesis does, and an :info of somebody who has nothing under way, is no operation
+ *   :process  the client; any value. Entries of :nemesis, and an :info without an open operation, are not operations
  *   :type     :invoke; then :ok, :fail (it never happened) or :info (it may take effect at any later time, or never)
  *   :f        history_function_find knows it; a completion may leave it out
- *   :value    arguments; a cas has [expected new]. Of a completed read: what it returned. nil tells nothing
- *             of a :read, and that nothing was there of a :get
+ *   :value    arguments; a cas has [expected new]. A completed read has what it returned. For a :read,
+ *             nil tells nothing; for a :get, it says that the key was absent
  *   :key      the register or key; or else all values are [key value], which shows in reads that begin with [key nil]
  *   :time     nanoseconds; or seconds, where some have a fraction
  *   :index    the event's number. Without one, events are counted from 0
  *
  * Other tools call them otherwise (columns.h).
  *
- * An operation is named by the event that tells its end. The order of events is that of their lines, or that of their indices
- * and times where these say otherwise (order.c).
+ * An operation is named by the event that tells its end. The order of events is that of their lines, or that of their
+ * indices and times where these say otherwise (order.c).
  *
- * Two files mean something else. In etcd's log lines of 2014 a failed cas has seen another value, and a read of nil that
- * nothing was there. What history_print_edn wrote says with :error, the name of a status, and :found what a refused cas,
- * acquire or release has seen, with :result what an append, add or acquire was answered, and its :ok of a deletion that
- * something was there, unless it is :blind. */
+ * Two formats have other meanings. In etcd's log lines of 2014 a failed cas has seen another value, and a read of nil
+ * that nothing was there. In the output of history_print_edn, :error names a status; :found is what a refused cas,
+ * acquire or release saw; :result is the answer to an append, add or acquire; and an :ok deletion says that the key
+ * existed, unless it is :blind. */
 #pragma once
 
 #include "history/callers.h"
@@ -33,7 +33,7 @@ enum event_source {
 
 enum { UNREAD_MAX = 16 };
 
-struct event {         /* the forms that matter; kind EDN_END where there is none */
+struct event {         /* the forms that matter; kind EDN_END if absent */
     const uint8_t *at; /* where it begins in the text */
     enum event_source source;
     union {
@@ -43,17 +43,17 @@ struct event {         /* the forms that matter; kind EDN_END where there is non
                 expected, outcome, start, end;
         };
     };
-    int unread; /* how many other columns have something, see events.unread */
+    int unread; /* how many unknown columns have a value; see events.unread */
 };
 
-/* An event while its order is sought. */
+/* An event, while the order of events is determined. */
 struct event_place {
     const uint8_t *at;
     int64_t time, index;
     int64_t since; /* of a whole operation: when it began */
     uint64_t position;
     uint32_t number, line;
-    uint32_t row; /* of whole operations, which one */
+    uint32_t row; /* of a whole operation: its row */
     bool begins, timed, indexed;
 };
 
@@ -64,36 +64,36 @@ struct events {
     struct buffer scratch, words;
     size_t first;   /* operation of this text */
     uint64_t base;  /* position of its first event */
-    uint32_t count; /* of events so far, whoever's */
+    uint32_t count; /* of events so far, including those that are not operations */
 
-    char line_break;        /* a line feed or, where the text has none, a carriage return */
+    char line_break;        /* a line feed; a carriage return if the text has no line feed */
     const uint8_t *line_at; /* the beginning of the line that was counted last */
     uint32_t line;
 
-    /* What the order of lines is worth. */
-    bool indexed, timed;          /* every client's event is */
+    /* Whether the order of lines can be trusted. */
+    bool indexed, timed;          /* every event of a client has an index; has a time */
     bool index_falls, time_falls; /* somewhere, from one event to the next */
     bool contradicted; /* an operation ended before another began by its lines, and after that ended by the times */
-    bool wholes, fractions;                      /* there are times of either kind: */
-    bool seconds;                                /* so the whole ones are seconds, too */
+    bool wholes, fractions;                      /* some times are whole numbers; some have a fraction */
+    bool seconds;                                /* both kinds occur, so whole numbers are seconds too */
     bool unpaired;                               /* the error is that invocations and completions do not fit */
-    int64_t index_last, time_last, latest_begin; /* latest: of those that have ended */
+    int64_t index_last, time_last, latest_begin; /* latest_begin: the latest invocation among ended operations */
     bool gathers;                                /* events become places, not operations */
     struct event_place *places;
     size_t place_count, place_capacity;
     const struct event_place *place; /* of the event that is read, when it is known */
 
-    /* The columns of the event before, which those of the next one mostly are. */
+    /* The columns of the previous event; the next event usually has the same. */
     struct column_name heads[UNREAD_MAX];
     struct columns columns; /* that are not read */
     struct {
         struct bytes name, value;
     } unread[UNREAD_MAX]; /* what the present event has in them */
     bool answered;        /* a read has told what it returned */
-    uint32_t mute;        /* line of one that has not, beside columns that are not read; 0: none */
+    uint32_t mute;        /* the line of a read with unknown columns and no result, or 0 */
 
     bool whole;     /* each map is an operation with both of its ends (whole.c) */
-    bool outcomes;  /* there, all that stands under "result" says how an operation ended */
+    bool outcomes;  /* in whole operations: every "result" is an outcome, not a value */
     uint32_t rows;  /* so far */
     size_t *opened; /* the operation of each row */
 };
@@ -104,17 +104,18 @@ qrt_status events_take(struct events *s, const struct edn_reader *r, const struc
 qrt_status whole_take(struct events *s, const struct edn_reader *r, struct event *v, struct error *e);
 /* The function that a form names; 0: none. */
 uint8_t event_function(const struct edn_form *form);
-/* HISTORY_OK, HISTORY_FAILED or HISTORY_UNKNOWN, as a word for how an operation ended; HISTORY_PENDING: it is none. */
+/* HISTORY_OK, HISTORY_FAILED or HISTORY_UNKNOWN, as a word for how an operation ended; HISTORY_PENDING for any other
+ * word. */
 enum history_outcome event_outcome(const struct edn_form *form);
 
-/* How events stand in a text. */
+/* The syntax of events in a text. */
 struct event_syntax {
     qrt_status (*read_all)(struct events *s, struct error *e);
     qrt_status (*read_one)(struct events *s, const uint8_t *at, struct error *e);
 };
 extern const struct event_syntax syntax_edn, syntax_log; /* syntax_edn: JSON too */
-/* Appends the operations to h of the events that begin where the reader stands, in the order that they have (order.c). An error
- * when there is no operation. */
+/* Reads the events from the reader's position on, in their true order (order.c), and appends their operations to h. A
+ * text without operations is an error. */
 qrt_status events_read(struct history *h, const struct edn_reader *start, const struct event_syntax *syntax, bool whole,
                        struct error *e);
 /* Values that are [key value] pairs become keys and values (pairs.c). */

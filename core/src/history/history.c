@@ -3,8 +3,8 @@
  *   history -> operations [ put k1 v1 | get k1 | ... ]
  *           -> arena -> chunk (filling) -> chunk (full) -> chunk (full)
  *
- * Text never moves and never changes, so a clone shares the chunks and copies the array alone. Only the
- * owner of a chunk with one reference writes into it; whoever else needs room begins a chunk of his own. */
+ * Text never moves and never changes, so a clone shares the chunks and copies the array alone. Only the owner of a
+ * chunk with one reference writes into it; a history that shares its last chunk begins a new one. */
 #include "history/history.h"
 
 #include <inttypes.h>

@@ -33,17 +33,16 @@ enum history_function {
     HISTORY_TRANSACTION = 13, /* value: its operations as they were asked; result: as they were answered; both as EDN */
 };
 
-/* What an operation of another tool's file says beside its text. */
+/* Further facts about an operation, mostly from another tool's file. */
 enum history_flag {
-    HISTORY_KEY = 1, /* the key is no string but another EDN form, as it is written: 7, :a, [1 2] */
+    HISTORY_KEY = 1, /* the key is not a string but another EDN form, as written: 7, :a, [1 2] */
     HISTORY_VALUE = 2,
     HISTORY_EXPECTED = 4,
     HISTORY_RESULT = 8,
-    HISTORY_BLIND = 16, /* an ok deletion that does not say whether there was anything */
-    HISTORY_AFTER =
-        32, /* its client had been answered by then, though its position, made of equal times, is before that */
+    HISTORY_BLIND = 16,   /* an ok deletion that does not say whether there was anything */
+    HISTORY_AFTER = 32,   /* follows its client's previous operation, although equal times overlap */
     HISTORY_STALE = 64,   /* a read that promises nothing about order */
-    HISTORY_UNTOLD = 128, /* while a text is read: nobody has said yet what this operation writes */
+    HISTORY_UNTOLD = 128, /* during parsing: the value that this operation writes is still missing */
 };
 
 /* Clients from here on have names: history_client gives them their numbers. */
@@ -56,7 +55,7 @@ struct history_operation {
     uint8_t outcome;
     uint8_t flags;                       /* enum history_flag, together */
     int64_t invoke_ns, return_ns;        /* INT64_MAX: open to the end */
-    int64_t late_ns;                     /* its client was to begin it so much earlier, and was still busy */
+    int64_t late_ns;                     /* how long after its scheduled time the busy client began it */
     uint64_t invoke_order, return_order; /* positions in the file or run; UINT64_MAX: open */
     struct bytes key;                    /* empty for a plain register */
     struct bytes value;                  /* argument: value put, written, appended, or cas's new value */
@@ -65,15 +64,15 @@ struct history_operation {
                              a token; an empty value has data, nil says that nothing was told or found */
     int32_t status;                      /* qrt_status of the answer */
     uint32_t event,
-        line; /* where the file tells its end, or its beginning if it is open; line 0: in no file of events */
+        line; /* the event and line of its end, or of its invocation if it is open; line 0: not from a file */
 };
 
-/* Of one that has returned. */
+/* Only for an operation that has returned. */
 static inline int64_t history_latency(const struct history_operation *op) {
     return op->return_ns - op->invoke_ns + op->late_ns;
 }
 
-/* Who is told of operations as they enter a history: after each call of history_invoke and history_return. */
+/* Callbacks that run after each call of history_invoke and history_return. */
 struct history_sink {
     void (*invoked)(void *context, size_t number, const struct history_operation *op);
     void (*returned)(void *context, size_t number, const struct history_operation *op, int64_t time_ns);
@@ -88,7 +87,7 @@ struct history {
     uint64_t resent, answers;
     uint64_t restarted;  /* of a run: committed transactions whose first try had failed */
     void *arena;         /* owned text, see history.c */
-    struct bytes unread; /* the columns of the file that say nothing here, with commas between them */
+    struct bytes unread; /* the file's ignored columns, separated by commas */
     struct bytes *names; /* of the clients from HISTORY_NAMED on */
     size_t name_count, name_capacity;
     struct history_sink sink;
@@ -96,12 +95,13 @@ struct history {
 
 void history_init(struct history *h);
 void history_free(struct history *h);
-/* Shares the text and copies the operations; the two may then grow, and live on two threads, apart. The copy has no sink. */
+/* Shares the text and copies the operations; the two may then grow independently, also on two threads. The copy has no
+ * sink. */
 void history_clone(struct history *to, const struct history *from);
-/* Longer values are kept as "<200000 bytes, 0a1b2c3d4e5f6071>", their length and rolling hash: a run may write gigabytes. That is
- * all that a verdict needs, also where something is appended to them. */
+/* Longer values are kept as "<200000 bytes, 0a1b2c3d4e5f6071>", their length and rolling hash: a run may write
+ * gigabytes. That is all that a verdict needs, also where something is appended to them. */
 #define HISTORY_VALUE_MAX 4096
-/* False where the text is none of these. */
+/* False if the text is not such a digest. */
 bool history_digest_read(struct bytes text, struct rolling *roll);
 /* Both copy the given bytes. invoke returns the operation's number. */
 size_t history_invoke(struct history *h, const struct history_operation *op);
@@ -126,12 +126,13 @@ struct edn_reader;
 struct edn_form;
 struct edn_reader history_actions(struct bytes transaction);
 bool history_action_next(struct edn_reader *actions, struct edn_form *three);
-/* The same history, each operation as a transaction. QRT_EUNSUPPORTED: one of them is none. `to` is to be freed in any case. */
+/* The same history, each operation as a transaction. QRT_EUNSUPPORTED: an operation cannot be converted. `to` is to be
+ * freed in any case. */
 qrt_status history_as_transactions(const struct history *h, struct history *to, struct error *e);
 
 /* How many operations ended so, by enum history_outcome; those that are pending are counted as unknown, too. */
 void history_outcomes(const struct history *h, size_t of[4]);
 /* A client's name as text for people: its number, or what the file calls it. */
 void history_print_client(const struct history *h, uint32_t process, struct buffer *out);
-const char *history_function_name(uint8_t function); /* "get", ...; NULL for none */
+const char *history_function_name(uint8_t function); /* "get", ...; NULL for an unknown function */
 uint8_t history_function_find(struct bytes name);    /* 0 for none */

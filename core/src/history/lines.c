@@ -1,5 +1,5 @@
-/* See lines.h. A line that names one of the first event's keys is no line of a log, but perhaps half of an event: it stays, and
- * whoever reads it refuses it. */
+/* See lines.h. A line that names one of the first event's keys may be half of an event, not a log line. It stays, so
+ * that the parser refuses it. */
 #include "history/lines.h"
 
 #include <string.h>
@@ -21,7 +21,7 @@ static bool is_event(struct bytes line) {
     return i < line.size && line.data[i] == '{';
 }
 
-/* The keys of the event on that line, as they are written there; 0: it is none, or goes on. */
+/* The keys of the event on that line, as they are written there; 0 if the line is not one complete event. */
 static size_t keys_find(struct bytes line, struct bytes keys[KEYS_MAX]) {
     size_t count = 0;
     struct edn_reader r = edn_reader_of(line,

@@ -1,4 +1,4 @@
-/* Events that stand on lines of their own, one a line, among the lines of a log. */
+/* Extracts events, one per line, from among the other lines of a log. */
 #pragma once
 
 #include <stdbool.h>
@@ -6,6 +6,6 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 
-/* The text with the lines of the log left empty, in `room`, so that all that is said of a line is right. False, and nothing is
- * changed: there is no such line, or it is not certain that one belongs to the log. */
+/* Copies the text into `room` with the log's own lines left empty, so that line numbers stay right. Returns false and
+ * changes nothing if no line certainly belongs to the log. */
 bool lines_pick(struct bytes *text, struct buffer *room);

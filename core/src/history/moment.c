@@ -7,7 +7,7 @@ struct clock_text {
     const uint8_t *at, *end;
 };
 
-/* A number of so many digits behind one of the marks before it ("" for none). */
+/* Reads one of the characters in `marks` (nothing if that is ""), then a number with this many digits. */
 static bool part_take(struct clock_text *t, const char *marks, int digits, int64_t *number) {
     if (*marks) {
         const char *mark = marks;
@@ -62,7 +62,7 @@ bool moment_read(struct bytes text, int64_t *ns) {
     if (!zone_take(&t, &zone) || month < 1 || month > 12 || day < 1 || day > 31 || hour > 24 || minute > 59 ||
         second > 60)
         return false;
-    if (year < 1700 || year > 2200) return false; /* which 64 bits hold */
+    if (year < 1700 || year > 2200) return false; /* 64 bits of nanoseconds hold these years */
     *ns = (((days_of(year, month, day) * 24 + hour) * 60 + minute) * 60 + second - zone) * 1000000000 + fraction;
     return true;
 }

@@ -1,12 +1,13 @@
 /* In which order the events of a text happened. See events.h.
  *
- * A tool that writes one log for all clients writes events as they happen, so lines are the order. Times taken just before
- * that may fall back a little from line to line; where every event has an index, they are not asked, unless they contradict it:
- * an operation that ended before another began cannot also have begun after that one had ended. Then, or without indices, the
- * file was put together from logs of several clients, or sorted, and the times are the order.
+ * A tool that writes one log for all clients writes events as they happen, so lines are the order. Times taken just
+ * before that may fall back a little from line to line; if every event has an index, times are ignored unless they
+ * contradict the indices: an operation that ended before another began cannot also have begun after that one had ended.
+ * Then, or without indices, the file was put together from logs of several clients, or sorted, and the times are the
+ * order.
  *
- * Events of one time are in no order. So all that begins then begins before anything ends; only a client's own operations
- * follow each other (HISTORY_AFTER). */
+ * Events with equal times are unordered. So among them all invocations come before all completions; only a client's own
+ * operations follow each other (HISTORY_AFTER). */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -32,7 +33,7 @@ static int index_order(const void *a, const void *b) {
     return (x->index > y->index) - (x->index < y->index);
 }
 
-/* By time; what is of one time as it stood, but whole operations by their beginning. */
+/* By time. Equal times keep their order, except that whole operations are sorted by their start. */
 static int time_order(const void *a, const void *b) {
     const struct event_place *x = a, *y = b;
     if (x->time != y->time) return x->time < y->time ? -1 : 1;
@@ -50,7 +51,7 @@ static qrt_status places_gather(struct events *s, const struct event_syntax *syn
     return status;
 }
 
-/* Reads the events as their places stand now. */
+/* Reads the events in the current order of their places. */
 static qrt_status places_read(struct events *s, const struct event_syntax *syntax, struct error *e) {
     qrt_status status = QRT_OK;
     events_begin(s);
@@ -83,7 +84,7 @@ static bool have_indices(struct events *s) {
     return all;
 }
 
-/* The first event, as they stand, whose time is before that of one before it; NULL when there is none. */
+/* The first event, in the current order, whose time is earlier than that of an event before it, or NULL. */
 static const struct event_place *fall_find(const struct events *s) {
     int64_t latest = INT64_MIN;
     for (size_t i = 0; i < s->place_count; i++) {
@@ -94,7 +95,7 @@ static const struct event_place *fall_find(const struct events *s) {
     return NULL;
 }
 
-/* QRT_MORE when the times have nothing against the order as it stands. */
+/* QRT_MORE if the times agree with the current order. */
 static qrt_status by_time(struct events *s, const struct event_syntax *syntax, struct error *e) {
     if (!fall_find(s)) return QRT_MORE;
     for (size_t i = 0; i < s->place_count; i++)
@@ -111,7 +112,7 @@ static bool is_settled(const struct events *s, qrt_status status) {
     return !s->index_falls && (!s->time_falls || (s->indexed && !s->contradicted));
 }
 
-/* Reads events again whose lines are out of order; QRT_MORE when nothing else tells it. */
+/* Reads events again whose lines are out of order; QRT_MORE if neither indices nor times give another order. */
 static qrt_status places_order(struct events *s, const struct event_syntax *syntax, bool index_falls, struct error *e) {
     qrt_status status = places_gather(s, syntax, e), indexed = QRT_MORE;
     if (status != QRT_OK) return QRT_MORE;
@@ -153,7 +154,7 @@ static qrt_status events_order(struct events *s, const struct event_syntax *synt
     qrt_status status = syntax->read_all(s, e);
     if (is_settled(s, status)) return status;
     qrt_status ordered = places_order(s, syntax, s->index_falls, &again);
-    if (ordered == QRT_MORE) { /* then what was read first stands, or what was wrong with it */
+    if (ordered == QRT_MORE) { /* the first reading counts, with its error if it had one */
         events_begin(s);
         return syntax->read_all(s, e);
     }
@@ -161,7 +162,7 @@ static qrt_status events_order(struct events *s, const struct event_syntax *synt
     return ordered;
 }
 
-/* What a column that is not read could mean for the verdict. */
+/* Refuses a history whose verdict could depend on an unknown column. */
 static qrt_status columns_judge(struct events *s, struct error *e) {
     const struct column *key = columns_suspect(&s->columns);
     struct buffer names = {0};

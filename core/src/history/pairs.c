@@ -3,7 +3,8 @@
  *   read [7 nil] -> [7 2]    cas [7 [1 2]]    write [7 1]      several registers, of which this is 7
  *   read nil     -> [7 2]    cas [[7 1] [7 2]]    write [7 1]  one register, which holds pairs
  *
- * Reads tell one from the other: who reads a register among several has to say which. Where nobody reads, a cas does. */
+ * Reads distinguish the two cases: a read of one register among several must name it. In a history without reads, a cas
+ * decides. */
 #include <inttypes.h>
 
 #include "history/edn.h"
@@ -12,7 +13,7 @@
 
 struct piece {
     struct bytes text;
-    bool form; /* and no string */
+    bool form; /* not a string */
 };
 
 static bool piece_take(struct history *h, struct edn_reader *r, struct piece *piece) {
@@ -40,7 +41,7 @@ static void text_set(struct history_operation *op, struct bytes *text, enum hist
     op->flags = (uint8_t)(piece.form ? op->flags | flag : op->flags & ~flag);
 }
 
-/* The operation on one of several registers; false when it is none. */
+/* Splits the operation's values into key and value; false if they are not such pairs. */
 static bool operation_split(struct history *h, struct history_operation *op) {
     struct piece key, value, expected, result, again;
     if (op->function == HISTORY_CAS) {
@@ -60,8 +61,8 @@ static bool operation_split(struct history *h, struct history_operation *op) {
 
 enum asked { ASKED_NOTHING, ASKED_KEY, ASKED_STRANGE };
 
-/* What a read began with: nil, [key nil], or what it returned then, as some tools fill it in later; else nobody knows what it
- * asked for. */
+/* What a read began with: nil, [key nil], or what it returned then, as some tools fill it in later; anything else is
+ * ambiguous. */
 static enum asked read_asked(struct history *h, const struct history_operation *op) {
     struct piece key, value;
     if (!op->value.data) return ASKED_NOTHING;
@@ -73,7 +74,7 @@ static enum asked read_asked(struct history *h, const struct history_operation *
 
 /* What the operations that name no key say about it. */
 struct evidence {
-    size_t reads[3];     /* the first one of each kind; SIZE_MAX: none */
+    size_t reads[3];     /* the first read of each kind, or SIZE_MAX */
     bool swaps, against; /* there is a cas; something cannot be [key value] */
 };
 
@@ -114,7 +115,7 @@ static qrt_status evidence_judge(const struct history *h, const struct evidence 
     return QRT_OK;
 }
 
-/* Nobody has said what the operation writes. */
+/* The error for a write without a value. */
 static qrt_status value_missing(const struct events *s, const struct history_operation *op, struct error *e) {
     struct buffer names = {0};
     columns_print(&s->columns, false, &names);

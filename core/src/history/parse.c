@@ -5,7 +5,7 @@
 #include "history/table.h"
 #include "history/text.h"
 
-/* Past white space and what stands for nothing in EDN. */
+/* Skips white space, commas and comments. */
 static const uint8_t *space_skip(const uint8_t *p, const uint8_t *end) {
     for (; p < end; p++) {
         if (*p == ';')
@@ -16,8 +16,8 @@ static const uint8_t *space_skip(const uint8_t *p, const uint8_t *end) {
     return p;
 }
 
-/* Whether a text that begins with a bracket is JSON. There a string comes first, before any keyword, and behind it a comma, or
- * a colon that begins no keyword. */
+/* Whether a text that begins with a bracket is JSON. There a string comes first, before any keyword, and after it a
+ * comma, or a colon that does not begin a keyword. */
 static bool is_json(const uint8_t *p, const uint8_t *end) {
     while (p < end && *p != '"' && *p != ':' && *p != '}' && *p != ';' && *p != '#') p++;
     if (p < end && *p == '}') return true; /* {} */
@@ -31,7 +31,8 @@ static bool is_json(const uint8_t *p, const uint8_t *end) {
     return !((p[1] | 0x20) >= 'a' && (p[1] | 0x20) <= 'z');
 }
 
-/* Goes to the list in an object that holds one: {"history": [...]}. False, at the object's beginning, when there is none. */
+/* Goes to the list in an object that holds one: {"history": [...]}. If there is no such list, *found is false and the
+ * reader stays at the object's beginning. */
 static qrt_status list_find(struct edn_reader *r, bool *found, struct error *e) {
     static const char *const names[] = {"\"history\"", "\"events\"", "\"operations\""};
     struct edn_reader inside;
@@ -57,7 +58,7 @@ static qrt_status list_find(struct edn_reader *r, bool *found, struct error *e) 
 
 enum element { ELEMENT_NONE, ELEMENT_EVENT, ELEMENT_OPERATION, ELEMENT_WHOLE, ELEMENT_OTHER };
 
-/* What a map is by its keys: whole operations have a start; ours an order, too; events have a type. */
+/* Classifies a map by its keys: whole operations have a start, our own also an order, and events have a type. */
 static enum element map_look(struct edn_reader *inside) {
     struct edn_form name, value, type = {0};
     bool start = false, end = false, outcome = false, function = false;
@@ -105,7 +106,8 @@ static qrt_status json_parse(struct history *h, struct bytes text, struct error 
     return events_read(h, &r, &syntax_edn, element == ELEMENT_WHOLE, e);
 }
 
-/* Whether a bracket that is no map's begins a list of events or a tuple, and no log line: [2026-03-02 09:00:01] ... */
+/* Whether a square or round bracket begins a list of events or a tuple, and not a log line: [2026-03-02 09:00:01]
+ * ... */
 static bool is_event(struct edn_reader r) {
     struct edn_reader inside, first;
     struct edn_form process, type;
@@ -138,7 +140,7 @@ static qrt_status text_parse(struct history *h, struct bytes text, struct error 
     return events_read(h, &r, &syntax_edn, element_look(r) == ELEMENT_WHOLE, e);
 }
 
-/* What print() of Python makes of an event. */
+/* Refuses an event as Python's print() writes it. */
 static qrt_status python_refuse(struct bytes text, struct error *e) {
     uint32_t i = 0;
     while (i < text.size && text.data[i] && strchr(" \t\r\n[(", text.data[i])) i++;
@@ -147,7 +149,7 @@ static qrt_status python_refuse(struct bytes text, struct error *e) {
                          "this is how Python prints a dict, with single quotes: write json.dumps(event) instead");
 }
 
-/* Files that hold a history, and are no text. */
+/* Refuses binary files that may hold a history, with advice. */
 static qrt_status packed_refuse(struct bytes file, struct error *e) {
     static const struct {
         const char *begins, *advice;

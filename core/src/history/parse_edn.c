@@ -16,8 +16,8 @@ static struct column_name *column_name(const struct edn_form *key, struct column
     return column;
 }
 
-/* The column of the map's key at that place. Most maps of a text have the same ones in the same order, but for some that are left
- * out. */
+/* The column of the map's key at that place. Most maps of a text have the same ones in the same order, though some may
+ * be left out. */
 static const struct column_name *column_of(struct events *s, const struct edn_form *key, int place,
                                            struct column_name *found) {
     int free = place;
@@ -42,7 +42,7 @@ static void unread_add(struct events *s, struct event *v, struct bytes key, cons
     s->unread[v->unread++].value = value->text;
 }
 
-/* Of two names for one role the one that is first in its row is meant, unless it has nothing there. */
+/* If a role has two columns, the one with the lower rank wins, unless it is empty. */
 static qrt_status field_take(struct events *s, struct event *v, const struct edn_reader *r,
                              const struct column_name *column, const struct edn_form *key, const struct edn_form *value,
                              const struct column_name *of[ROLES], struct error *e) {
@@ -69,7 +69,7 @@ static qrt_status field_take(struct events *s, struct event *v, const struct edn
     return QRT_OK;
 }
 
-/* Five fields in the order in which history_print_edn writes them, and no other tool does, are ours. */
+/* A map is ours if its first four fields are in the order of history_print_edn, which no other tool uses. */
 static qrt_status map_take(struct events *s, struct edn_reader *r, struct event *v, struct error *e) {
     struct column_name found, spare[ROLES + 1];
     const struct column_name *of[ROLES];

@@ -1,8 +1,8 @@
-/* Events as lines: Jepsen's history.txt, its jepsen.log, and what it prints while it runs. A line is an event when it has the
- * event's four fields, behind its logger's name or from its beginning on; all other lines are somebody else's.
+/* Events as lines: Jepsen's history.txt, its jepsen.log, and what it prints while it runs. A line is an event when it
+ * has the event's four fields, after its logger's name or at its beginning. All other lines are ignored.
  *
  *   3<tab>:ok<tab>:cas<tab>[1 2]                                                      history.txt
- *   INFO  jepsen.util - 3<tab>:ok<tab>:cas<tab>[1 2]                                  2014, with etcd's meanings (events.h)
+ *   INFO  jepsen.util - 3<tab>:ok<tab>:cas<tab>[1 2]                                  2014, etcd's (events.h)
  *   INFO [2021-02-08 11:17:57,842] jepsen worker 3 - jepsen.util 3<tab>:ok ...        on the console
  *   2021-02-26 11:42:48,806{GMT}<tab>INFO<tab>[jepsen worker 3] jepsen.util: 3<tab>:ok ...    jepsen.log
  *   2026-07-14 09:00:02,000{GMT}<tab>INFO<tab>[jepsen worker 3] jepsen.print: 3<tab>:ok ...   since Jepsen 0.3.12
@@ -16,7 +16,7 @@ static bool is_blank(uint8_t c) {
     return c == ' ' || c == '\t';
 }
 
-/* Where a field that is a type begins, with a blank before and behind it; NULL when there is none. */
+/* Finds a type field with a blank before and after it; NULL if the line has no such field. */
 static const uint8_t *type_find(const uint8_t *at, const uint8_t *end) {
     static const char *const types[] = {":invoke", ":ok", ":fail", ":info"};
     for (const uint8_t *p = at; p < end && (p = memchr(p, ':', (size_t)(end - p))); p++) {
@@ -30,7 +30,7 @@ static const uint8_t *type_find(const uint8_t *at, const uint8_t *end) {
     return NULL;
 }
 
-/* Who: what stands before the type, one form, or several words before a tab. */
+/* The process is the text before the type: one form, or several words before a tab. */
 static bool process_take(struct events *s, const uint8_t *at, const uint8_t *type, struct edn_form *process) {
     const uint8_t *end = type;
     while (end > at && is_blank(end[-1])) end--;
@@ -48,8 +48,8 @@ static bool process_take(struct events *s, const uint8_t *at, const uint8_t *typ
     return true;
 }
 
-/* Behind "jepsen.util" or "jepsen.print", and the " - " or ": " that follows it; the line's beginning where that is not named. etcd: whether no
- * more than the level stands before it, and " - " behind it. */
+/* Where the fields begin: after "jepsen.util" or "jepsen.print" and the " - " or ": " that follows; without a logger's
+ * name, at the line's beginning. *etcd: only the level precedes the name, and " - " follows it. */
 static const uint8_t *fields_find(struct bytes line, const uint8_t *type, bool *logged, bool *etcd) {
     static const char *const loggers[] = {"jepsen.util", "jepsen.print"};
     static const char level[] = "INFO ";
@@ -82,7 +82,7 @@ static qrt_status fields_take(struct events *s, const uint8_t *type, const uint8
     for (int i = 0; i < 3; i++) {
         qrt_status status = edn_next(&r, fields[i], e);
         bool told = i == 2 && !edn_is(&v->type, ":info") && !edn_is(&v->type, ":fail");
-        if (status != QRT_OK && i == 2 && !told) { /* an object of Java's, say: of no consequence there */
+        if (status != QRT_OK && i == 2 && !told) { /* such as a Java object; the value does not matter here */
             r.at = end;
             break;
         }
@@ -97,7 +97,7 @@ static qrt_status fields_take(struct events *s, const uint8_t *type, const uint8
     return events_take(s, &r, v, e);
 }
 
-/* A line that is no event is passed over; a text without any event is refused by whoever reads it. */
+/* Skips a line that is not an event. events_read refuses a text without any event. */
 static qrt_status line_take(struct events *s, struct bytes line, struct error *e) {
     const uint8_t *end = line.data + line.size, *type = type_find(line.data, end);
     if (!type) return QRT_OK;

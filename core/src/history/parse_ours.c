@@ -1,4 +1,5 @@
-/* Histories as JSON of our own: operations, each whole, with both of its ends. They read back to exactly the same history.
+/* Histories as JSON of our own: operations, each whole, with both of its ends. They read back to exactly the same
+ * history.
  *
  *   {"history": [
  *   {"process": 1, "f": "cas", "key": "k", "expected": "a", "value": "b", "outcome": "ok",
@@ -6,13 +7,13 @@
  *    "return_ns": 15000}
  *   ], "order": 10}
  *
- * Text is a string; bytes that are no UTF-8 are {"hex": "ff00"}; what is nil is left out (null reads as nil,
- * too). An open operation has no return_order and return_ns. Status is "ok" and the
- * outcome "pending" where left out. Operations stand in order of invocation; "order" is the next free
- * position. The list alone, and operations one after another, are read as well.
+ * Text is a string; bytes that are not UTF-8 are {"hex": "ff00"}; what is nil is left out (null reads as nil, too). An
+ * open operation has no return_order and return_ns. Status is "ok" and the outcome "pending" where left out. Operations
+ * are in order of invocation; "order" is the next free position. The list alone, and operations one after another, are
+ * read as well.
  *
  * What came out of another tool's file has more: a process with a name, and "says", words with spaces between them: the
- * fields whose text is no string but another EDN form, "blind", "after" and "stale" (enum history_flag). */
+ * fields whose text is not a string but another EDN form, "blind", "after" and "stale" (enum history_flag). */
 #include "history/callers.h"
 #include "history/edn.h"
 #include "history/text.h"
@@ -210,7 +211,7 @@ static qrt_status operations_read(struct parse *p, struct edn_reader *r, struct 
     }
 }
 
-/* What an object has behind its list of operations. */
+/* Reads the object's fields after its list of operations. */
 static qrt_status rest_read(struct parse *p, struct edn_reader *r, struct error *e) {
     for (;;) {
         struct edn_form name, value;

@@ -14,7 +14,7 @@ struct print {
     struct buffer *out;
     size_t *returns; /* numbers of the operations that returned, in order of their return */
     size_t return_count;
-    struct callers callers; /* open: whose :info line is not written yet */
+    struct callers callers; /* open: an operation whose :info line is not written yet */
 };
 
 static void value_print(struct buffer *out, struct bytes value, bool form) {

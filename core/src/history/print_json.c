@@ -17,7 +17,7 @@ static void field_print(struct buffer *out, const char *name, struct bytes value
     buffer_printf(out, "\"}");
 }
 
-/* The fields that are no strings in EDN, and what else another tool's file says. */
+/* Prints the flags: which fields are not strings in EDN, and what else another tool's file said. */
 static void says_print(struct buffer *out, uint8_t flags) {
     if (flags == 0) return;
     const char *before = ", \"says\": \"";

@@ -14,16 +14,16 @@ enum group { GROUP_NONE, GROUP_KEYS, GROUP_VALUES, GROUPS };
 
 struct row {
     const uint8_t *at, *end;
-    char part; /* between two cells */
+    char part; /* the separator of cells */
     struct buffer cells;
-    struct bytes names[COLUMNS]; /* of the heading; empty: nobody's */
+    struct bytes names[COLUMNS]; /* of the heading; empty: the column is ignored */
     enum group groups[COLUMNS];
     bool result[COLUMNS]; /* where "ok" may say how an operation ended, beside numbers */
     bool moment[COLUMNS]; /* a start or an end, which tells what the rows are, also where it is empty */
     bool whole[COLUMNS], pointed[COLUMNS]; /* the column has 1; has 1.0 */
     size_t count;
     bool text[GROUPS], numbers[GROUPS]; /* the group has a text; has a cell that is a number: so all are text */
-    bool again;                         /* which showed only now */
+    bool again;                         /* a group has just turned out to be text: start again */
     const char *refuse;                 /* why a row cannot be read */
 };
 
@@ -56,7 +56,7 @@ static enum group group_of(enum role role) {
                                                                                                     : GROUP_NONE;
 }
 
-/* A heading names what was done, and who began or ended it, or when both happened. */
+/* A heading must name the function, and either the process and the type, or the start and the end. */
 static bool heading_take(struct row *r, struct buffer *names) {
     size_t starts[COLUMNS];
     bool more = true, has[ROLES + 1] = {false};
@@ -78,7 +78,7 @@ static bool heading_take(struct row *r, struct buffer *names) {
     return whole ? has[ROLE_FUNCTION] || has[ROLE_TYPE] : has[ROLE_FUNCTION] && has[ROLE_PROCESS] && has[ROLE_TYPE];
 }
 
-/* Finds the heading, and what parts its cells. */
+/* Finds the heading, and the separator of its cells. */
 static bool heading_find(struct row *r, struct bytes text, struct buffer *names) {
     const uint8_t *line = text.data, *end = line + text.size;
     for (int i = 0; i < HEADING_LINES && line < end; i++) {
@@ -132,7 +132,7 @@ static enum digits digits_of(struct bytes text) {
     return i > start && i == text.size ? DIGITS_POWER : DIGITS_NONE;
 }
 
-/* 1.23457E+17 is what a spreadsheet leaves of a long number, so that two of them look the same. */
+/* A spreadsheet rounds a long number to 1.23457E+17, so different numbers can look the same. */
 static bool is_rounded(struct bytes text) {
     const uint8_t *power = memmem(text.data, text.size, "E+", 2);
     return power && power - text.data >= 6;
@@ -170,7 +170,8 @@ static void value_print(struct row *r, size_t column, struct bytes text, bool qu
         unicode_quote(out, text);
 }
 
-/* [1, 2] of a cas: its values are of the same kind as those that stand alone. What is nested deeper stays as it is. */
+/* [1, 2] of a cas: its values are of the same kind as those in cells of their own. What is nested deeper stays as it
+ * is. */
 static void list_print(struct row *r, size_t column, struct bytes cell, struct buffer *out) {
     uint32_t i = 1, last = cell.size - 1;
     for (uint32_t k = 1; k < last; k++)
@@ -210,7 +211,7 @@ static void cell_print(struct row *r, size_t column, struct buffer *out) {
         unicode_quote(out, text);
 }
 
-/* One event on its line; nothing of an empty row. */
+/* Prints a row as one event on its line; prints nothing for an empty row. */
 static void row_print(struct row *r, struct buffer *out) {
     bool more = true, any = false;
     for (size_t i = 0; cell_take(r, &more); i++) {
@@ -236,14 +237,14 @@ static void lines_print(const uint8_t *from, const uint8_t *to, struct buffer *o
 }
 
 /* Excel on a Mac ends lines with a carriage return alone, where it is asked to. */
-static struct bytes lines_mend(struct bytes text, struct buffer *mended) {
+static struct bytes line_ends_fix(struct bytes text, struct buffer *fixed) {
     if (!text.size || memchr(text.data, '\n', text.size) || !memchr(text.data, '\r', text.size)) return text;
-    buffer_append(mended, text.data, text.size);
-    for (uint8_t *p = mended->data; (p = memchr(p, '\r', (size_t)(mended->data + mended->size - p)));) *p = '\n';
-    return bytes_of(mended->data, mended->size);
+    buffer_append(fixed, text.data, text.size);
+    for (uint8_t *p = fixed->data; (p = memchr(p, '\r', (size_t)(fixed->data + fixed->size - p)));) *p = '\n';
+    return bytes_of(fixed->data, fixed->size);
 }
 
-/* What begins with a bracket is EDN or JSON, whatever stands in its strings. */
+/* What begins with a bracket is EDN or JSON, whatever its strings contain. */
 static bool is_bracketed(struct bytes text) {
     uint32_t i = 0;
     while (i < text.size && text.data[i] && strchr(" \t\r\n", text.data[i])) i++;
@@ -252,7 +253,7 @@ static bool is_bracketed(struct bytes text) {
     return i < text.size && text.data[i] && strchr("{[(", text.data[i]);
 }
 
-/* From the row after the heading on; begins anew when it turns out late that a group is text. */
+/* From the row after the heading on; starts again when it turns out late that a group is text. */
 static qrt_status rows_print(struct row *r, struct bytes lines, struct buffer *out, struct error *e) {
     const uint8_t *first = r->at;
     do {
@@ -274,12 +275,12 @@ qrt_status table_decode(struct bytes *text, struct buffer *room, bool *found, st
     *found = false;
     if (is_bracketed(*text)) return QRT_OK;
     struct row r = {0};
-    struct buffer names = {0}, out = {0}, mended = {0};
-    struct bytes lines = lines_mend(*text, &mended);
+    struct buffer names = {0}, out = {0}, fixed = {0};
+    struct bytes lines = line_ends_fix(*text, &fixed);
     *found = heading_find(&r, lines, &names);
     qrt_status status = *found ? rows_print(&r, lines, &out, e) : QRT_OK;
     buffer_free(&names);
-    buffer_free(&mended);
+    buffer_free(&fixed);
     buffer_free(&r.cells);
     if (!*found || status != QRT_OK) {
         buffer_free(&out);

@@ -1,19 +1,20 @@
-/* Events as a table: what spreadsheets, pandas and databases write. Each row becomes the same event as JSON, on the same line, so that
- * all that is said of a line is right.
+/* Events as a table: what spreadsheets, pandas and databases write. Each row becomes the same event as JSON, on the
+ * same line, so that line numbers stay right.
  *
  *   process,type,f,value,time          {"process": 0, "type": "invoke", "f": "write", "value": 1, "time": 0.5}
  *   0,invoke,write,1,0.5
  *
- * Commas, semicolons, tabs or bars part the columns, whichever the heading has; with other than commas a number may have one as its
- * point. Quotes are as in RFC 4180.
+ * Commas, semicolons, tabs or bars separate the columns, whichever the heading has. Unless the separator is a comma, a
+ * number may have a decimal comma. Quotes are as in RFC 4180.
  *
- * A table does not say what is text. Keys are numbers where all of them are, as a program prints numbers: 1.10 and 007 are text, and
- * then so is every other key. The same holds for what is written, expected and returned, together. */
+ * A table does not say what is text. Keys are numbers where all of them are, as a program prints numbers: 1.10 and 007
+ * are text, and then so is every other key. The same holds for what is written, expected and returned, together. */
 #pragma once
 
 #include "base/bytes.h"
 #include "base/memory.h"
 #include "base/status.h"
 
-/* found: the table as JSON is in `room`, and *text is that. Not found: it is no table, and nothing is changed. */
+/* found: the table as JSON is in `room`, and *text is that. Not found: the text is not a table, and nothing is
+ * changed. */
 qrt_status table_decode(struct bytes *text, struct buffer *room, bool *found, struct error *e);

@@ -1,4 +1,5 @@
-/* Text of histories: places in it, strings that JSON and EDN both read, and hexadecimal for what is no UTF-8. */
+/* Text of histories: places in it, strings that JSON and EDN both read, and hexadecimal for bytes that are not
+ * UTF-8. */
 #include "history/text.h"
 
 #include <string.h>

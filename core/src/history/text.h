@@ -1,5 +1,5 @@
-/* What the parsers and printers of histories share: places in a text, copies into a history's arena, and how text that may be
- * no UTF-8 is written. Internal to this folder. */
+/* What the parsers and printers of histories share: places in a text, copies into a history's arena, and how text that
+ * may not be UTF-8 is written. Internal to this folder. */
 #pragma once
 
 #include <stdbool.h>
@@ -12,12 +12,12 @@
 qrt_status history_error(struct error *e, struct bytes text, const uint8_t *at, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* What parse_ours.c reads, from where the reader stands: before the list of operations, or the first of them. Appends to h and
- * may leave a part behind when it fails. */
+/* What parse_ours.c reads, from the reader's position: before the list of operations, or before the first operation.
+ * Appends to h; after an error some operations may remain there. */
 struct edn_reader;
 qrt_status history_parse_ours(struct history *h, struct edn_reader *r, struct error *e);
 
-/* Text in, a copy that lives as long as the history out; nil stays nil. */
+/* Returns a copy that lives as long as the history; nil stays nil. */
 struct bytes history_copy(struct history *h, struct bytes text);
 /* A value as histories keep it: a long one as its digest, in room. */
 struct bytes history_kept(struct bytes value, char room[64]);
@@ -31,7 +31,7 @@ static inline bool is_read(const struct history_operation *op) {
 static inline bool returns_value(const struct history_operation *op) {
     return is_read(op) || op->function == HISTORY_TRANSACTION;
 }
-/* As our own JSON calls enum history_outcome, and the bits of enum history_flag. */
+/* The names of enum history_outcome, and of the bits of enum history_flag, in our own JSON. */
 enum { OUTCOMES = 4, FLAGS = 7 };
 extern const char *const outcome_words[OUTCOMES], *const flag_words[FLAGS];
 
@@ -41,5 +41,5 @@ static inline bool text_is_word(struct bytes text, const char *word) {
     while (i < text.size && word[i] && text_lower((char)text.data[i]) == word[i]) i++;
     return i == text.size && !word[i];
 }
-/* The status of that name ("cas-mismatch"); false for none. */
+/* The status of that name ("cas-mismatch"); false for an unknown name. */
 bool status_find(struct bytes name, qrt_status *status);

@@ -1,16 +1,17 @@
-/* Operations of which each has both of its ends on one line, as porcupine and most test programs of one's own write them:
+/* Whole operations, with the start and the end on one line, as porcupine and most test programs of one's own write
+ * them:
  *
  *   {"client": 1, "op": "put", "key": "x", "value": 1, "start": 0.1, "end": 0.2, "result": "ok"}
  *
- * Each becomes the two events that Jepsen would write, and the times alone are their order (order.c). What a read returned stands
- * under result or value. A column whose name could mean an answer or an outcome means outcomes when it has nothing else. An
- * operation without an end, or one of which nobody knows how it ended, may take effect at any time. */
+ * Each becomes the two events that Jepsen would write, and the times alone are their order (order.c). What a read
+ * returned is under result or value. A column whose name could mean an answer or an outcome means outcomes when it has
+ * nothing else. An operation without an end, or with an unknown outcome, may take effect at any time. */
 #include "base/memory.h"
 #include "history/events.h"
 #include "history/text.h"
 
-/* Porcupine's Input and Output are objects of the user's own: their fields count as the operation's, the output's value as what it
- * returned. */
+/* Porcupine's Input and Output are objects of the user's own: their fields count as the operation's, the output's value
+ * as what it returned. */
 static qrt_status object_open(struct events *s, const struct edn_reader *r, struct edn_form object, bool answer,
                               struct event *v, struct error *e) {
     struct edn_reader inside = edn_inside(r, &object);
@@ -74,7 +75,7 @@ static qrt_status type_find(const struct events *s, const struct edn_reader *r, 
     return QRT_OK;
 }
 
-/* A client who has no name did nothing else. */
+/* An operation without a client gets a client of its own. */
 static void client_name(struct events *s, const struct event_place *at, struct event *v) {
     if (is_there(&v->process)) return;
     buffer_clear(&s->words);
@@ -82,13 +83,13 @@ static void client_name(struct events *s, const struct event_place *at, struct e
     v->process = (struct edn_form){EDN_STRING, bytes_of(s->words.data, s->words.size)};
 }
 
-/* Its two places, while their order is sought. */
+/* Gathers the places of the operation's start and end, for sorting. */
 static qrt_status places_take(struct events *s, const struct edn_reader *r, struct event *v, struct error *e) {
     struct event half = *v;
     bool told = is_there(&v->result), answered = is_there(&v->end) && !is_reading(v);
     if (told ? !event_outcome(&v->result) : answered) s->outcomes = false; /* a write that ended well has one, too */
     half.type = (struct edn_form){EDN_ATOM, bytes_text(":invoke")};
-    half.process = half.type; /* somebody */
+    half.process = half.type; /* any client */
     half.time = v->start;
     if (!is_there(&v->start)) return edn_error(e, r, v->at, "this operation has no start");
     qrt_status status = events_take(s, r, &half, e);
