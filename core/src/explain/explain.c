@@ -2,9 +2,9 @@
 
 #include "explain/quorums.h"
 
-/* Whose index says how far it reaches; of the others it names one entry. */
+/* Kinds whose index covers all entries up to it. The index of other kinds names one entry. */
 #define REACHING (KIND(COMMIT) | KIND(RESTORE) | KIND(ACK) | KIND(CHECKPOINT))
-/* Whose index is that of an instance or a transaction. */
+/* Kinds whose index is the number of an instance or a transaction. */
 #define NUMBERED (KIND(DECIDE) | KIND(BALLOT) | KIND(VOTE) | KIND(STATE))
 
 static bool fits(const struct counterpart *c, const qrt_event *bad, const qrt_event *e) {
@@ -19,7 +19,7 @@ static bool fits(const struct counterpart *c, const qrt_event *bad, const qrt_ev
     return REACHING & kind ? e->index >= c->index : !c->index || e->index == c->index;
 }
 
-/* The one that reaches least beyond what was asked for; of several such, the last before the bad one. */
+/* Finds the matching event whose index exceeds the wanted index least; among equals, the last before the bad event. */
 static const qrt_event *search(const struct trace *t, const struct property *p, uint64_t *number) {
     const qrt_event *bad = trace_at(t, p->event), *best = NULL;
     *number = EXPLAIN_NONE;

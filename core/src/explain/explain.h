@@ -1,5 +1,6 @@
-/* A violation explained. The checker names the event that it contradicts (struct counterpart); it is searched for here, back from
- * the bad one, and so are the quorums behind both. What comes out is data, in words that need no trace. */
+/* Explains a violation. The checker describes the earlier event that the bad event contradicts (struct counterpart).
+ * This folder searches the trace backwards for that event, and for the quorums of both events. The result is data and
+ * words that can be used without the trace. */
 #pragma once
 
 #include "check/check.h"
@@ -9,16 +10,16 @@
 #define EXPLAIN_SAYS_MAX 256
 
 struct explain_point {
-    uint64_t number; /* of the event in the trace; of a history alone: of the operation. EXPLAIN_NONE: there is none */
+    uint64_t number; /* the event's number in the trace, or the operation's in a history; EXPLAIN_NONE: absent */
     int64_t time;
     uint16_t node;               /* above QRT_CLIENT: a client */
     char says[EXPLAIN_SAYS_MAX]; /* "n2 votes for n3 in term 4" */
 };
 
 enum explain_quorums {
-    EXPLAIN_NO_QUORUMS = 0, /* it is not about two of them */
-    EXPLAIN_SHARED = 1,     /* `shared` is in both, the first who is */
-    EXPLAIN_APART = 2,      /* nobody is */
+    EXPLAIN_NO_QUORUMS = 0, /* the violation is not about two quorums */
+    EXPLAIN_SHARED = 1,     /* `shared` is the first node that is in both */
+    EXPLAIN_APART = 2,      /* no node is in both */
 };
 
 struct explanation {
@@ -28,22 +29,23 @@ struct explanation {
     char sentence[2 * PROPERTY_TEXT_MAX];
     struct explain_point event;   /* the bad one */
     struct explain_point against; /* the earlier one that it contradicts */
-    struct explain_point act;     /* at which the mistake that is switched on mattered, where that is known */
+    struct explain_point act;     /* where the injected bug took effect, if that is known */
     enum explain_quorums quorums;
     uint16_t shared;
-    char members[EXPLAIN_SAYS_MAX]; /* of both quorums, and who is in both */
+    char members[EXPLAIN_SAYS_MAX]; /* the members of both quorums, and the nodes in both */
 };
 
-/* p: violated, in the run of that trace. */
+/* p is a property that was violated in the run of that trace. */
 void explain_violation(const struct trace *t, const struct property *p, struct explanation *out);
 /* The return that no order explains, and the operation that had shown something else before. */
 void explain_history(const struct history *h, const struct linear_result *r, struct explanation *out);
-/* The same where a trace has these operations: their returns take the operations' place. */
+/* Points an explanation of a history at the return events of its operations in a trace. */
 void explain_returns(const struct trace *t, struct explanation *x);
-/* A property of all operations together is violated, as that one shows when it returns; sentence: how. */
+/* Explains a violated property of the whole history, which shows when `operation` returns. sentence: how it is
+ * violated. */
 void explain_operation(const struct trace *t, const struct history *h, size_t operation, const char *property,
                        const char *rule, const char *sentence, struct explanation *out);
-/* At most ten lines, each ended. */
+/* Prints at most ten lines, each with its newline. */
 void explain_print(const struct explanation *x, struct buffer *out);
 /* "n2 votes for n3 in term 4". */
 void explain_event(const qrt_event *e, char *out, size_t size);

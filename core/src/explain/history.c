@@ -17,8 +17,8 @@ static bool is_writing(const struct history_operation *op) {
     return op->function != HISTORY_GET && op->function != HISTORY_READ && op->status == QRT_OK;
 }
 
-/* Of the operations on that key that had ended before `bad` began, the last one to end that shows something else; where that
- * is a read, and who wrote what it saw had ended as well, the writer. */
+/* Among the operations on that key that ended before `bad` began, the last to end that shows another value. If that is
+ * a read, and the write that it saw had also ended, returns the write. */
 static size_t contradicted(const struct history *h, size_t bad) {
     const struct history_operation *b = &h->operations[bad];
     size_t last = SIZE_MAX;
@@ -43,7 +43,7 @@ static void point_fill(const struct history *h, size_t number, struct explain_po
     linear_name(h, number, &text);
     p->number = number;
     p->time = op->return_ns;
-    p->node = op->process < QRT_CLIENT ? (uint16_t)(QRT_CLIENT + op->process) : 0; /* else it is another tool's name */
+    p->node = op->process < QRT_CLIENT ? (uint16_t)(QRT_CLIENT + op->process) : 0; /* 0 for another tool's client */
     text_format(p->says, sizeof p->says, "%s", buffer_text(&text));
     buffer_free(&text);
 }

@@ -5,11 +5,11 @@
 #include "base/memory.h"
 #include "protocol/quorum_rules.h"
 
-/* What those did who are in a quorum: events of one kind, in one term. */
+/* One quorum: the nodes that have an event of one kind in one term. */
 struct side {
     uint64_t members[QUORUM_WORDS];
     uint64_t term, index;
-    uint16_t whose; /* whom they voted for, or told; of a ballot: who asked */
+    uint16_t whose; /* the node that they voted for or acknowledged to; of a ballot: its proposer */
     uint8_t kind, detail;
 };
 
@@ -31,7 +31,7 @@ static bool side_fits(const struct side *s, const qrt_event *e) {
     return e->peer == s->whose && (e->kind == QRT_KIND_VOTE || e->index >= s->index);
 }
 
-/* Up to the later of the two events: who comes later was not counted. */
+/* Collects the members up to the later of the two events. A node that answered later was not counted. */
 static bool side_fill(const struct trace *t, uint64_t end, uint16_t group, struct side *s) {
     if (!s->whose) return false;
     if (s->kind == QRT_KIND_ACK) side_add(s, s->whose); /* a leader has its own entries */
@@ -56,13 +56,13 @@ static struct side voters(uint64_t term, uint16_t leader) {
     return (struct side){.kind = QRT_KIND_VOTE, .term = term, .whose = leader};
 }
 
-/* Of a node's word that somebody leads: a role of its own, or a decision of an election. */
+/* The leader that an event names: the node itself if it takes the role, or the decision of an election. Otherwise 0. */
 static uint16_t said_leader(const qrt_event *e) {
     if (is_leader(e)) return e->node;
     return e->kind == QRT_KIND_DECIDE && e->value < QRT_CLIENT ? (uint16_t)e->value : 0;
 }
 
-/* Who was voted for: whoever said first who leads, which need not be the leader. */
+/* The node that received the votes: the first node that named this leader. It need not be the leader itself. */
 static uint16_t winner_of(const struct trace *t, uint64_t term, uint16_t group, uint16_t leader) {
     for (uint64_t i = trace_first(t); i < t->count; i++) {
         const qrt_event *e = trace_at(t, i);

@@ -1,5 +1,5 @@
-/* The two quorums behind a pair of events that contradict each other: who voted for both leaders, who acknowledged an entry and
- * voted for a leader without it, who accepted one ballot and promised the next. */
+/* Finds the quorums of two contradicting events, and the nodes in both: those that voted for both leaders, that
+ * acknowledged an entry and voted for a leader without it, or that accepted one ballot and promised the next. */
 #pragma once
 
 #include "explain/explain.h"

@@ -1,4 +1,4 @@
-/* Events and explanations as people say them. */
+/* Events and explanations in words. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -32,7 +32,8 @@ static void say_vote(const qrt_event *e, char *out, size_t size) {
         text_format(out, size, "votes for %s in term %" PRIu64, name_of(e->peer, peer), e->term);
 }
 
-/* Elections decide who leads an epoch, which is the index too; atomic commit has outcomes; consensus has the rest. */
+/* An election decides the leader of an epoch, which is also the index. Atomic commit decides an outcome. All other
+ * decisions are those of consensus. */
 static void say_decision(const qrt_event *e, char *out, size_t size) {
     char term[40], index[40];
     trace_print_term(term, sizeof term, e->term, true);
