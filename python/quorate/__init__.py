@@ -18,27 +18,27 @@ from typing import TYPE_CHECKING, Any
 
 # The names that each module offers here. Type checkers and editors read them below; a test compares the two.
 _OFFERED = {
-    "awaits": "AwaitableCampaign AwaitableClient AwaitableCluster",
-    "backups": "Backup read_backup restore",
-    "balances": "ShardBalance",
-    "ballots": "Ballot",
-    "benchmarks": "bench",
-    "campaigns": "Campaign CampaignResult Run Violation campaign",
-    "captures": "CaptureReplay",
-    "catalogue": (
+    "_cluster.awaitables": "AwaitableCampaign AwaitableClient AwaitableCluster",
+    "_deploy.backups": "Backup read_backup restore",
+    "_results.balances": "ShardBalance",
+    "_results.ballots": "Ballot",
+    "_bench.benchmarks": "bench",
+    "_runs.campaigns": "Campaign CampaignResult Run Violation campaign",
+    "_runs.captures": "CaptureReplay",
+    "_results.catalogue": (
         "bugs detector_kinds detector_options fault_model machines options protocols ring_options verbs "
         "version"
     ),
-    "client": "Client",
-    "cluster": "Cluster",
-    "compare": "Comparison compare",
-    "curves": "curve",
-    "detect": (
+    "_cluster.client": "Client",
+    "_cluster.cluster": "Cluster",
+    "_runs.compare": "Comparison compare",
+    "_runs.curves": "curve",
+    "_models.detectors": (
         "BertierDetector Detector MixtureDetector NfdEDetector NfdSDetector Opinions PhiDetector "
         "PhiExponentialDetector PollingDetector ThresholdDetector TimeoutDetector phi"
     ),
-    "diagnosis": "Diagnosis Finding",
-    "repairs": "Ill",
+    "_results.diagnosis": "Diagnosis Finding",
+    "_cluster.repairs": "Ill",
     "errors": (
         "ArgumentError BusyError CasError ClosedError Conflict CorruptError DataError DeniedError "
         "FailedError ForeignError ForkedError FullError InternalError NewerError NodeDownError NoLeaderError "
@@ -46,53 +46,53 @@ _OFFERED = {
         "RangeError ScriptError SessionError StorageError TooLargeError UnknownOutcome UnsupportedError "
         "UsageError WaitTimeout WrongTypeError"
     ),
-    "explained": "Explanation Moment Property",
-    "exploration": "Exploration explore",
-    "fitting": "Fit Work fit",
-    "grading": "Grade Points grade",
-    "heartbeats": "Heartbeats Network measure_network nfd_configure",
-    "history": "AwaitableHistory History HistoryVerdict",
-    "keytransactions": "KeyTransaction",
-    "machine": "StateMachine",
-    "meter": "Quality compare_detectors measure measure_opinions nfd_quality",
-    "mixture": "GaussianMixture",
-    "node": "Node",
-    "pending": "AwaitablePending Pending",
-    "plan": "Plan",
+    "_results.explanation": "Explanation Moment Property",
+    "_runs.exploration": "Exploration explore",
+    "_bench.fitting": "Fit Work fit",
+    "_runs.grading": "Grade Points grade",
+    "_models.heartbeats": "Heartbeats Network measure_network nfd_configure",
+    "_results.history": "AwaitableHistory History HistoryVerdict",
+    "_cluster.key_transactions": "KeyTransaction",
+    "_user.machine": "StateMachine",
+    "_models.quality": "Quality compare_detectors measure measure_opinions nfd_quality",
+    "_models.mixture": "GaussianMixture",
+    "_user.node": "Node",
+    "_cluster.pending": "AwaitablePending Pending",
+    "_cluster.plan": "Plan",
     "playing": "Play play",
-    "quorum": "Quorum quorum",
-    "remote": "Remote connect keygen serve",
-    "replays": "replay",
-    "results": "CheckResult Committed Elected LoadReport NewKey NodeEvent Transaction",
-    "ring": "Balance Move Ring jump jump_many maglev moves rendezvous_many",
-    "seedrun": "Decision Entered SeedRun",
-    "shrinking": "shrink",
-    "soak": "Soak soak",
-    "status": "NodeStatus Status",
-    "sweeps": "SweepResult sweep",
-    "topology": "Topology",
-    "trace": "Trace",
-    "twice": "Twice twice",
-    "versioned": "Merge Siblings VersionedClient",
-    "workload": "Workload",
+    "_models.quorum": "Quorum quorum",
+    "_deploy.remote": "Remote connect keygen serve",
+    "_runs.replays": "replay",
+    "_results.results": "CheckResult Committed Elected LoadReport NewKey NodeEvent Transaction",
+    "_models.ring": "Balance Move Ring jump jump_many maglev moves rendezvous_many",
+    "_runs.seed_run": "Decision Entered SeedRun",
+    "_runs.shrinking": "shrink",
+    "_soak.soak": "Soak soak",
+    "_results.status": "NodeStatus Status",
+    "_runs.sweeps": "SweepResult sweep",
+    "_cluster.topology": "Topology",
+    "_results.trace": "Trace",
+    "_runs.twice": "Twice twice",
+    "_cluster.versioned": "Merge Siblings VersionedClient",
+    "_cluster.workload": "Workload",
 }
 _HOME = {name: module for module, names in _OFFERED.items() for name in names.split()}
 
 if TYPE_CHECKING:
     from quorate import aio as aio
-    from quorate.backups import Backup as Backup, read_backup as read_backup, restore as restore
-    from quorate.balances import ShardBalance as ShardBalance
-    from quorate.ballots import Ballot as Ballot
-    from quorate.benchmarks import bench as bench
-    from quorate.campaigns import (
+    from quorate._deploy.backups import Backup as Backup, read_backup as read_backup, restore as restore
+    from quorate._results.balances import ShardBalance as ShardBalance
+    from quorate._results.ballots import Ballot as Ballot
+    from quorate._bench.benchmarks import bench as bench
+    from quorate._runs.campaigns import (
         Campaign as Campaign,
         CampaignResult as CampaignResult,
         Run as Run,
         Violation as Violation,
         campaign as campaign,
     )
-    from quorate.captures import CaptureReplay as CaptureReplay
-    from quorate.catalogue import (
+    from quorate._runs.captures import CaptureReplay as CaptureReplay
+    from quorate._results.catalogue import (
         bugs as bugs,
         detector_kinds as detector_kinds,
         detector_options as detector_options,
@@ -104,11 +104,11 @@ if TYPE_CHECKING:
         verbs as verbs,
         version as version,
     )
-    from quorate.client import Client as Client
-    from quorate.cluster import Cluster as Cluster
-    from quorate.compare import Comparison as Comparison, compare as compare
-    from quorate.curves import curve as curve
-    from quorate.detect import (
+    from quorate._cluster.client import Client as Client
+    from quorate._cluster.cluster import Cluster as Cluster
+    from quorate._runs.compare import Comparison as Comparison, compare as compare
+    from quorate._runs.curves import curve as curve
+    from quorate._models.detectors import (
         BertierDetector as BertierDetector,
         Detector as Detector,
         MixtureDetector as MixtureDetector,
@@ -122,7 +122,7 @@ if TYPE_CHECKING:
         TimeoutDetector as TimeoutDetector,
         phi as phi,
     )
-    from quorate.diagnosis import Diagnosis as Diagnosis, Finding as Finding
+    from quorate._results.diagnosis import Diagnosis as Diagnosis, Finding as Finding
     from quorate.errors import (
         ArgumentError as ArgumentError,
         BusyError as BusyError,
@@ -158,36 +158,36 @@ if TYPE_CHECKING:
         WaitTimeout as WaitTimeout,
         WrongTypeError as WrongTypeError,
     )
-    from quorate.explained import Explanation as Explanation, Moment as Moment, Property as Property
-    from quorate.exploration import Exploration as Exploration, explore as explore
-    from quorate.fitting import Fit as Fit, Work as Work, fit as fit
-    from quorate.grading import Grade as Grade, Points as Points, grade as grade
-    from quorate.heartbeats import (
+    from quorate._results.explanation import Explanation as Explanation, Moment as Moment, Property as Property
+    from quorate._runs.exploration import Exploration as Exploration, explore as explore
+    from quorate._bench.fitting import Fit as Fit, Work as Work, fit as fit
+    from quorate._runs.grading import Grade as Grade, Points as Points, grade as grade
+    from quorate._models.heartbeats import (
         Heartbeats as Heartbeats,
         Network as Network,
         measure_network as measure_network,
         nfd_configure as nfd_configure,
     )
-    from quorate.history import History as History, HistoryVerdict as HistoryVerdict
-    from quorate.keytransactions import KeyTransaction as KeyTransaction
-    from quorate.machine import StateMachine as StateMachine
-    from quorate.meter import (
+    from quorate._results.history import History as History, HistoryVerdict as HistoryVerdict
+    from quorate._cluster.key_transactions import KeyTransaction as KeyTransaction
+    from quorate._user.machine import StateMachine as StateMachine
+    from quorate._models.quality import (
         Quality as Quality,
         compare_detectors as compare_detectors,
         measure as measure,
         measure_opinions as measure_opinions,
         nfd_quality as nfd_quality,
     )
-    from quorate.mixture import GaussianMixture as GaussianMixture
-    from quorate.node import Node as Node
-    from quorate.pending import Pending as Pending
-    from quorate.plan import Plan as Plan
+    from quorate._models.mixture import GaussianMixture as GaussianMixture
+    from quorate._user.node import Node as Node
+    from quorate._cluster.pending import Pending as Pending
+    from quorate._cluster.plan import Plan as Plan
     from quorate.playing import Play as Play, play as play
-    from quorate.quorum import Quorum as Quorum, quorum as quorum
-    from quorate.remote import Remote as Remote, connect as connect, keygen as keygen, serve as serve
-    from quorate.repairs import Ill as Ill
-    from quorate.replays import replay as replay
-    from quorate.results import (
+    from quorate._models.quorum import Quorum as Quorum, quorum as quorum
+    from quorate._deploy.remote import Remote as Remote, connect as connect, keygen as keygen, serve as serve
+    from quorate._cluster.repairs import Ill as Ill
+    from quorate._runs.replays import replay as replay
+    from quorate._results.results import (
         CheckResult as CheckResult,
         Committed as Committed,
         Elected as Elected,
@@ -196,7 +196,7 @@ if TYPE_CHECKING:
         NodeEvent as NodeEvent,
         Transaction as Transaction,
     )
-    from quorate.ring import (
+    from quorate._models.ring import (
         Balance as Balance,
         Move as Move,
         Ring as Ring,
@@ -206,16 +206,16 @@ if TYPE_CHECKING:
         moves as moves,
         rendezvous_many as rendezvous_many,
     )
-    from quorate.seedrun import Decision as Decision, Entered as Entered, SeedRun as SeedRun
-    from quorate.shrinking import shrink as shrink
-    from quorate.soak import Soak as Soak, soak as soak
-    from quorate.status import NodeStatus as NodeStatus, Status as Status
-    from quorate.sweeps import SweepResult as SweepResult, sweep as sweep
-    from quorate.topology import Topology as Topology
-    from quorate.trace import Trace as Trace
-    from quorate.twice import Twice as Twice, twice as twice
-    from quorate.versioned import Merge as Merge, Siblings as Siblings, VersionedClient as VersionedClient
-    from quorate.workload import Workload as Workload
+    from quorate._runs.seed_run import Decision as Decision, Entered as Entered, SeedRun as SeedRun
+    from quorate._runs.shrinking import shrink as shrink
+    from quorate._soak.soak import Soak as Soak, soak as soak
+    from quorate._results.status import NodeStatus as NodeStatus, Status as Status
+    from quorate._runs.sweeps import SweepResult as SweepResult, sweep as sweep
+    from quorate._cluster.topology import Topology as Topology
+    from quorate._results.trace import Trace as Trace
+    from quorate._runs.twice import Twice as Twice, twice as twice
+    from quorate._cluster.versioned import Merge as Merge, Siblings as Siblings, VersionedClient as VersionedClient
+    from quorate._cluster.workload import Workload as Workload
 
     __version__: str
 else:
@@ -245,9 +245,9 @@ class _Package(ModuleType):
 
     def __setattr__(self, name: str, value: Any) -> None:
         if isinstance(value, ModuleType) and name in _OFFERED:
-            from quorate import _boundary
+            from quorate._bridge import boundary
 
-            _boundary.watch(value, _OFFERED[name].split())
+            boundary.watch(value, _OFFERED[name].split())
             if name in _HOME:
                 return
         super().__setattr__(name, value)

@@ -27,23 +27,29 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, cast
 
-from quorate import _boundary, benchmarks, campaigns, captures, grading, replays, shrinking
-from quorate._ffi import Handle, c_text, lib
-from quorate.base import several, with_byzantine
-from quorate.campaigns import CampaignResult, Run
-from quorate.catalogue import Table
-from quorate.cluster import Cluster
-from quorate.compare import Comparison, compare as run_compare
+from quorate._bridge import boundary
+from quorate._bench import benchmarks
+from quorate._runs import campaigns
+from quorate._runs import captures
+from quorate._runs import grading
+from quorate._runs import replays
+from quorate._runs import shrinking
+from quorate._bridge.ffi import Handle, c_text, lib
+from quorate._bridge.convert import several, with_byzantine
+from quorate._runs.campaigns import CampaignResult, Run
+from quorate._results.catalogue import Table
+from quorate._cluster.cluster import Cluster
+from quorate._runs.compare import Comparison, compare as run_compare
 from quorate.errors import ArgumentError, QuorateError
-from quorate.grading import Grade
-from quorate.node import Node
-from quorate.plan import Plan
-from quorate.seedrun import PropertyFunction
-from quorate.soak import Soak, plan_soak
-from quorate.sweeps import SweepResult, sweep as run_sweep
-from quorate.turns import BRIEF_NS, close, in_thread, until_done
-from quorate.twice import Twice, twice as run_twice
-from quorate.workload import Workload
+from quorate._runs.grading import Grade
+from quorate._user.node import Node
+from quorate._cluster.plan import Plan
+from quorate._runs.seed_run import PropertyFunction
+from quorate._soak.soak import Soak, plan_soak
+from quorate._runs.sweeps import SweepResult, sweep as run_sweep
+from quorate._cluster.event_loop import BRIEF_NS, close, in_thread, until_done
+from quorate._runs.twice import Twice, twice as run_twice
+from quorate._cluster.workload import Workload
 
 __all__ = ["bench", "campaign", "cluster", "compare", "grade", "replay", "soak", "sweep", "twice"]
 
@@ -224,4 +230,4 @@ async def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | No
     return await in_thread(lambda: run_twice(kind, seed, spec=spec))
 
 
-_boundary.watch(sys.modules[__name__], __all__)
+boundary.watch(sys.modules[__name__], __all__)

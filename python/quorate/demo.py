@@ -16,13 +16,13 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any
 
-from quorate._ffi import checked_path
-from quorate.client import Client
-from quorate.cluster import Cluster
+from quorate._bridge.ffi import checked_path
+from quorate._cluster.client import Client
+from quorate._cluster.cluster import Cluster
 from quorate.errors import RangeError, StorageError, UnknownOutcome
-from quorate.plan import Plan
-from quorate.results import CheckResult
-from quorate.trace import Trace
+from quorate._cluster.plan import Plan
+from quorate._results.results import CheckResult
+from quorate._results.trace import Trace
 
 CHUNK = 25  # words
 CALM = 0.5  # seconds before the first fault

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from quorate._ffi import Handle, c_text, lib
-from quorate.catalogue import Table
-from quorate.failover import failover
-from quorate.progress import Progress
+from quorate._bridge.ffi import Handle, c_text, lib
+from quorate._results.catalogue import Table
+from quorate._bench.failover import failover
+from quorate._bridge.progress import Progress
 
 COLUMNS = ("name", "value", "unit", "baseline", "ratio", "note")
 

@@ -7,7 +7,7 @@ import array
 from collections.abc import Iterable
 from typing import Any
 
-from quorate._ffi import c_text, ffi
+from quorate._bridge.ffi import c_text, ffi
 
 # Type codes of array.array, their C types, and the formats that other buffers call them by.
 _CTYPES = {"d": "double[]", "q": "int64_t[]", "Q": "uint64_t[]", "I": "uint32_t[]", "B": "uint8_t[]"}

@@ -72,6 +72,6 @@ def _watched(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
 
 
 def _explain(*failed: Any) -> NoReturn:
-    from quorate._arguments import explain  # which loads what can read annotations
+    from quorate._bridge.arguments import explain  # which loads what can read annotations
 
     explain(*failed)

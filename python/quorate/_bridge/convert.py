@@ -13,17 +13,17 @@ from contextlib import AbstractContextManager, nullcontext
 from os import PathLike, fspath
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from quorate._ffi import NEVER, Handle, Seconds, c_text, ffi, lib, to_ns
+from quorate._bridge.ffi import NEVER, Handle, Seconds, c_text, ffi, lib, to_ns
 from quorate.errors import NoLeaderError, RangeError, WrongTypeError
-from quorate.progress import Progress
+from quorate._bridge.progress import Progress
 
 if TYPE_CHECKING:
     import asyncio
 
-    from quorate.machine import Machines
-    from quorate.repairs import Repair
-    from quorate.scripts import Scripts
-    from quorate.versioned import Merge
+    from quorate._user.machine import Machines
+    from quorate._cluster.repairs import Repair
+    from quorate._user.scripts import Scripts
+    from quorate._cluster.versioned import Merge
 
 T = TypeVar("T")
 
@@ -60,7 +60,7 @@ class ClusterBase:
             with self._machines.called():
                 status = self._handle.call(function, *args)
         if status == lib.QRT_MORE and self._repair is not None:
-            from quorate.repairs import answer
+            from quorate._cluster.repairs import answer
 
             answer(self._handle, self._repair)
         return status
@@ -145,7 +145,7 @@ def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
     """The protocol that a call with the argument `byzantine` runs."""
     if byzantine is None:
         return protocol
-    from quorate.byzantine import mixed
+    from quorate._user.byzantine import mixed
 
     return cast(T, mixed(protocol, byzantine))
 
@@ -159,7 +159,7 @@ def option_text(name: str, value: Any) -> str:
     if name in ("detector", "network") and hasattr(value, "to_json"):  # a mixture, a topology
         return str(value.to_json())
     if name == "network" and isinstance(value, Mapping):
-        from quorate.topology import topology_text
+        from quorate._cluster.topology import topology_text
 
         return topology_text(value)
     if name in ("election_timeout", "delay") and isinstance(value, tuple | list) and len(value) == 2:

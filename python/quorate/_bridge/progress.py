@@ -10,7 +10,7 @@ import warnings
 from collections.abc import Generator
 from typing import Any
 
-from quorate._ffi import Handle
+from quorate._bridge.ffi import Handle
 
 PATIENCE = 0.5  # seconds of real time before a bar appears
 WITH_END = "{desc}: {percentage:3.0f}%|{bar}| {n:.1f} of {total:.1f} s"  # a rate of seconds says nothing

@@ -10,8 +10,8 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from quorate._arrays import Given, Made
-from quorate._ffi import c_text, error_of, ffi, lib
+from quorate._bridge.arrays import Given, Made
+from quorate._bridge.ffi import c_text, error_of, ffi, lib
 from quorate.errors import ArgumentError, WrongTypeError
 
 Time = Any  # a number, or a datetime or duration of Python, NumPy or pandas

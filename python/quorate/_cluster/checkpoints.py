@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from quorate._ffi import Seconds, ffi, lib
-from quorate.base import ClusterBase
+from quorate._bridge.ffi import Seconds, ffi, lib
+from quorate._bridge.convert import ClusterBase
 
 
 class Checkpoints(ClusterBase):

@@ -8,14 +8,14 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import quorate
-from quorate._ffi import Seconds, bytes_at, c_text, encode, ffi, lib
+from quorate._bridge.ffi import Seconds, bytes_at, c_text, encode, ffi, lib
 from quorate.errors import NotFoundError, QuorateError
-from quorate.keytransactions import KeyTransaction, start_reads, transact
-from quorate.pending import Pending
+from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
+from quorate._cluster.pending import Pending
 
 if TYPE_CHECKING:
-    from quorate.awaits import AwaitableClient
-    from quorate.cluster import Cluster
+    from quorate._cluster.awaitables import AwaitableClient
+    from quorate._cluster.cluster import Cluster
 
 T = TypeVar("T")
 Value = str | bytes
@@ -119,7 +119,7 @@ class Client(KeyValue):
     @property
     def aio(self) -> AwaitableClient:
         """Awaitable forms of every operation: ``await client.aio.put("k", "v")``; see :mod:`quorate.aio`."""
-        from quorate.awaits import AwaitableClient
+        from quorate._cluster.awaitables import AwaitableClient
 
         return AwaitableClient(self)
 

@@ -7,29 +7,29 @@ from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, TypeAlias
 
 import quorate
-from quorate import _report
-from quorate._ffi import NEVER, Handle, Seconds, c_text, encode, error_of, ffi, lib, text_at, to_ns, warn
-from quorate.base import option_array, whole, with_byzantine
-from quorate.checkpoints import Checkpoints
-from quorate.client import Client, client_class
-from quorate.display import report_html
+from quorate._cluster import run_report
+from quorate._bridge.ffi import NEVER, Handle, Seconds, c_text, encode, error_of, ffi, lib, text_at, to_ns, warn
+from quorate._bridge.convert import option_array, whole, with_byzantine
+from quorate._cluster.checkpoints import Checkpoints
+from quorate._cluster.client import Client, client_class
+from quorate._results.display import report_html
 from quorate.errors import ArgumentError, ScriptError, WaitTimeout
-from quorate.faults import Faults
-from quorate.holdings import Holdings
-from quorate.membership import Membership
-from quorate.proposals import Proposals
-from quorate.transactions import Transactions
-from quorate.views import Views
+from quorate._cluster.faults import Faults
+from quorate._cluster.holdings import Holdings
+from quorate._cluster.membership import Membership
+from quorate._cluster.proposals import Proposals
+from quorate._cluster.transactions import Transactions
+from quorate._cluster.views import Views
 
 if TYPE_CHECKING:
-    from quorate.awaits import AwaitableCluster
-    from quorate.machine import MachineFactory, Machines
-    from quorate.mixture import GaussianMixture
-    from quorate.node import Node
-    from quorate.repairs import Repair
-    from quorate.results import LoadReport
-    from quorate.scripts import Scripts
-    from quorate.workload import Workload
+    from quorate._cluster.awaitables import AwaitableCluster
+    from quorate._user.machine import MachineFactory, Machines
+    from quorate._models.mixture import GaussianMixture
+    from quorate._user.node import Node
+    from quorate._cluster.repairs import Repair
+    from quorate._results.results import LoadReport
+    from quorate._user.scripts import Scripts
+    from quorate._cluster.workload import Workload
 
 Option: TypeAlias = "Seconds | tuple[Seconds, Seconds] | GaussianMixture | quorate.Topology | dict[str, Any]"
 
@@ -82,7 +82,7 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
             given["repair"] = repair
         own: Machines | Scripts | None = None
         if not isinstance(machine, str):
-            from quorate.machine import Machines
+            from quorate._user.machine import Machines
 
             own = machines = Machines(machine)
         elif machine != "kv":
@@ -98,7 +98,7 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
         else:
             if machine != "kv":
                 raise ArgumentError("a protocol of your own has no state machine: leave out machine")
-            from quorate.scripts import Scripts
+            from quorate._user.scripts import Scripts
 
             scripts = own = Scripts(protocol)
             if apart:
@@ -151,14 +151,14 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
 
     def close(self) -> None:
         """Frees the cluster. You can call it again. Traces, histories and arrays taken from it stay valid."""
-        if not self._handle.closed and _report.wanted():
-            _report.note(self.hash, {})
+        if not self._handle.closed and run_report.wanted():
+            run_report.note(self.hash, {})
         self._handle.close()
 
     @property
     def aio(self) -> AwaitableCluster:
         """Awaitable forms of every call that waits: ``await c.aio.wait_leader()``; see :mod:`quorate.aio`."""
-        from quorate.awaits import AwaitableCluster
+        from quorate._cluster.awaitables import AwaitableCluster
 
         return AwaitableCluster(self)
 

@@ -11,12 +11,12 @@ import asyncio
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from quorate._ffi import Handle, ffi, lib
-from quorate.base import ClusterBase
+from quorate._bridge.ffi import Handle, ffi, lib
+from quorate._bridge.convert import ClusterBase
 from quorate.errors import WaitTimeout
 
 if TYPE_CHECKING:
-    from quorate.cluster import Cluster
+    from quorate._cluster.cluster import Cluster
 
 T = TypeVar("T")
 

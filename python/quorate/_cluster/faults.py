@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from quorate._ffi import c_text, encode, lib, warn
-from quorate._json import written
-from quorate.base import ClusterBase
-from quorate.catalogue import verbs
-from quorate.plan import Plan, directive
+from quorate._bridge.ffi import c_text, encode, lib, warn
+from quorate._bridge.json import written
+from quorate._bridge.convert import ClusterBase
+from quorate._results.catalogue import verbs
+from quorate._cluster.plan import Plan, directive
 
 if TYPE_CHECKING:
-    from quorate._verbs import Verbs  # for type checkers and editors: what _method makes
+    from quorate._cluster.verbs import Verbs  # for type checkers and editors: what _method makes
 else:
     Verbs = ClusterBase
 

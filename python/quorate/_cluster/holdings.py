@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from quorate import plain
-from quorate._ffi import bytes_at, c_text, encode, ffi, lib
-from quorate.balances import ShardBalance
-from quorate.base import ClusterBase, node_id
-from quorate.catalogue import Table
+from quorate._bridge.ffi import bytes_at, c_text, encode, ffi, lib
+from quorate._results.balances import ShardBalance
+from quorate._bridge.convert import ClusterBase, node_id
+from quorate._results.catalogue import Table
 from quorate.errors import NotFoundError
 
 _LOG = ("index", "term", "committed", "says")

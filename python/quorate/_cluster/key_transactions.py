@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from quorate._ffi import Seconds, bytes_at, encode, ffi, lib
+from quorate._bridge.ffi import Seconds, bytes_at, encode, ffi, lib
 from quorate.errors import Conflict, QuorateError, WrongTypeError
-from quorate.pending import Pending
+from quorate._cluster.pending import Pending
 
 if TYPE_CHECKING:
-    from quorate.client import Client, Value
+    from quorate._cluster.client import Client, Value
 
 T = TypeVar("T")
 _Step = tuple[int, bytes, bytes | None, bytes | None]  # operation, key, value, expected

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate._ffi import Seconds, ffi, lib
-from quorate.base import ClusterBase, node_id
+from quorate._bridge.ffi import Seconds, ffi, lib
+from quorate._bridge.convert import ClusterBase, node_id
 
 
 class Membership(ClusterBase):

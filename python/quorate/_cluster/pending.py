@@ -7,12 +7,12 @@ from contextlib import nullcontext
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import quorate
-from quorate._ffi import Seconds, bytes_at, error_of, ffi, lib, status_name
-from quorate.base import ClusterBase
+from quorate._bridge.ffi import Seconds, bytes_at, error_of, ffi, lib, status_name
+from quorate._bridge.convert import ClusterBase
 from quorate.errors import QuorateError
 
 if TYPE_CHECKING:
-    from quorate.results import Committed, Elected
+    from quorate._results.results import Committed, Elected
 
 T = TypeVar("T")
 Convert = Callable[[Any, QuorateError | None], T]  # a qrt_result, and its error if it ended with one
@@ -105,7 +105,7 @@ class AwaitablePending(Generic[T]):
 
     async def await_until(self, deadline_ns: int) -> T:
         """As `result`, with an absolute deadline in nanoseconds."""
-        from quorate.turns import STEP_NS, Turns
+        from quorate._cluster.event_loop import STEP_NS, Turns
 
         p = self._pending
         turns = Turns(p._cluster)

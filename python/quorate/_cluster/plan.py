@@ -7,15 +7,15 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 import quorate
-from quorate._ffi import Seconds, c_text, encode, file_text, lib, library_text, of_file, to_ns
-from quorate._json import written
-from quorate.display import html_table
+from quorate._bridge.ffi import Seconds, c_text, encode, file_text, lib, library_text, of_file, to_ns
+from quorate._bridge.json import written
+from quorate._results.display import html_table
 from quorate.errors import QuorateError
 
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from quorate.node import Node
+    from quorate._user.node import Node
 
 _MOST = 65536  # directives of a plan; the core refuses more
 

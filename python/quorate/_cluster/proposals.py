@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from quorate._ffi import Seconds, encode, ffi, lib
-from quorate.base import ClusterBase, node_id, several
+from quorate._bridge.ffi import Seconds, encode, ffi, lib
+from quorate._bridge.convert import ClusterBase, node_id, several
 from quorate.errors import QuorateError
-from quorate.pending import Pending, committed, elected
-from quorate.progress import Progress
+from quorate._cluster.pending import Pending, committed, elected
+from quorate._bridge.progress import Progress
 
 if TYPE_CHECKING:
-    from quorate.results import Committed, Elected
+    from quorate._results.results import Committed, Elected
 
 
 def all_committed(outcomes: list[Committed | QuorateError]) -> list[Committed]:

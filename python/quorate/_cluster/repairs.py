@@ -7,12 +7,12 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from quorate._ffi import c_text, lib
-from quorate.display import Report
+from quorate._bridge.ffi import c_text, lib
+from quorate._results.display import Report
 from quorate.errors import NotFoundError, WrongTypeError
 
 if TYPE_CHECKING:
-    from quorate._ffi import Handle
+    from quorate._bridge.ffi import Handle
 
 
 @dataclass(frozen=True)

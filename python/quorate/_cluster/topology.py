@@ -6,8 +6,8 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from quorate._ffi import encode, lib, library_text
-from quorate._json import read, written
+from quorate._bridge.ffi import encode, lib, library_text
+from quorate._bridge.json import read, written
 from quorate.errors import ArgumentError, NotFoundError
 
 

@@ -6,14 +6,14 @@ from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 import quorate
-from quorate._ffi import Seconds, encode, ffi, lib
-from quorate.base import ClusterBase, node_id
+from quorate._bridge.ffi import Seconds, encode, ffi, lib
+from quorate._bridge.convert import ClusterBase, node_id
 from quorate.errors import QuorateError, UnknownOutcome
-from quorate.pending import Pending
-from quorate.progress import Progress
+from quorate._cluster.pending import Pending
+from quorate._bridge.progress import Progress
 
 if TYPE_CHECKING:
-    from quorate.results import Transaction
+    from quorate._results.results import Transaction
 
 Work = Mapping[int, str | bytes] | Iterable[int]
 

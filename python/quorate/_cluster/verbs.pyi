@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable
 
-from quorate._ffi import Seconds
-from quorate.base import ClusterBase
-from quorate.client import Client
+from quorate._bridge.ffi import Seconds
+from quorate._bridge.convert import ClusterBase
+from quorate._cluster.client import Client
 
 Node = int | str  # an id, or "leader", "follower", "random", "all", "majority", "minority"
 End = int | str | Client  # a node's id, "any", or a client

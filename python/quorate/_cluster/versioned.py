@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, TypeAlias
 
-from quorate._ffi import Seconds, encode
-from quorate.client import Client, Value, _strings
+from quorate._bridge.ffi import Seconds, encode
+from quorate._cluster.client import Client, Value, _strings
 from quorate.errors import Conflict, QuorateError
-from quorate.pending import Pending
+from quorate._cluster.pending import Pending
 
 Merge: TypeAlias = Callable[[Sequence[str]], str]
 

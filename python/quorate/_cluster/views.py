@@ -7,18 +7,18 @@ from typing import TYPE_CHECKING
 from weakref import ref
 
 import quorate
-from quorate import _report
-from quorate._ffi import Handle, Seconds, ffi, lib, to_seconds
-from quorate.base import ClusterBase, node_id
-from quorate.catalogue import Table
-from quorate.progress import Progress
+from quorate._cluster import run_report
+from quorate._bridge.ffi import Handle, Seconds, ffi, lib, to_seconds
+from quorate._bridge.convert import ClusterBase, node_id
+from quorate._results.catalogue import Table
+from quorate._bridge.progress import Progress
 
 if TYPE_CHECKING:
-    from quorate.diagnosis import Diagnosis
-    from quorate.history import History
-    from quorate.results import CheckResult
-    from quorate.status import Status
-    from quorate.trace import Trace
+    from quorate._results.diagnosis import Diagnosis
+    from quorate._results.history import History
+    from quorate._results.results import CheckResult
+    from quorate._results.status import Status
+    from quorate._results.trace import Trace
 
 
 def _view_below(cluster: ref[Views], events: int) -> str:
@@ -48,7 +48,7 @@ class Views(ClusterBase):
 
     def _judgement(self) -> CheckResult:
         result = quorate.CheckResult.from_report(self._handle.json(lib.qrt_cluster_report))
-        _report.note(result.hash, result.verdicts)
+        run_report.note(result.hash, result.verdicts)
         if result.violations:
             vars(result)["_view"] = partial(_view_below, ref(self), result.events)
         return result

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass
 
-from quorate._ffi import Seconds
-from quorate._json import read, written
+from quorate._bridge.ffi import Seconds
+from quorate._bridge.json import read, written
 from quorate.errors import RangeError
 
 

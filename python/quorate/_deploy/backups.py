@@ -6,8 +6,8 @@ import json
 import os
 from dataclasses import dataclass
 
-from quorate._ffi import c_text, lib, library_text
-from quorate.display import Report
+from quorate._bridge.ffi import c_text, lib, library_text
+from quorate._results.display import Report
 
 Path = str | os.PathLike[str]
 

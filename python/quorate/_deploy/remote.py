@@ -8,16 +8,16 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import quorate
-from quorate._ffi import Handle, c_text, encode, error_of, ffi, lib, library_text
-from quorate._json import written
-from quorate.base import node_id, whole
-from quorate.client import Client, KeyValue
-from quorate.cluster import Cluster
+from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, library_text
+from quorate._bridge.json import written
+from quorate._bridge.convert import node_id, whole
+from quorate._cluster.client import Client, KeyValue
+from quorate._cluster.cluster import Cluster
 
 if TYPE_CHECKING:
-    from quorate.backups import Backup
-    from quorate.machine import MachineFactory
-    from quorate.results import NewKey, NodeEvent
+    from quorate._deploy.backups import Backup
+    from quorate._user.machine import MachineFactory
+    from quorate._results.results import NewKey, NodeEvent
 
 Path = str | os.PathLike[str]
 
@@ -58,7 +58,7 @@ class Remote(KeyValue, Cluster):
         Raises NoLeaderError or FailedError if no node can say what is committed; DeniedError for a key
         without the role admin; FullError, StorageError if the file cannot be written.
         """
-        from quorate.backups import read_backup
+        from quorate._deploy.backups import read_backup
 
         progress = ffi.new("uint64_t *")
         with self._handle.held():
@@ -109,7 +109,7 @@ def serve(
     error: ScriptError if the machine did, with its traceback in the error's ``__cause__``. The machine is
     called on a thread of the node. `machine` None: the machine that the file names.
     """
-    from quorate.machine import Machines
+    from quorate._user.machine import Machines
 
     own = None if machine is None else Machines(machine)
     if own:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from quorate._ffi import Handle, encode, ffi, lib
-from quorate.catalogue import Table
+from quorate._bridge.ffi import Handle, encode, ffi, lib
+from quorate._results.catalogue import Table
 
 
 class Circle:

@@ -15,12 +15,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._arrays import Given, Made
-from quorate._ffi import NEVER, Handle, bytes_at, c_text, error_of, ffi, lib, warn
-from quorate._times import Time, time_ns, times_ns
-from quorate.base import option_array
+from quorate._bridge.arrays import Given, Made
+from quorate._bridge.ffi import NEVER, Handle, bytes_at, c_text, error_of, ffi, lib, warn
+from quorate._bridge.times import Time, time_ns, times_ns
+from quorate._bridge.convert import option_array
 from quorate.errors import ArgumentError
-from quorate.mixture import GaussianMixture
+from quorate._models.mixture import GaussianMixture
 
 __all__ = [
     "BertierDetector",

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any
 
-from quorate._arrays import Given
-from quorate._ffi import Seconds, ffi, lib, to_seconds
-from quorate._times import check, times_ns
+from quorate._bridge.arrays import Given
+from quorate._bridge.ffi import Seconds, ffi, lib, to_seconds
+from quorate._bridge.times import check, times_ns
 from quorate.errors import ArgumentError
 
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from quorate._arrays import Given, Made
-from quorate._ffi import Handle, bytes_at, c_text, ffi, lib
-from quorate.display import html_table
+from quorate._bridge.arrays import Given, Made
+from quorate._bridge.ffi import Handle, bytes_at, c_text, ffi, lib
+from quorate._results.display import html_table
 from quorate.errors import ArgumentError, WrongTypeError
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from quorate._ffi import c_text, error_of, ffi, lib, text_at
+from quorate._bridge.ffi import c_text, error_of, ffi, lib, text_at
 from quorate.errors import ArgumentError, RangeError
 
 

@@ -12,11 +12,11 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._arrays import Given, Made, Texts
-from quorate._ffi import Handle, c_text, encode, error_of, ffi, lib, text_at
-from quorate.base import option_array, several
-from quorate.circle import Circle
-from quorate.display import html_table
+from quorate._bridge.arrays import Given, Made, Texts
+from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, text_at
+from quorate._bridge.convert import option_array, several
+from quorate._models.circle import Circle
+from quorate._results.display import html_table
 
 _TURN = 2.0**64
 _NUMBER_MASK = 2**64 - 1

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate.display import Report, report_text
+from quorate._results.display import Report, report_text
 
 
 @dataclass(frozen=True)

@@ -6,8 +6,8 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from quorate._ffi import c_text, lib, library_text, text_at
-from quorate.display import html_table, text_table
+from quorate._bridge.ffi import c_text, lib, library_text, text_at
+from quorate._results.display import html_table, text_table
 
 
 def _shown(value: object) -> str:

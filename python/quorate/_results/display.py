@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, ClassVar, TypeVar, cast
 
-from quorate._ffi import lib, library_text, shown
+from quorate._bridge.ffi import lib, library_text, shown
 
 R = TypeVar("R", bound="Report")
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from quorate.display import Report
+from quorate._results.display import Report
 
 
 @dataclass(frozen=True)

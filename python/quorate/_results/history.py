@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._ffi import Handle, Seconds, c_text, checked_path, encode, ffi, lib, of_file, to_seconds
-from quorate.display import Report
-from quorate.explained import Explanation
-from quorate.extras import need
-from quorate.progress import Progress
+from quorate._bridge.ffi import Handle, Seconds, c_text, checked_path, encode, ffi, lib, of_file, to_seconds
+from quorate._results.display import Report
+from quorate._results.explanation import Explanation
+from quorate._bridge.extras import need
+from quorate._bridge.progress import Progress
 
 if TYPE_CHECKING:
     import pandas
@@ -200,7 +200,7 @@ class AwaitableHistory:
         isolation: str | None = None,
     ) -> HistoryVerdict:
         """Linearizability under a model, or isolation."""
-        from quorate.turns import until_done
+        from quorate._cluster.event_loop import until_done
 
         more = self._history._checking(model, initial, seconds, memory, isolation)
         await until_done(self._history._handle, False, more)

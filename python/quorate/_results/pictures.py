@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from quorate.extras import need
+from quorate._bridge.extras import need
 
 PICTURES = (".svg", ".png", ".pdf")
 

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from quorate.display import Report
-from quorate.explained import Explanation, Property
+from quorate._results.display import Report
+from quorate._results.explanation import Explanation, Property
 
 
 @dataclass(frozen=True)

@@ -8,20 +8,20 @@ from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
-from quorate.ballots import Ballot
-from quorate.catalogue import Table
-from quorate.display import html_table
+from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
+from quorate._results.ballots import Ballot
+from quorate._results.catalogue import Table
+from quorate._results.display import html_table
 from quorate.errors import ArgumentError
-from quorate.extras import need
-from quorate.pictures import PICTURES, converted
-from quorate.results import NodeEvent
+from quorate._bridge.extras import need
+from quorate._results.pictures import PICTURES, converted
+from quorate._results.results import NodeEvent
 
 if TYPE_CHECKING:
     import numpy
     import pandas
 
-    from quorate.callbacks import Callbacks
+    from quorate._user.callbacks import Callbacks
 
 # name, format of struct, and NumPy's name of the type
 COLUMNS = {

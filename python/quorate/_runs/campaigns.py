@@ -8,21 +8,21 @@ from concurrent.futures import Executor
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._ffi import Handle, encode, ffi, lib, library_text, view
-from quorate._json import written
-from quorate.base import option_choices, with_byzantine
+from quorate._bridge.ffi import Handle, encode, ffi, lib, library_text, view
+from quorate._bridge.json import written
+from quorate._bridge.convert import option_choices, with_byzantine
 from quorate.errors import ArgumentError, WrongTypeError
-from quorate.findings import CampaignResult, Run, Violation
-from quorate.plan import Plan
-from quorate.progress import Progress
-from quorate.spread import ranges, spread
-from quorate.workload import Workload
+from quorate._runs.findings import CampaignResult, Run, Violation
+from quorate._cluster.plan import Plan
+from quorate._bridge.progress import Progress
+from quorate._runs.executors import ranges, spread
+from quorate._cluster.workload import Workload
 
 if TYPE_CHECKING:
-    from quorate.awaits import AwaitableCampaign
-    from quorate.node import Node
-    from quorate.ownruns import OwnRuns
-    from quorate.seedrun import PropertyFunction
+    from quorate._cluster.awaitables import AwaitableCampaign
+    from quorate._user.node import Node
+    from quorate._runs.user_runs import OwnRuns
+    from quorate._runs.seed_run import PropertyFunction
 
 __all__ = [
     "Campaign",
@@ -44,7 +44,7 @@ class Campaign:
 
     def __init__(self, spec: Mapping[str, Any], own: OwnRuns | None = None) -> None:
         if own is not None:
-            from quorate.ownruns import OwnRuns
+            from quorate._runs.user_runs import OwnRuns
 
             if not isinstance(own, OwnRuns):
                 raise WrongTypeError("pass your own class or properties to campaign(), not to Campaign()")
@@ -98,7 +98,7 @@ class Campaign:
     @property
     def aio(self) -> AwaitableCampaign:
         """``await campaign.aio.run()``; see :mod:`quorate.aio`."""
-        from quorate.awaits import AwaitableCampaign
+        from quorate._cluster.awaitables import AwaitableCampaign
 
         return AwaitableCampaign(self)
 
@@ -132,7 +132,7 @@ def own_runs(protocol: str | type[Node] | None, properties: Iterable[PropertyFun
         raise WrongTypeError(f"properties are a list of functions, not {properties!r:.80}")
     if not properties and (protocol is None or isinstance(protocol, str)):
         return None
-    from quorate.ownruns import OwnRuns
+    from quorate._runs.user_runs import OwnRuns
 
     return OwnRuns(None if protocol is None or isinstance(protocol, str) else protocol, properties)
 

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from quorate._ffi import Handle, c_text, ffi, lib
-from quorate.display import Report
-from quorate.progress import Progress
-from quorate.trace import Trace
+from quorate._bridge.ffi import Handle, c_text, ffi, lib
+from quorate._results.display import Report
+from quorate._bridge.progress import Progress
+from quorate._results.trace import Trace
 
 
 @dataclass(frozen=True, repr=False)

@@ -6,15 +6,15 @@ import json
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from quorate._ffi import encode, lib, library_text, warn
-from quorate._json import written
-from quorate.base import option_text, several
-from quorate.campaigns import list_plan
-from quorate.display import report_html, report_text
+from quorate._bridge.ffi import encode, lib, library_text, warn
+from quorate._bridge.json import written
+from quorate._bridge.convert import option_text, several
+from quorate._runs.campaigns import list_plan
+from quorate._results.display import report_html, report_text
 from quorate.errors import ArgumentError
-from quorate.extras import need
-from quorate.plan import Plan
-from quorate.progress import Progress
+from quorate._bridge.extras import need
+from quorate._cluster.plan import Plan
+from quorate._bridge.progress import Progress
 
 # The rows of a DataFrame, and where each stands in a protocol's report.
 _ROWS = {

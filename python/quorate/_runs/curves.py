@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from quorate.errors import ArgumentError
-from quorate.node import Node
-from quorate.sweeps import SweepResult, sweep
+from quorate._user.node import Node
+from quorate._runs.sweeps import SweepResult, sweep
 
 
 def curve(

@@ -7,13 +7,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate.base import several, with_byzantine
-from quorate.display import Report
-from quorate.findings import Violation
-from quorate.searching import Watcher
+from quorate._bridge.convert import several, with_byzantine
+from quorate._results.display import Report
+from quorate._runs.findings import Violation
+from quorate._runs.searching import Watcher
 
 if TYPE_CHECKING:
-    from quorate.node import Node
+    from quorate._user.node import Node
 
 
 @dataclass(frozen=True)
@@ -133,7 +133,7 @@ def _search(protocol: str | type[Node], invariants: Iterable[Any], spec: dict[st
     if "properties" in spec:
         spec["properties"] = True
     if not isinstance(protocol, str):
-        from quorate.ownsearch import OwnWatcher
+        from quorate._runs.ownsearch import OwnWatcher
 
         return OwnWatcher(protocol, invariants).search(spec, Exploration.from_report)
     if invariants:

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._ffi import ffi
-from quorate.display import Report
-from quorate.extras import need
+from quorate._bridge.ffi import ffi
+from quorate._results.display import Report
+from quorate._bridge.extras import need
 
 if TYPE_CHECKING:
     import numpy

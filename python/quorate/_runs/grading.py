@@ -12,17 +12,17 @@ from io import StringIO
 from pathlib import Path
 from typing import Any
 
-from quorate import watchdog
-from quorate._ffi import checked_path
-from quorate.campaigns import Campaign, list_plan
-from quorate.display import Report
+from quorate._user import watchdog
+from quorate._bridge.ffi import checked_path
+from quorate._runs.campaigns import Campaign, list_plan
+from quorate._results.display import Report
 from quorate.errors import ArgumentError, NotFoundError
-from quorate.node import Node
-from quorate.owncode import class_of
-from quorate.ownruns import OwnRuns
-from quorate.plan import Plan
-from quorate.seedrun import PropertyFunction, names_of
-from quorate.twice import enough
+from quorate._user.node import Node
+from quorate._user.locate import class_of
+from quorate._runs.user_runs import OwnRuns
+from quorate._cluster.plan import Plan
+from quorate._runs.seed_run import PropertyFunction, names_of
+from quorate._runs.twice import enough
 
 
 @dataclass(frozen=True)

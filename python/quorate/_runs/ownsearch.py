@@ -8,15 +8,15 @@ import traceback
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from quorate._ffi import encode, shown
+from quorate._bridge.ffi import encode, shown
 from quorate.errors import UnsupportedError, WrongTypeError
-from quorate.forms import Form, attributes
-from quorate.node import Node
-from quorate.owncode import code_of
-from quorate.scripts import Scripts, node_of
-from quorate.searching import R, Watcher
-from quorate.seedrun import judge_one, names_of
-from quorate.sharing import ABSENT, Place, places_of
+from quorate._user.canonical import Form, attributes
+from quorate._user.node import Node
+from quorate._user.locate import code_of
+from quorate._user.scripts import Scripts, node_of
+from quorate._runs.searching import R, Watcher
+from quorate._runs.seed_run import judge_one, names_of
+from quorate._user.shared_state import ABSENT, Place, places_of
 
 _LOOKS = 500  # steps after each of which the shared variables are compared; later, after one in so many
 _LIBRARY = {"_scripts", "_x", "id", "random", "stored"}  # attributes that Node has, and that never differ

@@ -6,10 +6,10 @@ import json
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
-from quorate._ffi import encode, ffi, lib, library_text
-from quorate._json import written
-from quorate.callbacks import Callbacks
-from quorate.progress import Progress
+from quorate._bridge.ffi import encode, ffi, lib, library_text
+from quorate._bridge.json import written
+from quorate._user.callbacks import Callbacks
+from quorate._bridge.progress import Progress
 
 R = TypeVar("R")
 

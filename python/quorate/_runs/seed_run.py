@@ -9,14 +9,14 @@ from functools import cached_property
 from io import StringIO
 from typing import Any
 
-from quorate._ffi import Handle, encode, lib
-from quorate._json import written
-from quorate.callbacks import explain
-from quorate.cluster import Cluster
+from quorate._bridge.ffi import Handle, encode, lib
+from quorate._bridge.json import written
+from quorate._user.callbacks import explain
+from quorate._cluster.cluster import Cluster
 from quorate.errors import ArgumentError, NotFoundError, UsageError
-from quorate.node import Node
-from quorate.scripts import Scripts
-from quorate.trace import Trace
+from quorate._user.node import Node
+from quorate._user.scripts import Scripts
+from quorate._results.trace import Trace
 
 PropertyFunction = Callable[["SeedRun"], Any]
 

@@ -6,16 +6,16 @@ from collections.abc import Generator, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._ffi import c_text, ffi, lib
-from quorate.captures import is_capture
+from quorate._bridge.ffi import c_text, ffi, lib
+from quorate._runs.captures import is_capture
 from quorate.errors import ArgumentError
-from quorate.findings import Run
-from quorate.progress import Progress
-from quorate.replays import replay_begun, replay_steps
+from quorate._runs.findings import Run
+from quorate._bridge.progress import Progress
+from quorate._runs.replays import replay_begun, replay_steps
 
 if TYPE_CHECKING:
-    from quorate.node import Node
-    from quorate.seedrun import PropertyFunction
+    from quorate._user.node import Node
+    from quorate._runs.seed_run import PropertyFunction
 
 __all__ = ["shrink"]
 

@@ -7,15 +7,15 @@ from itertools import groupby
 from math import nan
 from typing import Any
 
-from quorate._arrays import Given
-from quorate._ffi import Handle, encode, ffi, lib
-from quorate._json import written
-from quorate.base import option_text
-from quorate.cluster import Cluster
+from quorate._bridge.arrays import Given
+from quorate._bridge.ffi import Handle, encode, ffi, lib
+from quorate._bridge.json import written
+from quorate._bridge.convert import option_text
+from quorate._cluster.cluster import Cluster
 from quorate.errors import ArgumentError, OptionError, WrongTypeError
-from quorate.node import Node
-from quorate.ownruns import OwnRuns
-from quorate.scripts import is_script
+from quorate._user.node import Node
+from quorate._runs.user_runs import OwnRuns
+from quorate._user.scripts import is_script
 
 Measure = str | Callable[[Cluster], Any]
 Row = tuple[int, int, list[float]]  # its number, trace hash and values

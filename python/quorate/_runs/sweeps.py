@@ -10,20 +10,20 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._arrays import Given
-from quorate._ffi import Handle, Seconds, ffi, lib, view
-from quorate.base import option_text, several
-from quorate.campaigns import list_plan
-from quorate.display import report_html, report_text
+from quorate._bridge.arrays import Given
+from quorate._bridge.ffi import Handle, Seconds, ffi, lib, view
+from quorate._bridge.convert import option_text, several
+from quorate._runs.campaigns import list_plan
+from quorate._results.display import report_html, report_text
 from quorate.errors import ArgumentError, WrongTypeError
-from quorate.extras import need
-from quorate.node import Node
-from quorate.ownruns import OwnRuns
-from quorate.plan import Plan
-from quorate.progress import Progress
-from quorate.spread import ranges, spread
-from quorate.sweeprows import Measure, Protocols, Rows, axis_text, new_sweep, table_of
-from quorate.workload import Workload
+from quorate._bridge.extras import need
+from quorate._user.node import Node
+from quorate._runs.user_runs import OwnRuns
+from quorate._cluster.plan import Plan
+from quorate._bridge.progress import Progress
+from quorate._runs.executors import ranges, spread
+from quorate._runs.sweeprows import Measure, Protocols, Rows, axis_text, new_sweep, table_of
+from quorate._cluster.workload import Workload
 
 if TYPE_CHECKING:
     import numpy

@@ -21,8 +21,8 @@ from pathlib import Path
 from typing import Any
 
 from quorate.errors import ArgumentError, ScriptError
-from quorate.node import Node
-from quorate.seedrun import SeedRun
+from quorate._user.node import Node
+from quorate._runs.seed_run import SeedRun
 
 _INSIDE = "QUORATE_TWICE"
 
@@ -124,7 +124,7 @@ def _load(request: Mapping[str, Any]) -> Any:
         assert spec is not None and spec.loader is not None
         found = importlib.util.module_from_spec(spec)
         sys.modules[spec.name] = found
-        from quorate.twice import Loaded as Raised  # by the module of that name: this one is __main__
+        from quorate._runs.twice import Loaded as Raised  # by the module of that name: this one is __main__
 
         with suppress(Raised):
             spec.loader.exec_module(found)

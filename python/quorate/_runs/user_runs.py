@@ -7,13 +7,13 @@ from contextlib import AbstractContextManager, nullcontext
 from functools import partial
 from typing import Any
 
-from quorate._ffi import Handle, c_text, encode, ffi, lib
-from quorate.node import Node
-from quorate.owncode import code_of
-from quorate.scripts import Scripts
-from quorate.seedrun import PropertyFunction, SeedRun, hash_of, judge_one, names_of
-from quorate.sharing import Sharing
-from quorate.twice import importable, twice
+from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib
+from quorate._user.node import Node
+from quorate._user.locate import code_of
+from quorate._user.scripts import Scripts
+from quorate._runs.seed_run import PropertyFunction, SeedRun, hash_of, judge_one, names_of
+from quorate._user.shared_state import Sharing
+from quorate._runs.twice import importable, twice
 
 _DRAWN = ("events", "outside", "nodes", "plan")  # of a campaign's spec: what a seed's run depends on
 

@@ -6,7 +6,7 @@ import random
 from collections.abc import Callable, Generator
 from typing import Any
 
-from quorate.cluster import Cluster
+from quorate._cluster.cluster import Cluster
 from quorate.errors import BusyError, NotFoundError, OperatingError
 
 Form = Callable[[Any], Any]  # of a cluster or client: itself, or its `aio`

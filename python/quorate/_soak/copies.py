@@ -10,8 +10,8 @@ import shutil
 import signal
 from pathlib import Path
 
-from quorate.hosts import PATIENCE, Host, Operator, end_all, free_port, until
-from quorate.remote import connect
+from quorate._soak.hosts import PATIENCE, Host, Operator, end_all, free_port, until
+from quorate._deploy.remote import connect
 
 
 def _images(o: Operator, hosts: list[Host], folder: Path) -> list[Host]:

@@ -15,9 +15,9 @@ import signal
 import time
 from collections.abc import Callable
 
-from quorate.copies import cloned, ran_apart
-from quorate.hosts import Host, Operator, UnmendedError, free_port
-from quorate.upkeep import added, forgotten, killed, replaced, restarted, rotated, stopped
+from quorate._soak.copies import cloned, ran_apart
+from quorate._soak.hosts import Host, Operator, UnmendedError, free_port
+from quorate._soak.upkeep import added, forgotten, killed, replaced, restarted, rotated, stopped
 
 Mistake = Callable[[Operator, Host, random.Random], None]
 USAGE, FAILED = 2, 4  # how a node ends that must not start as it is, or cannot

@@ -22,18 +22,18 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from quorate.base import several
-from quorate.captures import CaptureReplay, replay_capture
-from quorate.catalogue import fault_model, protocols
-from quorate.churn import Wait, change_members
-from quorate.client import Client
-from quorate.cluster import Cluster
+from quorate._bridge.convert import several
+from quorate._runs.captures import CaptureReplay, replay_capture
+from quorate._results.catalogue import fault_model, protocols
+from quorate._soak.churn import Wait, change_members
+from quorate._cluster.client import Client
+from quorate._cluster.cluster import Cluster
 from quorate.errors import NodeDownError, QuorateError, UnknownOutcome, UnsupportedError
-from quorate.plan import Plan
-from quorate.progress import Progress
-from quorate.results import CheckResult, LoadReport
-from quorate.trouble import TROUBLE, at_least, choose_faults, trouble
-from quorate.workload import Workload
+from quorate._cluster.plan import Plan
+from quorate._bridge.progress import Progress
+from quorate._results.results import CheckResult, LoadReport
+from quorate._soak.trouble import TROUBLE, at_least, choose_faults, trouble
+from quorate._cluster.workload import Workload
 
 CALM = 0.1  # seconds of load in a round after its write
 CAPTURE = "16GiB"  # of a node, at most

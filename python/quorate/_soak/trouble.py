@@ -6,10 +6,10 @@ import random
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from quorate.base import whole
-from quorate.catalogue import fault_model
+from quorate._bridge.convert import whole
+from quorate._results.catalogue import fault_model
 from quorate.errors import RangeError
-from quorate.plan import Plan
+from quorate._cluster.plan import Plan
 
 FAULTS = (
     "kill", "pause", "cut", "loss", "corrupt", "delay", "reorder", "duplicate", "bandwidth", "skew",

@@ -13,8 +13,8 @@ from contextlib import suppress
 from typing import Any
 
 from quorate.errors import OperatingError
-from quorate.hosts import PATIENCE, Host, Operator, UnmendedError, free_port, until
-from quorate.remote import node_command
+from quorate._soak.hosts import PATIENCE, Host, Operator, UnmendedError, free_port, until
+from quorate._deploy.remote import node_command
 
 
 def _command(o: Operator, verb: str, *words: str) -> str:

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from quorate.errors import ArgumentError, WrongTypeError
-from quorate.node import Node
+from quorate._user.node import Node
 
 
 class Mixed(ABCMeta):

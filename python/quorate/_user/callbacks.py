@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from quorate._ffi import encode, lib
+from quorate._bridge.ffi import encode, lib
 
 _TRACEBACKS_MAX = 100
 _HERE = os.path.dirname(__file__)

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from types import CellType, FunctionType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any
 
-from quorate.randomness import NodeRandom
+from quorate._user.randomness import NodeRandom
 
 _SCALARS = {type(None), bool, int, float, complex, str, bytes, range}
 _HEAP_TYPE = 1 << 9  # a flag of types: a class statement may have made it

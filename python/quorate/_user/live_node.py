@@ -21,8 +21,8 @@ from collections.abc import Callable
 from types import CodeType, ModuleType
 from typing import Any
 
-from quorate._ffi import encode, ffi, lib
-from quorate.callbacks import explain
+from quorate._bridge.ffi import encode, ffi, lib
+from quorate._user.callbacks import explain
 from quorate.errors import UnsupportedError, UsageError
 
 _CARGO = "/proc/self/fd/7"
@@ -37,7 +37,7 @@ class Launch:
                 "a live cluster of your own code starts Python for each node, but sys.executable is empty"
             )
         path = [os.path.abspath(place) for place in sys.path]
-        begin = f"import sys; sys.path[:] = {path!r}; from quorate.livenode import main; main()"
+        begin = f"import sys; sys.path[:] = {path!r}; from quorate._user.live_node import main; main()"
         words = [sys.executable, "-u", *["-O"] * sys.flags.optimize, "-c", begin]
         self._words = [ffi.new("char[]", encode(word)) for word in words]
         self.argv = ffi.new("char *[]", [*self._words, ffi.NULL])
@@ -124,8 +124,8 @@ def _unpack() -> Any:
 
 def main() -> None:
     """Makes this interpreter a node; it is one until the cluster's process ends it."""
-    from quorate.machine import Machines
-    from quorate.scripts import Scripts, is_script
+    from quorate._user.machine import Machines
+    from quorate._user.scripts import Scripts, is_script
 
     try:
         kind = _unpack()

@@ -15,10 +15,10 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from quorate._ffi import checked_path, lib
-from quorate.byzantine import honest, mixed
+from quorate._bridge.ffi import checked_path, lib
+from quorate._user.byzantine import honest, mixed
 from quorate.errors import ArgumentError, NotFoundError, ParseError
-from quorate.node import Node
+from quorate._user.node import Node
 
 _AS_LOADED = "__quorate_hash__"  # of a module's file, when it was loaded here
 

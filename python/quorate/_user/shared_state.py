@@ -16,7 +16,7 @@ from functools import wraps
 from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
-from quorate.node import OPERATIONS, Node
+from quorate._user.node import OPERATIONS, Node
 
 HANDLERS = ("__init__", "on_start", "on_message", "on_timer", "on_propose", "on_opinion", *OPERATIONS)
 SETTINGS = {"state", "judged_by", "fault_model", "time_limit", "byzantine"}  # which the library reads

@@ -13,7 +13,7 @@ class Parser(argparse.ArgumentParser):
     """Says what is wrong with a command line, in which anything may stand."""
 
     def error(self, message: str) -> NoReturn:
-        from quorate._ffi import shown
+        from quorate._bridge.ffi import shown
 
         super().error(shown(message))
 
@@ -51,7 +51,7 @@ class Version(argparse.Action):
         super().__init__(option_strings, argparse.SUPPRESS, nargs=0, help="show the version and exit")
 
     def __call__(self, parser: argparse.ArgumentParser, *_: Any) -> None:
-        from quorate.catalogue import version
+        from quorate._results.catalogue import version
 
         print("quorate", version())
         parser.exit()

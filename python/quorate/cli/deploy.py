@@ -10,12 +10,12 @@ import sys
 from collections.abc import Callable
 from typing import Any, NoReturn
 
-from quorate._ffi import encode
-from quorate._json import read
+from quorate._bridge.ffi import encode
+from quorate._bridge.json import read
 from quorate.cli.output import NOT_DONE, NOT_SO, show, tell, text_of
 from quorate.errors import ArgumentError, NotFoundError, ParseError, QuorateError
-from quorate.plan import Plan
-from quorate.remote import Remote, connect, keygen, node_command
+from quorate._cluster.plan import Plan
+from quorate._deploy.remote import Remote, connect, keygen, node_command
 
 SUCH = 'a directive is JSON such as {"do": "pause", "node": 2}'
 

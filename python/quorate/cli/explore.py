@@ -10,7 +10,7 @@ from quorate.cli.command import Command, Parser
 def explore(arguments: argparse.Namespace) -> int:
     """Tries every order within the bounds."""
     from quorate.cli.output import EXIT, show, tell, typed
-    from quorate.exploration import explore as run_explore
+    from quorate._runs.exploration import explore as run_explore
 
     names = (
         "proposals",

@@ -7,8 +7,8 @@ import json
 from pathlib import Path
 from typing import Any
 
-from quorate._ffi import file_text
-from quorate.captures import is_capture
+from quorate._bridge.ffi import file_text
+from quorate._runs.captures import is_capture
 from quorate.errors import ArgumentError, FailedError
 
 _PROGRAM = """

@@ -9,10 +9,10 @@ import shlex
 import sys
 from typing import TYPE_CHECKING, Any
 
-from quorate._ffi import shown
+from quorate._bridge.ffi import shown
 
 if TYPE_CHECKING:
-    from quorate.results import CheckResult
+    from quorate._results.results import CheckResult
 
 EXIT = {"ok": 0, "violated": 1, "unknown": 3}
 NOT_SO, NOT_DONE = 1, 4  # a comparison that failed, a key that is missing; what the cluster could not do

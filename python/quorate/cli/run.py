@@ -16,15 +16,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from quorate import _report
-from quorate._ffi import checked_path
-from quorate.accidents import accidents
+from quorate._cluster import run_report
+from quorate._bridge.ffi import checked_path
+from quorate._soak.operator import accidents
 from quorate.cli.output import EXIT, check_data, show, tell, worst
 from quorate.demo import load_text, play
 from quorate.errors import ArgumentError, NotFoundError
-from quorate.growth import growth
-from quorate.soak import soak as run_soak
-from quorate.trouble import choose_faults
+from quorate._soak.growth import growth
+from quorate._soak.soak import soak as run_soak
+from quorate._soak.trouble import choose_faults
 
 FAILED = 4  # the script raised
 LUA = ("5.4", "5.5")  # versions that the module is built for
@@ -55,7 +55,7 @@ def _prints_apart(apart: bool) -> Iterator[None]:
 
 
 def _run_python(script: Path, arguments: list[str], apart: bool) -> tuple[int, dict[str, Any]]:
-    _report.watch()
+    run_report.watch()
     before = sys.argv, sys.path[:]
     sys.argv = [str(script), *arguments]
     sys.path.insert(0, str(script.resolve().parent))
@@ -72,7 +72,7 @@ def _run_python(script: Path, arguments: list[str], apart: bool) -> tuple[int, d
         code = FAILED
     finally:
         sys.argv, sys.path[:] = before
-    return code, _report.last
+    return code, run_report.last
 
 
 def _exit_code(ended: SystemExit) -> int:

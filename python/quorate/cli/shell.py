@@ -14,7 +14,7 @@ def completion(arguments: argparse.Namespace) -> int:
     """Prints a script for the shell, made from the parser."""
     import shtab
 
-    from quorate import catalogue
+    from quorate._results import catalogue
 
     top = parser()
     [commands] = [a for a in top._actions if isinstance(a, argparse._SubParsersAction)]
@@ -44,7 +44,7 @@ def show_help(arguments: argparse.Namespace) -> int:
 
 def version(arguments: argparse.Namespace) -> int:
     """The library's version."""
-    from quorate import catalogue
+    from quorate._results import catalogue
 
     show(arguments, {"version": catalogue.version()}, f"quorate {catalogue.version()}")
     return 0

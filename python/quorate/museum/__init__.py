@@ -18,8 +18,8 @@ from quorate.museum.paxos import FirstValue, Synod
 from quorate.museum.placement import last_come
 from quorate.museum.raft import ElectedBlind, ElectedByLog
 from quorate.museum.vote import SmallerValue
-from quorate.node import Node
-from quorate.seedrun import SeedRun
+from quorate._user.node import Node
+from quorate._runs.seed_run import SeedRun
 
 
 @dataclass(frozen=True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 
-from quorate.ring import Ring
+from quorate._models.ring import Ring
 
 
 def last_come(naive: bool, seed: int) -> bool:
