@@ -15,7 +15,7 @@ from typing import Any
 import quorate as q
 
 ROOT = Path(__file__).resolve().parents[1]
-PYTHON, LUA = ROOT / "python/quorate/_verbs.pyi", ROOT / "lua/quorate/verbs.meta.lua"
+PYTHON, LUA = ROOT / "python/quorate/_cluster/verbs.pyi", ROOT / "lua/quorate/verbs.meta.lua"
 PAGE = ROOT / "docs/guides/plans.md"
 ROW = re.compile(r'^\| (`\{"do": "(\w+)".*?\}`) \|.*\n', re.MULTILINE)
 
@@ -37,12 +37,11 @@ TYPES = {
 }
 
 PYTHON_HEAD = '''\
-"""Methods of a cluster, made by quorate.faults, for type checkers; written by bindings/verbs.py."""
+"""The methods that faults.py makes at run time, for type checkers; written by bindings/verbs.py."""
 
 from collections.abc import Iterable
 
 from quorate._bridge.ffi import Seconds
-from quorate._bridge.convert import ClusterBase
 from quorate._cluster.client import Client
 
 Node = int | str  # an id, or "leader", "follower", "random", "all", "majority", "minority"
@@ -50,7 +49,7 @@ End = int | str | Client  # a node's id, "any", or a client
 Link = tuple[End, End]  # from, to
 Delay = Seconds | dict[str, object]  # seconds, or a distribution: {"uniform": [a, b]}
 
-class Verbs(ClusterBase):
+class Verbs:
 '''
 
 LUA_HEAD = """---@meta

@@ -27,29 +27,25 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, cast
 
-from quorate._bridge import boundary
 from quorate._bench import benchmarks
-from quorate._runs import campaigns
-from quorate._runs import captures
-from quorate._runs import grading
-from quorate._runs import replays
-from quorate._runs import shrinking
-from quorate._bridge.ffi import Handle, c_text, lib
+from quorate._bridge import boundary
 from quorate._bridge.convert import several, with_byzantine
-from quorate._runs.campaigns import CampaignResult, Run
-from quorate._results.catalogue import Table
+from quorate._bridge.ffi import Handle, c_text, lib
 from quorate._cluster.cluster import Cluster
-from quorate._runs.compare import Comparison, compare as run_compare
-from quorate.errors import ArgumentError, QuorateError
-from quorate._runs.grading import Grade
-from quorate._user.node import Node
-from quorate._cluster.plan import Plan
-from quorate._runs.seed_run import PropertyFunction
-from quorate._soak.soak import Soak, plan_soak
-from quorate._runs.sweeps import SweepResult, sweep as run_sweep
 from quorate._cluster.event_loop import BRIEF_NS, close, in_thread, until_done
-from quorate._runs.twice import Twice, twice as run_twice
+from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
+from quorate._results.catalogue import Table
+from quorate._runs import campaigns, captures, grading, replays, shrinking
+from quorate._runs.campaigns import CampaignResult, Run
+from quorate._runs.compare import Comparison, compare as run_compare
+from quorate._runs.grading import Grade
+from quorate._runs.seed_run import PropertyFunction
+from quorate._runs.sweeps import SweepResult, sweep as run_sweep
+from quorate._runs.twice import Twice, twice as run_twice
+from quorate._soak.soak import Soak, plan_soak
+from quorate._user.node import Node
+from quorate.errors import ArgumentError, QuorateError
 
 __all__ = ["bench", "campaign", "cluster", "compare", "grade", "replay", "soak", "sweep", "twice"]
 

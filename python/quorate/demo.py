@@ -19,10 +19,10 @@ from typing import Any
 from quorate._bridge.ffi import checked_path
 from quorate._cluster.client import Client
 from quorate._cluster.cluster import Cluster
-from quorate.errors import RangeError, StorageError, UnknownOutcome
 from quorate._cluster.plan import Plan
 from quorate._results.results import CheckResult
 from quorate._results.trace import Trace
+from quorate.errors import RangeError, StorageError, UnknownOutcome
 
 CHUNK = 25  # words
 CALM = 0.5  # seconds before the first fault

@@ -7,8 +7,8 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
-from quorate._bridge.ffi import c_text, lib, library_text
 from quorate._bridge.convert import option_array
+from quorate._bridge.ffi import c_text, lib, library_text
 
 
 class Play:

@@ -10,11 +10,11 @@ from concurrent.futures import Executor
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from quorate._runs.campaigns import Campaign, CampaignResult, campaign_spec
-from quorate._results.catalogue import Table, bugs
-from quorate.museum import EXHIBITS, Exhibit
 from quorate._bridge.progress import Progress
+from quorate._results.catalogue import Table, bugs
+from quorate._runs.campaigns import Campaign, CampaignResult, campaign_spec
 from quorate._runs.executors import in_order, spread
+from quorate.museum import EXHIBITS, Exhibit
 
 SEEDS = 1000  # within which a mistake must be caught
 _ROUND, _ROUND_SLOW = 100, 10  # seeds between two looks at whether it was; of a script

@@ -12,13 +12,13 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.ffi import Seconds
-from quorate._results.catalogue import machines
-from quorate.errors import NotFoundError
 from quorate._bridge.extras import need
-from quorate._user.node import Node
+from quorate._bridge.ffi import Seconds
 from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
+from quorate._results.catalogue import machines
+from quorate._user.node import Node
+from quorate.errors import NotFoundError
 
 need("hypothesis", "hypothesis")
 from hypothesis import strategies as st  # noqa: E402

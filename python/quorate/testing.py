@@ -20,9 +20,9 @@ from typing import Any
 
 import pytest
 
-from quorate._results.catalogue import verbs, version
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, directive
+from quorate._results.catalogue import verbs, version
 
 TRIES = 200  # runs of a test while it is made smaller
 ENDS = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)  # which are no failures

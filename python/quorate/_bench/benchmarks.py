@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from quorate._bridge.ffi import Handle, c_text, lib
-from quorate._results.catalogue import Table
 from quorate._bench.failover import failover
+from quorate._bridge.ffi import Handle, c_text, lib
 from quorate._bridge.progress import Progress
+from quorate._results.catalogue import Table
 
 COLUMNS = ("name", "value", "unit", "baseline", "ratio", "note")
 

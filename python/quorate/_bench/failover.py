@@ -12,8 +12,8 @@ import tempfile
 import time
 from typing import Any
 
-from quorate._cluster.cluster import Cluster
 from quorate._bridge.progress import Progress
+from quorate._cluster.cluster import Cluster
 
 SIMULATED = 400  # rounds of the simulator at least: its median costs little
 PROBES = 200  # writes whose messages tell the delay of a link, and syncs

@@ -9,8 +9,8 @@ from math import inf
 from typing import Any
 
 from quorate._bridge.ffi import Seconds, to_ns
-from quorate._results.catalogue import options as options_of
 from quorate._cluster.cluster import Cluster
+from quorate._results.catalogue import options as options_of
 from quorate.errors import ArgumentError, FailedError, NoLeaderError, RangeError, UnsupportedError
 
 _QUIET = {"disk": "memory", "record": "none", "check": False}

@@ -16,7 +16,7 @@ import quorate
 from quorate.errors import ArgumentError, RangeError, WrongTypeError
 
 _SHOWN = 60  # characters of a value in a message
-_LIBRARIES = (str(Path(__file__).parent), sysconfig.get_path("stdlib"), "<frozen")
+_LIBRARIES = (str(Path(__file__).parents[1]), sysconfig.get_path("stdlib"), "<frozen")
 _WORDS: dict[Any, str] = {
     int: "a whole number",
     float: "a number",

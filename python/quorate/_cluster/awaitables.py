@@ -7,20 +7,19 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from quorate._bridge.ffi import NEVER, Seconds, c_text, ffi, lib, to_ns, to_seconds
 from quorate._bridge.convert import node_id, whole
-from quorate.errors import QuorateError, WaitTimeout
-from quorate._cluster.key_transactions import AwaitableKeyTransaction, start_reads, transact_later
-from quorate._cluster.proposals import all_committed
+from quorate._bridge.ffi import NEVER, Seconds, c_text, ffi, lib, to_ns, to_seconds
 from quorate._cluster.event_loop import Turns, close, until_done
+from quorate._cluster.key_transactions import AwaitableKeyTransaction, start_reads, transact_later
+from quorate._cluster.pending import all_committed
 from quorate._cluster.workload import Workload
+from quorate.errors import QuorateError, WaitTimeout
 
 if TYPE_CHECKING:
-    from quorate._runs.campaigns import Campaign, CampaignResult
     from quorate._cluster.client import Client, Value
-    from quorate._cluster.cluster import Cluster
+    from quorate._cluster.cluster import Cluster, Work
     from quorate._results.results import CheckResult, Committed, Elected, LoadReport, Transaction
-    from quorate._cluster.transactions import Work
+    from quorate._runs.campaigns import Campaign, CampaignResult
 
 T = TypeVar("T")
 STEPS = 5000  # events of a simulated cluster in one turn

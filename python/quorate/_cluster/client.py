@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import quorate
 from quorate._bridge.ffi import Seconds, bytes_at, c_text, encode, ffi, lib
-from quorate.errors import NotFoundError, QuorateError
 from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
 from quorate._cluster.pending import Pending
+from quorate.errors import NotFoundError, QuorateError
 
 if TYPE_CHECKING:
     from quorate._cluster.awaitables import AwaitableClient

@@ -2,44 +2,78 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
-from contextlib import nullcontext
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import AbstractContextManager, nullcontext
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeAlias
+from weakref import ref
 
 import quorate
+from quorate import plain
+from quorate._bridge.convert import node_id, option_array, several, whole, with_byzantine
+from quorate._bridge.ffi import (
+    NEVER,
+    Handle,
+    Seconds,
+    bytes_at,
+    c_text,
+    encode,
+    error_of,
+    ffi,
+    lib,
+    text_at,
+    to_ns,
+    to_seconds,
+    warn,
+)
+from quorate._bridge.json import written
+from quorate._bridge.progress import Progress
 from quorate._cluster import run_report
-from quorate._bridge.ffi import NEVER, Handle, Seconds, c_text, encode, error_of, ffi, lib, text_at, to_ns, warn
-from quorate._bridge.convert import option_array, whole, with_byzantine
-from quorate._cluster.checkpoints import Checkpoints
 from quorate._cluster.client import Client, client_class
-from quorate._results.display import report_html
-from quorate.errors import ArgumentError, ScriptError, WaitTimeout
 from quorate._cluster.faults import Faults
-from quorate._cluster.holdings import Holdings
-from quorate._cluster.membership import Membership
-from quorate._cluster.proposals import Proposals
-from quorate._cluster.transactions import Transactions
-from quorate._cluster.views import Views
+from quorate._cluster.pending import Pending, PendingTransaction, all_committed, committed, elected
+from quorate._cluster.plan import Plan, directive
+from quorate._results.balances import ShardBalance
+from quorate._results.catalogue import Table
+from quorate._results.display import report_html
+from quorate.errors import (
+    ArgumentError,
+    NoLeaderError,
+    NotFoundError,
+    QuorateError,
+    RangeError,
+    ScriptError,
+    WaitTimeout,
+)
 
 if TYPE_CHECKING:
+    import asyncio
+
     from quorate._cluster.awaitables import AwaitableCluster
-    from quorate._user.machine import MachineFactory, Machines
-    from quorate._models.mixture import GaussianMixture
-    from quorate._user.node import Node
     from quorate._cluster.repairs import Repair
-    from quorate._results.results import LoadReport
-    from quorate._user.scripts import Scripts
+    from quorate._cluster.versioned import Merge
     from quorate._cluster.workload import Workload
+    from quorate._models.mixture import GaussianMixture
+    from quorate._results.diagnosis import Diagnosis
+    from quorate._results.history import History
+    from quorate._results.results import CheckResult, Committed, Elected, LoadReport, Transaction
+    from quorate._results.status import Status
+    from quorate._results.trace import Trace
+    from quorate._user.machine import MachineFactory, Machines
+    from quorate._user.node import Node
+    from quorate._user.scripts import Scripts
 
 Option: TypeAlias = "Seconds | tuple[Seconds, Seconds] | GaussianMixture | quorate.Topology | dict[str, Any]"
 
+Work = Mapping[int, str | bytes] | Iterable[int]  # the participants of a transaction, with their tasks
 _step = lib.qrt_cluster_step  # looked up once: a step of a hundred events lasts as long as ten calls
 _STEPS = 10000  # events in one call of C: some milliseconds
 _HOUR = 3600 * 10**9  # of virtual time: a wait without an end ends then, as the core's own do
 _FEW = 100  # where a machine or a protocol is the user's own, and may take its time
+_LOG = ("index", "term", "committed", "says")
 
 
-class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Transactions):
+class Cluster(Faults):
     """A running cluster of `nodes` members with the given `protocol`.
 
     >>> with q.Cluster("raft", nodes=5, seed=7) as c:
@@ -52,15 +86,25 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
 
     `machine` is the replicated state machine: "kv", "register", "counter", "lock", or your own class (see
     :class:`quorate.StateMachine`). `protocol` may also be your own class (see :class:`quorate.Node`).
-    `repair` may be a function that takes a :class:`quorate.Ill` and returns "restart", "replace", "hand-over"
-    or None. Every other keyword is an option; ``q.options("raft")`` lists them. Times are seconds, or text
-    with a unit: ``delay="2ms"``.
+    `repair` may be a function that takes a :class:`quorate.RepairRequest` and returns "restart", "replace",
+    "hand-over" or None. Every other keyword is an option; ``q.options("raft")`` lists them. Times are
+    seconds, or text with a unit: ``delay="2ms"``.
 
     Raises OptionError for an unknown option (the message names the nearest one), WrongTypeError and
     RangeError for a bad value, and NotFoundError for an unknown protocol, machine or bug. Threads can share a
     live cluster; a simulated one raises BusyError if two threads use it at the same time. ``close()``, or the
     end of a ``with`` block, frees it.
     """
+
+    _handle: Handle
+    _machines: Machines | Scripts | None  # the user's code that C calls back
+    _timeout_ns: int
+    _live: bool
+    _nodes: list[int]
+    _repair: Repair | None = None  # the user's function that decides repairs
+    _merge: Merge | None = None  # the user's function that merges siblings
+    _judged: bool = False  # an awaited check is in progress
+    _closing: asyncio.Future[None] | None = None  # another thread is closing the cluster
 
     def __init__(
         self,
@@ -114,6 +158,13 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
             raise ScriptError(f"{error}: {type(raised).__name__}: {raised}") from raised
         self._adopt(handle)
 
+    def _keep_merge(self, options: dict[str, Any]) -> dict[str, Any]:
+        """The options for the core, which returns siblings where a function merges them."""
+        if not callable(options.get("merge")):
+            return options
+        self._merge = options["merge"]
+        return {**options, "merge": "siblings"}
+
     def _adopt(self, handle: Handle) -> None:
         self._handle, self._pointer = handle, handle.pointer
         self._quick = _STEPS if self._machines is None else -1
@@ -141,7 +192,16 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
                 hint = f"; a client has: c.client().{name}(..)"
             raise AttributeError(f"a cluster has no {name!r}{hint}", name=name)
 
-    # --- life ---
+    def __repr__(self) -> str:
+        if self._handle.closed:
+            return f"<Cluster {self._title}, closed>"
+        return f"<Cluster {self._title}, at {self.now:.6g} s, {self.status().headline}>"
+
+    def _repr_html_(self) -> str:
+        closed = self._handle.closed
+        return report_html("text", {"text": repr(self)}) if closed else self.status()._repr_html_()
+
+    # --- closing and copying ---
 
     def __enter__(self) -> Cluster:
         return self
@@ -188,9 +248,9 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
     # --- time ---
 
     @property
-    def nodes(self) -> list[int]:
-        """The members' ids: 1, 2, ..."""
-        return list(self._nodes)
+    def now(self) -> float:
+        """Seconds since the run began: virtual when simulated, real when live."""
+        return self._now_ns() / 1e9
 
     def run(self, seconds: Seconds) -> None:
         """Runs the cluster for that time."""
@@ -244,6 +304,14 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
 
     # --- leaders ---
 
+    @property
+    def leader(self) -> int | None:
+        """The leader's id; None if there is no leader."""
+        try:
+            return self._number(lib.qrt_cluster_leader, "uint16_t")
+        except NoLeaderError:
+            return None
+
     def wait_leader(self, timeout: Seconds | None = None, other_than: int | None = None) -> int:
         """Runs until there is a leader, with `other_than` a different one. Returns its id.
 
@@ -259,6 +327,143 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
 
     def _leader_or_why(self) -> int:
         return self._number(lib.qrt_cluster_leader, "uint16_t")
+
+    def elect(self, node: int | None = None, timeout: Seconds | None = None) -> Elected:
+        """Requests an election at `node` (default: any running node) and runs until that node knows the
+        leader.
+
+        Raises the errors of `propose`, and UnsupportedError if the protocol has no elections to request; the
+        message names the protocols that have.
+        """
+        return self.elect_later(node).result(timeout)
+
+    def elect_later(self, node: int | None = None) -> Pending[Elected]:
+        """Requests an election without waiting; ``result()`` or ``await`` gets the outcome."""
+        ticket = ffi.new("uint64_t *")
+        self._call(lib.qrt_cluster_elect, node_id(node), ticket)
+        return Pending(self, int(ticket[0]), elected)
+
+    def transfer(self, to: int | None = None, timeout: Seconds | None = None) -> int:
+        """Transfers leadership to node `to` (default: the node that can take over first) and runs until there
+        is a leader. Returns the new leader's id.
+
+        The leader takes no proposals until that node has its whole log. If this takes longer than an election
+        timeout, the leader cancels the transfer and continues. Raises FailedError if the transfer was
+        cancelled or another node was elected; NodeDownError, NoLeaderError; UnsupportedError if the protocol
+        cannot transfer leadership.
+        """
+        return self._transfer(node_id(to), self._deadline(timeout))
+
+    def _transfer(self, to: int, deadline: int) -> int:
+        leader = ffi.new("uint16_t *")
+        with self._handle.held():
+            while self._call(lib.qrt_cluster_transfer, to, deadline, leader) == lib.QRT_MORE:
+                pass
+        return int(leader[0])
+
+    # --- proposals ---
+
+    def propose(
+        self, value: str | bytes, node: int | None = None, timeout: Seconds | None = None
+    ) -> Committed:
+        """Proposes a value (at `node`, or at the leader as soon as there is one) and runs until it is
+        committed.
+
+        Raises NoLeaderError (never proposed), NotLeaderError (`node` does not lead), NodeDownError,
+        FailedError (certainly not committed), UnknownOutcome (may be committed, now or later), TooLargeError.
+        """
+        return self.propose_later(value, node).result(timeout)
+
+    def propose_later(self, value: str | bytes, node: int | None = None) -> Pending[Committed]:
+        """Proposes without waiting; ``result()`` or ``await`` gets the outcome."""
+        data = encode(value)
+        ticket = ffi.new("uint64_t *")
+        self._call(lib.qrt_cluster_propose, node_id(node), data, len(data), ticket)
+        return Pending(self, int(ticket[0]), committed)
+
+    def propose_many(
+        self, values: Iterable[str | bytes], node: int | None = None, timeout: Seconds | None = None
+    ) -> list[Committed]:
+        """Proposes all values at once and runs until each has ended. Returns the results in the order of the
+        values.
+
+        If one value cannot be proposed, no value is proposed. If values fail later, this raises the error of
+        the first failure after all have ended. `error.outcomes` then has the outcome of each value, a
+        :class:`Committed` or an error. `timeout` counts from the call.
+        """
+        pending = self._propose_all(values, node)
+        deadline = self._deadline(timeout)
+        outcomes: list[Committed | QuorateError] = []
+        with self._alone(), Progress("propose", len(pending), "values") as progress:
+            for i, one in enumerate(pending):
+                try:
+                    outcomes.append(one.await_until(deadline))
+                except QuorateError as error:
+                    outcomes.append(error)
+                progress.update(i + 1)
+        return all_committed(outcomes)
+
+    def _propose_all(self, values: Iterable[str | bytes], node: int | None) -> list[Pending[Committed]]:
+        data = [encode(value) for value in several("propose_many takes a list of values", values)]
+        first = ffi.new("uint64_t *")
+        sizes = ffi.new("uint32_t[]", [len(d) for d in data])
+        self._call(lib.qrt_cluster_propose_many, node_id(node), b"".join(data), sizes, len(data), first)
+        return [Pending(self, int(first[0]) + i, committed) for i in range(len(data))]
+
+    # --- atomic commit ---
+
+    def transaction(
+        self,
+        work: Work,
+        *,
+        refuse: Iterable[int] = (),
+        read_only: Iterable[int] = (),
+        coordinator: int | None = None,
+        timeout: Seconds | None = None,
+    ) -> Transaction:
+        """Runs a transaction: all participants commit, or no participant does.
+
+        `work` maps each participant to its task (text or bytes), or just lists the participants. Nodes in
+        `refuse` vote no; nodes in `read_only` leave after their vote. `coordinator`: default, the first
+        participant. If it crashes before it answers, the cluster runs on until every running participant has
+        decided, or for `timeout`; the result says which nodes are blocked.
+
+        Raises NotFoundError for a node id that does not exist, NodeDownError for a node that is down or
+        paused, UnsupportedError if the protocol has no transactions.
+        """
+        later = self.transaction_later(work, refuse=refuse, read_only=read_only, coordinator=coordinator)
+        return later.result(timeout)
+
+    def transaction_later(
+        self,
+        work: Work,
+        *,
+        refuse: Iterable[int] = (),
+        read_only: Iterable[int] = (),
+        coordinator: int | None = None,
+    ) -> Pending[Transaction]:
+        """Starts a transaction without waiting; ``result()`` or ``await`` gets the outcome."""
+        return PendingTransaction(self, self._begin(work, refuse, read_only, coordinator))
+
+    def _transaction(self, ticket: int) -> Transaction:
+        return quorate.Transaction.from_report(self._handle.json(lib.qrt_cluster_transaction, ticket))
+
+    def _begin(
+        self, work: Work, refuse: Iterable[int], read_only: Iterable[int], coordinator: int | None
+    ) -> int:
+        votes = {node_id(n): lib.QRT_VOTE_NO for n in refuse}
+        votes.update({node_id(n): lib.QRT_VOTE_READ_ONLY for n in read_only})
+        given = work if isinstance(work, Mapping) else dict.fromkeys(work, b"")
+        parts = {node_id(n): encode(what) for n, what in given.items()}
+        parts.update({n: b"" for n in votes if n not in parts})
+        kept = [
+            (n, votes.get(n, lib.QRT_VOTE_YES), ffi.new("uint8_t[]", what), len(what))
+            for n, what in parts.items()
+        ]
+        ticket = ffi.new("uint64_t *")
+        array = ffi.new("qrt_participant[]", kept)
+        self._call(lib.qrt_cluster_transact, node_id(coordinator), array, len(kept), ticket)
+        return int(ticket[0])
 
     # --- clients ---
 
@@ -290,11 +495,273 @@ class Cluster(Faults, Views, Holdings, Proposals, Checkpoints, Membership, Trans
         """The results of all clients so far."""
         return quorate.LoadReport.from_report(self._handle.json(lib.qrt_cluster_load_report))
 
-    def __repr__(self) -> str:
-        if self._handle.closed:
-            return f"<Cluster {self._title}, closed>"
-        return f"<Cluster {self._title}, at {self.now:.6g} s, {self.status().headline}>"
+    # --- faults; the base class has one method for each verb ---
 
-    def _repr_html_(self) -> str:
-        closed = self._handle.closed
-        return report_html("text", {"text": repr(self)}) if closed else self.status()._repr_html_()
+    def apply(self, plan: Plan | str) -> None:
+        """Starts a plan (or its JSON); its times count from now."""
+        text = plan.to_json() if isinstance(plan, Plan) else plan
+        self._call(lib.qrt_cluster_plan, c_text(text))
+
+    def _fault(self, verb: str, /, *given: Any, **fields: Any) -> None:
+        self._call(lib.qrt_cluster_fault, encode(written(directive(verb, fields, given))))
+        warn()
+
+    # --- members ---
+
+    @property
+    def nodes(self) -> list[int]:
+        """The members' ids: 1, 2, ..."""
+        return list(self._nodes)
+
+    @property
+    def members(self) -> dict[int, str]:
+        """The role of each member, as the leader knows it: "voter" or "learner"."""
+        nodes = self._handle.json(lib.qrt_cluster_status)["nodes"]
+        parts = {n["node"]: n.get("part", "voter") for n in nodes}
+        self._nodes = list(parts)
+        return {node: part for node, part in parts.items() if part}
+
+    def add(self, timeout: Seconds | None = None) -> int:
+        """Starts the next node and adds it as a learner, which gets all data and has no vote. Returns its
+        id. With shards, returns when the node has its share of their replicas."""
+        node = self._change(lib.QRT_CHANGE_ADD, (), timeout)
+        self._nodes = list(range(1, max(node, len(self._nodes)) + 1))
+        return node
+
+    def promote(self, *nodes: int, timeout: Seconds | None = None) -> None:
+        """Gives learners a vote, as soon as they have caught up; several at once, by joint consensus."""
+        self._change(lib.QRT_CHANGE_PROMOTE, nodes, timeout)
+
+    def remove(self, *nodes: int, timeout: Seconds | None = None) -> None:
+        """Removes members for good. A leader transfers its leadership first. Removed nodes go on running,
+        without a vote."""
+        self._change(lib.QRT_CHANGE_REMOVE, nodes, timeout)
+
+    def _wish(self, nodes: tuple[int, ...]) -> tuple[Any, int, Any]:
+        ids = [node_id(node) for node in nodes]
+        return ffi.new("uint16_t[]", ids), len(ids), ffi.new("uint16_t *")
+
+    def _change(self, what: int, nodes: tuple[int, ...], timeout: Seconds | None) -> int:
+        (ids, count, node), deadline = self._wish(nodes), self._deadline(timeout)
+        with self._handle.held():
+            while self._call(lib.qrt_cluster_change, what, ids, count, deadline, node) == lib.QRT_MORE:
+                pass
+        return int(node[0])
+
+    # --- checkpoints ---
+
+    def checkpoint(self, timeout: Seconds | None = None) -> int:
+        """Makes every running node save what it has applied, and runs until this is durable. Returns the
+        index of the last log entry that all of them have saved.
+
+        Raises NodeDownError if no node is up, FullError if a disk has no room, UnsupportedError if nodes take
+        no checkpoints.
+        """
+        index, deadline = ffi.new("uint64_t *"), self._deadline(timeout)
+        with self._handle.held():
+            while self._call(lib.qrt_cluster_checkpoint, deadline, index) == lib.QRT_MORE:
+                pass
+        return int(index[0])
+
+    # --- verdicts and records of the run ---
+
+    def check(self, seconds: Seconds = 60.0, memory: int = 0) -> CheckResult:
+        """Judges the run so far: each property of the protocol, and the linearizability of what clients saw.
+
+        A property that cannot be decided within `seconds` of work and `memory` bytes (0: 256 MiB) is
+        "unknown".
+        """
+        with self._handle.held(), Progress("check") as progress:
+            elapsed = 0
+            while self._call(lib.qrt_cluster_check, to_seconds(seconds), memory) == lib.QRT_MORE:
+                elapsed += 1
+                progress.update(elapsed * 0.02)
+        return self._judgement()
+
+    def _judgement(self) -> CheckResult:
+        result = quorate.CheckResult.from_report(self._handle.json(lib.qrt_cluster_report))
+        run_report.note(result.hash, result.verdicts)
+        if result.violations:
+            vars(result)["_view"] = partial(_view_below, ref(self), result.events)
+        return result
+
+    def measures(self) -> dict[str, float | None]:
+        """Measures of the run so far. Times are in seconds; a value is None if its event never happened.
+
+        Of leaders: leaderless (time without a leader), first_leader (time until the first leader), elections.
+        Of nodes: messages, bytes, writes, syncs, events. Of clients: operations, ok, failed, unknown,
+        availability (the share that is ok), p50, p99, p999 and max of their latency, unavailable (the longest
+        time without a success), goodput (successes a second). Needs the whole trace recorded.
+        """
+        return dict(self._handle.json(lib.qrt_cluster_measures))
+
+    def diagnose(self) -> Diagnosis:
+        """Faults that the nodes observe: dead, cut off, slow, full or skewed nodes, and faulty links with
+        their direction. Needs the option `detector`. Raises ArgumentError, UnsupportedError."""
+        return quorate.Diagnosis.from_report(self._handle.json(lib.qrt_cluster_diagnose))
+
+    @property
+    def trace(self) -> Trace:
+        """A snapshot of the events recorded so far; see :class:`quorate.Trace`."""
+        place = ffi.new("qrt_trace **")
+        self._call(lib.qrt_cluster_trace, place)
+        return quorate.Trace(Handle(place, lib.qrt_trace_free), self._machines)
+
+    def history(self) -> History:
+        """A snapshot of the clients' requests and answers so far; see :class:`quorate.History`."""
+        place = ffi.new("qrt_history **")
+        self._call(lib.qrt_cluster_history, place)
+        return quorate.History(Handle(place, lib.qrt_history_free))
+
+    @property
+    def hash(self) -> str:
+        """The hash of all events so far, in hexadecimal, recorded or not.
+
+        Zeros for a live cluster with ``record="none"`` and ``check=False``, which only counts its events.
+        """
+        place = ffi.new("uint64_t *")
+        self._call(lib.qrt_cluster_hash, place, ffi.NULL)
+        return f"{int(place[0]):016x}"
+
+    @property
+    def events(self) -> int:
+        """The number of events so far."""
+        place = ffi.new("uint64_t *")
+        self._call(lib.qrt_cluster_hash, ffi.NULL, place)
+        return int(place[0])
+
+    def tell(self, first: int = 0) -> Table:
+        """The events from number `first` on in words, to follow a run while it goes on: rows of number, time,
+        node, kind, says ("appends 2"), all (every field that a message carries), message ("#10000000005") and
+        more; quorate.h lists them. Asking on from the last row costs what is new."""
+        return Table(self._handle.json(lib.qrt_cluster_tell, first), ("time", "node", "kind", "says"))
+
+    def under_way(self) -> Table:
+        """The messages of a simulated cluster that are under way, in the order in which they arrive: rows of
+        message ("#10000000005"), from, to, sent, arrives, says and all."""
+        shown = ("message", "from", "to", "arrives", "says")
+        return Table(self._handle.json(lib.qrt_cluster_under_way), shown)
+
+    @property
+    def fingerprint(self) -> int:
+        """64-bit hash of the state, without absolute time: equal for a fork and its parent while both do the
+        same."""
+        return self._number(lib.qrt_cluster_fingerprint, "uint64_t")
+
+    def status(self) -> Status:
+        """The state of every node, the options, and the reason if there is no leader."""
+        return quorate.Status.from_report(self._handle.json(lib.qrt_cluster_status))
+
+    @property
+    def metrics(self) -> dict[str, int]:
+        """Counts of what the network and the faults did so far: delivered, dropped, crashes, ..."""
+        return dict(self.status().counts)
+
+    @property
+    def tracebacks(self) -> list[str]:
+        """Errors that your own state machine or protocol has raised, with tracebacks."""
+        own = list(self._machines.tracebacks) if self._machines else []
+        return own + list(self._handle.json(lib.qrt_cluster_tracebacks))
+
+    # --- the data of one node ---
+
+    def value(self, node: int, key: str | bytes | int = "") -> str | None:
+        """The value of a key, or the only value, in one node's state machine; other nodes may have applied
+        more. None: no value.
+
+        In a protocol that decides values: the node's decision for the instance `key`, or its last one.
+        """
+        data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
+        name = encode(str(key) if isinstance(key, int) else key)
+        with self._handle.held():
+            try:
+                self._call(lib.qrt_cluster_value, node_id(node), name, len(name), data, size)
+            except NotFoundError:
+                if node in (n["node"] for n in self._handle.json(lib.qrt_cluster_status)["nodes"]):
+                    return None
+                raise
+            return bytes_at(data[0], int(size[0])).decode("utf-8", "surrogateescape")
+
+    def log(self, node: int, first: int = 0, last: int = 0) -> Table:
+        """The log of one node, from entry `first` to `last` (0: all), or its known decisions: rows of index,
+        term, committed, kind, `says` ("put x = 1"), operation, key and value."""
+        report = self._handle.json(lib.qrt_cluster_log, node_id(node), first, last)
+        return Table(report["entries"], _LOG)
+
+    def state(self, node: int) -> Any:
+        """A copy of a node's `self.state` in a protocol of your own. For built-in protocols, the fields of
+        `inspect`."""
+        if not self._scripted:
+            return dict(self._handle.json(lib.qrt_cluster_inspect, node_id(node)))
+        data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
+        with self._handle.held():
+            self._call(lib.qrt_cluster_state, node_id(node), data, size)
+            return plain.decode(bytes_at(data[0], int(size[0])))
+
+    def inspect(self, node: int) -> dict[str, str]:
+        """The protocol's own fields of one running node. Raises NodeDownError, NotFoundError."""
+        return dict(self._handle.json(lib.qrt_cluster_inspect, node_id(node)))
+
+    def balance(self, by: str = "load") -> ShardBalance:
+        """Load, keys and bytes of each shard and node, and the moves that would even out `by`: "load", "keys"
+        or "bytes". Raises UnsupportedError in a cluster without shards."""
+        return ShardBalance.from_report(self._handle.json(lib.qrt_cluster_balance, c_text(by)))
+
+    # --- calls of the core ---
+
+    @property
+    def _scripted(self) -> bool:
+        """Whether its protocol is your own."""
+        return self._machines is not None and hasattr(self._machines, "nodes")
+
+    def _call(self, function: Any, *args: Any) -> int:
+        if self._machines is None:
+            status = self._handle.call(function, *args)
+        else:
+            with self._machines.called():
+                status = self._handle.call(function, *args)
+        if status == lib.QRT_MORE and self._repair is not None:
+            from quorate._cluster.repairs import answer
+
+            answer(self._handle, self._repair)
+        return status
+
+    def _number(self, function: Any, ctype: str) -> int:
+        place = ffi.new(f"{ctype} *")
+        self._call(function, place)
+        return int(place[0])
+
+    def _now_ns(self) -> int:
+        return self._number(lib.qrt_cluster_now, "int64_t")
+
+    def _deadline(self, seconds: Seconds | None) -> int:
+        wait = self._timeout_ns if seconds is None else to_ns(seconds)
+        if wait < 0:
+            raise RangeError(f"a time to wait must not be negative: {seconds}")
+        return min(self._now_ns() + wait, NEVER)
+
+    def _span(self, seconds: Seconds) -> int:
+        """The deadline of a run that ends by itself."""
+        if to_ns(seconds) == NEVER:
+            raise RangeError(f"a run of {seconds} seconds would never end: use run_until")
+        return self._deadline(seconds)
+
+    def _alone(self) -> AbstractContextManager[object]:
+        """For a long call: a simulated cluster is this thread's alone, a live one is shared with others."""
+        return nullcontext() if self._live else self._handle.held()
+
+    def _run(self, until: int, condition: Any = ffi.NULL) -> None:
+        start = self._now_ns()
+        total = 0.0 if until == NEVER else (until - start) / 1e9
+        with self._alone(), Progress("run", total) as progress:
+            while self._call(lib.qrt_cluster_run, until, condition) == lib.QRT_MORE:
+                progress.update((self._now_ns() - start) / 1e9)
+
+
+def _view_below(cluster: ref[Cluster], events: int) -> str:
+    """For a notebook; nothing once the cluster is closed or has gone on."""
+    judged = cluster()
+    if judged is None or judged._handle.closed:
+        return ""
+    trace = judged.trace
+    return trace._repr_html_() if trace.first + len(trace) == events else ""

@@ -12,7 +12,6 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate._bridge.ffi import Handle, ffi, lib
-from quorate._bridge.convert import ClusterBase
 from quorate.errors import WaitTimeout
 
 if TYPE_CHECKING:
@@ -64,7 +63,7 @@ class Turns:
     task judges, the others rest: running would make the judgement start again.
     """
 
-    def __init__(self, cluster: ClusterBase) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.live = cluster._live
         self._slice_ns = STEP_NS

@@ -5,16 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.ffi import c_text, encode, lib, warn
-from quorate._bridge.json import written
-from quorate._bridge.convert import ClusterBase
 from quorate._results.catalogue import verbs
-from quorate._cluster.plan import Plan, directive
 
 if TYPE_CHECKING:
+    from quorate._cluster.cluster import Cluster
     from quorate._cluster.verbs import Verbs  # for type checkers and editors: what _method makes
 else:
-    Verbs = ClusterBase
+    Verbs = object
 
 
 class Faults(Verbs):
@@ -23,15 +20,6 @@ class Faults(Verbs):
     A link verb without `link` applies to every link; with ``link=(1, 2)`` to messages from n1 to n2, and with
     ``both=True`` in both directions. Link faults last until ``heal()``.
     """
-
-    def _fault(self, verb: str, /, *given: Any, **fields: Any) -> None:
-        self._call(lib.qrt_cluster_fault, encode(written(directive(verb, fields, given))))
-        warn()
-
-    def apply(self, plan: Plan | str) -> None:
-        """Starts a plan (or its JSON); its times count from now."""
-        text = plan.to_json() if isinstance(plan, Plan) else plan
-        self._call(lib.qrt_cluster_plan, c_text(text))
 
 
 def _shown(fields: list[Mapping[str, Any]]) -> Any:
@@ -49,7 +37,7 @@ def _method(verb: Mapping[str, Any]) -> Any:
     """A method that passes its arguments to the core, which checks them."""
     name = verb["method"]
 
-    def fault(self: Faults, /, *given: Any, **named: Any) -> None:
+    def fault(self: Cluster, /, *given: Any, **named: Any) -> None:
         self._fault(name, *given, **named)
 
     fields = "\n".join(f"`{field['name']}`: {field['help']}" for field in verb["fields"])

@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate._bridge.ffi import Seconds, bytes_at, encode, ffi, lib
-from quorate.errors import Conflict, QuorateError, WrongTypeError
 from quorate._cluster.pending import Pending
+from quorate.errors import Conflict, QuorateError, WrongTypeError
 
 if TYPE_CHECKING:
     from quorate._cluster.client import Client, Value

@@ -8,11 +8,12 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import quorate
 from quorate._bridge.ffi import Seconds, bytes_at, error_of, ffi, lib, status_name
-from quorate._bridge.convert import ClusterBase
-from quorate.errors import QuorateError
+from quorate._bridge.progress import Progress
+from quorate.errors import QuorateError, UnknownOutcome
 
 if TYPE_CHECKING:
-    from quorate._results.results import Committed, Elected
+    from quorate._cluster.cluster import Cluster
+    from quorate._results.results import Committed, Elected, Transaction
 
 T = TypeVar("T")
 Convert = Callable[[Any, QuorateError | None], T]  # a qrt_result, and its error if it ended with one
@@ -28,7 +29,7 @@ class Pending(Generic[T]):
 
     __slots__ = ("_cluster", "_convert", "_error", "_value", "ticket")
 
-    def __init__(self, cluster: ClusterBase, ticket: int, convert: Convert[T]) -> None:
+    def __init__(self, cluster: Cluster, ticket: int, convert: Convert[T]) -> None:
         self.ticket = ticket
         self._cluster = cluster
         self._convert = convert
@@ -117,6 +118,50 @@ class AwaitablePending(Generic[T]):
             until = min(now + STEP_NS, deadline_ns)
             await turns.turn(lib.qrt_cluster_await, p.ticket, until, ffi.new("qrt_result *"))
         return p.await_until(deadline_ns)
+
+
+class PendingTransaction(Pending["Transaction"]):
+    """A transaction that may not be decided yet. If its coordinator crashed, the result says who waits."""
+
+    __slots__ = ()
+
+    def __init__(self, cluster: Cluster, ticket: int) -> None:
+        super().__init__(cluster, ticket, self._told)
+
+    def _told(self, _: Any, error: QuorateError | None) -> Transaction:
+        if error is not None:
+            raise error
+        return self._cluster._transaction(self.ticket)
+
+    def _outcome(self) -> Transaction:
+        if isinstance(self._error, UnknownOutcome):
+            return self._cluster._transaction(self.ticket)
+        return super()._outcome()
+
+    def await_until(self, deadline_ns: int) -> Transaction:
+        """Like `result`, with an absolute deadline in nanoseconds."""
+        cluster = self._cluster
+        with cluster._handle.held(), Progress("transaction") as progress:
+            turns = 0
+            while cluster._call(lib.qrt_cluster_transaction_await, self.ticket, deadline_ns) == lib.QRT_MORE:
+                turns += 1
+                progress.update(turns * 0.02)
+        return cluster._transaction(self.ticket)
+
+
+def all_committed(outcomes: list[Committed | QuorateError]) -> list[Committed]:
+    """The outcomes of `propose_many`. If one failed, raises its error, which says whether others were
+    committed."""
+    done = [one for one in outcomes if not isinstance(one, QuorateError)]
+    failed = [one for one in outcomes if isinstance(one, QuorateError)]
+    if not failed:
+        return done
+    error = failed[0]
+    if done:
+        text = f"{len(done)} of {len(outcomes)} values were committed, the others were not: {error}"
+        error = type(error)(text)
+    error.outcomes = tuple(outcomes)
+    raise error
 
 
 def committed(result: Any, error: QuorateError | None) -> Committed:

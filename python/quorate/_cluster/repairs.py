@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Ill(Report, kind="ill"):
+class RepairRequest(Report, kind="ill"):
     """A node that needs repair. `what` is "dead": a majority suspects it; or, of a leader, "slow", "losing"
     (messages) or "full" (its disk). `text` is the evidence."""
 
@@ -27,7 +27,8 @@ class Ill(Report, kind="ill"):
     text: str
 
 
-Repair = Callable[[Ill], str | None]
+Ill = RepairRequest  # its name until 0.3.0
+Repair = Callable[[RepairRequest], str | None]
 
 
 def answer(handle: Handle, decide: Repair) -> None:
@@ -37,7 +38,7 @@ def answer(handle: Handle, decide: Repair) -> None:
     if not node:
         return
     try:
-        act = decide(Ill.from_report(question))
+        act = decide(RepairRequest.from_report(question))
         if act is not None and not isinstance(act, str):
             raise WrongTypeError(f"repair= gives restart, replace, hand-over or None, not {act!r:.60}")
         _tell(handle, node, act or "none")

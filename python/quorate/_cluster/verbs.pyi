@@ -1,9 +1,8 @@
-"""Methods of a cluster, made by quorate.faults, for type checkers; written by bindings/verbs.py."""
+"""The methods that faults.py makes at run time, for type checkers; written by bindings/verbs.py."""
 
 from collections.abc import Iterable
 
 from quorate._bridge.ffi import Seconds
-from quorate._bridge.convert import ClusterBase
 from quorate._cluster.client import Client
 
 Node = int | str  # an id, or "leader", "follower", "random", "all", "majority", "minority"
@@ -11,7 +10,7 @@ End = int | str | Client  # a node's id, "any", or a client
 Link = tuple[End, End]  # from, to
 Delay = Seconds | dict[str, object]  # seconds, or a distribution: {"uniform": [a, b]}
 
-class Verbs(ClusterBase):
+class Verbs:
     def crash(
         self,
         node: Node,

@@ -8,8 +8,8 @@ from typing import Any, TypeAlias
 
 from quorate._bridge.ffi import Seconds, encode
 from quorate._cluster.client import Client, Value, _strings
-from quorate.errors import Conflict, QuorateError
 from quorate._cluster.pending import Pending
+from quorate.errors import Conflict, QuorateError
 
 Merge: TypeAlias = Callable[[Sequence[str]], str]
 

@@ -8,16 +8,16 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import quorate
+from quorate._bridge.convert import node_id, whole
 from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, library_text
 from quorate._bridge.json import written
-from quorate._bridge.convert import node_id, whole
 from quorate._cluster.client import Client, KeyValue
 from quorate._cluster.cluster import Cluster
 
 if TYPE_CHECKING:
     from quorate._deploy.backups import Backup
-    from quorate._user.machine import MachineFactory
     from quorate._results.results import NewKey, NodeEvent
+    from quorate._user.machine import MachineFactory
 
 Path = str | os.PathLike[str]
 

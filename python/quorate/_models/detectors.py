@@ -16,11 +16,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate._bridge.arrays import Given, Made
+from quorate._bridge.convert import option_array
 from quorate._bridge.ffi import NEVER, Handle, bytes_at, c_text, error_of, ffi, lib, warn
 from quorate._bridge.times import Time, time_ns, times_ns
-from quorate._bridge.convert import option_array
-from quorate.errors import ArgumentError
 from quorate._models.mixture import GaussianMixture
+from quorate.errors import ArgumentError
 
 __all__ = [
     "BertierDetector",

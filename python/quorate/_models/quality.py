@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate._bridge.arrays import Given
+from quorate._bridge.convert import several
 from quorate._bridge.ffi import NEVER, Handle, ffi, lib, warn
 from quorate._bridge.times import Time, check, same_zones, time_ns, times_ns
-from quorate._bridge.convert import several
-from quorate._results.catalogue import Table
 from quorate._models.detectors import Detector
+from quorate._results.catalogue import Table
 from quorate.errors import ArgumentError, WrongTypeError
 
 

@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from quorate._bridge.arrays import Given, Made, Texts
-from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, text_at
 from quorate._bridge.convert import option_array, several
-from quorate._models.circle import Circle
+from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, text_at
+from quorate._results.catalogue import Table
 from quorate._results.display import html_table
 
 _TURN = 2.0**64
@@ -54,7 +54,7 @@ class Move:
         return (self.last - self.first + 1) / _TURN
 
 
-class Ring(Circle):
+class Ring:
     """Consistent hashing with virtual nodes (Karger and others, 1997).
 
     `nodes` are names, or names with weights. Options: dialect ("xxh3", "md5-index", "libmemcached",
@@ -185,6 +185,33 @@ class Ring(Circle):
         data, slots = encode(key), ffi.new("uint32_t[]", max(1, min(count, 64)))
         self._handle.call(lib.qrt_ring_replicas, data, len(data), max(count, 0), slots)
         return [self._name(slots[i]) for i in range(count)]
+
+    def _rows(self, fields: tuple[str, ...], function: Any, *args: Any) -> Table:
+        points, count = ffi.new("const qrt_ring_point **"), ffi.new("size_t *")
+        with self._handle.held():
+            names = self.slots
+            self._handle.call(function, *args, points, count)
+            found = [points[0][i] for i in range(count[0])]
+            rows = [{"node": names[p.slot], "position": p.position, "distance": p.distance} for p in found]
+        return Table([{name: row[name] for name in fields} for row in rows], fields)
+
+    def points(self) -> Table:
+        """Where the nodes stand: rows of position and node, ascending."""
+        return self._rows(("position", "node"), lib.qrt_ring_points)
+
+    def position(self, key: str | bytes) -> float:
+        """Where a key stands."""
+        data, place = encode(key), ffi.new("double *")
+        self._rows((), lib.qrt_ring_distances, data, len(data), place)
+        return float(place[0])
+
+    def distances(self, key: str | bytes) -> Table:
+        """How far it is from a key to each node, by the ring's rule: rows of node, distance, and the position
+        of the node's point that is meant. The key's own node is the first.
+        """
+        data = encode(key)
+        fields = ("node", "distance", "position")
+        return self._rows(fields, lib.qrt_ring_distances, data, len(data), ffi.NULL)
 
     def balance(self) -> Balance:
         """How even the shares are."""

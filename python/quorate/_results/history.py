@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, c_text, checked_path, encode, ffi, lib, of_file, to_seconds
+from quorate._bridge.progress import Progress
 from quorate._results.display import Report
 from quorate._results.explanation import Explanation
-from quorate._bridge.extras import need
-from quorate._bridge.progress import Progress
 
 if TYPE_CHECKING:
     import pandas

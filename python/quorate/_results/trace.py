@@ -8,14 +8,14 @@ from html import escape
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
 from quorate._results.ballots import Ballot
 from quorate._results.catalogue import Table
 from quorate._results.display import html_table
-from quorate.errors import ArgumentError
-from quorate._bridge.extras import need
 from quorate._results.pictures import PICTURES, converted
 from quorate._results.results import NodeEvent
+from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
     import numpy

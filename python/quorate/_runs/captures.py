@@ -9,8 +9,8 @@ from pathlib import Path
 from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, ffi, lib
-from quorate._results.display import Report
 from quorate._bridge.progress import Progress
+from quorate._results.display import Report
 from quorate._results.trace import Trace
 
 

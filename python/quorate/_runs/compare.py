@@ -6,15 +6,15 @@ import json
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from quorate._bridge.convert import option_text, several
+from quorate._bridge.extras import need
 from quorate._bridge.ffi import encode, lib, library_text, warn
 from quorate._bridge.json import written
-from quorate._bridge.convert import option_text, several
-from quorate._runs.campaigns import list_plan
-from quorate._results.display import report_html, report_text
-from quorate.errors import ArgumentError
-from quorate._bridge.extras import need
-from quorate._cluster.plan import Plan
 from quorate._bridge.progress import Progress
+from quorate._cluster.plan import Plan
+from quorate._results.display import report_html, report_text
+from quorate._runs.campaigns import list_plan
+from quorate.errors import ArgumentError
 
 # The rows of a DataFrame, and where each stands in a protocol's report.
 _ROWS = {

@@ -12,17 +12,17 @@ from io import StringIO
 from pathlib import Path
 from typing import Any
 
-from quorate._user import watchdog
 from quorate._bridge.ffi import checked_path
-from quorate._runs.campaigns import Campaign, list_plan
-from quorate._results.display import Report
-from quorate.errors import ArgumentError, NotFoundError
-from quorate._user.node import Node
-from quorate._user.locate import class_of
-from quorate._runs.user_runs import OwnRuns
 from quorate._cluster.plan import Plan
+from quorate._results.display import Report
+from quorate._runs.campaigns import Campaign, list_plan
 from quorate._runs.seed_run import PropertyFunction, names_of
 from quorate._runs.twice import enough
+from quorate._runs.user_runs import OwnRuns
+from quorate._user import watchdog
+from quorate._user.locate import class_of
+from quorate._user.node import Node
+from quorate.errors import ArgumentError, NotFoundError
 
 
 @dataclass(frozen=True)

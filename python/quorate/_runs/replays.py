@@ -9,18 +9,17 @@ from typing import TYPE_CHECKING, Any, cast, overload
 
 from quorate._bridge.ffi import Handle, c_text, file_text, lib, of_file
 from quorate._bridge.json import written
-from quorate._runs.campaigns import own_runs
-from quorate._runs.captures import CaptureReplay, is_capture, replay_capture
-from quorate._cluster.cluster import Cluster
-from quorate.errors import ArgumentError
-from quorate._runs.findings import Run
-from quorate._user.locate import recall
 from quorate._bridge.progress import Progress
+from quorate._cluster.cluster import Cluster
+from quorate._runs.campaigns import Run, own_runs
+from quorate._runs.captures import CaptureReplay, is_capture, replay_capture
+from quorate._user.locate import recall
+from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
-    from quorate._user.node import Node
-    from quorate._runs.user_runs import OwnRuns
     from quorate._runs.seed_run import PropertyFunction
+    from quorate._runs.user_runs import OwnRuns
+    from quorate._user.node import Node
 
 
 @overload

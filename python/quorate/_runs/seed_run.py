@@ -11,12 +11,12 @@ from typing import Any
 
 from quorate._bridge.ffi import Handle, encode, lib
 from quorate._bridge.json import written
-from quorate._user.callbacks import explain
 from quorate._cluster.cluster import Cluster
-from quorate.errors import ArgumentError, NotFoundError, UsageError
+from quorate._results.trace import Trace
+from quorate._user.callbacks import explain
 from quorate._user.node import Node
 from quorate._user.scripts import Scripts
-from quorate._results.trace import Trace
+from quorate.errors import ArgumentError, NotFoundError, UsageError
 
 PropertyFunction = Callable[["SeedRun"], Any]
 

@@ -7,15 +7,15 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.ffi import c_text, ffi, lib
-from quorate._runs.captures import is_capture
-from quorate.errors import ArgumentError
-from quorate._runs.findings import Run
 from quorate._bridge.progress import Progress
+from quorate._runs.campaigns import Run
+from quorate._runs.captures import is_capture
 from quorate._runs.replays import replay_begun, replay_steps
+from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
-    from quorate._user.node import Node
     from quorate._runs.seed_run import PropertyFunction
+    from quorate._user.node import Node
 
 __all__ = ["shrink"]
 

@@ -6,28 +6,132 @@ import json
 import os
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Executor, ThreadPoolExecutor
-from itertools import product
+from itertools import groupby, product
+from math import nan
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.arrays import Given
-from quorate._bridge.ffi import Handle, Seconds, ffi, lib, view
 from quorate._bridge.convert import option_text, several
-from quorate._runs.campaigns import list_plan
-from quorate._results.display import report_html, report_text
-from quorate.errors import ArgumentError, WrongTypeError
 from quorate._bridge.extras import need
-from quorate._user.node import Node
-from quorate._runs.user_runs import OwnRuns
-from quorate._cluster.plan import Plan
+from quorate._bridge.ffi import Handle, Seconds, encode, ffi, lib, view
+from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
-from quorate._runs.executors import ranges, spread
-from quorate._runs.sweeprows import Measure, Protocols, Rows, axis_text, new_sweep, table_of
+from quorate._cluster.cluster import Cluster
+from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
+from quorate._results.display import report_html, report_text
+from quorate._runs.campaigns import list_plan
+from quorate._runs.executors import ranges, spread
+from quorate._runs.user_runs import OwnRuns
+from quorate._user.node import Node
+from quorate._user.scripts import is_script
+from quorate.errors import ArgumentError, OptionError, WrongTypeError
 
 if TYPE_CHECKING:
     import numpy
     import pandas
+
+Measure = str | Callable[[Cluster], Any]
+Row = tuple[int, int, list[float]]  # its number, trace hash and values
+
+
+def new_sweep(spec: Mapping[str, Any], own: OwnRuns | None = None) -> Handle:
+    struct, text = own.struct if own else ffi.NULL, encode(written(spec))
+    return Handle.make("sweep", lib.qrt_sweep_free, lib.qrt_sweep_new_script, struct, text, keep=own)
+
+
+def table_of(handle: Handle) -> tuple[Any, Any, int]:
+    rows, columns, hashes = ffi.new("size_t *"), ffi.new("size_t *"), ffi.new("uint64_t **")
+    values = handle.pointer and lib.qrt_sweep_values(handle.pointer, rows, columns, hashes)
+    return hashes[0], values, int(columns[0])
+
+
+def axis_text(axis: str, value: Any) -> str:
+    """A value of an axis as the core reads it and tables show it."""
+    if axis.startswith("workload.") and isinstance(value, Mapping):
+        return written(dict(value))
+    if axis == "protocol" or axis.startswith("protocol."):
+        return str(getattr(value, "__name__", value))
+    return option_text(axis, value)
+
+
+class Protocols:
+    """The user's class for each row of a sweep, with the row's parameters as its attributes."""
+
+    def __init__(self, protocol: str | type[Node], axes: Mapping[str, list[Any]], seeds: int) -> None:
+        self._protocol, self.seeds = protocol, seeds
+        self._axes = {  # of the other axes only their length matters
+            name: values if name.partition(".")[0] == "protocol" else [None] * len(values)
+            for name, values in axes.items()
+        }
+        self.classes = [one for one in axes.get("protocol", [protocol]) if not isinstance(one, str)]
+        for one in self.classes:
+            if not is_script(one):
+                raise WrongTypeError(
+                    f"a protocol is a name, or a class derived from quorate.Node, not {one!r}"
+                )
+        names = [axis_text("protocol", one) for one in axes.get("protocol", [])]
+        if len(set(names)) < len(names):
+            raise ArgumentError(f"the protocols of a sweep need different names, not {', '.join(names)}")
+        for name in axes:
+            of, _, attribute = name.partition(".")
+            if of == "protocol" and attribute and not any(hasattr(one, attribute) for one in self.classes):
+                raise OptionError(
+                    f"the axis {name!r} needs a class of your own with the attribute {attribute!r}"
+                )
+
+    def at(self, row: int) -> type[Node] | None:
+        """None: the row's protocol is a built-in one."""
+        point = row // self.seeds
+        chosen: dict[str, Any] = {}
+        for name, values in reversed(self._axes.items()):
+            if values:  # the core refuses an empty axis
+                point, place = divmod(point, len(values))
+                chosen[name] = values[place]
+        kind = chosen.get("protocol", self._protocol)
+        if isinstance(kind, str):
+            return None
+        parameters = {name[9:]: value for name, value in chosen.items() if name.startswith("protocol.")}
+        made: type[Node] = type(kind.__name__, (kind,), parameters) if parameters else kind
+        return made
+
+
+class Rows:
+    """Runs some rows of a sweep. `functions`: the user's own measures."""
+
+    def __init__(
+        self, spec: dict[str, Any], protocols: Protocols, functions: list[Callable[[Cluster], Any]]
+    ) -> None:
+        self._spec, self._protocols, self._functions = spec, protocols, functions
+
+    def __call__(self, rows: range) -> list[Row]:
+        points = [list(same) for _, same in groupby(rows, lambda row: row // self._protocols.seeds)]
+        return [row for point in points for row in self._run(range(point[0], point[-1] + 1))]
+
+    def _run(self, rows: range) -> list[Row]:
+        own = OwnRuns(self._protocols.at(rows.start))
+        handle = new_sweep({**self._spec, "from": rows.start, "to": rows.stop, "jobs": 1}, own)
+        if "own" in self._spec:
+            while run := own.next(handle, lib.qrt_sweep_next):
+                self._measure(handle, run, own)
+        else:
+            while handle.more(lib.qrt_sweep_run, ffi.NULL, ffi.NULL):
+                pass
+        hashes, values, width = table_of(handle)
+        found = [(i, int(hashes[i]), list(values[i * width : (i + 1) * width])) for i in rows]
+        handle.close()
+        return found
+
+    def _measure(self, handle: Handle, run: Handle, own: OwnRuns) -> None:
+        more = True
+        while more:
+            with own.called():
+                more = run.more(lib.qrt_cluster_replay_run)
+        with Cluster._from_handle(run, own.scripts) as c:
+            found = [function(c) for function in self._functions]
+            values = Given([nan if x is None else float(x) for x in found], "d")
+            handle.call(lib.qrt_sweep_enter, run.pointer, values.pointer, values.count)
 
 
 class SweepResult:
@@ -274,3 +378,26 @@ def _gather(handle: Handle, executor: Executor, work: Callable[[range], Any], lo
                 handle.call(lib.qrt_sweep_put, row, trace_hash, Given(values, "d").pointer)
             done += len(found)
             progress.update(done)
+
+
+def curve(
+    protocol: str | type[Node] = "raft",
+    *,
+    clients: Iterable[int] | None = None,
+    rates: Iterable[float] | None = None,
+    over: Mapping[str, Iterable[Any]] | None = None,
+    **others: Any,
+) -> SweepResult:
+    """Measures goodput and latency under a growing load. ``print`` shows the table, ``plot()`` the curve.
+
+    The load is each number of `clients` (1, 2, 4, ... 128), or each of the `rates`, in operations a second.
+    `over` gives a curve for each combination of further axes. The `others` are those of :func:`sweep`, with
+    other defaults: 6 seeds, a time of 2 s, of which 1 s is warmup, and the measures goodput, p50 and p99.
+    Protocols saturate only if messages cost time: give ``message_time``.
+    """
+    if rates is not None and clients is not None:
+        raise ArgumentError("a curve varies clients or rates; with rates, write workload={'clients': 100}")
+    counts = [2**i for i in range(8)] if clients is None else clients
+    load = {"workload.clients": counts} if rates is None else {"workload.rate": rates}
+    usual: dict[str, Any] = {"seeds": 6, "time": 2, "warmup": 1, "measure": ("goodput", "p50", "p99")}
+    return sweep(protocol, over={**(over or {}), **load}, **{**usual, **others})

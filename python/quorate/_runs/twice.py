@@ -20,9 +20,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from quorate.errors import ArgumentError, ScriptError
-from quorate._user.node import Node
 from quorate._runs.seed_run import SeedRun
+from quorate._user.node import Node
+from quorate.errors import ArgumentError, ScriptError
 
 _INSIDE = "QUORATE_TWICE"
 
@@ -90,7 +90,7 @@ def _child(kind: type[Node], seed: int, spec: dict[str, Any], out: Path, number:
         "PYTHONHASHSEED": str(number),
         "PYTHONPATH": os.pathsep.join(p for p in sys.path if p),
     }
-    command = [sys.executable, "-m", "quorate.twice", request]
+    command = [sys.executable, "-m", "quorate._runs.twice", request]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     if done.returncode:
         raise ScriptError(f"a fresh process could not run {kind.__qualname__}: {done.stderr.strip()[-2000:]}")

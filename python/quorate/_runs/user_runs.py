@@ -8,12 +8,12 @@ from functools import partial
 from typing import Any
 
 from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib
-from quorate._user.node import Node
-from quorate._user.locate import code_of
-from quorate._user.scripts import Scripts
 from quorate._runs.seed_run import PropertyFunction, SeedRun, hash_of, judge_one, names_of
-from quorate._user.shared_state import Sharing
 from quorate._runs.twice import importable, twice
+from quorate._user.locate import code_of
+from quorate._user.node import Node
+from quorate._user.scripts import Scripts
+from quorate._user.shared_state import Sharing
 
 _DRAWN = ("events", "outside", "nodes", "plan")  # of a campaign's spec: what a seed's run depends on
 

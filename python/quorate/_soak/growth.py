@@ -14,11 +14,10 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
+from quorate._bridge.progress import Progress
 from quorate._cluster.client import Client
 from quorate._cluster.cluster import Cluster
-from quorate._bridge.progress import Progress
-from quorate._soak.soak import kill_processes
-from quorate._soak.trouble import at_least
+from quorate._soak.soak import at_least, kill_processes
 
 SPARE = 4 << 20  # bytes by which memory may differ: what an allocator keeps
 SETTLE = 5.0  # seconds for connections that are being made again

@@ -17,9 +17,9 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from quorate.errors import OperatingError
 from quorate._deploy.remote import Remote, connect, keygen, node_command
 from quorate._results.status import NodeStatus, Status
+from quorate.errors import OperatingError
 
 PATIENCE = 60.0  # seconds that anything may take, on a busy machine
 LOOK = 0.02  # seconds between two looks

@@ -20,12 +20,12 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from quorate.errors import QuorateError
-from quorate._soak.hosts import Operator, UnmendedError, until
-from quorate._soak.operator_mistakes import MISTAKES
 from quorate._bridge.progress import Progress
 from quorate._deploy.remote import Remote
-from quorate._soak.trouble import at_least
+from quorate._soak.hosts import Operator, UnmendedError, until
+from quorate._soak.operator_mistakes import MISTAKES
+from quorate._soak.soak import at_least
+from quorate.errors import QuorateError
 
 LIST = 500  # numbers in a list
 LISTS = 100  # that are read at once

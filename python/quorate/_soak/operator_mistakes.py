@@ -8,16 +8,22 @@ voted as before, the writes would be lost.
 
 from __future__ import annotations
 
+import json
 import random
 import re
 import shutil
 import signal
+import subprocess
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor, as_completed
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
 
-from quorate._soak.copies import cloned, ran_apart
-from quorate._soak.hosts import Host, Operator, UnmendedError, free_port
-from quorate._soak.upkeep import added, forgotten, killed, replaced, restarted, rotated, stopped
+from quorate._deploy.remote import connect, node_command
+from quorate._soak.hosts import PATIENCE, Host, Operator, UnmendedError, end_all, free_port, until
+from quorate.errors import OperatingError
 
 Mistake = Callable[[Operator, Host, random.Random], None]
 USAGE, FAILED = 2, 4  # how a node ends that must not start as it is, or cannot
@@ -251,6 +257,201 @@ def rekeyed(o: Operator, host: Host, choose: random.Random) -> None:
     with o.named(host, f"n{forgotten.node} refuses this node's key"):
         host.start()
     o.bring([forgotten])  # which takes it over by itself
+
+
+def _command(o: Operator, verb: str, *words: str) -> str:
+    """Runs a command of the operator, which has to succeed. Returns what it prints."""
+    program = node_command(verb, o.file, 1)[:3]
+    key = str(o.folder / "keys" / "operator.key")
+    done = subprocess.run([*program, *words, "--key", key], capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise UnmendedError(f"{verb} {' '.join(words)}: {done.stderr}")
+    return done.stdout
+
+
+# --- restarts ---
+
+
+def rotated(o: Operator, host: Host, choose: random.Random) -> None:
+    """A log is rotated."""
+    now = host.folder / "node.log"
+    now.rename(host.folder / f"node.log.{time.time_ns()}")
+    host.tell(signal.SIGHUP)
+    until(f"{host} opens its log again", now.exists)
+
+
+def killed(o: Operator, host: Host, choose: random.Random) -> None:
+    """Some nodes are killed, or all at once, and started in any order."""
+    victims = choose.sample(list(o.hosts.values()), choose.randint(1, len(o.hosts)))
+    for one in victims:
+        one.end()
+    for one in victims:
+        time.sleep(choose.uniform(0, 0.5))
+        one.start()
+
+
+def restarted(o: Operator, host: Host, choose: random.Random) -> None:
+    """All nodes are restarted one after the other, without waiting until each has caught up."""
+    for one in choose.sample(list(o.hosts.values()), len(o.hosts)):
+        one.end(signal.SIGTERM)
+        one.start()
+        time.sleep(choose.uniform(0, 0.5))
+
+
+def stopped(o: Operator, host: Host, choose: random.Random) -> None:
+    """Some nodes, or all, are stopped by command and started at once, with `quorate wait` before the next."""
+    for one in (host, *choose.sample(o.others(host), choose.randrange(len(o.hosts)))):
+        before = one.process
+        o.remote.stop(one.node)
+        one.start()
+        if before and before.wait(PATIENCE):
+            raise UnmendedError(f"{one} was stopped, and ended with {before.returncode}")
+        _command(o, "wait")
+
+
+# --- members that come and go ---
+
+
+def _add(o: Operator) -> int:
+    """Adds a host to the cluster. Returns the number of its node."""
+    return int(_command(o, "member", "add", f"tcp://127.0.0.1:{free_port()}").split()[0][1:])
+
+
+def _join(o: Operator, node: int) -> None:
+    """Starts a node that was added, and returns when it votes."""
+    new = o.hosts[node] = Host(o.folder / f"n{node}", node)
+    new.folder.mkdir()
+    o.bring([new])
+    new.start()
+    until(f"{new} votes", lambda: o.remote.members.get(node) == "voter")
+
+
+def replaced(o: Operator, host: Host, choose: random.Random) -> None:
+    """A host is given up, and a new one joins, sometimes before; only the new one gets the new file."""
+    first, away = choose.random() < 0.5, choose.random() < 0.5
+    if first:
+        _join(o, _add(o))
+    with o.named(host, "was removed from"):
+        if away:
+            host.end()
+        _command(o, "member", "remove", str(host.node))
+        if away:
+            host.start()
+    del o.hosts[host.node]
+    host.end()
+    if not first:
+        _join(o, _add(o))
+
+
+def added(o: Operator, host: Host, choose: random.Random) -> None:
+    """Two hosts are added at the same moment; then two others are removed at the same moment."""
+    old = (host, choose.choice(o.others(host)))
+    with ThreadPoolExecutor() as admins:
+        for new in as_completed([admins.submit(_add, o) for _ in old]):
+            _join(o, new.result())
+        with o.named(old[0], "was removed from"), o.named(old[1], "was removed from"):
+            list(admins.map(lambda one: _command(o, "member", "remove", str(one.node)), old))
+    for one in old:
+        del o.hosts[one.node]
+        one.end()
+
+
+# --- injected faults ---
+
+ON_LINKS: dict[str, dict[str, Any]] = {"delay": {"delay": "100ms"}, "loss": {"probability": 0.5}}
+ON_NODES: dict[str, dict[str, Any]] = {"fill": {}, "pause": {}, "crash": {}, "slow": {"delay": "20ms"}}
+
+
+def forgotten(o: Operator, host: Host, choose: random.Random) -> None:
+    """A fault is injected for a test, and forgotten. Later the status shows which commands end it."""
+    verb = choose.choice([*ON_LINKS, *ON_NODES])
+    fields = ON_LINKS.get(verb) or {"node": choose.choice((host.node, "all")), **ON_NODES[verb]}
+
+    def ends() -> set[str]:
+        return set(re.findall("until `quorate fault '(.*?)'`", str(o.remote.status())))
+
+    def ended() -> bool:
+        for command in (left := ends()):
+            with suppress(OperatingError):  # who answers late is told again
+                end = json.loads(command)
+                o.remote.fault(end.pop("do"), **end)
+        return not left
+
+    o.remote.fault(verb, **fields)
+    until(f"the status shows the fault {verb}", ends)
+    time.sleep(choose.uniform(0, 2))
+    if choose.random() < 0.5:
+        host.end()
+        host.start()
+    until(f"the fault {verb} has ended", ended)
+
+
+# --- copied hosts ---
+
+
+def _images(o: Operator, hosts: list[Host], folder: Path) -> list[Host]:
+    """Copies of the hosts' disks, of one moment."""
+    copies = [Host(folder / f"n{host.node}", host.node) for host in hosts]
+    for host in o.hosts.values():
+        host.tell(signal.SIGSTOP)
+    for host, copy in zip(hosts, copies, strict=True):
+        shutil.copytree(host.folder, copy.folder, ignore=shutil.ignore_patterns("said", "node.log*", "copy"))
+    for host in o.hosts.values():
+        host.tell(signal.SIGCONT)
+    return copies
+
+
+def cloned(o: Operator, host: Host, choose: random.Random) -> None:
+    """Images of some hosts boot with the cluster's own file. No node reaches them, but they reach all."""
+    folder = o.folder / f"clones-{free_port()}"
+    copies = _images(o, [host, *choose.sample(o.others(host), choose.randrange(len(o.hosts)))], folder)
+    try:
+        for copy in copies:
+            bind = f'bind = "tcp://127.0.0.1:{free_port()}"\n'
+            text = re.sub("(?m)^endpoint", f"{bind}endpoint", copy.file.read_text("utf-8"))
+            copy.file.write_text(text, encoding="utf-8")
+            copy.start()
+        until(f"the clone of {host} waits", lambda: copies[0].said("another process runs as this node"))
+        o.write()
+        if choose.random() < 0.5:
+            host.end()
+            host.start()
+            o.up(host)
+    finally:
+        end_all(copies)
+    shutil.rmtree(folder)
+
+
+def ran_apart(o: Operator, host: Host, choose: random.Random) -> None:
+    """Images of all hosts become a cluster for tests. Later one of its disks replaces a dead one."""
+    folder = o.folder / f"staging-{free_port()}"
+    copies = _images(o, list(o.hosts.values()), folder)
+    text = o.file.read_text("utf-8")  # the hosts' own files may lack members that were added
+    text = re.sub(r"127\.0\.0\.1:\d+", lambda _: f"127.0.0.1:{free_port()}", text)
+    try:
+        for copy in copies:
+            copy.file.write_text(text, encoding="utf-8")
+            copy.start()
+        with connect(copies[0].file, key=o.folder / "keys" / "operator.key") as remote:
+            for i in range(
+                choose.choice((3, 300, 1000))
+            ):  # the last is more than the nodes keep in their logs
+                remote.put("staging", str(i), timeout=PATIENCE)
+            last = remote.propose("the last", timeout=PATIENCE).index
+            until("staging is alike", lambda: all(n.applied >= last for n in remote.status().nodes if n.up))
+    finally:
+        end_all(copies)
+    o.write(host)
+    host.end()
+    shutil.rmtree(host.data)
+    shutil.copytree(folder / f"n{host.node}" / "data" / f"n{host.node}", host.data)
+    with o.named(host, "a copy of the cluster ran on its own"):
+        host.start()
+    o.write()
+    host.end()
+    o.lose_disk(host)
+    host.start("--lost-data")
+    shutil.rmtree(folder)
 
 
 KINDS = (

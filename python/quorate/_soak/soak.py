@@ -16,24 +16,159 @@ from __future__ import annotations
 import os
 import random
 import signal
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator, Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from quorate._bridge.convert import several
-from quorate._runs.captures import CaptureReplay, replay_capture
-from quorate._results.catalogue import fault_model, protocols
-from quorate._soak.churn import Wait, change_members
+from quorate._bridge.convert import several, whole
+from quorate._bridge.progress import Progress
 from quorate._cluster.client import Client
 from quorate._cluster.cluster import Cluster
-from quorate.errors import NodeDownError, QuorateError, UnknownOutcome, UnsupportedError
 from quorate._cluster.plan import Plan
-from quorate._bridge.progress import Progress
-from quorate._results.results import CheckResult, LoadReport
-from quorate._soak.trouble import TROUBLE, at_least, choose_faults, trouble
 from quorate._cluster.workload import Workload
+from quorate._results.catalogue import fault_model, protocols
+from quorate._results.results import CheckResult, LoadReport
+from quorate._runs.captures import CaptureReplay, replay_capture
+from quorate.errors import (
+    BusyError,
+    NodeDownError,
+    NotFoundError,
+    OperatingError,
+    QuorateError,
+    RangeError,
+    UnknownOutcome,
+    UnsupportedError,
+)
+
+FAULTS = (
+    "kill", "pause", "cut", "loss", "corrupt", "delay", "reorder", "duplicate", "bandwidth", "skew",
+    "damage", "fill",
+)  # fmt: skip
+TROUBLE = 0.25  # seconds that a round's other faults last
+SHARE = 0.1  # of the messages that are lost, corrupted, overtaken or doubled
+SPREAD = ("1ms", "30ms")  # how late a message is, at least and at most
+RATE = 250_000  # bytes a second of a link that is short of bandwidth
+OFFSET, DRIFT = 0.2, 500  # a wrong clock, at most: seconds, and parts per million
+ROOM = {  # what a fault model says of each
+    "kill": "crash_recovers",
+    "pause": "pause",
+    "cut": "partition",
+    "loss": "loss",
+    "corrupt": "corruption",
+    "reorder": "reorder",
+    "duplicate": "duplicates",
+    "skew": "skew",
+    "damage": "crash_wipes",
+    "fill": "loss",  # whoever has no room drops what it would write
+}
+TIMELY = ("delay", "bandwidth")  # what breaks a bound on delays, where the model needs one
+
+
+def _has_room(model: Mapping[str, Any], fault: str) -> bool:
+    return not model["synchrony"] if fault in TIMELY else bool(model[ROOM[fault]])
+
+
+def at_least(least: int, what: str, name: str, number: int) -> int:
+    """A number of rounds or nodes, or RangeError for one with which there is nothing to disturb."""
+    if whole(f"{what} takes a number of {name}", number) < least:
+        raise RangeError(f"{what} takes at least {least} {name}, not {number}")
+    return number
+
+
+def choose_faults(text: str | None, protocol: str = "raft") -> tuple[str, ...]:
+    """The faults that a list with commas names; None: all that the protocol's model allows. Raises RangeError
+    for an empty list, an unknown fault, or one outside of the model."""
+    model = fault_model(protocol)
+    room = tuple(name for name in FAULTS if _has_room(model, name))
+    if text is None:
+        return room
+    chosen = tuple(name.strip() for name in text.split(",") if name.strip())
+    if not chosen:
+        raise RangeError(f"a soak takes at least one fault; it has {', '.join(room)}")
+    for name in chosen:
+        if name == "mistakes":
+            raise RangeError(
+                "mistakes have a soak of their own: quorate soak --faults mistakes, or in Python "
+                "quorate.accidents.accidents()"
+            )
+        if name not in FAULTS:
+            raise RangeError(f"the soak has no fault {name!r}; it has {', '.join(FAULTS)}")
+        if name not in room:
+            raise RangeError(
+                f"{protocol} does not tolerate the fault {name!r}: {model['assumes']}; it tolerates "
+                f"{', '.join(room)}"
+            )
+    return chosen
+
+
+def _directive(choose: random.Random, nodes: list[int], fault: str) -> tuple[str, dict[str, Any]]:
+    """What one fault of a round is: its verb and fields."""
+    node, other = choose.sample(nodes, 2)
+    if fault == "cut":
+        rest = [n for n in nodes if n != other]
+        groups = [[other], rest] if choose.random() < 0.5 else [rest, [other]]
+        return "partition", {"groups": groups, "one_way": True}
+    if fault == "bandwidth":
+        return fault, {"from_": node, "rate": RATE}
+    if fault == "skew":
+        offset, drift = choose.uniform(-OFFSET, OFFSET), choose.randint(-DRIFT, DRIFT)
+        return fault, {"node": node, "offset": round(offset, 3), "drift": drift}
+    if fault == "damage":
+        return "crash", {"node": node, "disk": "damaged", "guarded": True}
+    if fault in ("pause", "fill"):
+        return fault, {"node": node}
+    late: dict[str, dict[str, Any]] = {
+        "delay": {"from_": node, "delay": {"uniform": list(SPREAD)}},
+        "reorder": {"probability": SHARE, "spread": SPREAD[1]},
+        "duplicate": {"probability": SHARE, "spread": SPREAD[1]},
+    }
+    return fault, late.get(fault, {"probability": SHARE})
+
+
+def trouble(choose: random.Random, nodes: list[int], faults: Iterable[str]) -> Plan:
+    """What a round does beside its kills: each fault with even chances, over in `TROUBLE` seconds."""
+    plan = Plan()
+    for fault in faults:
+        verb, fields = _directive(choose, nodes, fault)
+        if fault != "kill" and choose.random() < 0.5:
+            plan = plan.at(0, verb, for_=TROUBLE, **fields)
+    return plan
+
+
+Form = Callable[[Any], Any]  # of a cluster or client: itself, or its `aio`
+Wait = Callable[[Form], Any]  # makes a call that waits, in that form
+
+AGAIN = 0.05  # seconds between two tries
+
+
+def _try_one(c: Cluster, leaving: int) -> Wait:
+    """The next step: removes `leaving`; if that is 0, adds a learner, or lets the learners vote."""
+    learners = [node for node, part in c.members.items() if part == "learner"]
+    if leaving:
+        return lambda form: form(c).remove(leaving)
+    if learners:
+        return lambda form: form(c).promote(*learners)
+    return lambda form: form(c).add()
+
+
+def change_members(c: Cluster, choose: random.Random, grows: bool) -> Generator[Wait, Any, None]:
+    """One voter more or fewer, whatever was killed meanwhile; a change that was cancelled is requested
+    again."""
+    voters = [node for node, part in c.members.items() if part == "voter"]
+    leaving = 0 if grows else choose.choice(voters)
+    end = c.now + PATIENCE
+    while leaving in c.members if leaving else sum(p == "voter" for p in c.members.values()) <= len(voters):
+        try:
+            yield _try_one(c, leaving)
+        except (BusyError, NotFoundError, OperatingError):  # not found: it was through after all
+            if c.now >= end:
+                raise
+            yield lambda form: form(c).run(AGAIN)
+    if leaving:
+        c.crash(leaving)  # it would go on running, for nothing
+
 
 CALM = 0.1  # seconds of load in a round after its write
 CAPTURE = "16GiB"  # of a node, at most

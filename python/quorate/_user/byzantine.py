@@ -7,8 +7,8 @@ from abc import ABCMeta
 from collections.abc import Mapping
 from typing import Any
 
-from quorate.errors import ArgumentError, WrongTypeError
 from quorate._user.node import Node
+from quorate.errors import ArgumentError, WrongTypeError
 
 
 class Mixed(ABCMeta):

@@ -15,7 +15,7 @@ from typing import Any
 from quorate._bridge.ffi import encode, lib
 
 _TRACEBACKS_MAX = 100
-_HERE = os.path.dirname(__file__)
+_PACKAGE = os.path.dirname(os.path.dirname(__file__))
 
 
 class Callbacks:
@@ -81,9 +81,14 @@ class Callbacks:
             raise error
 
 
+def _is_library(file: str) -> bool:
+    """Whether a file is part of the library. The protocols of the museum count as user code."""
+    return os.path.dirname(file) == _PACKAGE or file.startswith(os.path.join(_PACKAGE, "_"))
+
+
 def explain(method: str, error: BaseException) -> str:
     """The error first, then where in the user's code: the core cuts long text at its end."""
     frames = traceback.extract_tb(error.__traceback__)
-    last = [frame for frame in frames if os.path.dirname(frame.filename) != _HERE][-1:]
+    last = [frame for frame in frames if not _is_library(frame.filename)][-1:]
     where = f" ({last[0].filename.rsplit('/', 1)[-1]}, line {last[0].lineno}: {last[0].line})" if last else ""
     return f"{method}() raised {type(error).__name__}: {error}{where}"

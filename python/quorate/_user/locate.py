@@ -17,8 +17,8 @@ from typing import Any
 
 from quorate._bridge.ffi import checked_path, lib
 from quorate._user.byzantine import honest, mixed
-from quorate.errors import ArgumentError, NotFoundError, ParseError
 from quorate._user.node import Node
+from quorate.errors import ArgumentError, NotFoundError, ParseError
 
 _AS_LOADED = "__quorate_hash__"  # of a module's file, when it was loaded here
 

@@ -35,11 +35,11 @@ import warnings
 from collections.abc import Callable
 from typing import Any
 
-from quorate._user import watchdog
 from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
+from quorate._user import watchdog
 from quorate._user.callbacks import Callbacks, explain
-from quorate.errors import WrongTypeError
 from quorate._user.live_node import Launch
+from quorate.errors import WrongTypeError
 
 MachineFactory = Callable[[], Any]
 _METHODS = ("apply", "query", "snapshot", "restore")

@@ -40,8 +40,8 @@ from typing import Any, ClassVar
 
 from quorate import plain
 from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, lib, text_at, to_ns
-from quorate.errors import UsageError
 from quorate._user.randomness import NodeRandom
+from quorate.errors import UsageError
 
 _KINDS = {text_at(lib.qrt_kind_name(i)): i for i in range(1, 32)}
 _ROLES = {text_at(lib.qrt_role_name(i)): i for i in range(lib.QRT_ROLE_RECOVERING + 1)}

@@ -10,14 +10,14 @@ import json
 from typing import Any
 
 from quorate import plain
-from quorate._user import watchdog
 from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
+from quorate._user import watchdog
 from quorate._user.byzantine import classes_of
 from quorate._user.callbacks import Callbacks, explain
-from quorate.errors import WrongTypeError
 from quorate._user.live_node import Launch
 from quorate._user.node import OPERATIONS, Node, how_text
 from quorate._user.randomness import NodeRandom
+from quorate.errors import WrongTypeError
 
 _CALLBACKS = ("create", "destroy", "save", "load", "describe", "start", "message", "timer", "propose")
 

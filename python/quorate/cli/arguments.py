@@ -75,7 +75,7 @@ def _option(sub: Parser, text: str) -> None:
 
 
 def _soak(sub: Parser) -> None:
-    from quorate._soak.trouble import FAULTS
+    from quorate._soak.soak import FAULTS
 
     sub.add_argument("--rounds", metavar="R", type=int, default=100, help="how many (default: 100)")
     _protocol(sub)

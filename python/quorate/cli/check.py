@@ -11,9 +11,9 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from quorate._results.history import History, HistoryVerdict
 from quorate.cli.output import EXIT, tell, worst
 from quorate.errors import DataError, ParseError, TooLargeError
-from quorate._results.history import History, HistoryVerdict
 
 REFUSED = 2
 JEPSEN = ("history.edn", "history.txt", "jepsen.log")  # in the folder of a test, the best first

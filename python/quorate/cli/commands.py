@@ -10,16 +10,19 @@ from importlib import import_module
 from pathlib import Path
 from typing import Any
 
-from quorate._runs import campaigns
-from quorate._results import catalogue
-from quorate._runs import shrinking
-from quorate._bridge.ffi import checked_path, file_text
 from quorate._bench.benchmarks import bench as run_bench
-from quorate._runs.captures import is_capture, replay_capture
+from quorate._bridge.ffi import checked_path, file_text
+from quorate._cluster.plan import Plan
+from quorate._results import catalogue
 from quorate._results.catalogue import Table
+from quorate._results.trace import Trace
+from quorate._runs import campaigns, shrinking
+from quorate._runs.captures import is_capture, replay_capture
+from quorate._runs.compare import compare as run_compare
+from quorate._runs.replays import replay as run_again
+from quorate._runs.sweeps import sweep as run_sweep
 from quorate.cli.lua_runs import is_lua, repeated
 from quorate.cli.output import EXIT, check_data, show, tell, typed, worst
-from quorate._runs.compare import compare as run_compare
 from quorate.errors import (
     ArgumentError,
     NotFoundError,
@@ -28,10 +31,6 @@ from quorate.errors import (
     RangeError,
     UnsupportedError,
 )
-from quorate._cluster.plan import Plan
-from quorate._runs.replays import replay as run_again
-from quorate._runs.sweeps import sweep as run_sweep
-from quorate._results.trace import Trace
 
 LARGE = 1000  # seeds from which on a campaign must have exercised everything
 LOOKED_AT = 1_000_000  # events of a capture, of which the last are shown: 48 MB

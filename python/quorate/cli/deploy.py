@@ -12,10 +12,10 @@ from typing import Any, NoReturn
 
 from quorate._bridge.ffi import encode
 from quorate._bridge.json import read
-from quorate.cli.output import NOT_DONE, NOT_SO, show, tell, text_of
-from quorate.errors import ArgumentError, NotFoundError, ParseError, QuorateError
 from quorate._cluster.plan import Plan
 from quorate._deploy.remote import Remote, connect, keygen, node_command
+from quorate.cli.output import NOT_DONE, NOT_SO, show, tell, text_of
+from quorate.errors import ArgumentError, NotFoundError, ParseError, QuorateError
 
 SUCH = 'a directive is JSON such as {"do": "pause", "node": 2}'
 

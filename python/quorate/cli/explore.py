@@ -9,8 +9,8 @@ from quorate.cli.command import Command, Parser
 
 def explore(arguments: argparse.Namespace) -> int:
     """Tries every order within the bounds."""
-    from quorate.cli.output import EXIT, show, tell, typed
     from quorate._runs.exploration import explore as run_explore
+    from quorate.cli.output import EXIT, show, tell, typed
 
     names = (
         "proposals",

@@ -16,15 +16,14 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from quorate._cluster import run_report
 from quorate._bridge.ffi import checked_path
+from quorate._cluster import run_report
+from quorate._soak.growth import growth
 from quorate._soak.operator import accidents
+from quorate._soak.soak import choose_faults, soak as run_soak
 from quorate.cli.output import EXIT, check_data, show, tell, worst
 from quorate.demo import load_text, play
 from quorate.errors import ArgumentError, NotFoundError
-from quorate._soak.growth import growth
-from quorate._soak.soak import soak as run_soak
-from quorate._soak.trouble import choose_faults
 
 FAILED = 4  # the script raised
 LUA = ("5.4", "5.5")  # versions that the module is built for

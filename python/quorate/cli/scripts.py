@@ -5,16 +5,16 @@ from __future__ import annotations
 import argparse
 from typing import Any
 
-from quorate._runs.campaigns import own_runs
 from quorate._results.catalogue import Table
-from quorate.cli.output import EXIT, show, tell
-from quorate.errors import ArgumentError, NotFoundError
+from quorate._runs.campaigns import own_runs
 from quorate._runs.grading import grade as run_grade
-from quorate._user.locate import class_of, loaded
-from quorate._runs.user_runs import OwnRuns
-from quorate.prove import HEADER, listed, prove
 from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.twice import twice as run_twice
+from quorate._runs.user_runs import OwnRuns
+from quorate._user.locate import class_of, loaded
+from quorate.cli.output import EXIT, show, tell
+from quorate.errors import ArgumentError, NotFoundError
+from quorate.prove import HEADER, listed, prove
 
 
 def bugs(arguments: argparse.Namespace) -> int:

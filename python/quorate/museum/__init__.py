@@ -12,14 +12,14 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from quorate._runs.seed_run import SeedRun
+from quorate._user.node import Node
 from quorate.museum.commit import SecondThoughts, SteadyCommit
 from quorate.museum.heartbeat import OwnClock, SendersClock, completeness
 from quorate.museum.paxos import FirstValue, Synod
 from quorate.museum.placement import last_come
 from quorate.museum.raft import ElectedBlind, ElectedByLog
 from quorate.museum.vote import SmallerValue
-from quorate._user.node import Node
-from quorate._runs.seed_run import SeedRun
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,1 @@
+"""Benchmarks, and fitting the simulator's costs to a live cluster."""

@@ -1,0 +1,1 @@
+"""The bridge to the C library: cffi, conversions of arguments, errors for bad arguments, progress bars."""

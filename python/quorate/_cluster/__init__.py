@@ -1,0 +1,1 @@
+"""Cluster, Client, Plan and Workload, and their awaitable forms."""

@@ -1,0 +1,1 @@
+"""Clusters whose nodes an operator starts: connections, keys and backups."""

@@ -1,0 +1,1 @@
+"""Failure detectors, hash rings and quorum rules that work without a cluster."""

@@ -1,0 +1,1 @@
+"""Calls that make many runs, or repeat one: campaigns, sweeps, searches, replays and grades."""

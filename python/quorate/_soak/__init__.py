@@ -1,0 +1,1 @@
+"""Soak tests: live clusters under load, with killed processes and operator mistakes."""
