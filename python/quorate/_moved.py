@@ -116,6 +116,19 @@ MOVED = {
     "scripts": "_user.scripts",
     "sharing": "_user.shared_state",
     "watchdog": "_user.watchdog",
+    "cli.arguments": "cli.families",
+    "cli.backups": "cli.nodes",
+    "cli.by_hand": "cli.data cli.families",
+    "cli.check": "cli.checks",
+    "cli.commands": "cli.campaigns cli.measure cli.lists",
+    "cli.deploy": "cli.nodes cli.data cli.monitor cli.client",
+    "cli.deploy:format_node": "cli.nodes:format",
+    "cli.deploy:make_keys": "cli.nodes:keygen",
+    "cli.deploy:run_node": "cli.nodes:node",
+    "cli.explore": "cli.campaigns",
+    "cli.play": "cli.start",
+    "cli.run": "cli.start cli.soak cli.lua_runs",
+    "cli.scripts": "cli.checks cli.lists cli.user_code",
 }
 
 _SHOWN = {new: old for old, new in reversed(MOVED.items()) if not old.startswith(("_", "cli."))}

@@ -1,4 +1,4 @@
-"""The command line ``quorate``: what it takes, and where each command is carried out.
+"""The command line ``quorate``: its entry point. `families` lists the commands.
 
 Exit codes, the same for every command:
 
@@ -22,16 +22,22 @@ import io
 import os
 import sys
 from collections.abc import Sequence
-from importlib import import_module
 
-from quorate.cli.arguments import COMMANDS, parser
 from quorate.cli.command import hint
+from quorate.cli.families import COMMANDS, parser
 from quorate.cli.output import tell
 from quorate.errors import DataError, QuorateError, UsageError
 
 __all__ = ["main", "parser"]
 
 OK, VIOLATED, USAGE, UNKNOWN, FAILED, INTERRUPTED = 0, 1, 2, 3, 4, 130
+
+
+def _needed(first_word: str) -> list[str] | None:
+    """The commands whose arguments the parser must know; None: all of them."""
+    if first_word in COMMANDS:
+        return [first_word]
+    return [] if first_word in ("-h", "--help", "--version") else None
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -42,14 +48,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
                 stream.reconfigure(errors="surrogateescape")
         words = list(sys.argv[1:] if arguments is None else arguments)
         if not words:
-            parser().print_help(sys.stderr)
+            parser(()).print_help(sys.stderr)
             return USAGE
         if words[0] not in COMMANDS and not words[0].startswith("-"):
             near = hint(words[0], COMMANDS) or ";"
-            parser().error(f"there is no command {words[0]!r}{near} `quorate help` lists them all")
-        given = parser(words[0] if words[0] in COMMANDS else None).parse_args(words)
-        module, function = given.where.split(".")
-        code: int = getattr(import_module(f"quorate.cli.{module}"), function)(given)
+            parser(()).error(f"there is no command {words[0]!r}{near} `quorate help` lists them all")
+        given = parser(_needed(words[0])).parse_args(words)
+        code: int = given.function(given)
         if sys.stdout is not None:  # None: it was closed before we began
             sys.stdout.flush()
         return code

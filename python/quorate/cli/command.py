@@ -1,9 +1,9 @@
-"""What a command of the command line is."""
+"""The parser of a command, with hints for misspelt flags."""
 
 from __future__ import annotations
 
 import argparse
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple, NoReturn
 
 CODES = "exit codes: 0 ok, 1 violated or no, 2 usage, 3 unknown, 4 could not be done, 130 interrupted"
@@ -37,11 +37,10 @@ def hint(word: str, known: Iterable[str]) -> str:
 
 
 class Command(NamedTuple):
-    """One command: who carries it out, what it does, and what adds its arguments to its parser."""
+    """One command: the module that has its code, and its summary in the help."""
 
-    where: str
+    family: str
     text: str
-    arguments: Callable[[Parser], object] = lambda _: None
 
 
 class Version(argparse.Action):

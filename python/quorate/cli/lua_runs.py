@@ -1,16 +1,23 @@
-"""Runs of Lua code of the user's own, which an interpreter of Lua repeats."""
+"""Runs Lua for the command line: a script, or a saved run whose protocol or properties are written in Lua."""
 
 from __future__ import annotations
 
 import argparse
 import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
 from pathlib import Path
 from typing import Any
 
 from quorate._bridge.ffi import file_text
 from quorate._runs.captures import is_capture
-from quorate.errors import ArgumentError, FailedError
+from quorate.cli.output import NOT_DONE
+from quorate.errors import ArgumentError, FailedError, NotFoundError
 
+LUA = ("5.4", "5.5")  # versions that the module is built for
 _PROGRAM = """
 local q = require "quorate"
 local answer <close> = assert(io.open(arg[1], "w"))
@@ -51,10 +58,6 @@ def is_lua(path: str | Path) -> bool:
 
 def repeated(arguments: argparse.Namespace, what: str, more: str | None = None) -> tuple[str, dict[str, Any]]:
     """What comes of it there: its text, and what its last check found. Raises what Lua says is wrong."""
-    import tempfile
-
-    from quorate.cli.run import run_lua
-
     with tempfile.TemporaryDirectory() as folder:
         program, answer = Path(folder, "again.lua"), Path(folder, "answer")
         program.write_text(_PROGRAM % _WORK[what], encoding="utf-8")
@@ -64,3 +67,46 @@ def repeated(arguments: argparse.Namespace, what: str, more: str | None = None) 
     if code:
         raise (ArgumentError if code == 2 else FailedError)(text or f"Lua has ended with code {code}")
     return text, report
+
+
+def run_lua(script: Path, arguments: list[str], apart: bool) -> tuple[int, dict[str, Any]]:
+    """Its exit code, and what its last check found."""
+    paths = _lua_paths()
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "report.json"
+        done = subprocess.run(
+            [_find_lua(paths), str(script), *arguments],
+            env={**paths, "QUORATE_REPORT": str(path)},
+            stdout=sys.stderr if apart else None,
+            check=False,
+        )
+        report = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
+    code = done.returncode
+    if code < 0:
+        return 128 - code, report
+    return (NOT_DONE if code == 1 else code), report
+
+
+def _find_lua(paths: dict[str, str]) -> str:
+    """An interpreter of the version that the module was built for: no other loads it."""
+    names = [name for version in LUA for name in (f"lua{version}", f"lua{version.replace('.', '')}")]
+    found = [path for name in [*names, "lua"] if (path := shutil.which(name))]
+    for path in found:
+        loads = [path, "-e", "require 'quorate.core'"]
+        if not subprocess.run(loads, env=paths, capture_output=True, check=False).returncode:
+            return path
+    if found:
+        why = "it is not built, or for another version of Lua; `make build` builds it"
+        raise NotFoundError(f"{' and '.join(found)} cannot load the Lua module: {why}")
+    raise NotFoundError(f"there is no interpreter of Lua {' or '.join(LUA)}; on Debian: apt install lua5.4")
+
+
+def _lua_paths() -> dict[str, str]:
+    """The environment, with the places where `make build` and `cmake --install` put Lua files and modules."""
+    paths = dict(os.environ)
+    for version in LUA:
+        share, lib = (Path(sys.prefix, place, "lua", version) for place in ("share", "lib"))
+        for name, own in (("LUA_PATH", f"{share}/?.lua;{share}/?/init.lua"), ("LUA_CPATH", f"{lib}/?.so")):
+            only = f"{name}_{version.replace('.', '_')}"  # Lua prefers it
+            paths[only] = f"{own};{os.environ.get(only, os.environ.get(name, ';'))};"
+    return paths

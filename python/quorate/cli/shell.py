@@ -4,22 +4,26 @@ from __future__ import annotations
 
 import argparse
 
-from quorate.cli.arguments import parser
+import quorate as q
+from quorate.cli.command import Parser
+from quorate.cli.families import COMMANDS, parser
 from quorate.cli.output import show
 
 FILES = {"FILE", "SCRIPT", "HISTORY", "PLAN"}
+
+
+def completion_arguments(sub: Parser) -> None:
+    sub.add_argument("shell", metavar="SHELL", choices=("bash", "zsh"), help="bash or zsh")
 
 
 def completion(arguments: argparse.Namespace) -> int:
     """Prints a script for the shell, made from the parser."""
     import shtab
 
-    from quorate._results import catalogue
-
     top = parser()
     [commands] = [a for a in top._actions if isinstance(a, argparse._SubParsersAction)]
-    protocols = [row["name"] for row in catalogue.protocols()]
-    choices = {"P": protocols, "B": [row["name"] for row in catalogue.bugs()]}
+    protocols = [row["name"] for row in q.protocols()]
+    choices = {"P": protocols, "B": [row["name"] for row in q.bugs()]}
     for action in (a for sub in commands.choices.values() for a in sub._actions):
         if action.metavar in FILES:
             vars(action)["complete"] = shtab.FILE
@@ -32,19 +36,27 @@ def completion(arguments: argparse.Namespace) -> int:
     return 0
 
 
-def show_help(arguments: argparse.Namespace) -> int:
+def help_arguments(sub: Parser) -> None:
+    sub.add_argument("name", metavar="COMMAND", nargs="?", choices=list(COMMANDS), help="of one command")
+
+
+def help(arguments: argparse.Namespace) -> int:
     """What `--help` prints, of all commands or of one."""
-    text = parser().format_help()
     if arguments.name:
-        [commands] = [a for a in parser(arguments.name)._actions if isinstance(a, argparse._SubParsersAction)]
+        [commands] = [
+            a for a in parser([arguments.name])._actions if isinstance(a, argparse._SubParsersAction)
+        ]
         text = commands.choices[arguments.name].format_help()
+    else:
+        text = parser(()).format_help()
     show(arguments, {"help": text}, text.rstrip())
     return 0
 
 
 def version(arguments: argparse.Namespace) -> int:
     """The library's version."""
-    from quorate._results import catalogue
-
-    show(arguments, {"version": catalogue.version()}, f"quorate {catalogue.version()}")
+    show(arguments, {"version": q.version()}, f"quorate {q.version()}")
     return 0
+
+
+show_help = help  # its name until 0.3.0

@@ -1,0 +1,316 @@
+"""The commands that find failing runs and study them: campaign, explore, replay, view, shrink."""
+
+from __future__ import annotations
+
+import argparse
+import json
+from pathlib import Path
+from typing import Any
+
+import quorate as q
+from quorate._bridge.ffi import checked_path, file_text
+from quorate._cluster.plan import Plan
+from quorate._runs import campaigns
+from quorate._runs.captures import is_capture, replay_capture
+from quorate.cli.command import Parser
+from quorate.cli.flags import (
+    add_option,
+    add_picture,
+    option_values,
+)
+from quorate.cli.lua_runs import is_lua, repeated
+from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worst
+from quorate.errors import (
+    NotFoundError,
+    RangeError,
+    UnsupportedError,
+)
+
+LARGE = 1000  # seeds from which on a campaign must have exercised everything
+LOOKED_AT = 1_000_000  # events of a capture, of which the last are shown: 48 MB
+
+
+def campaign_arguments(sub: Parser) -> None:
+    sub.add_argument(
+        "--protocol",
+        metavar="P",
+        default="raft",
+        help="see `quorate protocols`, or FILE.py[:CLASS], one of your own (default: raft)",
+    )
+    sub.add_argument(
+        "--property",
+        metavar="FUNCTION",
+        action="append",
+        default=[],
+        help="of that file (or FILE.py:FUNCTION): judges each run too; repeatable",
+    )
+    sub.add_argument("--nodes", metavar="N", type=int, help="members (default: drawn from 3 to 7)")
+    sub.add_argument("--seeds", metavar="K", type=int, default=1000, help="how many seeds (default: 1000)")
+    sub.add_argument("--first", metavar="S", type=int, default=1, help="the first seed (default: 1)")
+    sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
+    sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON) instead of drawn ones")
+    sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
+    sub.add_argument(
+        "--events", metavar="E", type=int, help="least number of events for each seed (default: 10000)"
+    )
+    sub.add_argument("--outside", action="store_true", help="draw faults beyond the protocol's fault model")
+    sub.add_argument(
+        "--changes", action="store_true", help="also draw membership changes, leases and all read modes"
+    )
+    sub.add_argument(
+        "--damage", action="store_true", help="also draw damaged disks, if the protocol tolerates a lost disk"
+    )
+    sub.add_argument("--transactions", metavar="KIND", help="with shards: bank, list-append or none")
+    sub.add_argument("--save", metavar="DIR", default=".", help="folder for failing runs (default: here)")
+    add_option(
+        sub, "option of the clusters, instead of a drawn one; if repeated, each seed draws one of the values"
+    )
+
+
+def campaign(arguments: argparse.Namespace) -> int:
+    """Runs the seeds, writes failing ones to files, and says how to replay each. After Ctrl-C it shows the
+    results so far."""
+    plan = Plan.load(arguments.plan) if arguments.plan else None
+    fields = {name: getattr(arguments, name) for name in ("first", "nodes", "bug", "jobs", "events", "save")}
+    fields.update(plan=plan, outside=arguments.outside or None, damage=arguments.damage or None)
+    fields.update(changes=arguments.changes or None)
+    fields["options"] = option_values(arguments.option) or None
+    fields["workload"] = arguments.transactions and {"transactions": arguments.transactions}
+    own = None
+    if arguments.property or ".py" in arguments.protocol:
+        from quorate.cli.user_code import load_own
+
+        own = load_own(arguments.protocol, arguments.property)
+    name = "script" if own and own.kind else arguments.protocol
+    whole = campaigns.Campaign(campaigns.campaign_spec(name, arguments.seeds, fields), own)
+    try:
+        result, interrupted = whole.run(), False
+    except KeyboardInterrupt:
+        result, interrupted = whole.stop(), True
+    show(arguments, _campaign_data(result), result)
+    for failure in [*result.report["violations"], *result.stuck]:
+        if "file" in failure:
+            tell(f"replay it: {_replay_line(failure['file'])}")
+    if result.report["unsaved"]:
+        tell(f"quorate: {result.report['unsaved']}")
+    if interrupted:
+        raise KeyboardInterrupt
+    return _campaign_code(result)
+
+
+def _campaign_code(result: campaigns.CampaignResult) -> int:
+    if not result.ok:
+        return EXIT["violated"]
+    missed = [name for name, seeds in result.sometimes.items() if not seeds]
+    if missed:
+        tell(f"never exercised: {', '.join(missed)}")
+    return EXIT["unknown"] if result.unknown or (missed and result.seeds >= LARGE) else EXIT["ok"]
+
+
+def _replay_line(path: object) -> str:
+    """The command line as you type or paste it to see the run again."""
+    return f"quorate replay {typed(path)}"
+
+
+def _campaign_data(result: campaigns.CampaignResult) -> dict[str, Any]:
+    """The report, each violation with the line that replays it in place of the whole run."""
+    violations = []
+    for violation in result.report["violations"]:
+        entry = {name: value for name, value in violation.items() if name != "run"}
+        if "file" in entry:
+            entry["replay"] = _replay_line(entry["file"])
+        violations.append(entry)
+    return {**result.report, "violations": violations}
+
+
+def explore_arguments(sub: Parser) -> None:
+    sub.add_argument("protocol", metavar="P", help="one from docs/guides/explore.md, or FILE.py[:CLASS]")
+    sub.add_argument("proposals", metavar="VALUE", nargs="*", help="what is proposed; raft needs none")
+    sub.add_argument("--nodes", metavar="N", type=int, default=3, help="members (default: 3)")
+    sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")
+    sub.add_argument("--timeouts", metavar="K", type=int, default=0, help="at most (default: 0)")
+    sub.add_argument("--duplicates", metavar="K", type=int, help="at most (default: no limit)")
+    sub.add_argument("--disk-loss", action="store_true", help="one crash may wipe or damage a disk")
+    sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
+    for name in ("symmetry", "partial-order"):
+        sub.add_argument(
+            f"--no-{name}",
+            dest=name.replace("-", "_"),
+            action="store_false",
+            default=None,
+            help="without this reduction",
+        )
+    sub.add_argument("--rounds", metavar="K", type=int, help="benor: at most (default: 2)")
+    sub.add_argument("--eventually", metavar="GOAL", help="check progress instead of safety: decided")
+    sub.add_argument("--fixed-coins", action="store_true", help="with --eventually: no coin changes")
+    sub.add_argument(
+        "--invariant", metavar="F", action="append", default=[], help="of your class: [FILE.py:]FUNCTION"
+    )
+    sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
+    sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
+    sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")
+    sub.add_argument("--seconds", metavar="S", type=float, default=0, help="time budget (default: no limit)")
+    sub.add_argument(
+        "--memory", metavar="BYTES", type=int, default=1 << 30, help="memory budget (default: 1 GiB)"
+    )
+
+
+def explore(arguments: argparse.Namespace) -> int:
+    """Tries every order within the bounds."""
+    names = (
+        "proposals",
+        "nodes",
+        "crashes",
+        "timeouts",
+        "duplicates",
+        "disk_loss",
+        "early_timeouts",
+        "symmetry",
+        "partial_order",
+        "rounds",
+        "eventually",
+        "fixed_coins",
+        "bug",
+        "seconds",
+        "memory",
+        "jobs",
+        "save",
+    )
+    options = {name: getattr(arguments, name) for name in names}
+    protocol = arguments.protocol
+    if arguments.invariant or protocol.partition(":")[0].endswith((".py", ".lua")):
+        from quorate.cli.user_code import load_invariants
+
+        protocol, options["invariants"] = load_invariants(protocol, arguments.invariant)
+    try:
+        result = q.explore(protocol, **options)
+    except KeyboardInterrupt as stop:
+        if so_far := getattr(stop, "result", None):
+            show(arguments, vars(so_far), so_far)
+        raise
+    show(arguments, {**vars(result), "violations": [vars(v) for v in result.violations]}, result)
+    for violation in result.violations:
+        if violation.file:
+            tell(f"replay it: quorate replay {typed(violation.file)}")
+        elif not arguments.save:
+            tell("with --save, this run is written to a file for `quorate replay` and `quorate view`")
+    return NOT_DONE if result.confirmed is False else EXIT[result.verdict]
+
+
+def replay_arguments(sub: Parser) -> None:
+    sub.add_argument("file", metavar="FILE", help="written by a campaign; or a capture's folder")
+    sub.add_argument(
+        "--bug", metavar="B", help="of a capture: switch on a bug, and show the first step that differs"
+    )
+    sub.add_argument("--last", metavar="K", type=int, help="of a capture: print its last K events first")
+    sub.add_argument("--id", metavar="N", type=int, help="with --last: those of node N only")
+    add_picture(sub, "what is violated or differs")
+
+
+def replay(arguments: argparse.Namespace) -> int:
+    """Runs the file's run again; the verdict, and whether the hash is the file's. A folder is a capture."""
+    if is_capture(arguments.file):
+        if arguments.last is not None and arguments.last < 1:
+            raise RangeError(f"--last takes a number of events from 1 on, not {arguments.last}")
+        replayed = replay_capture(arguments.file, arguments.bug, LOOKED_AT if arguments.last else None)
+        if arguments.picture:
+            Path(arguments.picture).write_text(replayed.trace.svg(), encoding="utf-8")
+        if arguments.id is not None and arguments.id not in (n["node"] for n in replayed.nodes):
+            raise NotFoundError(f"there is no node {arguments.id}; nodes are 1 to {len(replayed.nodes)}")
+        lines = _last_events(replayed.trace, arguments.id, arguments.last or 0)
+        data = {**replayed.report, "last": lines} if arguments.last else dict(replayed.report)
+        show(arguments, data, "\n".join([*lines, str(replayed)]))
+        return EXIT.get(replayed.verdict, NOT_DONE)
+    if is_lua(arguments.file):
+        text, report = repeated(arguments, "replay", arguments.picture)
+        show(arguments, report, text)
+        return EXIT[worst(list(report["verdicts"].values()))]
+    with q.replay(Path(arguments.file)) as cluster:
+        result = cluster.check()
+        run = json.loads(file_text(arguments.file))
+        expected = run.get("hash")
+        if arguments.picture:
+            Path(arguments.picture).write_text(cluster.trace.svg(), encoding="utf-8")
+    same = expected is None or int(str(expected), 16) == int(result.hash, 16)
+    why = result.explain()
+    data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
+    show(arguments, data, f"{result}\n\n{why}" if why else result)
+    own = (run.get("code") or {}).get("protocol")  # which may have changed, as was said
+    if same or own:
+        return EXIT[result.verdict]
+    tell(f"the trace hash is {result.hash}, the file says {expected}: was it made by another version?")
+    return NOT_DONE
+
+
+def _last_events(trace: q.Trace, node: int | None, count: int) -> list[str]:
+    """The last `count` lines, of that node or of all."""
+    numbers = [i for i, n in enumerate(trace.column("node")) if node in (None, n)] if count else []
+    return [trace.line(i) for i in numbers[max(0, len(numbers) - count) :]]
+
+
+def view_arguments(sub: Parser) -> None:
+    sub.add_argument("file", metavar="RUN", help="written by a campaign; or a capture's folder")
+    sub.add_argument("--html", metavar="FILE", help="write the page to this file, and do not open it")
+    sub.add_argument("--play", action="store_true", help="let people take the run over at any step")
+
+
+def view(arguments: argparse.Namespace) -> int:
+    """Writes the run's page, and opens it unless a file is named."""
+    page = _page_of(arguments)
+    path = Path(arguments.html or _new_page())
+    path.write_text(page, encoding="utf-8")
+    show(arguments, {"file": str(path)}, f"the view of this run: {typed(path)}")
+    if not arguments.html:
+        import webbrowser
+
+        webbrowser.open(path.as_uri())
+    return EXIT["ok"]
+
+
+def _page_of(arguments: argparse.Namespace) -> str:
+    if is_capture(arguments.file):
+        return replay_capture(arguments.file, None, LOOKED_AT).trace.html(play=arguments.play)
+    if is_lua(arguments.file):
+        if arguments.play:
+            raise UnsupportedError("a page cannot take this run over: its nodes run code of your own")
+        return repeated(arguments, "view")[0]
+    with q.replay(Path(arguments.file)) as cluster:
+        cluster.check()
+        return cluster.trace.html(play=arguments.play)
+
+
+def _new_page() -> str:
+    import tempfile
+
+    with tempfile.NamedTemporaryFile(prefix="quorate-", suffix=".html", delete=False) as file:
+        return file.name
+
+
+def shrink_arguments(sub: Parser) -> None:
+    sub.add_argument("file", metavar="FILE", help="written by a campaign")
+    sub.add_argument("--out", metavar="FILE", help="file for the smaller run (default: beside the run)")
+    sub.add_argument(
+        "--keep",
+        metavar="PROPERTY",
+        help="property to keep violated (default: the one that the bug is known for)",
+    )
+
+
+def shrink(arguments: argparse.Namespace) -> int:
+    """Writes the smaller run's file beside the first, and says what is left of its plan."""
+    path = checked_path(arguments.file)
+    name = f"{path.name.removesuffix('.json').removesuffix('.run').removesuffix('.small')}.small.run.json"
+    out = Path(arguments.out) if arguments.out else path.with_name(name)
+    if is_lua(path):
+        run = json.loads(repeated(arguments, "shrink", arguments.keep)[0])
+    else:
+        run = q.shrink(path, arguments.keep)
+    out.write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8")
+    counts = run["shrunk"]
+    lines = [f"{counts['from']} directives, now {counts['to']}, after {counts['tries']} runs"]
+    lines += [f"  {json.dumps(directive)}" for directive in run["plan"]["directives"]]
+    before, now = counts["events"]
+    lines.append(f"{counts['kept']} is still violated: after {now} events, not {before}")
+    lines.append(f"replay it: {_replay_line(out)}")
+    show(arguments, {**run, "file": str(out)}, "\n".join(lines))
+    return EXIT["ok"]

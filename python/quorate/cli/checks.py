@@ -1,0 +1,184 @@
+"""The commands that check histories and protocols of your own: check, grade, twice."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import re
+import stat
+import sys
+from pathlib import Path
+from typing import Any
+
+import quorate as q
+from quorate.cli.command import Parser
+from quorate.cli.flags import (
+    add_picture,
+)
+from quorate.cli.output import EXIT, show, tell, worst
+from quorate.errors import (
+    ArgumentError,
+    DataError,
+    ParseError,
+    TooLargeError,
+)
+
+REFUSED = 2
+JEPSEN = ("history.edn", "history.txt", "jepsen.log")  # in the folder of a test, the best first
+
+
+def check_arguments(sub: Parser) -> None:
+    sub.add_argument("histories", metavar="HISTORY", nargs="+", help="etcd's Jepsen log, EDN or JSON")
+    sub.add_argument("--model", metavar="M", default="cas-register", help="cas-register, append-kv, kv, ...")
+    level = "of transactions, for --model list-append or rw-register (default: strict-serializable)"
+    sub.add_argument("--isolation", metavar="LEVEL", help=level)
+    add_picture(sub, "the transactions that violate it")
+    first = "the first value (default: nil); any: unknown"
+    sub.add_argument("--initial", metavar="V", default="nil", help=first)
+    sub.add_argument(
+        "--seconds", type=float, default=60.0, help="processor time for each history (default: 60)"
+    )
+    sub.add_argument("--memory", type=int, default=0, help="budget in bytes (default: 256 MiB)")
+
+
+def check(arguments: argparse.Namespace) -> int:
+    """Judges each history; a violation is the exit code before a file that cannot be read, and that before a
+    verdict that is unknown.
+    """
+    model, initial = _model(arguments.model, arguments.initial)
+    entries = [_check_file(arguments, path, model, initial) for path in arguments.histories]
+    verdicts = [str(entry["verdict"]) for entry in entries if entry["verdict"]]
+    verdict = worst(verdicts) if verdicts else None
+    if arguments.json and verdict:
+        single = {name: entries[0][name] for name in entries[0] if name != "file"}
+        several = {"verdict": verdict, "seconds": sum(e["seconds"] for e in entries if e["verdict"])}
+        print(json.dumps({**(single if len(entries) == 1 else several), "files": entries}))
+    refused = len(verdicts) < len(entries) and verdict != "violated"
+    return REFUSED if refused or verdict is None else EXIT[verdict]
+
+
+def _model(model: str, initial: str) -> tuple[str, str | None]:
+    """``cas-register(0)`` says both; nil is no value."""
+    match = re.fullmatch(r"([\w-]+)\((.*)\)", model)
+    if match:
+        model, initial = match[1], match[2]
+    if len(initial) >= 2 and initial[0] == initial[-1] and initial[0] in "'\"":
+        return model, initial if initial[1:-1] == "any" else initial[1:-1]
+    return model, None if initial == "nil" else initial
+
+
+def _is_pipe(path: str) -> bool:
+    """Standard input by its name is one, too, where it is a terminal."""
+    try:
+        mode = os.stat(path).st_mode
+    except OSError:
+        return False  # who opens it says why
+    return stat.S_ISFIFO(mode) or (stat.S_ISCHR(mode) and path in ("/dev/stdin", "/dev/fd/0"))
+
+
+def _load(path: str) -> q.History:
+    """From a file, the folder of a Jepsen test, a pipe such as ``<(gunzip -c x.gz)``, or standard input."""
+    if path == "-":
+        history = q.History.parse(sys.stdin.buffer.read())
+    elif _is_pipe(path):
+        with open(path, "rb") as pipe:
+            history = q.History.parse(pipe.read())
+    else:
+        inside = next(filter(os.path.exists, (os.path.join(path, name) for name in JEPSEN)), None)
+        if os.path.isdir(path) and not inside:
+            raise ParseError(f"this folder has no {', '.join(JEPSEN[:-1])} or {JEPSEN[-1]}")
+        history = q.History.load(inside or path)
+    if len(history):
+        return history
+    raise ParseError("there is no operation in it")
+
+
+def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: str | None) -> dict[str, Any]:
+    """The verdict; or none, and why, which people are told."""
+    try:
+        with _load(path) as history:
+            verdict = history.check(
+                model, initial, arguments.seconds, arguments.memory, isolation=arguments.isolation
+            )
+    except (DataError, TooLargeError, OSError) as error:
+        reason = str(error) if path in str(error) else f"{path}: {error}"
+        tell(f"quorate: {reason}")
+        return {"file": path, "verdict": None, "error": reason}
+    if arguments.picture and verdict.picture:
+        Path(arguments.picture).write_text(verdict.picture, encoding="utf-8")
+    if not arguments.json:
+        more = str(verdict.explain()).splitlines()[1:] if verdict.explained and not verdict.anomalies else []
+        print(f"{path}: {verdict}", *more, sep="\n")
+    return {"file": path, **_verdict_data(verdict)}
+
+
+def _verdict_data(verdict: q.HistoryVerdict) -> dict[str, Any]:
+    names = ["verdict", "seconds", "operations", "prefix", "bad", "event", "line", "key"]
+    names += ["explanation", "explained", "unread", "isolation", "violates", "anomalies"]
+    return {name: getattr(verdict, name) for name in names}
+
+
+def grade_arguments(sub: Parser) -> None:
+    several: Any = {"action": "append", "default": []}
+    sub.add_argument("file", metavar="FILE", nargs="+", help="Python files, or FILE:CLASS")
+    sub.add_argument("--property", metavar="FILE.py:FUNCTION", help="checks each run; repeatable", **several)
+    sub.add_argument("--points", metavar="PROPERTY=K", help="its value (default: 1); repeatable", **several)
+    sub.add_argument("--seeds", metavar="K", type=int, default=400, help="how many seeds (default: 400)")
+    sub.add_argument("--secret", metavar="TEXT", help="derive the seeds from this text, and do not show them")
+    sub.add_argument("--nodes", metavar="N", type=int, help="members (default: drawn from 3 to 7)")
+    sub.add_argument(
+        "--events",
+        metavar="E",
+        type=int,
+        default=10000,
+        help="least number of events for each seed (default: 10000)",
+    )
+
+
+def grade(arguments: argparse.Namespace) -> int:
+    """Grades each file; it fails if a property does not hold."""
+    from quorate.cli.user_code import load_function
+
+    only = arguments.file[0] if len(arguments.file) == 1 else ""
+    options = {
+        "properties": [load_function(one, only.partition(":")[0]) for one in arguments.property],
+        "points": dict(map(_points, arguments.points)),
+        **{name: getattr(arguments, name) for name in ("seeds", "secret", "nodes", "events")},
+    }
+    grades = []
+    for file in arguments.file:
+        found = q.grade(file, **options)
+        grades.append(found)
+        if not arguments.json:
+            show(arguments, None, found)
+        if not found.seeds:
+            tell(f"quorate: {found.hints[0]}")
+    if arguments.json:
+        show(arguments, grades[0].data() if only else {"grades": [found.data() for found in grades]}, None)
+    if not all(found.seeds for found in grades):
+        return REFUSED
+    return EXIT["ok" if all(found.ok for found in grades) else "violated"]
+
+
+def _points(given: str) -> tuple[str, float]:
+    name, _, number = given.rpartition("=")
+    try:
+        return name, float(number)
+    except ValueError:
+        raise ArgumentError(f"--points takes PROPERTY=NUMBER, not {given!r}") from None
+
+
+def twice_arguments(sub: Parser) -> None:
+    sub.add_argument("file", metavar="FILE", help="the Python file; FILE:CLASS if it has several classes")
+    sub.add_argument("--seed", metavar="S", type=int, default=1, help="default: 1")
+
+
+def twice(arguments: argparse.Namespace) -> int:
+    """Compares two runs of a seed."""
+    from quorate._user.locate import class_of
+
+    result = q.twice(class_of(arguments.file), arguments.seed)
+    data = {"same": result.same, "hashes": result.hashes, "event": result.event, "lines": result.lines}
+    show(arguments, data, f"the same: {result.hashes[0]}" if result else f"not the same: {result.text}")
+    return EXIT["ok" if result else "violated"]

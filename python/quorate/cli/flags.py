@@ -1,0 +1,70 @@
+"""Flags that the commands of several families share."""
+
+from __future__ import annotations
+
+import argparse
+import os
+
+from quorate.cli.command import Parser
+from quorate.errors import ArgumentError
+
+
+def add_option(sub: Parser, text: str) -> None:
+    """Adds --option NAME=VALUE, which may be repeated."""
+    sub.add_argument("--option", metavar="NAME=VALUE", action="append", default=[], help=text)
+
+
+def add_picture(sub: Parser, text: str) -> None:
+    """Adds --picture FILE; `text` says what the diagram shows."""
+    sub.add_argument(
+        "--picture", metavar="FILE", type=_svg, help=f"write the space-time diagram of {text} as SVG"
+    )
+
+
+def _svg(name: str) -> str:
+    if os.path.splitext(name)[1].lower() in (".png", ".jpg", ".jpeg", ".gif", ".webp", ".pdf"):
+        raise argparse.ArgumentTypeError(f"a picture is SVG, which {name} does not say: name it .svg")
+    return name
+
+
+def option_values(pairs: list[str]) -> dict[str, list[str]]:
+    """NAME=VALUE, with all values of a name that comes again."""
+    options: dict[str, list[str]] = {}
+    for pair in pairs:
+        name, given, value = pair.partition("=")
+        if not given:
+            raise ArgumentError(f"--option takes NAME=VALUE of an option of the clusters, not {pair!r}")
+        options.setdefault(name, []).append(value)
+    return options
+
+
+def add_config(sub: Parser) -> None:
+    """Adds --config FILE."""
+    sub.add_argument(
+        "--config",
+        metavar="FILE",
+        default=os.environ.get("QUORATE_CONFIG", "cluster.toml"),
+        help="the cluster file (default: $QUORATE_CONFIG, or cluster.toml)",
+    )
+
+
+def add_key(sub: Parser) -> None:
+    """Adds --config and --key, with which a client connects."""
+    add_config(sub)
+    sub.add_argument(
+        "--key",
+        metavar="FILE",
+        default=os.environ.get("QUORATE_KEY"),
+        help="your secret key (default: $QUORATE_KEY, or the only client's key in keys/ beside the file)",
+    )
+
+
+def add_timeout(sub: Parser) -> None:
+    """Adds --config, --key and --timeout."""
+    add_key(sub)
+    sub.add_argument("--timeout", metavar="S", type=float, help="seconds (default: the file's `timeout`)")
+
+
+def add_node_id(sub: Parser) -> None:
+    """Adds --id N, which is required."""
+    sub.add_argument("--id", metavar="N", type=int, required=True, help="which node")

@@ -1,0 +1,104 @@
+"""The commands that measure: compare, sweep, bench."""
+
+from __future__ import annotations
+
+import argparse
+import re
+import sys
+from importlib import import_module
+from pathlib import Path
+from typing import Any
+
+import quorate as q
+from quorate._bridge.ffi import file_text
+from quorate.cli.command import Parser
+from quorate.cli.flags import (
+    add_option,
+    option_values,
+)
+from quorate.cli.output import EXIT, show, worst
+from quorate.errors import (
+    ParseError,
+    QuorateError,
+    UnsupportedError,
+)
+
+
+def compare_arguments(sub: Parser) -> None:
+    sub.add_argument("protocols", metavar="P", nargs="+", help="see `quorate protocols`")
+    sub.add_argument("--nodes", metavar="N", type=int, default=5, help="members (default: 5)")
+    sub.add_argument("--seed", metavar="S", type=int, default=1, help="of everything random (default: 1)")
+    sub.add_argument("--clients", metavar="C", type=int, default=4, help="default: 4")
+    sub.add_argument("--operations", metavar="K", type=int, default=400, help="altogether (default: 400)")
+    sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON; default: none)")
+    add_option(sub, "option of every cluster; repeatable")
+
+
+def compare(arguments: argparse.Namespace) -> int:
+    """Measures each protocol on the same seed, load and plan."""
+    plan = q.Plan.load(arguments.plan) if arguments.plan else None
+    fields = {name: getattr(arguments, name) for name in ("nodes", "seed", "clients", "operations")}
+    options = {name: values[-1] for name, values in option_values(arguments.option).items()}
+    result = q.compare(arguments.protocols, **{"plan": plan, **fields, **options})
+    show(arguments, {"protocols": result}, result)
+    return EXIT[worst([report["verdict"] for report in result.values()])]
+
+
+def sweep_arguments(sub: Parser) -> None:
+    sub.add_argument("file", metavar="FILE", help="the arguments of q.sweep as TOML")
+    sub.add_argument(
+        "--csv", action="store_true", help="one line for each run, instead of the table of medians"
+    )
+    sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
+    sub.add_argument("--save", metavar="ROWS", help="save finished runs to this file, and continue from it")
+
+
+def sweep(arguments: argparse.Namespace) -> int:
+    """Runs what the file says; there is no verdict in it. A plan is a file beside it, or "drawn"."""
+    fields = _read_toml(arguments.file)
+    if isinstance(fields.get("plan"), str) and fields["plan"] != "drawn":
+        fields["plan"] = q.Plan.load(Path(arguments.file).parent / fields["plan"])
+    given = {"jobs": arguments.jobs, "save": arguments.save}
+    fields.update({name: value for name, value in given.items() if value is not None})
+    try:
+        result = q.sweep(**fields)
+    except QuorateError as error:
+        error.args = (_placed(arguments.file, str(error)),)
+        raise
+    show(arguments, result.report, result.to_csv().rstrip("\n") if arguments.csv else result)
+    return 0
+
+
+def _placed(path: str, error: str) -> str:
+    """With the line of the file that sets what the error is about: the first of its keys that it names."""
+    text = re.sub(r"^workload, line \d+, column \d+: ", "", error)
+    about = text.partition(": ")[2] if "=" in text.partition(": ")[0] else text  # behind "delay=5ms: "
+    for word in re.findall(r"\w+", f"{about} {text}"):
+        for number, line in enumerate(file_text(path).splitlines(), 1):
+            if re.search(rf"(^|[\s,{{.\"']){word}[\"']?\s*=", line.partition("#")[0]):
+                return f"{path}, line {number}: {text}"
+    return f"{path}: {text}"
+
+
+def _read_toml(path: str) -> dict[str, Any]:
+    text = file_text(path)
+    try:
+        toml = import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
+    except ModuleNotFoundError:
+        raise UnsupportedError("Python 3.10 reads no TOML by itself: pip install tomli") from None
+    try:
+        return dict(toml.loads(text))
+    except ValueError as error:
+        raise ParseError(f"{path}: {error}") from None
+
+
+def bench_arguments(sub: Parser) -> None:
+    names = "sim, costs, paxos, store, checkpoint, live, large, failover, place, detect, check, explore"
+    sub.add_argument("name", metavar="NAME", nargs="?", default="sim", help=f"{names} or a result")
+
+
+def bench(arguments: argparse.Namespace) -> int:
+    """Measures; there is no verdict in it."""
+    table = q.bench(arguments.name)
+    show(arguments, {"results": list(table)}, table)
+    return 0

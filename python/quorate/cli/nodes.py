@@ -1,0 +1,171 @@
+"""The commands that set up and change a cluster whose nodes an operator starts.
+
+Several of them replace this process by the program quorate-node, which does the work.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+from typing import NoReturn
+
+import quorate as q
+from quorate._deploy.remote import node_command
+from quorate.cli.client import Answer, client_command
+from quorate.cli.command import Parser
+from quorate.cli.flags import (
+    add_config,
+    add_key,
+    add_node_id,
+    add_timeout,
+)
+from quorate.cli.output import show
+
+
+def keygen_arguments(sub: Parser) -> None:
+    add_config(sub)
+    sub.add_argument(
+        "name", metavar="NAME", nargs="?", help='create a new key for this node or client ("n2" is node 2)'
+    )
+
+
+def keygen(arguments: argparse.Namespace) -> int:
+    """Makes the missing keys, or a new one."""
+    made = q.keygen(arguments.config, arguments.name)
+    lines = [f"{key.name}: {key.public}, its secret in {key.file}" for key in made]
+    text = "\n".join(lines) or "everyone in the file has a key"
+    show(arguments, {"keys": [vars(key) for key in made]}, text)
+    return 0
+
+
+def format_arguments(sub: Parser) -> None:
+    add_config(sub)
+    add_node_id(sub)
+
+
+def format(arguments: argparse.Namespace) -> int:
+    """Formats a node's data folder."""
+    import subprocess
+
+    command = node_command("format", arguments.config, arguments.id)
+    done = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False)
+    if not done.returncode:
+        show(arguments, {"ok": True}, done.stdout.rstrip())
+    return done.returncode
+
+
+def node_arguments(sub: Parser) -> None:
+    format_arguments(sub)
+    sub.add_argument("--key", metavar="FILE", help="its secret key (default: keys/nN.key beside the file)")
+    sub.add_argument(
+        "--lost-data", action="store_true", help="the node's data is lost: it catches up before it votes"
+    )
+
+
+def node(arguments: argparse.Namespace) -> int:
+    """Becomes the node: this process is replaced by quorate-node."""
+    options = ["--lost-data"] if arguments.lost_data else []
+    if arguments.key:
+        options += ["--key", arguments.key]
+    command = node_command("run", arguments.config, arguments.id, *options)
+    os.execv(command[0], list(command))
+
+
+def member_arguments(sub: Parser) -> None:
+    add_timeout(sub)
+    sub.add_argument(
+        "what", choices=("list", "add", "remove"), help="list the members, add one, or remove one"
+    )
+    sub.add_argument(
+        "whom", metavar="ENDPOINT|ID", nargs="?", help="the address of the new node; the node to remove"
+    )
+    sub.add_argument("--id", metavar="N", type=int, help="for add: the new node's number (default: the next)")
+
+
+def member(arguments: argparse.Namespace) -> int:
+    """Becomes quorate-node, which asks the cluster and writes the cluster file."""
+    _become("member", arguments, [arguments.what] + [arguments.whom] * (arguments.whom is not None), "id")
+
+
+def wait_arguments(sub: Parser) -> None:
+    add_key(sub)
+    sub.add_argument("--timeout", metavar="S", type=float, help="seconds; then exit with 4 (default: 60)")
+
+
+def wait(arguments: argparse.Namespace) -> int:
+    """Becomes quorate-node, which watches the members."""
+    _become("wait", arguments, [])
+
+
+def _become(verb: str, arguments: argparse.Namespace, words: list[str], *more: str) -> NoReturn:
+    command = [*node_command(verb, arguments.config, 1)[:3], *words]
+    for option in ("key", "timeout", *more):
+        value = getattr(arguments, option)
+        command += [f"--{option}", str(value)] * (value is not None)
+    os.execv(command[0], command + ["--json"] * arguments.json)
+
+
+def transfer_arguments(sub: Parser) -> None:
+    add_timeout(sub)
+    sub.add_argument("--id", metavar="N", type=int, help="which node (default: the first that is ready)")
+
+
+@client_command
+def transfer(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
+    """Transfers leadership."""
+    leader = remote.transfer(arguments.id, arguments.timeout)
+    return {"leader": leader}, f"n{leader} leads", 0
+
+
+def stop_arguments(sub: Parser) -> None:
+    add_key(sub)
+    add_node_id(sub)
+
+
+@client_command
+def stop(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
+    """Stops one node."""
+    remote.stop(arguments.id)
+    return {"ok": True}, f"n{arguments.id} stops", 0
+
+
+def backup_arguments(sub: Parser) -> None:
+    add_key(sub)
+    sub.add_argument("file", metavar="BACKUP", help="the file to write; replaces an existing one")
+    sub.add_argument("--check", action="store_true", help="write nothing: check the backup, and describe it")
+
+
+def backup(arguments: argparse.Namespace) -> int:
+    """Writes a backup, or checks one."""
+    if arguments.check:
+        held = q.read_backup(arguments.file)
+    else:
+        with q.connect(arguments.config, arguments.key) as remote:
+            held = remote.backup(arguments.file)
+    show(arguments, vars(held), held)
+    return 0
+
+
+def restore_arguments(sub: Parser) -> None:
+    add_config(sub)
+    sub.add_argument("file", metavar="BACKUP", help="what `quorate backup` has written")
+
+
+def restore(arguments: argparse.Namespace) -> int:
+    """Makes the data folders of a new cluster."""
+    held = q.restore(arguments.config, arguments.file)
+    made = "the new cluster's data folder has n1, n2, ...: copy each to its host, and start it there"
+    show(arguments, vars(held), f"{held}\n{made}")
+    return 0
+
+
+def rebuild_arguments(sub: Parser) -> None:
+    add_config(sub)
+    sub.add_argument("folders", metavar="FOLDER", nargs="+", help="the data folder of an old node")
+    sub.add_argument("--yes", action="store_true", help="do not ask")
+
+
+def rebuild(arguments: argparse.Namespace) -> int:
+    """Becomes quorate-node, which says what may be lost, and asks."""
+    command = [*node_command("rebuild", arguments.config, 1)[:3], *arguments.folders]
+    os.execv(command[0], command + ["--yes"] * arguments.yes)

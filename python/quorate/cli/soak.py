@@ -1,0 +1,113 @@
+"""The command soak, with its three forms: faults, operator mistakes, and growth of resources."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+from collections.abc import Iterator
+from typing import Any
+
+import quorate as q
+from quorate._soak.growth import growth
+from quorate._soak.operator import accidents
+from quorate._soak.soak import FAULTS, choose_faults
+from quorate.cli.command import Parser
+from quorate.cli.flags import (
+    add_option,
+)
+from quorate.cli.output import EXIT, NOT_DONE, check_data, show
+from quorate.errors import (
+    ArgumentError,
+)
+
+NAMED = ("protocol", "transport", "nodes", "clients", "seed", "capture")  # options of their own of a soak
+
+
+def soak_arguments(sub: Parser) -> None:
+    sub.add_argument("--rounds", metavar="R", type=int, default=100, help="how many (default: 100)")
+    sub.add_argument(
+        "--protocol", metavar="P", default="raft", help="see `quorate protocols` (default: raft)"
+    )
+    add_option(sub, "option of the cluster, see `quorate options P`; repeatable")
+    sub.add_argument("--transport", choices=("ipc", "tcp"), default="tcp", help="default: tcp")
+    sub.add_argument("--nodes", metavar="N", type=int, default=5, help="processes (default: 5)")
+    sub.add_argument("--clients", metavar="C", type=int, default=8, help="number of clients (default: 8)")
+    sub.add_argument(
+        "--seed", metavar="S", type=int, default=1, help="seed that selects the victims (default: 1)"
+    )
+    sub.add_argument(
+        "--capture", metavar="DIR", help="folder for a capture of the run, which is then replayed"
+    )
+    sub.add_argument(
+        "--faults",
+        metavar="LIST",
+        help=f"of {','.join(FAULTS)}, with commas between them (default: all that the protocol "
+        "tolerates); or mistakes: operator mistakes with nodes by hand",
+    )
+    sub.add_argument(
+        "--growth",
+        action="store_true",
+        help="instead: measure file descriptors, threads and memory over this many rounds",
+    )
+
+
+@contextlib.contextmanager
+def quiet_nodes() -> Iterator[None]:
+    """They log errors alone, unless QUORATE_LOG says more: that they are killed is no news here."""
+    own = "QUORATE_LOG" not in os.environ
+    if own:
+        os.environ["QUORATE_LOG"] = "error"
+    try:
+        yield
+    finally:
+        if own:
+            del os.environ["QUORATE_LOG"]
+
+
+@quiet_nodes()
+def soak(arguments: argparse.Namespace) -> int:
+    """Kills processes under load; 1 when a write is lost, a property violated, or something grows."""
+    if arguments.faults == "mistakes":
+        return _mistakes(arguments)
+    if arguments.growth:
+        grown = growth(arguments.rounds, nodes=arguments.nodes)
+        show(arguments, {"rounds": grown.rounds, "grown": grown.grown, "parts": grown.to_data()}, grown)
+        return 0 if grown.ok else EXIT["violated"]
+    faults = choose_faults(arguments.faults, arguments.protocol)
+    options: dict[str, Any] = dict(option_pair(text) for text in arguments.option)
+    options.update({name: getattr(arguments, name) for name in NAMED})
+    done = q.soak(arguments.rounds, faults=faults, **options)
+    data = {**check_data(done.result), "rounds": done.rounds, "kills": done.kills, "lost": done.lost}
+    data.update(seconds=done.seconds, outages=done.outages, operations=done.load.operations)
+    data.update(
+        protocol=done.protocol, faults=done.faults, memory=done.memory, memory_budget=done.memory_budget
+    )
+    if done.replay:
+        data["replay"] = dict(done.replay.report)
+    show(arguments, data, done)
+    if done.lost:
+        return EXIT["violated"]
+    if done.replay and not done.replay.ok and done.result.verdict == "ok":
+        return EXIT.get(done.replay.verdict, NOT_DONE)
+    return EXIT[done.result.verdict]
+
+
+def _mistakes(arguments: argparse.Namespace) -> int:
+    """A soak of nodes by hand, which is no live cluster's."""
+    if arguments.protocol != "raft" or arguments.option or arguments.capture:
+        raise ArgumentError("a soak of mistakes takes --rounds, --nodes, --clients and --seed")
+    fields = {name: getattr(arguments, name) for name in ("nodes", "clients", "seed")}
+    done = accidents(arguments.rounds, **fields)
+    show(arguments, {"ok": done.ok, **vars(done)}, done)
+    return EXIT["ok" if done.ok else "violated"]
+
+
+def option_pair(text: str) -> tuple[str, str]:
+    """Of NAME=VALUE; the core judges both."""
+    name, equals, value = text.partition("=")
+    if not equals or not name.isidentifier():
+        raise ArgumentError(f"--option takes NAME=VALUE of an option of the cluster, not {text!r}")
+    if name in (*NAMED, "rounds", "faults"):
+        raise ArgumentError(f"--option takes other options of the cluster: say --{name} instead of {text!r}")
+    return name, value

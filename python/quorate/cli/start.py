@@ -1,0 +1,158 @@
+"""The commands to get started with: demo, play, run."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import json
+import runpy
+import sys
+import traceback
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import quorate as q
+from quorate._bridge.ffi import checked_path
+from quorate._cluster import run_report
+from quorate.cli.command import Parser
+from quorate.cli.flags import (
+    add_picture,
+)
+from quorate.cli.lua_runs import run_lua
+from quorate.cli.output import EXIT, NOT_DONE, check_data, show, tell, typed, worst
+from quorate.errors import (
+    ArgumentError,
+)
+
+
+def demo_arguments(sub: Parser) -> None:
+    sub.add_argument("--nodes", type=int, default=5, help="members of the cluster (default: 5)")
+    sub.add_argument("--clients", type=int, default=6, help="concurrent clients (default: 6)")
+    sub.add_argument("--seed", type=int, default=7, help="of everything random (default: 7)")
+    sub.add_argument(
+        "--transport",
+        choices=("inproc", "ipc", "tcp"),
+        help="live, in real time: nodes are threads or processes (default: simulated)",
+    )
+    sub.add_argument("--text", metavar="FILE", help="the text to load (default: the project's own licence)")
+    add_picture(sub, "an election")
+
+
+def demo(arguments: argparse.Namespace) -> int:
+    """Plays the demo; 1 when the text did not come back whole or a property is violated."""
+    from quorate.demo import load_text, play as play_demo
+
+    text = load_text(arguments.text)
+    with _prints_apart(arguments.json):
+        story = play_demo(
+            text, arguments.nodes, arguments.clients, arguments.seed, print, arguments.transport
+        )
+    if arguments.picture:
+        Path(arguments.picture).write_text(story.picture, encoding="utf-8")
+        tell(f"the picture is in {arguments.picture}")
+    data = {**check_data(story.result), "whole": story.whole, "sha256": story.sha256}
+    show(arguments, data, story.result)
+    return EXIT[story.result.verdict] if story.whole else EXIT["violated"]
+
+
+def play_arguments(sub: Parser) -> None:
+    protocol = "see `quorate protocols` (default: raft)"
+    sub.add_argument("protocol", metavar="P", nargs="?", default="raft", help=protocol)
+    sub.add_argument("--nodes", metavar="N", type=int, default=5, help="1 to 25 (default: 5)")
+    sub.add_argument("--seed", metavar="S", type=int, default=7, help="of everything random (default: 7)")
+    sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
+    challenge = "open a challenge with its own cluster: two-leaders, blocked, ... (see docs/start/play.md)"
+    sub.add_argument("--challenge", metavar="C", help=challenge)
+    option = "option of the cluster, see `quorate options P`; repeatable"
+    sub.add_argument("--option", metavar="NAME=VALUE", action="append", default=[], help=option)
+    touches = "what is done to the cluster, as `touch=` of the page's address has it"
+    sub.add_argument("--touches", metavar="LIST", default="", help=touches)
+    sub.add_argument("--html", metavar="FILE", help="write the page to this file, and do not open it")
+
+
+def play(arguments: argparse.Namespace) -> int:
+    """Opens the page, or writes it to the file that is named."""
+    options = {}
+    for pair in arguments.option:
+        name, given, options[name] = pair.partition("=")
+        if not given:
+            raise ArgumentError(f"--option takes NAME=VALUE of an option of the cluster, not {pair!r}")
+    for name in ("bug", "challenge"):
+        if getattr(arguments, name):
+            options[name] = getattr(arguments, name)
+    given = {"nodes": arguments.nodes, "seed": arguments.seed, "touches": arguments.touches}
+    page = q.play(arguments.protocol, **{**options, **given})
+    if arguments.html:
+        page.save(path := Path(arguments.html))
+    else:
+        path = page.open()
+    show(arguments, {"file": str(path)}, f"the page to play with: {typed(path)}")
+    return EXIT["ok"]
+
+
+def run_arguments(sub: Parser) -> None:
+    sub.add_argument("script", metavar="SCRIPT", help="a file that ends in .py or .lua")
+    sub.add_argument(
+        "arguments", metavar="ARGUMENT", nargs=argparse.REMAINDER, help="arguments for the script"
+    )
+
+
+def run(arguments: argparse.Namespace) -> int:
+    """Runs a script; its exit code is the script's own, else that of its last check."""
+    script = Path(arguments.script)
+    if arguments.arguments[:1] == ["--json"]:  # right behind the script's name it is ours
+        arguments.json, arguments.arguments = True, arguments.arguments[1:]
+    checked_path(script)
+    runners = {".py": _run_python, ".lua": run_lua}
+    if script.suffix not in runners:
+        raise ArgumentError(f"{script} is neither a Python (.py) nor a Lua (.lua) script")
+    code, report = runners[script.suffix](script, arguments.arguments, arguments.json)
+    data = {"hash": report.get("hash"), "verdicts": report.get("verdicts", {})}
+    if arguments.json:
+        print(json.dumps(data))
+    return code or EXIT[worst(list(data["verdicts"].values()))]
+
+
+@contextlib.contextmanager
+def _prints_apart(apart: bool) -> Iterator[None]:
+    """Everything that the script prints goes to standard error, where asked."""
+    with contextlib.redirect_stdout(sys.stderr) if apart else contextlib.nullcontext():
+        yield
+
+
+def _run_python(script: Path, arguments: list[str], apart: bool) -> tuple[int, dict[str, Any]]:
+    run_report.watch()
+    before = sys.argv, sys.path[:]
+    sys.argv = [str(script), *arguments]
+    sys.path.insert(0, str(script.resolve().parent))
+    code = 0
+    try:
+        with _prints_apart(apart):
+            runpy.run_path(str(script), run_name="__main__")
+    except SystemExit as ended:
+        code = _exit_code(ended)
+    except KeyboardInterrupt:
+        raise
+    except BaseException as error:
+        _print_error(error)
+        code = NOT_DONE
+    finally:
+        sys.argv, sys.path[:] = before
+    return code, run_report.last
+
+
+def _exit_code(ended: SystemExit) -> int:
+    if ended.code is None or isinstance(ended.code, int):
+        return ended.code or 0
+    tell(str(ended.code))
+    return 1
+
+
+def _print_error(error: BaseException) -> None:
+    """The script's own part of the traceback: not ours, nor runpy's."""
+    frames = traceback.extract_tb(error.__traceback__)
+    own = [f for f in frames if "runpy" not in f.filename and f.filename != __file__]
+    tell("Traceback (most recent call last):")
+    tell("".join(traceback.format_list(own)).rstrip())
+    tell("".join(traceback.format_exception_only(error)).rstrip())

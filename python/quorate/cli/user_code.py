@@ -1,0 +1,40 @@
+"""Loads the protocols, properties and invariants that a command line names."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from quorate._runs.campaigns import own_runs
+from quorate._runs.seed_run import PropertyFunction
+from quorate._runs.user_runs import OwnRuns
+from quorate._user.locate import class_of, loaded
+from quorate.errors import ArgumentError, NotFoundError
+
+
+def load_own(protocol: str, properties: list[str]) -> OwnRuns | None:
+    """Your own code that a campaign's options name; None: there is no such code."""
+    file = protocol.partition(":")[0]
+    own = file.endswith((".py", ".lua"))
+    judges = [load_function(one, file if own else "") for one in properties]
+    return own_runs(class_of(protocol) if own else None, judges)
+
+
+def load_invariants(protocol: str, invariants: list[str]) -> tuple[Any, list[Any]]:
+    """The protocol and the invariants that a search's arguments name."""
+    file = protocol.partition(":")[0]
+    own = file.endswith(".py")
+    if file.endswith(".lua"):
+        raise ArgumentError(f"{file}: a protocol in Lua is searched by a script in Lua, with q.explore")
+    kind = class_of(protocol) if own else protocol
+    return kind, [load_function(one, file if own else "", "--invariant") for one in invariants]
+
+
+def load_function(where: str, file: str, flag: str = "--property") -> PropertyFunction:
+    """FILE.py:FUNCTION, or FUNCTION of the given file."""
+    path, _, name = where.rpartition(":")
+    if not path and not file:
+        raise ArgumentError(f"{flag} takes FILE.py:FUNCTION where there is no other file, not {where!r}")
+    judged: PropertyFunction | None = getattr(loaded(path or file), name, None)
+    if not callable(judged):
+        raise NotFoundError(f"{path or file} has no function {name}")
+    return judged
