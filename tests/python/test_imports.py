@@ -18,8 +18,10 @@ CODES = {
     "check": ("from quorate.cli import main; assert main(['check', 'HISTORY']) == 0", 90),
     "get": ("from quorate.cli import main; assert main(['get', '--config', 'FILE', 'x']) == 2", 110),
 }
-COUNT = (
-    "import sys; before = set(sys.modules); {}; print(*sorted(set(sys.modules) - before), file=sys.stderr)"
+COUNT = (  # a module that also has its released name in sys.modules counts once
+    "import sys; before = set(sys.modules); {}; "
+    "new = {{id(sys.modules[name]): name for name in sorted(set(sys.modules) - before, reverse=True)}}; "
+    "print(*new.values(), file=sys.stderr)"
 )
 
 

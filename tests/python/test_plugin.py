@@ -186,7 +186,7 @@ def test_others_pay_nothing(suite: pytest.Pytester) -> None:
 
         def test_x():
             ours = {name for name in sys.modules if name.partition(".")[0] == "quorate"}
-            assert ours == {"quorate", "quorate.pytest_plugin"}
+            assert ours == {"quorate", "quorate._moved", "quorate.pytest_plugin"}
         """
     )
     suite.runpytest_subprocess().assert_outcomes(passed=1)

@@ -33,7 +33,7 @@ def test_examples_use_plain_words() -> None:
 def test_programs_use_plain_words() -> None:
     """The messages, help and reports of the core and of both bindings; their docstrings and annotations."""
     programs = [path for path in FILES if re.match(r"(core|python|lua|bindings)/.*\.(py|pyi|lua|c|h)$", path)]
-    assert {"core/src/fault/verbs.c", "lua/quorate/cluster.lua", "python/quorate/cluster.py"} <= set(programs)
+    assert {"core/src/fault/verbs.c", "lua/quorate/cluster.lua", "python/quorate/aio.py"} <= set(programs)
     texts = [(path, text, line) for path in programs for line, text in wording.strings(path, read(path))]
     report([fault for path, text, line in texts for fault in wording.judge(path, text, line)])
 
