@@ -26,15 +26,16 @@ TABLE: dict[str, str] = {
     "detect": "base",
     "placement": "base",
     "protocol/versions": "base protocol protocol/shared machine placement",
+    "shard": "base protocol machine history placement",
     "report": "base trace",
-    "client": "base protocol history machine",
+    "client": "base protocol history machine shard",
     "check": "base trace",
     "check/linear": "base history check",
     "check/transactions": "base history check",
     "explain": "base protocol trace history check check/linear",
-    "view": "base protocol trace history fault check check/linear check/transactions explain",
+    "view": "base protocol trace history fault shard check check/linear check/transactions explain",
     "capture": "base trace history store",
-    "node": "base protocol trace machine store detect capture",
+    "node": "base protocol trace machine store detect shard capture",
     "runtime": "and node: history fault client placement",
     "runtime/sim": "and runtime:",
     "runtime/live/net": "base protocol runtime",
@@ -80,7 +81,7 @@ IMPURE = re.compile(
     r"(time|unistd|poll|fcntl|pthread|threads|netdb|signal|dirent|zmq|zmq_utils|sodium)\.h$"
     r"|(sys|arpa|netinet|net|sodium|nettle)/"
 )
-PURE_FOLDERS = frozenset({"trace", "protocol", "detect", "machine", "check", "explain", "history"})
+PURE_FOLDERS = frozenset({"trace", "protocol", "detect", "machine", "check", "explain", "history", "shard"})
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(?:"([^"]+)"|<([^>]+)>)', re.MULTILINE)
 

@@ -10,6 +10,7 @@
 #include "campaign/run.h"
 #include "client/roles/txn_workload.h"
 #include "protocol/draw.h"
+#include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
 
 #define MS DRAW_MS

@@ -130,7 +130,7 @@ static qrt_status set_network(struct cluster *c, struct error *e) {
 static qrt_status set_quorum(struct cluster *c, struct error *e) {
     const struct protocol *p = c->config.protocol;
     const char *text = c->config.options.quorum;
-    uint32_t nodes = c->config.shards.count ? c->config.shards.replicas : (uint32_t)c->config.options.nodes;
+    uint32_t nodes = shards_voters(&c->config.shards, (unsigned)c->config.options.nodes);
     if (!protocol_votes(p) && strcmp(text, "majority"))
         return error_set(e, QRT_EUNSUPPORTED, "%s has no choice of quorums: leave out quorum=%s", p->name, text);
     if (nodes > QUORUM_NODES_MAX) { /* nobody votes by this rule: only its sizes are asked for */

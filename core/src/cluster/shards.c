@@ -4,6 +4,7 @@
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "node/holdings.h"
+#include "protocol/shard_bugs.h"
 #include "shard/owners.h"
 
 static qrt_status check_options(const struct cluster *c, struct error *e) {

@@ -222,7 +222,6 @@ void driver_step(struct host *h, struct instance *in, const struct event *event)
 }
 
 void driver_init(struct host *h, struct instance *in) {
-    const struct shards *shards = &h->config.shards;
     uint16_t members[SHARD_NODES_MAX];
     struct protocol_config config = {
         .node = h->config.node,
@@ -239,15 +238,7 @@ void driver_init(struct host *h, struct instance *in) {
         .quorum = h->config.quorum,
         .context = protocol_class(h->config.protocol),
     };
-    if (in->group && shards->count) {
-        config.members = members;
-        config.member_count = shards_members(shards, in->group, members);
-        config.second = shards_leader(shards, in->group) != h->config.node;
-        config.returns = shards->change;
-        for (uint16_t node = 1; shards->change && node <= h->config.member_count; node++) /* every other is a spare */
-            if (!shards_has(shards, in->group, node)) members[config.member_count++] = node;
-        config.spares = (uint16_t)(config.member_count - shards->replicas);
-    }
+    shards_configure(&h->config.shards, &config, members);
     in->protocol = h->config.protocol;
     in->state = in->protocol->create(&config);
     in->out.node = in->service.node = h->config.node;

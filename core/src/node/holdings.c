@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "machine/command.h"
-#include "shard/slots.h"
 
 static void put(struct buffer *out, const void *data, size_t size) {
     buffer_append(out, data, size);
@@ -76,21 +75,9 @@ static qrt_status tell_value(const struct instance *i, struct bytes key, struct 
 static qrt_status tell_shard(const struct host *h, struct bytes asked, struct buffer *out) {
     struct reader r = reader_of(asked);
     const struct instance *i = host_instance(h, read_u16(&r));
-    struct shard_slot where;
-    struct tree_cursor c;
-    struct bytes key, value;
-    uint64_t *counter;
-    if (!i || !i->slots) return QRT_EUNSUPPORTED;
+    if (!i || !i->shard) return QRT_EUNSUPPORTED;
     struct shard_held *held = mem_zero(1, sizeof *held);
-    held->locked = i->locks.locked.count;
-    held->begun = i->locks.begun.count;
-    for (uint16_t slot = 0; slot < KEY_SLOTS; slot++) held->slots[slot].served = slots_have(i, slot, &where);
-    for (tree_seek(i->machine->pairs(i->machine_state, &counter), (struct bytes){0}, &c);
-         tree_next(&c, &key, &value);) {
-        struct slot_held *slot = &held->slots[slot_of_key(key)];
-        slot->keys++;
-        slot->bytes += key.size + value.size;
-    }
+    shard_state_describe(i->shard, held);
     put(out, held, sizeof *held);
     free(held);
     return QRT_OK;
@@ -99,10 +86,9 @@ static qrt_status tell_shard(const struct host *h, struct bytes asked, struct bu
 static qrt_status tell_slot(const struct host *h, struct bytes question) {
     struct reader in = reader_of(question);
     uint16_t group = read_u16(&in), slot = read_u16(&in);
-    struct shard_slot where;
     if (in.failed || slot >= KEY_SLOTS) return QRT_EINVAL;
     const struct instance *i = host_instance(h, group);
-    return i && i->slots && slots_have(i, slot, &where) ? QRT_OK : QRT_ENOTFOUND;
+    return i && shard_state_serves(i->shard, slot) ? QRT_OK : QRT_ENOTFOUND;
 }
 
 qrt_status host_holds(const struct host *h, struct bytes question, struct buffer *answer) {

@@ -15,13 +15,6 @@
 
 enum { HOLD_LOG = 1, HOLD_VALUE = 2, HOLD_STATE = 3, HOLD_SHARD = 4, HOLD_SLOT = 5 };
 
-struct shard_held {
-    uint64_t locked, begun; /* keys that transactions hold; transactions that it coordinates */
-    struct slot_held {
-        uint64_t served, keys, bytes; /* served: 1 or 0; bytes: of keys and values */
-    } slots[KEY_SLOTS];
-};
-
 #define HOLD_ENTRIES_MAX 100000u   /* of one answer */
 #define HOLD_BYTES_MAX (16u << 20) /* likewise; it ends behind the entry that exceeds it */
 

@@ -27,7 +27,7 @@ void host_init(struct host *h, const struct host_config *config, struct store *s
     *h = (struct host){.config = *config, .port = port, .runtime = runtime, .trace = trace, .store = store};
     h->crash_after = HOST_NO_CRASH;
     uint16_t groups[SHARDS_MAX] = {0};
-    h->instance_count = config->shards.count ? shards_of_node(&config->shards, config->node, groups) : 1;
+    h->instance_count = shards_of_node(&config->shards, config->node, groups);
     if (config->shards.change) {
         h->instance_count = 0; /* each start finds out */
         groups[0] = 0;
@@ -112,9 +112,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     if (from->machine_state) to->machine_state = from->machine->clone(from->machine_state);
     if (from->sessions) to->sessions = sessions_clone(from->sessions);
     blob_ref(to->addresses);
-    blob_ref(to->slots);
-    to->locks = key_locks_clone(&from->locks);
-    tree_clone(&to->slot_sessions, &from->slot_sessions);
+    to->shard = shard_state_clone(from->shard, to->machine_state);
     to->leases = leases_clone(&from->leases);
     to->checkpoint_meta = buffer_clone(&from->checkpoint_meta);
     to->checkpoint.meta = bytes_of(to->checkpoint_meta.data, to->checkpoint_meta.size);
@@ -145,9 +143,7 @@ uint64_t host_state_fingerprint(const struct host *h) {
         f = hash_fold(f, in->machine->fingerprint(in->machine_state));
         f = hash_fold(f, sessions_fingerprint(in->sessions));
         if (in->addresses) f = hash_bytes(in->addresses->data, in->addresses->size, f);
-        if (in->slots)
-            f = hash_fold(hash_bytes(in->slots->data, in->slots->size, f), key_locks_fingerprint(&in->locks));
-        if (in->slots) f = hash_fold(f, tree_fingerprint(&in->slot_sessions));
+        f = shard_state_fingerprint(in->shard, f);
         if (in->leases.term) f = hash_fold(f, leases_fingerprint(&in->leases));
         f = hash_fold(f, in->applied);
         f = hash_fold(f, in->issued - in->durable);

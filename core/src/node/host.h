@@ -24,8 +24,7 @@
 #include "node/leases.h"
 #include "protocol/caches.h"
 #include "protocol/protocol.h"
-#include "shard/layout.h"
-#include "shard/locks.h"
+#include "shard/state.h"
 #include "store/store.h"
 #include "trace/trace.h"
 
@@ -103,13 +102,9 @@ struct instance {
     void *machine_state;
     struct sessions *sessions;
     struct blob *addresses; /* addresses.h */
-    struct blob *slots;     /* slots.h; NULL: there are no shards */
-    uint16_t served;        /* slots that are here */
-    struct key_locks locks;
-    struct tree slot_sessions; /* slot_sessions.h; then `sessions` stays empty */
+    struct shard_state
+        *shard; /* NULL: there are no shards; otherwise it has the sessions, and `sessions` stays empty */
     struct leases leases;
-    uint64_t bugs; /* of protocol/shard_bugs.h */
-    struct acts *acts;
     uint64_t applied;
     struct buffer reply;       /* scratch */
     struct skipping *skipping; /* skip.h; NULL: a command that fails ends the node */

@@ -1,6 +1,6 @@
 /* The service: client requests become proposals and reads; applied entries become answers.
  *
- * A request that waits has a slot in the instance's pending table; its token (generation << 32 | slot + 1) travels
+ * A request that waits has an index in the instance's pending table; its token (generation << 32 | index + 1) travels
  * through the protocol and comes back with the entry, the read or the refusal. The table is volatile: a request
  * whose node dies is simply never answered, and the client finds out by its own timer.
  *
@@ -16,15 +16,13 @@
 #include "node/lineage.h"
 #include "node/operations.h"
 #include "node/replicas.h"
-#include "shard/sessions.h"
-#include "shard/slots.h"
 
 #define PENDING_MAX 65536u /* requests that wait in one instance; beyond: QRT_EFULL */
-#define NO_SLOT UINT32_MAX
+#define NO_INDEX UINT32_MAX
 
 static uint32_t pending_take(struct instance *in) {
-    if (in->pending_free == NO_SLOT) {
-        if (in->pending_count >= PENDING_MAX) return NO_SLOT;
+    if (in->pending_free == NO_INDEX) {
+        if (in->pending_count >= PENDING_MAX) return NO_INDEX;
         uint32_t old = in->pending_count, grown = old ? old * 2 : 16;
         in->pending = mem_resize(in->pending, grown * sizeof *in->pending);
         memset(in->pending + old, 0, (grown - old) * sizeof *in->pending);
@@ -34,9 +32,9 @@ static uint32_t pending_take(struct instance *in) {
         }
         in->pending_count = grown;
     }
-    uint32_t slot = in->pending_free;
-    in->pending_free = in->pending[slot].next_free;
-    return slot;
+    uint32_t index = in->pending_free;
+    in->pending_free = in->pending[index].next_free;
+    return index;
 }
 
 /* Who does not lead writes nothing of a proposal, and its protocol says who does. */
@@ -48,16 +46,16 @@ bool service_has_room(const struct host *h, const struct instance *in) {
 }
 
 uint64_t service_pend(struct instance *in, uint8_t operation, uint16_t client, uint64_t number, struct bytes command) {
-    uint32_t slot = pending_take(in);
-    if (slot == NO_SLOT) return 0;
-    struct pending *p = &in->pending[slot];
+    uint32_t index = pending_take(in);
+    if (index == NO_INDEX) return 0;
+    struct pending *p = &in->pending[index];
     p->used = true;
     p->operation = operation;
     p->client = client;
     p->number = number;
     buffer_clear(&p->command);
     buffer_append(&p->command, command.data, command.size);
-    return (uint64_t)p->generation << 32 | (slot + 1);
+    return (uint64_t)p->generation << 32 | (index + 1);
 }
 
 size_t service_waiting(const struct instance *in) {
@@ -67,9 +65,9 @@ size_t service_waiting(const struct instance *in) {
 }
 
 static struct pending *pending_find(struct instance *in, uint64_t token) {
-    uint32_t slot = (uint32_t)token - 1;
-    if (slot >= in->pending_count) return NULL;
-    struct pending *p = &in->pending[slot];
+    uint32_t index = (uint32_t)token - 1;
+    if (index >= in->pending_count) return NULL;
+    struct pending *p = &in->pending[index];
     return p->used && p->generation == (uint32_t)(token >> 32) ? p : NULL;
 }
 
@@ -171,9 +169,7 @@ void service_propose(struct host *h, struct instance *in, uint8_t kind, uint64_t
 static qrt_status query(struct instance *in, struct bytes command, bool stale) {
     struct error e = {0};
     qrt_status status;
-    if (__builtin_expect(in->slots != NULL, 0) &&
-        (slots_query(in, command, &in->reply, &status) ||
-         (!stale && key_locks_answer(in, 0, command, true, &in->reply, &status))))
+    if (__builtin_expect(in->shard != NULL, 0) && shard_state_query(in->shard, command, stale, &in->reply, &status))
         return status;
     return in->machine->query(in->machine_state, command, &in->reply, &e);
 }
@@ -299,8 +295,9 @@ static bool execute(struct host *h, struct instance *in, const struct entry *ent
 
 /* A session's command: applied once, answered as often as it is asked. */
 static bool apply_command(struct host *h, struct instance *in, const struct entry *entry, struct answer *a) {
-    if (__builtin_expect(in->slots != NULL, 0)) {
-        slot_sessions_apply(in, entry, a);
+    if (__builtin_expect(in->shard != NULL, 0)) {
+        a->status = shard_state_apply(in->shard, entry, &in->reply);
+        a->data = bytes_of(in->reply.data, in->reply.size);
         return true;
     }
     switch (sessions_check(in->sessions, entry->session, entry->sequence, &a->status, &a->data)) {
@@ -355,11 +352,11 @@ static bool upgrade(struct host *h, struct instance *in, const struct entry *ent
 bool service_execute(struct host *h, struct instance *in, const struct entry *entry, struct answer *a) {
     buffer_clear(&in->reply);
     switch ((enum entry_kind)entry->kind) {
-    case ENTRY_NOOP: key_locks_succeed(in); break;
+    case ENTRY_NOOP: shard_state_new_leader(in->shard); break;
     case ENTRY_REPAIR:
     case ENTRY_CONFIG: break;
     case ENTRY_OPEN:
-        if (!in->slots) sessions_open(in->sessions, entry->index);
+        if (!in->shard) sessions_open(in->sessions, entry->index);
         buffer_append(&in->reply, &entry->index, sizeof entry->index);
         a->data = bytes_of(in->reply.data, in->reply.size);
         break;
@@ -411,15 +408,13 @@ struct image {
     const struct machine_class *machine;
     void *state;
     struct sessions *sessions;
-    struct blob *addresses, *slots;
-    struct key_locks locks;
-    struct tree slot_sessions;
+    struct blob *addresses;
+    struct shard_state *shard;
 };
 
 /* The instance itself, for as long as it does not change. */
 static struct image image_of(const struct instance *in) {
-    return (struct image){in->machine, in->machine_state, in->sessions,     in->addresses,
-                          in->slots,   in->locks,         in->slot_sessions};
+    return (struct image){in->machine, in->machine_state, in->sessions, in->addresses, in->shard};
 }
 
 /* NULL: the user's own machine has failed, which the error says. */
@@ -431,11 +426,7 @@ static struct blob *write_snapshot(const struct image *i, struct error *e) {
     if (i->addresses) buffer_append(&b, i->addresses->data, i->addresses->size);
     uint32_t sessions_size = (uint32_t)(b.size - sessions_at);
     memcpy(b.data + sizeof(struct blob), &sessions_size, 4);
-    if (i->slots) {
-        buffer_append(&b, i->slots->data, i->slots->size);
-        key_locks_write(&i->locks, &b);
-        tree_write(&i->slot_sessions, &b);
-    }
+    shard_state_save(i->shard, &b);
     if (i->machine->snapshot(i->state, &b, e) == QRT_OK) return blob_take(&b);
     buffer_free(&b);
     return NULL;
@@ -463,14 +454,8 @@ static struct image *image_new(struct host *h, const struct instance *in) {
         driver_raise(h, e.text);
         return NULL;
     }
-    struct image image = {machine,
-                          state,
-                          sessions_clone(in->sessions),
-                          blob_ref(in->addresses),
-                          blob_ref(in->slots),
-                          key_locks_clone(&in->locks),
-                          {0}};
-    tree_clone(&image.slot_sessions, &in->slot_sessions);
+    struct image image = {machine, state, sessions_clone(in->sessions), blob_ref(in->addresses),
+                          shard_state_clone(in->shard, state)};
     return mem_copy(&image, sizeof image);
 }
 
@@ -482,9 +467,7 @@ static struct blob *image_take(void *taking) {
     image->machine->destroy(image->state);
     sessions_free(image->sessions);
     blob_unref(&image->addresses);
-    blob_unref(&image->slots);
-    key_locks_free(&image->locks);
-    tree_free(&image->slot_sessions);
+    shard_state_free(image->shard);
     free(image);
     return blob;
 }
@@ -511,8 +494,7 @@ bool service_load(struct instance *in, struct bytes snapshot, struct error *e) {
         error_set(e, QRT_ECORRUPT, "the snapshot's list of members is malformed");
         return false;
     }
-    if (in->slots && !(slots_restore(in, &machine) && key_locks_restore(&in->locks, &machine) &&
-                       slot_sessions_restore(in, &machine))) {
+    if (!shard_state_restore(in->shard, &machine)) {
         error_set(e, QRT_ECORRUPT, "the snapshot's table of slots, locked keys or sessions is malformed");
         return false;
     }
@@ -620,9 +602,8 @@ void service_begin(const struct host *h, struct instance *in) {
     in->machine = h->config.machine;
     in->machine_state = in->machine->create(in->machine->context);
     in->sessions = sessions_new(h->config.sessions_limit);
-    in->bugs = h->config.bugs;
-    in->acts = h->config.acts;
-    if (h->config.shards.count) slots_begin(in, &h->config.shards);
+    struct shard_state_config shard = {in->group, in->machine, in->machine_state, h->config.bugs, h->config.acts};
+    in->shard = shard_state_new(&h->config.shards, &shard);
 }
 
 void service_end(struct instance *in) {
@@ -631,9 +612,8 @@ void service_end(struct instance *in) {
     sessions_free(in->sessions);
     in->sessions = NULL;
     blob_unref(&in->addresses);
-    blob_unref(&in->slots);
-    key_locks_free(&in->locks);
-    tree_free(&in->slot_sessions);
+    shard_state_free(in->shard);
+    in->shard = NULL;
 }
 
 void service_clear(struct instance *in) {
@@ -643,7 +623,7 @@ void service_clear(struct instance *in) {
     in->applied = 0;
     in->checkpoint_pending = false;
     blob_unref(&in->checkpoint.blob);
-    in->pending_free = NO_SLOT;
+    in->pending_free = NO_INDEX;
     for (uint32_t i = in->pending_count; i-- > 0;) {
         in->pending[i].used = false;
         in->pending[i].generation++;

@@ -1,5 +1,7 @@
 #include "shard/layout.h"
 
+#include "protocol/protocol.h"
+
 /* The first node of a group, from 0. */
 static unsigned begin_of(const struct shards *s, uint16_t group) {
     return (group - 1u) * s->nodes / s->count;
@@ -28,7 +30,20 @@ uint16_t shards_members(const struct shards *s, uint16_t group, uint16_t members
 
 uint16_t shards_of_node(const struct shards *s, uint16_t node, uint16_t groups[SHARDS_MAX]) {
     uint16_t count = 0;
+    if (!s->count) groups[count++] = 0;
     for (uint16_t group = 1; group <= s->count; group++)
         if (shards_has(s, group, node)) groups[count++] = group;
     return count;
+}
+
+void shards_configure(const struct shards *s, struct protocol_config *config, uint16_t members[SHARD_NODES_MAX]) {
+    uint16_t group = config->group, nodes = config->member_count;
+    if (!group || !s->count) return;
+    config->members = members;
+    config->member_count = shards_members(s, group, members);
+    config->second = shards_leader(s, group) != config->node;
+    config->returns = s->change;
+    for (uint16_t node = 1; s->change && node <= nodes; node++) /* every other node is a spare */
+        if (!shards_has(s, group, node)) members[config->member_count++] = node;
+    config->spares = (uint16_t)(config->member_count - s->replicas);
 }

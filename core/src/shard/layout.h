@@ -70,5 +70,13 @@ bool shards_has(const struct shards *s, uint16_t group, uint16_t node); /* did t
 uint16_t shards_leader(const struct shards *s, uint16_t group); /* who should be its first one: so leaders are spread */
 /* The nodes of a group, ascending; returns how many they are. Groups begin at even distances, so that nodes have equally many. */
 uint16_t shards_members(const struct shards *s, uint16_t group, uint16_t members[SHARD_REPLICAS_MAX]);
-/* The groups of a node, ascending; returns how many. */
+/* The groups of a node, ascending; returns how many. Without shards that is group 0. */
 uint16_t shards_of_node(const struct shards *s, uint16_t node, uint16_t groups[SHARDS_MAX]);
+/* The number of voters of one group. all: that number in a cluster without shards. */
+static inline unsigned shards_voters(const struct shards *s, unsigned all) {
+    return s->count ? s->replicas : all;
+}
+
+/* Restricts the configuration of an instance to the members of its group, which it writes to `members`. */
+struct protocol_config;
+void shards_configure(const struct shards *s, struct protocol_config *config, uint16_t members[SHARD_NODES_MAX]);

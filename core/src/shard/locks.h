@@ -2,17 +2,8 @@
  * its replicated state, as its machine is. */
 #pragma once
 
-#include "machine/tree.h"
-#include "protocol/shard_bugs.h"
+#include "shard/state_fields.h"
 #include "shard/txn_commands.h"
-
-struct instance;
-
-struct key_locks {
-    struct tree
-        locked; /* key -> u64 index of the entry, its holder's id, u8 enum transaction_step_kind, the value to be written */
-    struct tree begun; /* id -> u64 index of the entry, and the decision */
-};
 
 void key_locks_free(struct key_locks *l);
 struct key_locks key_locks_clone(const struct key_locks *l);
@@ -22,11 +13,11 @@ void key_locks_write(const struct key_locks *l, struct buffer *out);
 bool key_locks_restore(struct key_locks *l, struct bytes *snapshot);
 /* Answers in the machine's place an order about a transaction, and a command on a key that one has locked. False: the machine is to
  * execute it. A read changes nothing. */
-bool key_locks_answer(struct instance *in, uint64_t index, struct bytes command, bool read, struct buffer *reply,
+bool key_locks_answer(struct shard_state *shard, uint64_t index, struct bytes command, bool read, struct buffer *reply,
                       qrt_status *status);
 /* Another node leads from this entry on. Only a mistake cares. */
-void key_locks_succeed(struct instance *in);
+void key_locks_new_leader(struct shard_state *shard);
 /* The slot with which a record of `begun` moves. */
 uint16_t key_locks_decider(struct bytes id);
 /* A record of `locked`, or of `begun`, arrives with its slot at that index. False: it is malformed. */
-bool key_locks_take(struct instance *in, uint64_t index, bool begun, struct bytes key, struct bytes record);
+bool key_locks_take(struct shard_state *shard, uint64_t index, bool begun, struct bytes key, struct bytes record);

@@ -1,6 +1,7 @@
 /* See slot_sessions.h. */
 #include "shard/sessions.h"
 
+#include "shard/locks.h"
 #include "shard/slots.h"
 
 struct last { /* a record begins with it, and the answer follows */
@@ -18,47 +19,43 @@ static struct last last_read(struct bytes record, struct bytes *answer) {
 }
 
 /* Sequence 0: the session has had no command here. */
-static struct last last_of(const struct instance *in, uint64_t session, struct bytes *answer) {
+static struct last last_of(const struct shard_state *shard, uint64_t session, struct bytes *answer) {
     uint16_t client = session_client(session);
     struct bytes record = {0};
-    tree_get(&in->slot_sessions, bytes_of(&client, sizeof client), &record);
+    tree_get(&shard->sessions, bytes_of(&client, sizeof client), &record);
     struct last last = last_read(record, answer);
     return last.session == session ? last : (struct last){0};
 }
 
-static void keep(struct instance *in, const struct last *last, struct bytes answer) {
+static void keep(struct shard_state *shard, const struct last *last, struct bytes answer) {
     uint16_t client = session_client(last->session);
-    tree_put(&in->slot_sessions, bytes_of(&client, sizeof client), bytes_of(last, sizeof *last));
-    if (answer.size) tree_append(&in->slot_sessions, bytes_of(&client, sizeof client), answer);
+    tree_put(&shard->sessions, bytes_of(&client, sizeof client), bytes_of(last, sizeof *last));
+    if (answer.size) tree_append(&shard->sessions, bytes_of(&client, sizeof client), answer);
 }
 
-static qrt_status execute(struct instance *in, const struct entry *entry) {
+static qrt_status execute(struct shard_state *shard, const struct entry *entry, struct buffer *reply) {
     struct move_command o;
     struct error unused;
     qrt_status status;
-    if (move_command_read(entry->data, &o)) return slots_obey(in, entry, &o, &in->reply);
-    if (key_locks_answer(in, entry->index, entry->data, false, &in->reply, &status)) return status;
+    if (move_command_read(entry->data, &o)) return slots_execute(shard, entry, &o, reply);
+    if (key_locks_answer(shard, entry->index, entry->data, false, reply, &status)) return status;
     error_clear(&unused);
-    return in->machine->apply(in->machine_state, entry->index, entry->data, &in->reply, &unused);
+    return shard->config.machine->apply(shard->config.machine_state, entry->index, entry->data, reply, &unused);
 }
 
-void slot_sessions_apply(struct instance *in, const struct entry *entry, struct answer *a) {
+qrt_status slot_sessions_apply(struct shard_state *shard, const struct entry *entry, struct buffer *reply) {
     uint16_t slot = slots_wanted(entry->data);
     struct bytes answer = {0};
-    struct last last = last_of(in, entry->session, &answer);
-    if (slots_refuse(in, slot, &in->reply)) {
-        a->status = QRT_ENOTLEADER;
-    } else if (entry->sequence > last.sequence) {
-        a->status = execute(in, entry);
-        last = (struct last){entry->session, entry->sequence, a->status, slot};
-        keep(in, &last, bytes_of(in->reply.data, in->reply.size));
-    } else if (entry->sequence == last.sequence && last.slot == slot) {
-        a->status = last.status;
-        buffer_append(&in->reply, answer.data, answer.size);
-    } else {
-        a->status = QRT_ESESSION; /* a late copy: its client has gone on */
+    struct last last = last_of(shard, entry->session, &answer);
+    if (slots_refuse(shard, slot, reply)) return QRT_ENOTLEADER;
+    if (entry->sequence > last.sequence) {
+        last = (struct last){entry->session, entry->sequence, execute(shard, entry, reply), slot};
+        keep(shard, &last, bytes_of(reply->data, reply->size));
+        return last.status;
     }
-    a->data = bytes_of(in->reply.data, in->reply.size);
+    if (entry->sequence < last.sequence || last.slot != slot) return QRT_ESESSION; /* a late copy of an old command */
+    buffer_append(reply, answer.data, answer.size);
+    return last.status;
 }
 
 struct bytes slot_sessions_export(struct bytes record, uint16_t slot) {
@@ -66,18 +63,18 @@ struct bytes slot_sessions_export(struct bytes record, uint16_t slot) {
     return last_read(record, &answer).slot == slot ? record : bytes_of(record.data, sizeof(struct last));
 }
 
-bool slot_sessions_take(struct instance *in, struct bytes record, uint16_t slot, uint64_t mover) {
+bool slot_sessions_take(struct shard_state *shard, struct bytes record, uint16_t slot, uint64_t mover) {
     struct bytes answer = {0}, unused;
-    struct last theirs = last_read(record, &answer), ours = last_of(in, theirs.session, &unused);
+    struct last theirs = last_read(record, &answer), ours = last_of(shard, theirs.session, &unused);
     bool newer = theirs.sequence > ours.sequence || (theirs.sequence == ours.sequence && theirs.slot == slot);
     if (record.size < sizeof theirs) return false;
     if (!newer || session_run(theirs.session) != session_run(mover)) return true;
     if (theirs.slot != slot) theirs = (struct last){theirs.session, theirs.sequence, QRT_ESESSION, KEY_SLOTS};
-    if (!errs(in->bugs, SHARD_FORGETS_SESSIONS, in->acts)) keep(in, &theirs, answer);
+    if (!shard_errs(shard, SHARD_FORGETS_SESSIONS)) keep(shard, &theirs, answer);
     return true;
 }
 
-bool slot_sessions_restore(struct instance *in, struct bytes *snapshot) {
+bool slot_sessions_restore(struct shard_state *shard, struct bytes *snapshot) {
     struct tree fresh = {0};
     struct tree_cursor c;
     struct bytes client, record;
@@ -85,9 +82,9 @@ bool slot_sessions_restore(struct instance *in, struct bytes *snapshot) {
     bool sound = tree_read(&fresh, &r, sizeof(uint16_t), WIRE_FRAME_MAX);
     for (tree_seek(&fresh, (struct bytes){0}, &c); sound && tree_next(&c, &client, &record);)
         sound = record.size >= sizeof(struct last);
-    tree_free(sound ? &in->slot_sessions : &fresh);
+    tree_free(sound ? &shard->sessions : &fresh);
     if (!sound) return false;
-    in->slot_sessions = fresh;
+    shard->sessions = fresh;
     *snapshot = bytes_of(r.at, reader_left(&r));
     return true;
 }

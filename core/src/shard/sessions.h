@@ -11,13 +11,13 @@
  *  3. Clients of an earlier run of a live cluster had the same ids, in other sessions. Their commands are all earlier in the log. */
 #pragma once
 
-#include "node/host.h"
+#include "shard/state_fields.h"
 
 /* Executes a client's command, unless that was done before, or is for another group to do. */
-void slot_sessions_apply(struct instance *in, const struct entry *entry, struct answer *a);
-/* What goes along with a slot, of a record of in->slot_sessions. */
+qrt_status slot_sessions_apply(struct shard_state *shard, const struct entry *entry, struct buffer *reply);
+/* What goes along with a slot, of a record of shard->sessions. */
 struct bytes slot_sessions_export(struct bytes record, uint16_t slot);
 /* Takes that in the slot's new group. mover: the session that brings it. False: it is malformed. */
-bool slot_sessions_take(struct instance *in, struct bytes record, uint16_t slot, uint64_t mover);
+bool slot_sessions_take(struct shard_state *shard, struct bytes record, uint16_t slot, uint64_t mover);
 /* Takes them from the beginning of a snapshot; false: these are none. */
-bool slot_sessions_restore(struct instance *in, struct bytes *snapshot);
+bool slot_sessions_restore(struct shard_state *shard, struct bytes *snapshot);

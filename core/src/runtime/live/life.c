@@ -143,7 +143,7 @@ bool live_may_forget(void *runtime, uint16_t number) {
         lagging += i != node && other->lagging;
         pthread_mutex_unlock(&other->mutex);
     }
-    unsigned voters = l->config.shards.count ? l->config.shards.replicas : seen_voters(&seen, l->config.founders);
+    unsigned voters = shards_voters(&l->config.shards, seen_voters(&seen, l->config.founders));
     bool few = life_few(voters, lagging);
     struct shown *own = l->nodes[node].shown;
     robust_lock(&own->mutex);
@@ -290,7 +290,7 @@ static bool show_shards(const struct live_node *n, struct shown *shown) {
         struct protocol_status *now = &shown->shards[in->group], before = *now;
         in->protocol->status(in->state, now);
         now->applied = in->applied;
-        shown->slots[in->group] = in->served;
+        shown->slots[in->group] = shard_state_served(in->shard);
         shown->groups |= shards_bit(in->group);
         news = news || now->role != before.role || now->term != before.term || now->changing != before.changing;
     }

@@ -101,7 +101,7 @@ static bool may_forget(void *runtime, uint16_t node) {
     unsigned lagging = 1;
     sim_look(s, shards_first(&s->config.shards), &seen);
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) lagging += life_lags(&s->nodes[i].life) && i != node;
-    unsigned voters = s->config.shards.count ? s->config.shards.replicas : seen_voters(&seen, s->config.founders);
+    unsigned voters = shards_voters(&s->config.shards, seen_voters(&seen, s->config.founders));
     return life_few(voters, lagging);
 }
 

@@ -109,7 +109,7 @@ void sim_look(void *runtime, uint16_t group, struct cluster_seen *out) {
         if (!h->up || !in) continue;
         in->protocol->status(in->state, &n->status);
         n->status.applied = in->applied;
-        n->slots = in->served;
+        n->slots = shard_state_served(in->shard);
     }
 }
 

@@ -1,0 +1,88 @@
+/* A shard's state as a whole. In a snapshot it is the table of slots, then the locks, then the sessions. */
+#include "shard/state.h"
+
+#include <stdlib.h>
+
+#include "shard/locks.h"
+#include "shard/sessions.h"
+#include "shard/slots.h"
+
+struct shard_state *shard_state_new(const struct shards *layout, const struct shard_state_config *config) {
+    if (!layout->count) return NULL;
+    struct shard_state *s = mem_zero(1, sizeof *s);
+    s->config = *config;
+    slots_begin(s, layout);
+    return s;
+}
+
+struct shard_state *shard_state_clone(const struct shard_state *s, void *machine_state) {
+    if (!s) return NULL;
+    struct shard_state *to = mem_copy(s, sizeof *s);
+    to->config.machine_state = machine_state;
+    blob_ref(to->slots);
+    to->locks = key_locks_clone(&s->locks);
+    tree_clone(&to->sessions, &s->sessions);
+    return to;
+}
+
+void shard_state_free(struct shard_state *s) {
+    if (!s) return;
+    blob_unref(&s->slots);
+    key_locks_free(&s->locks);
+    tree_free(&s->sessions);
+    free(s);
+}
+
+uint64_t shard_state_fingerprint(const struct shard_state *s, uint64_t hash) {
+    if (!s) return hash;
+    hash = hash_fold(hash_bytes(s->slots->data, s->slots->size, hash), key_locks_fingerprint(&s->locks));
+    return hash_fold(hash, tree_fingerprint(&s->sessions));
+}
+
+void shard_state_save(const struct shard_state *s, struct buffer *out) {
+    if (!s) return;
+    buffer_append(out, s->slots->data, s->slots->size);
+    key_locks_write(&s->locks, out);
+    tree_write(&s->sessions, out);
+}
+
+bool shard_state_restore(struct shard_state *s, struct bytes *snapshot) {
+    if (!s) return true;
+    return slots_restore(s, snapshot) && key_locks_restore(&s->locks, snapshot) && slot_sessions_restore(s, snapshot);
+}
+
+qrt_status shard_state_apply(struct shard_state *s, const struct entry *entry, struct buffer *reply) {
+    return slot_sessions_apply(s, entry, reply);
+}
+
+bool shard_state_query(struct shard_state *s, struct bytes command, bool stale, struct buffer *reply,
+                       qrt_status *status) {
+    return slots_query(s, command, reply, status) || (!stale && key_locks_answer(s, 0, command, true, reply, status));
+}
+
+void shard_state_new_leader(struct shard_state *s) {
+    if (s) key_locks_new_leader(s);
+}
+
+uint16_t shard_state_served(const struct shard_state *s) {
+    return s ? s->served : 0;
+}
+
+bool shard_state_serves(const struct shard_state *s, uint16_t slot) {
+    struct shard_slot where;
+    return s && slots_have(s, slot, &where);
+}
+
+void shard_state_describe(const struct shard_state *s, struct shard_held *held) {
+    struct tree_cursor c;
+    struct bytes key, value;
+    uint64_t *counter;
+    held->locked = s->locks.locked.count;
+    held->begun = s->locks.begun.count;
+    for (uint16_t slot = 0; slot < KEY_SLOTS; slot++) held->slots[slot].served = shard_state_serves(s, slot);
+    for (tree_seek(shard_pairs(s, &counter), (struct bytes){0}, &c); tree_next(&c, &key, &value);) {
+        struct slot_held *slot = &held->slots[slot_of_key(key)];
+        slot->keys++;
+        slot->bytes += key.size + value.size;
+    }
+}
