@@ -229,7 +229,7 @@ static void test_capture_judges_the_history(void **state) {
     char cut[96];
     struct cluster *c =
         cluster_of("raft", (qrt_option[]){{"bug", "read-before-confirm"}, {"check_quorum", "false"}}, 2);
-    uint16_t reader = c->class->client(c->runtime, NULL, 0), writer = c->class->client(c->runtime, NULL, 0);
+    uint16_t reader = c->class->client(c->runtime, NULL), writer = c->class->client(c->runtime, NULL);
     run(c, SECOND);
     operate(c, writer, COMMAND_PUT, "old");
     operate(c, reader, COMMAND_GET, ""); /* it knows the leader now */

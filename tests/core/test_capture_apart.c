@@ -118,8 +118,13 @@ static struct client_io io_of(uint16_t number) {
 static void add_client(uint16_t number, const struct workload *w) {
     static const uint16_t members[NODES] = {1, 2, 3};
     struct actor *a = &net.actors[number];
-    struct client_config config = {
-        .id = (uint16_t)(QRT_CLIENT + number), .nodes = members, .node_count = NODES, .seed = 5, .workload = w};
+    struct client_job job = {.kind = JOB_LOAD};
+    if (w) job.workload = *w;
+    struct client_config config = {.id = (uint16_t)(QRT_CLIENT + number),
+                                   .nodes = members,
+                                   .node_count = NODES,
+                                   .seed = 5,
+                                   .job = w ? &job : NULL};
     a->out.node = config.id;
     for (int i = 0; i < TIMERS; i++) a->due[i] = NEVER;
     a->client = client_new(&config);

@@ -50,7 +50,7 @@ static int64_t latency(struct cluster *c, uint16_t client, uint8_t operation, co
 static void test_chain_takes_what_the_paper_says(void **unused) {
     (void)unused;
     struct cluster *c = chain(EXACT "query_time=5ms update_time=50ms forward_time=20ms");
-    uint16_t client = c->class->client(c->runtime, NULL, 0);
+    uint16_t client = c->class->client(c->runtime, NULL);
     struct command put = {.operation = COMMAND_PUT, .key = bytes_text("k"), .value = bytes_text("v")};
     struct command get = {.operation = COMMAND_GET, .key = bytes_text("k")};
     latency(c, client, CLIENT_WRITE, &put); /* opens the session, and learns who is the head */
@@ -65,7 +65,7 @@ static void test_chain_takes_what_the_paper_says(void **unused) {
 static void test_chain_without_its_tail(void **unused) {
     (void)unused;
     struct cluster *c = chain(EXACT);
-    uint16_t client = c->class->client(c->runtime, NULL, 0);
+    uint16_t client = c->class->client(c->runtime, NULL);
     struct command put = {.operation = COMMAND_PUT, .key = bytes_text("k"), .value = bytes_text("v")};
     latency(c, client, CLIENT_WRITE, &put);
     uint64_t from = scenario_trace(c)->count;

@@ -125,12 +125,13 @@ static struct client_io io_of(struct world *w, int i) {
 }
 
 static void world_client(struct world *w, int i, const struct workload *workload, uint64_t operations) {
+    struct client_job job = {.kind = JOB_LOAD, .operations = operations};
+    if (workload) job.workload = *workload;
     struct client_config config = {.id = (uint16_t)(QRT_CLIENT + 1 + i),
                                    .nodes = NODE_IDS,
                                    .node_count = NODES,
                                    .seed = w->seed,
-                                   .workload = workload,
-                                   .operations = operations,
+                                   .job = workload ? &job : NULL,
                                    .timeout_ns = SECOND,
                                    .retry_ns = 100 * MS};
     w->clients[i] = client_new(&config);
@@ -341,7 +342,8 @@ static void test_client_works_again(void **unused) {
             world_run(w, w->now + 60 * SECOND);
             assert_true(world_idle(w));
             for (int i = 0; i < CLIENTS; i++) {
-                struct client_config again = {.workload = &workload, .operations = 10};
+                struct client_job job = {.kind = JOB_LOAD, .workload = workload, .operations = 10};
+                struct client_config again = {.job = &job};
                 uint64_t before = client_fingerprint(w->clients[i]);
                 client_retire(w->clients[i]);
                 assert_true(client_fingerprint(w->clients[i]) == before);

@@ -31,7 +31,7 @@ static qrt_status read_key(struct cluster *c, struct error *e) {
     uint64_t ticket = 0;
     qrt_result result = {0};
     command_encode(&get, &request);
-    uint16_t client = c->class->client(c->runtime, NULL, 0);
+    uint16_t client = c->class->client(c->runtime, NULL);
     qrt_status status = cluster_submit(c, client, CLIENT_READ, bytes_of(request.data, request.size), &ticket, e);
     buffer_free(&request);
     if (!status) status = cluster_await(c, ticket, scenario_now(c) + SECOND, 0, &result, e);

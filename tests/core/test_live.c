@@ -254,7 +254,7 @@ static void test_live_restart_keeps_data(void **state) {
     (void)state;
     struct cluster *c = cluster_with(NULL, 0);
     char answer[32];
-    uint16_t id = c->class->client(c->runtime, NULL, 0);
+    uint16_t id = c->class->client(c->runtime, NULL);
     client_does(c, id, COMMAND_PUT, CLIENT_WRITE, "k", "kept", NULL, 0);
     fault(c, "{\"do\": \"crash\", \"node\": \"all\", \"disk\": \"unsynced\"}");
     assert_int_equal(c->class->leader(c->runtime), 0);
@@ -426,14 +426,14 @@ static void test_live_folder_outlives_its_cluster(void **state) {
     assert_non_null(mkdtemp(folder));
     const qrt_option settings[] = {{"disk", "folder"}, {"data", folder}};
     struct cluster *c = cluster_with(settings, 2);
-    client_does(c, c->class->client(c->runtime, NULL, 0), COMMAND_PUT, CLIENT_WRITE, "k", "kept", NULL, 0);
+    client_does(c, c->class->client(c->runtime, NULL), COMMAND_PUT, CLIENT_WRITE, "k", "kept", NULL, 0);
     wait_for(c, "applied >= 3");
     check_is_ok(c);
     cluster_free(c);
     snprintf(lost, sizeof lost, "%s/n2", folder);
     remove_tree(lost);
     c = cluster_with(settings, 2);
-    client_does(c, c->class->client(c->runtime, NULL, 0), COMMAND_GET, CLIENT_READ, "k", NULL, answer, sizeof answer);
+    client_does(c, c->class->client(c->runtime, NULL), COMMAND_GET, CLIENT_READ, "k", NULL, answer, sizeof answer);
     assert_string_equal(answer, "kept");
     wait_for(c, "applied >= 4");
     wait_recovered(c, 2);

@@ -131,7 +131,7 @@ static qrt_status operate(struct cluster *c, uint8_t operation, const char *key,
     struct buffer encoded = {0};
     uint64_t ticket;
     qrt_result result;
-    uint16_t id = c->class->client(c->runtime, NULL, 0);
+    uint16_t id = c->class->client(c->runtime, NULL);
     uint8_t kind = command_is_read(operation) ? CLIENT_READ : CLIENT_WRITE;
     command_encode(&m, &encoded);
     assert_int_equal(cluster_submit(c, id, kind, bytes_of(encoded.data, encoded.size), &ticket, e), QRT_OK);
@@ -303,7 +303,7 @@ static void test_a_refused_key_is_told(void **state) {
     assert_int_equal(deploy_key_new(f->config.public_key, f->config.secret_key, &e), QRT_OK);
     struct cluster *stranger = start_by(f);
     expect_view(stranger, 1, "it refuses this key");
-    uint16_t client = stranger->class->client(stranger->runtime, NULL, 0);
+    uint16_t client = stranger->class->client(stranger->runtime, NULL);
     assert_int_equal(cluster_submit(stranger, client, CLIENT_READ, bytes_text("x"), &ticket, &e), QRT_EDENIED);
     assert_non_null(strstr(e.text, "no node answers; n1: it refuses this key"));
     assert_int_equal(cluster_propose(stranger, 0, bytes_text("x"), &ticket, &e), QRT_EDENIED);

@@ -82,7 +82,7 @@ static int64_t write_takes(struct cluster *c, int64_t most) {
     struct error e;
     uint64_t ticket;
     qrt_result result = {0};
-    uint16_t client = c->class->client(c->runtime, NULL, 0);
+    uint16_t client = c->class->client(c->runtime, NULL);
     command_encode(&put, &bytes);
     assert_int_equal(cluster_submit(c, client, CLIENT_WRITE, bytes_of(bytes.data, bytes.size), &ticket, &e), QRT_OK);
     qrt_status s = cluster_await(c, ticket, begun + most, 0, &result, &e);
@@ -322,7 +322,7 @@ static void test_multi_is_named_where_there_is_no_store(void **unused) {
     uint64_t ticket;
     qrt_result result = {0};
     command_encode(&put, &bytes);
-    uint16_t client = c->class->client(c->runtime, NULL, 0);
+    uint16_t client = c->class->client(c->runtime, NULL);
     qrt_status s = cluster_submit(c, client, CLIENT_WRITE, bytes_of(bytes.data, bytes.size), &ticket, &e);
     if (!s) cluster_await(c, ticket, scenario_now(c) + SECOND, 0, &result, &e);
     assert_non_null(strstr(e.text, "multi-paxos"));

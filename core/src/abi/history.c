@@ -211,7 +211,9 @@ static qrt_status go_on(qrt_history *h, int64_t slice_ns) {
 static qrt_status check_begin(qrt_history *h, const char *model, const char *initial, double seconds, size_t memory) {
     struct linear_options options = {
         .model = linear_model_find(model), .seconds = seconds, .memory = memory, .wants_answers = true};
-    if (h->versioned) return versioned_refuse_order(h->versioned, "use the check of the cluster", &h->handle.error);
+    if (h->versioned)
+        return error_set(&h->handle.error, QRT_EUNSUPPORTED,
+                         "%s " VERSIONED_NOT_LINEARIZABLE "; use the check of the cluster", h->versioned);
     if (!options.model)
         return error_set(&h->handle.error, QRT_ENOTFOUND,
                          "there is no model '%s'; there are cas-register, append-kv, kv, counter, lock, and for "

@@ -5,7 +5,6 @@
 #include "check/atomic.h"
 #include "check/linear/committed.h"
 #include "check/versioned.h"
-#include "client/roles/sweeper.h"
 #include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
 #include "protocol/untimed.h"

@@ -40,11 +40,9 @@
 #include "client/cache.h"
 #include "client/reading.h"
 #include "client/reply.h"
-#include "client/roles/mover.h"
-#include "client/roles/sweeper.h"
-#include "client/roles/txn_workload.h"
-#include "client/roles/versioned.h"
+#include "client/roles/role.h"
 #include "client/scan.h"
+#include "shard/move_commands.h"
 #include "shard/routes.h"
 #include "shard/txn_client.h"
 
@@ -52,7 +50,6 @@ enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3 };
 
 enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_THINKING = 4 };
 
-#define PERIOD_MAX (INT64_C(1) << 55) /* ns: a year */
 #define PROCESS_STEP 100000u /* client 7 goes on as process 100007, 200007, ...: no client has so great a number */
 
 struct exchange {
@@ -60,7 +57,7 @@ struct exchange {
     uint16_t target;
     uint8_t operation;  /* enum client_operation; 0: none under way */
     bool pausing;       /* TIMER_RESEND ends a pause, not a silence */
-    bool anew;          /* TIMER_RESEND begins the operation again: its slot is between two groups */
+    bool restarts;      /* TIMER_RESEND begins the operation again: its slot is between two groups */
     uint32_t redirects; /* refusals followed since the last pause: two stale hints must not spin */
 };
 
@@ -80,21 +77,15 @@ struct client {
     uint16_t id, node_count, asked;
     uint16_t *nodes; /* in a sharded cluster those of the group that it works with */
     struct routes routes;
-    uint16_t group;
-    struct seat seat, *seats;   /* seats: of the other groups, by number */
+    struct seat seat;           /* of the current group */
     uint64_t session, sequence; /* of its last write */
-    uint64_t left;              /* nodes that have left: as of client_grow */
-    bool manual, stopped, retry, once, versioned;
-    bool apart;    /* reads go to another node than writes */
-    bool proposes; /* its workload proposes values, and needs no session */
-    struct workload workload;
-    uint64_t operations, begun; /* this client's share; 0: no end */
-    int64_t timeout_ns, retry_ns;
-    int64_t due, period; /* of a workload with a rate: when the next operation is to begin; INT64_MIN: not yet known */
+    uint64_t left;              /* nodes that have left; see client_grow */
+    bool once, apart;           /* see client_config */
 
-    struct random draws, timing;
-    uint64_t written; /* values drawn */
-    struct tree seen; /* what it last saw or wrote, for cas; versioned: its contexts */
+    const struct role *role;
+    struct role_state work;
+    int64_t due; /* with a schedule: when the next operation is to begin; INT64_MIN: not yet known */
+    struct random timing;
 
     uint8_t phase;       /* enum client_phase */
     uint16_t cursor;     /* round robin: position in nodes */
@@ -106,7 +97,6 @@ struct client {
     struct buffer pages; /* of the scan under way: what its reads before this one gave */
     struct client_result result;
     uint64_t ok, failed, unknown;  /* outcomes so far */
-    struct mover *mover;           /* NULL: it works for itself */
     struct txn_client *txn_client; /* NULL: no transaction has to do with the operation under way */
     struct tries tries;
     struct cache *cache;
@@ -115,22 +105,35 @@ struct client {
     uint64_t seen_hash, answer_hash; /* of what it had when it retired */
 };
 
+static bool is_manual(const struct client *c) {
+    return !c->role->next;
+}
+
+/* Its requests are not commands of a state machine. */
+static bool is_opaque(const struct client *c) {
+    return c->role->command_of;
+}
+
+static bool is_sharded(const struct client *c) {
+    return c->routes.group;
+}
+
 /* ---- exchanges ---- */
 
 static bool node_is_known(const struct client *c, uint16_t node) {
-    if (c->routes.shards.count) return node && node <= c->routes.there;
+    if (is_sharded(c)) return node && node <= c->routes.there;
     for (uint16_t i = 0; i < c->node_count; i++)
         if (c->nodes[i] == node) return true;
     return false;
 }
 
 /* Any node may answer it: the client keeps to one, and goes on to the next when nothing comes. */
-static bool anybody_answers(uint8_t operation) {
+static bool any_node_answers(uint8_t operation) {
     return operation == CLIENT_STALE || operation == CLIENT_FOLLOWER;
 }
 
 /* Who is believed to take such operations. */
-static uint16_t *taker_of(struct client *c, uint8_t operation) {
+static uint16_t *target_of(struct client *c, uint8_t operation) {
     return c->apart && operation == CLIENT_READ ? &c->seat.reader : &c->seat.leader;
 }
 
@@ -143,10 +146,9 @@ static bool has_left(const struct client *c, uint16_t at) {
     return c->left && at < 64 && c->left >> at & 1;
 }
 
-/* If all members of a group are silent, others may have taken over, and any node knows which. */
 static uint16_t node_now(struct client *c) {
-    bool lost = c->routes.shards.change && c->seat.silent >= c->asked && random_chance(&c->timing, 0.75);
-    return lost ? (uint16_t)random_between(&c->timing, 1, c->routes.there) : c->nodes[c->cursor];
+    uint16_t outsider = routes_outsider(&c->routes, &c->seat, c->asked, &c->timing);
+    return outsider ? outsider : c->nodes[c->cursor];
 }
 
 static uint16_t node_next(struct client *c) {
@@ -172,16 +174,14 @@ static uint16_t slot_wanted(const struct client *c) {
 }
 
 static void group_meet(struct client *c) {
-    c->asked = routes_members(&c->routes, c->group, c->nodes);
+    c->asked = routes_members(&c->routes, c->routes.group, c->nodes);
     c->cursor %= c->asked;
 }
 
 /* Turns to the group that the operation is for. */
 static void group_enter(struct client *c) {
-    c->seats[c->group] = c->seat;
-    uint16_t slot = slot_wanted(c), swept = (uint16_t)(1 + (c->begun - 1) % c->routes.shards.count);
-    c->group = slot < KEY_SLOTS ? routes_find(&c->routes, slot) : c->mover ? c->mover->group : swept;
-    c->seat = c->seats[c->group];
+    uint16_t slot = slot_wanted(c);
+    routes_enter(&c->routes, slot < KEY_SLOTS ? routes_find(&c->routes, slot) : c->work.group, &c->seat);
     group_meet(c);
 }
 
@@ -202,20 +202,20 @@ static void exchange_send(struct client *c, struct client_io *io) {
         r->operation = CLIENT_READ;
         r->sequence = reading_how(x->operation);
     }
-    if (c->versioned) r->operation = CLIENT_RAW;
+    if (is_opaque(c)) r->operation = CLIENT_RAW;
     x->pausing = false;
     c->seat.unheard = (uint16_t)(c->seat.unheard + (c->seat.unheard < UINT16_MAX));
-    if (c->group && (c->seat.silent || c->seat.unheard > c->asked)) /* others may know that the slot has moved */
-        routes_ask(&c->routes, &c->timing, c->group, slot_wanted(c), x->number, io->out);
-    io->out->group = c->group;
+    if (is_sharded(c) && (c->seat.silent || c->seat.unheard > c->asked)) /* others may know that the slot has moved */
+        routes_ask(&c->routes, &c->timing, c->routes.group, slot_wanted(c), x->number, io->out);
+    io->out->group = c->routes.group;
     outbox_send(io->out, x->target, &m, 0, 0, 0);
-    bool again = c->retry && !(c->once && x->operation == CLIENT_WRITE);
-    if (again || x->operation == CLIENT_OPEN) outbox_timer(io->out, TIMER_RESEND, c->retry_ns);
+    bool again = c->work.resends && !(c->once && x->operation == CLIENT_WRITE);
+    if (again || x->operation == CLIENT_OPEN) outbox_timer(io->out, TIMER_RESEND, c->work.retry_ns);
 }
 
 static void exchange_begin(struct client *c, struct client_io *io, uint8_t operation) {
-    uint16_t taker = anybody_answers(operation) ? 0 : *taker_of(c, operation);
-    uint16_t target = taker ? taker : node_now(c);
+    uint16_t known = any_node_answers(operation) ? 0 : *target_of(c, operation);
+    uint16_t target = known ? known : node_now(c);
     c->exchange = (struct exchange){.number = c->exchange.number + 1, .target = target, .operation = operation};
     exchange_send(c, io);
 }
@@ -228,7 +228,7 @@ static void exchange_end(struct client *c, struct client_io *io) {
 /* Some time between an eighth and a quarter of the patience, so that refused clients do not march in step. A transaction mostly takes
  * less: the first pauses for it are shorter. */
 static void exchange_pause(struct client *c, struct client_io *io) {
-    int64_t least = c->retry_ns / (c->txn_client && !c->operation.copies ? 128 >> c->txn_client->waits : 8) + 1;
+    int64_t least = c->work.retry_ns / (c->txn_client && !c->operation.copies ? 128 >> c->txn_client->waits : 8) + 1;
     c->exchange.pausing = true;
     c->exchange.redirects = 0;
     outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, least, 2 * least));
@@ -236,7 +236,7 @@ static void exchange_pause(struct client *c, struct client_io *io) {
 
 /* Whoever was asked leads no more, or cannot be heard. */
 static void exchange_silent(struct client *c, struct client_io *io) {
-    if (!anybody_answers(c->exchange.operation)) *taker_of(c, c->exchange.operation) = 0;
+    if (!any_node_answers(c->exchange.operation)) *target_of(c, c->exchange.operation) = 0;
     c->seat.silent++;
     c->exchange.target = node_next(c);
     if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->resent++;
@@ -248,10 +248,10 @@ static void exchange_refused(struct client *c, struct client_io *io, const struc
     struct exchange *x = &c->exchange;
     if (m->from != x->target || x->pausing) return; /* a late answer to an earlier copy */
     qrt_status status = (qrt_status)(int32_t)r->status;
-    if (routes_meet(&c->routes, c->group, r->data)) group_meet(c);
+    if (routes_meet(&c->routes, c->routes.group, r->data)) group_meet(c);
     bool hint = node_is_known(c, r->leader) && r->leader != m->from;
     c->result.last_leader = hint ? r->leader : 0;
-    if (!anybody_answers(x->operation)) *taker_of(c, x->operation) = c->result.last_leader;
+    if (!any_node_answers(x->operation)) *target_of(c, x->operation) = c->result.last_leader;
     if (hint && x->redirects++ < c->node_count) {
         x->target = r->leader;
         exchange_send(c, io);
@@ -276,7 +276,7 @@ static void history_begin(struct client *c, struct client_io *io, const struct c
     struct operation *op = &c->operation;
     op->function = command->operation;
     op->recorded = io->history && command->operation && command->operation != COMMAND_SCAN &&
-                   (op->kind != CLIENT_RAW || op->function == COMMAND_PROPOSE || c->versioned);
+                   (op->kind != CLIENT_RAW || op->function == COMMAND_PROPOSE || is_opaque(c));
     if (!op->recorded) return;
     uint8_t forms = command->operation == HISTORY_TRANSACTION ? HISTORY_VALUE | HISTORY_RESULT : 0;
     struct history_operation h = {
@@ -303,7 +303,7 @@ static void history_end(struct client *c, struct client_io *io, enum history_out
     if (txn_client_transacts(c->txn_client)) result = txn_client_tell(c->txn_client, request_of(c));
     if (txn_client_transacts(c->txn_client) && outcome == HISTORY_OK)
         io->history->restarted += c->txn_client->id.attempt > 1;
-    if (c->versioned && result.data) result = contexts_latest(data, &status);
+    if (is_opaque(c) && result.data) result = c->role->result_of(data, &status);
     history_return(io->history, op->number, outcome, status, result, io->now);
     uint8_t detail = outcome == HISTORY_OK ? 0 : outcome == HISTORY_FAILED ? 1 : 2;
     history_note(c, io, QRT_KIND_RETURN, detail);
@@ -341,25 +341,29 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     outbox_timer(io->out, TIMER_DEADLINE, INT64_MAX);
     history_end(c, io, outcome, status, data);
     operation_count(c, outcome);
-    if (!c->manual && outcome == HISTORY_OK) workload_see(&c->workload, &c->seen, request_of(c), status, data);
-    if (c->workload.sweeps && outcome == HISTORY_OK) sweeper_see(&c->seen, c->group, reply->index);
-    if (!c->manual && c->versioned) contexts_see(&c->seen, &c->operation.request, status, data);
+    struct role_result ended = {request_of(c),
+                                outcome,
+                                status,
+                                reply != NULL,
+                                data,
+                                reply ? reply->index : 0,
+                                c->routes.group,
+                                io->now - c->operation.invoked};
+    if (c->role->ended) c->role->ended(&c->work, &ended);
     answer_keep(c, data);
     c->result.done = true;
     c->result.outcome = outcome;
     c->result.status = status;
     c->result.data = bytes_of(c->answer.data, c->answer.size);
     c->result.term = reply ? reply->term : 0;
-    c->result.index = reply ? reply->index : 0;
-    c->result.latency_ns = io->now - c->operation.invoked;
-    if (c->mover) mover_pace(c->mover, &c->result, &c->retry_ns, &c->timeout_ns);
-    if (c->mover && mover_told(c->mover, reply != NULL, status, c->result.data)) c->stopped = true;
+    c->result.index = ended.index;
+    c->result.latency_ns = ended.latency_ns;
     c->result.unsent = !reply && !c->operation.copies;
     c->operation.busy = false;
     txn_client_free(c->txn_client);
     c->txn_client = NULL;
     c->phase = PHASE_REST;
-    if (outcome == HISTORY_UNKNOWN && (c->operation.kind == CLIENT_WRITE || c->versioned)) { /* invariant 3 */
+    if (outcome == HISTORY_UNKNOWN && (c->operation.kind == CLIENT_WRITE || is_opaque(c))) { /* invariant 3 */
         c->seat.session = 0;
         c->generation++;
     }
@@ -381,8 +385,8 @@ static void operation_expire(struct client *c, struct client_io *io) {
 /* A cached read looks into the cache first, which takes a moment. False: it has found nothing. */
 static bool operation_looks_up(struct client *c, struct client_io *io) {
     struct wire_client_reply kept;
-    c->exchange.anew = !c->exchange.anew;
-    if (c->exchange.anew)
+    c->exchange.restarts = !c->exchange.restarts;
+    if (c->exchange.restarts)
         outbox_timer(io->out, TIMER_RESEND, CACHE_LOOKUP_NS);
     else if (cache_find(c->cache, &c->operation.request, io->now, &kept))
         operation_end(c, io, HISTORY_OK, (qrt_status)(int32_t)kept.status, &kept);
@@ -396,7 +400,7 @@ static bool operation_looks_up(struct client *c, struct client_io *io) {
 static void operation_send(struct client *c, struct client_io *io) {
     if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
     if (c->txn_client && !c->operation.copies) txn_client_next(c->txn_client, &c->routes, request_of(c));
-    if (c->routes.shards.count) group_enter(c);
+    if (is_sharded(c)) group_enter(c);
     uint8_t kind = runs_txn_client(c) ? CLIENT_WRITE : c->operation.kind;
     if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies) {
         c->phase = PHASE_OPENING;
@@ -413,9 +417,9 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
                             int64_t deadline) {
     struct operation *op = &c->operation;
     struct command whole = {.operation = HISTORY_TRANSACTION};
-    if (c->routes.shards.count && transaction_is_whole(request_of(c))) {
-        c->txn_client =
-            txn_client_new(c->workload.transactions == WORKLOAD_LISTS ? TXN_CLIENT_LISTS : TXN_CLIENT_TRANSACTION);
+    if (is_sharded(c) && transaction_is_whole(request_of(c))) {
+        c->txn_client = txn_client_new(c->work.job.workload.transactions == WORKLOAD_LISTS ? TXN_CLIENT_LISTS
+                                                                                           : TXN_CLIENT_TRANSACTION);
         txn_client_name(c->txn_client, &c->tries, c->session, request_of(c));
         whole.value = txn_client_tell(c->txn_client, request_of(c));
         command = &whole;
@@ -424,90 +428,66 @@ static void operation_begin(struct client *c, struct client_io *io, uint8_t kind
     op->copies = 0;
     op->kind = kind;
     op->invoked = io->now;
-    c->begun++;
+    c->work.begun++;
     c->result = (struct client_result){.last_leader = c->result.last_leader};
     cache_on_command(c->cache, command);
     history_begin(c, io, command);
     outbox_timer(io->out, TIMER_DEADLINE, deadline - io->now);
 }
 
-/* ---- the workload ---- */
+/* ---- the operations of a job ---- */
 
 static bool work_is_left(const struct client *c) {
-    return !c->manual && !c->stopped && (c->operations == 0 || c->begun < c->operations);
-}
-
-/* Draws the next operation; its kind. */
-static uint8_t work_draw(struct client *c, struct workload_draw *draw) {
-    const struct command *command = &draw->command;
-    struct txn_workload t = {&c->workload, &c->draws, (uint16_t)(c->id - QRT_CLIENT), c->begun, &c->written, &c->seen};
-    if (!c->versioned) buffer_clear(&c->operation.request); /* a versioned one follows from the last */
-    if (c->workload.sweeps)
-        return sweeper_next(&c->seen, (uint16_t)(1 + c->begun % c->routes.shards.count), &c->operation.request);
-    if (c->workload.transactions) return txn_workload_draw(&t, &c->operation.request);
-    workload_draw(&c->workload, &c->draws, t.client, &c->written, &c->seen, draw);
-    if (c->versioned) return contexts_request(&c->seen, &c->draws, draw, &c->operation.request);
-    if (command->operation == COMMAND_PROPOSE) { /* the value as it is: no machine will look at it */
-        buffer_append(&c->operation.request, command->value.data, command->value.size);
-        return CLIENT_RAW;
-    }
-    command_encode(command, &c->operation.request);
-    return command_is_read(command->operation) ? workload_reading(&c->workload, &c->draws) : CLIENT_WRITE;
-}
-
-static uint8_t work_move(struct client *c) {
-    buffer_clear(&c->operation.request);
-    mover_next(c->mover, &c->operation.request);
-    return mover_reads(c->mover) ? CLIENT_READ : CLIENT_WRITE;
+    return !is_manual(c) && !c->work.stopped && (c->work.job.operations == 0 || c->work.begun < c->work.job.operations);
 }
 
 /* The operation that begins now takes the next time of the timetable. */
 static void work_take_time(struct client *c, const struct client_io *io) {
-    if (!c->period) return;
+    if (!c->work.period_ns) return;
     c->operation.late = io->now > c->due ? io->now - c->due : 0;
-    c->due += c->period;
+    c->due += c->work.period_ns;
 }
 
 static void work_begin(struct client *c, struct client_io *io) {
     struct workload_draw draw; /* large, and written before it is read */
     draw.command = (struct command){0};
-    uint8_t kind = c->mover ? work_move(c) : work_draw(c, &draw);
+    uint8_t kind = c->role->next(&c->work, &draw, &c->operation.request);
     work_take_time(c, io);
-    operation_begin(c, io, kind, &draw.command, io->now + c->timeout_ns);
+    operation_begin(c, io, kind, &draw.command, io->now + c->work.timeout_ns);
     operation_send(c, io);
 }
 
 /* No session is to be had for as long as an operation may take, and the load is one that ends. */
 static bool work_waits_too_long(const struct client *c, const struct client_io *io) {
-    bool opens = c->phase == PHASE_OPENING && !c->operation.busy && c->operations && work_is_left(c);
-    return opens && io->now - c->operation.invoked >= c->timeout_ns;
+    bool opens = c->phase == PHASE_OPENING && !c->operation.busy && c->work.job.operations && work_is_left(c);
+    return opens && io->now - c->operation.invoked >= c->work.timeout_ns;
 }
 
 /* The next operation was never sent, and has failed. */
 static void work_expire(struct client *c, struct client_io *io) {
     struct workload_draw draw = {0};
     int64_t since = c->operation.invoked;
-    uint8_t kind = work_draw(c, &draw);
+    uint8_t kind = c->role->next(&c->work, &draw, &c->operation.request);
     work_take_time(c, io);
-    operation_begin(c, io, kind, &draw.command, io->now + c->timeout_ns);
+    operation_begin(c, io, kind, &draw.command, io->now + c->work.timeout_ns);
     c->operation.invoked = since;
     operation_expire(c, io);
 }
 
 static void work_next(struct client *c, struct client_io *io) {
     if (!work_is_left(c)) return;
-    if (c->period && c->due == INT64_MIN) /* clients do not march in step */
-        c->due = io->now + random_between(&c->timing, 0, c->period);
-    if (!c->seat.session && !c->proposes &&
-        !c->routes.shards.count) { /* which group it needs one of, the operation will tell */
+    if (c->work.period_ns && c->due == INT64_MIN) /* clients do not march in step */
+        c->due = io->now + random_between(&c->timing, 0, c->work.period_ns);
+    /* With shards, only the operation shows which group must open the session. */
+    if (!c->seat.session && !c->work.sessionless && !is_sharded(c)) {
         c->phase = PHASE_OPENING;
         exchange_begin(c, io, CLIENT_OPEN);
         c->operation.invoked = io->now;
-    } else if (c->workload.think_ns > 0) {
+    } else if (c->work.think_ns > 0) {
         c->phase = PHASE_THINKING;
-        double pause = (double)c->workload.think_ns * -real_log(1 - random_unit(&c->timing));
+        double pause = (double)c->work.think_ns * -real_log(1 - random_unit(&c->timing));
         outbox_timer(io->out, TIMER_THINK, (int64_t)pause);
-    } else if (c->period && c->due > io->now) {
+    } else if (c->work.period_ns && c->due > io->now) {
         c->phase = PHASE_THINKING;
         outbox_timer(io->out, TIMER_THINK, c->due - io->now);
     } else {
@@ -530,11 +510,10 @@ static bool reply_is_sound(const struct client *c, const struct wire_client_repl
         memcpy(&session, r->data.data, sizeof session);
         return session != 0;
     }
-    if (slot_moved(status, r->data, &where)) return c->routes.shards.count;
-    if (transaction_holds(status, r->data, &holder)) return c->routes.shards.count;
+    if (slot_moved(status, r->data, &where) || transaction_holds(status, r->data, &holder)) return is_sharded(c);
     if (status == QRT_EUNSUPPORTED) return r->data.size == 0;
     if (status == QRT_EDENIED) return true;
-    return c->manual || c->versioned || c->mover || runs_txn_client(c) || status == QRT_ESESSION ||
+    return !c->role->checks_answers || runs_txn_client(c) || status == QRT_ESESSION ||
            reply_fits(c->operation.function, (qrt_status)status, r->data);
 }
 
@@ -547,7 +526,7 @@ static void on_open_reply(struct client *c, struct client_io *io, const struct w
         return;
     }
     memcpy(&c->seat.session, r->data.data, sizeof c->seat.session);
-    if (!c->group) {
+    if (!is_sharded(c)) {
         c->session = c->seat.session;
         c->sequence = 0;
     }
@@ -566,7 +545,7 @@ static void on_open_reply(struct client *c, struct client_io *io, const struct w
 static bool scan_goes_on(struct client *c, struct client_io *io, struct bytes data) {
     if (c->pages.size + data.size > CLIENT_SCAN_MAX || !scan_next(&c->operation.request, data)) return false;
     buffer_append(&c->pages, data.data, data.size);
-    outbox_timer(io->out, TIMER_DEADLINE, c->timeout_ns);
+    outbox_timer(io->out, TIMER_DEADLINE, c->work.timeout_ns);
     exchange_begin(c, io, c->operation.kind);
     return true;
 }
@@ -579,21 +558,21 @@ static void operation_moves(struct client *c, struct client_io *io, struct shard
         return;
     }
     exchange_pause(c, io);
-    c->exchange.anew = true;
+    c->exchange.restarts = true;
 }
 
 /* Whether a transaction has to do with this answer, so that another request follows. Else *status is the operation's. */
 static bool txn_client_goes_on(struct client *c, struct client_io *io, qrt_status *status, struct bytes data) {
     struct transaction_holder holder;
-    if (!c->txn_client && c->routes.shards.count && transaction_holds(*status, data, &holder))
-        c->txn_client = txn_client_new(c->workload.sweeps ? TXN_CLIENT_SWEEP : TXN_CLIENT_OTHER);
+    if (!c->txn_client && is_sharded(c) && transaction_holds(*status, data, &holder))
+        c->txn_client = txn_client_new(c->work.job.kind == JOB_SWEEP ? TXN_CLIENT_SWEEP : TXN_CLIENT_OTHER);
     if (!c->txn_client) return false;
     enum txn_client_turn turn = txn_client_told(c->txn_client, &c->routes, status, data);
     if (turn == TXN_CLIENT_OVER) return false;
     c->operation.copies = 0;
     exchange_end(c, io);
     if (turn == TXN_CLIENT_WAITS) exchange_pause(c, io);
-    c->exchange.anew = turn == TXN_CLIENT_WAITS;
+    c->exchange.restarts = turn == TXN_CLIENT_WAITS;
     if (turn == TXN_CLIENT_SENDS) operation_send(c, io);
     return true;
 }
@@ -607,7 +586,7 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
     }
     if (txn_client_goes_on(c, io, &status, r->data)) return;
     struct wire_client_reply whole = *r;
-    if (c->manual && c->operation.function == COMMAND_SCAN && status == QRT_OK) {
+    if (is_manual(c) && c->operation.function == COMMAND_SCAN && status == QRT_OK) {
         if (scan_goes_on(c, io, r->data)) return;
         whole.status = (uint32_t)scan_whole(&c->pages, &whole.data);
         r = &whole;
@@ -625,24 +604,29 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
 
 /* ---- the interface ---- */
 
-/* What it is to do. */
-static void client_employ(struct client *c, const struct client_config *config) {
-    const struct workload *w = config->workload;
-    c->manual = !w;
-    if (w) c->workload = *w;
-    c->versioned = config->versioned;
-    c->proposes = c->versioned || (w && !strcmp(w->machine, "values"));
-    c->retry = w ? w->retry : true;
-    c->operations = config->operations;
-    c->timeout_ns = w ? w->timeout_ns : config->timeout_ns;
-    c->retry_ns = w ? w->retry_ns : config->retry_ns;
-    if (c->retry_ns < 1) c->retry_ns = 1;
-    c->period = w && w->rate > 0 ? real_to_ns((double)w->clients / w->rate) : 0;
-    if (c->period > PERIOD_MAX) c->period = PERIOD_MAX;
+static void role_end(struct client *c) {
+    if (c->work.own) c->role->free(c->work.own);
+    c->work.own = NULL;
+}
+
+static void role_begin(struct client *c, const struct client_config *config) {
+    struct role_state *s = &c->work;
+    c->role = role_for(config->job, config->versioned);
+    *s = (struct role_state){
+        .client = (uint16_t)(c->id - QRT_CLIENT),
+        .shards = c->routes.shards,
+        .timeout_ns = config->timeout_ns,
+        .retry_ns = config->retry_ns,
+        .resends = true,
+        .group = shards_first(&c->routes.shards),
+        .written = s->written,
+        .draws = s->draws,
+    };
+    if (config->job) s->job = *config->job;
+    if (c->role->begin) c->role->begin(s);
+    if (s->retry_ns < 1) s->retry_ns = 1;
     c->due = INT64_MIN;
     c->operation.late = 0;
-    mover_free(c->mover);
-    c->mover = w && w->to ? mover_new(&config->shards, w->slot, w->to) : NULL;
 }
 
 struct client *client_new(const struct client_config *config) {
@@ -656,16 +640,13 @@ struct client *client_new(const struct client_config *config) {
     c->apart = config->apart;
     c->cache = cache_new(&config->cache);
     c->once = config->once;
-    c->routes.shards = config->shards;
-    if (config->shards.count) {
-        c->seats = mem_zero(config->shards.count + 1u, sizeof *c->seats);
-        c->group = shards_first(&config->shards);
+    routes_init(&c->routes, &config->shards, c->asked);
+    if (is_sharded(c)) {
         c->session = session_of(config->first, c->id);
-        c->routes.there = c->asked;
         group_meet(c);
     }
-    client_employ(c, config);
-    c->draws = random_stream(config->seed, config->id, RANDOM_WORKLOAD);
+    role_begin(c, config);
+    c->work.draws = random_stream(config->seed, config->id, RANDOM_WORKLOAD);
     c->timing = random_stream(config->seed, config->id, RANDOM_CLIENT);
     c->cursor = (uint16_t)random_below(&c->timing, c->asked);
     c->phase = PHASE_REST;
@@ -674,7 +655,8 @@ struct client *client_new(const struct client_config *config) {
 }
 
 void client_grow(struct client *c, uint16_t asked, uint64_t left) {
-    *(c->routes.shards.count ? &c->routes.there : &c->asked) = asked;
+    c->routes.there = asked;
+    if (!is_sharded(c)) c->asked = asked;
     c->left = left;
 }
 
@@ -687,11 +669,10 @@ void client_free(struct client *c) {
     if (!c) return;
     cache_free(c->cache);
     free(c->nodes);
-    free(c->seats);
     routes_free(&c->routes);
-    mover_free(c->mover);
+    role_end(c);
     txn_client_free(c->txn_client);
-    tree_free(&c->seen);
+    tree_free(&c->work.seen);
     buffer_free(&c->operation.request);
     buffer_free(&c->answer);
     buffer_free(&c->pages);
@@ -703,38 +684,37 @@ static uint64_t answer_hash(const struct client *c) {
 }
 
 void client_retire(struct client *c) {
-    CHECK(!c->manual && client_idle(c));
+    CHECK(!is_manual(c) && client_idle(c));
     if (c->retired) return;
-    c->seen_hash = tree_fingerprint(&c->seen);
+    c->seen_hash = tree_fingerprint(&c->work.seen);
     c->answer_hash = answer_hash(c);
     c->retired = true;
     cache_clear(c->cache);
-    tree_free(&c->seen);
+    tree_free(&c->work.seen);
     buffer_free(&c->operation.request);
     buffer_free(&c->answer);
     c->result.data = (struct bytes){0};
 }
 
 void client_renew(struct client *c, const struct client_config *config) {
-    CHECK(!c->manual && client_idle(c));
+    CHECK(!is_manual(c) && client_idle(c));
     client_retire(c);
-    c->retired = c->stopped = false;
-    c->begun = 0;
+    c->retired = false;
     c->seat.session = 0;
-    for (uint16_t i = 1; i <= c->routes.shards.count; i++) c->seats[i].session = 0;
+    routes_forget_sessions(&c->routes);
     c->result = (struct client_result){0};
-    client_employ(c, config);
+    role_end(c);
+    role_begin(c, config);
 }
 
 struct client *client_clone(const struct client *c) {
     struct client *to = mem_copy(c, sizeof *c);
     to->nodes = mem_copy(c->nodes, c->node_count * sizeof *c->nodes);
-    if (c->seats) to->seats = mem_copy(c->seats, (c->routes.shards.count + 1u) * sizeof *c->seats);
     routes_clone(&to->routes, &c->routes);
-    to->mover = mover_clone(c->mover);
+    if (c->work.own) to->work.own = c->role->clone(c->work.own);
     to->txn_client = txn_client_clone(c->txn_client);
     to->cache = cache_clone(c->cache);
-    tree_clone(&to->seen, &c->seen);
+    tree_clone(&to->work.seen, &c->work.seen);
     to->operation.request = buffer_copy(&c->operation.request);
     to->answer = buffer_copy(&c->answer);
     to->pages = buffer_copy(&c->pages);
@@ -748,9 +728,9 @@ uint64_t client_fingerprint(const struct client *c) {
     const struct operation *op = &c->operation;
     const uint64_t fields[] = {
         c->id,
-        c->stopped,
-        c->begun,
-        c->written,
+        c->work.stopped,
+        c->work.begun,
+        c->work.written,
         c->phase,
         c->seat.leader,
         c->cursor,
@@ -776,18 +756,16 @@ uint64_t client_fingerprint(const struct client *c) {
         c->result.index,
         c->result.last_leader,
     };
-    uint64_t hash = c->retired ? c->seen_hash : tree_fingerprint(&c->seen);
+    uint64_t hash = c->retired ? c->seen_hash : tree_fingerprint(&c->work.seen);
     if (c->apart) hash = hash_fold(hash, c->seat.reader);
     if (c->left) hash = hash_fold(hash, c->left);
-    if (c->routes.moved || c->routes.members) hash = hash_fold(hash, routes_fingerprint(&c->routes));
-    if (c->mover)
-        hash = hash_fold(hash, (uint64_t)c->mover->step << 32 | (uint64_t)c->mover->slot << 16 | c->mover->to);
+    hash = routes_fingerprint(&c->routes, hash);
+    if (c->work.own) hash = hash_fold(hash, c->role->fingerprint(c->work.own));
     if (c->txn_client) hash = hash_fold(hash, txn_client_fingerprint(c->txn_client));
-    for (uint16_t i = 1; i <= c->routes.shards.count; i++)
-        hash = hash_fold(hash_fold(hash, c->seats[i].session), c->seats[i].leader);
+    hash = routes_seats_fingerprint(&c->routes, hash);
     if (c->tries.count) hash = hash_bytes(&c->tries.refused, sizeof c->tries.refused, hash_fold(hash, c->tries.count));
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) hash = hash_fold(hash, fields[i]);
-    hash = hash_fold_all(hash_fold_all(hash, c->draws.s, 4), c->timing.s, 4);
+    hash = hash_fold_all(hash_fold_all(hash, c->work.draws.s, 4), c->timing.s, 4);
     if (op->busy) hash = hash_fold(hash, hash_bytes(op->request.data, op->request.size, op->request.size));
     if (c->pages.size) hash = hash_fold(hash, hash_bytes(c->pages.data, c->pages.size, 0));
     return hash_fold(cache_fold(hash, c->cache), c->retired ? c->answer_hash : answer_hash(c));
@@ -807,7 +785,7 @@ void client_message(struct client *c, struct client_io *io, const struct message
         outbox_note(io->out, QRT_KIND_REJECT, QRT_DROP_FOREIGN, m->from, 0, 0, 0, 0);
         return;
     }
-    if (c->group && m->group != c->group) { /* late, or to routes_ask */
+    if (is_sharded(c) && m->group != c->routes.group) { /* late, or to routes_ask */
         bool current = c->exchange.operation && r->number == c->exchange.number;
         if (current && routes_hear(&c->routes, slot_wanted(c), m)) operation_send(c, io);
         return;
@@ -824,9 +802,9 @@ void client_message(struct client *c, struct client_io *io, const struct message
         return;
     }
     c->seat.unheard = 0;
-    if (!anybody_answers(c->exchange.operation)) {
-        uint16_t taker = c->apart && node_is_known(c, r->leader) ? r->leader : m->from;
-        *taker_of(c, c->exchange.operation) = c->result.last_leader = taker;
+    if (!any_node_answers(c->exchange.operation)) {
+        uint16_t known = c->apart && node_is_known(c, r->leader) ? r->leader : m->from;
+        *target_of(c, c->exchange.operation) = c->result.last_leader = known;
     }
     if (c->exchange.operation == CLIENT_OPEN)
         on_open_reply(c, io, r);
@@ -841,8 +819,8 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id) {
             work_expire(c, io);
             break;
         }
-        if (c->exchange.operation && !c->exchange.pausing && !c->exchange.anew) exchange_silent(c, io);
-        if (c->exchange.anew)
+        if (c->exchange.operation && !c->exchange.pausing && !c->exchange.restarts) exchange_silent(c, io);
+        if (c->exchange.restarts)
             operation_send(c, io);
         else if (c->exchange.operation)
             exchange_send(c, io);
@@ -861,7 +839,7 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id) {
 qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operation, struct bytes command,
                          int64_t deadline_ns) {
     struct command decoded;
-    if (!c->manual || operation < CLIENT_WRITE || (operation > CLIENT_CACHED && operation != CLIENT_CONFIRM))
+    if (!is_manual(c) || operation < CLIENT_WRITE || (operation > CLIENT_CACHED && operation != CLIENT_CONFIRM))
         return QRT_EINVAL;
     if (c->operation.busy) return QRT_EBUSY;
     if (command.size > COMMAND_SIZE_MAX) return QRT_ETOOLARGE;
@@ -869,7 +847,7 @@ qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operati
     buffer_clear(&c->operation.request);
     buffer_append(&c->operation.request, command.data, command.size);
     if (!command_decode(request_of(c), &decoded)) decoded = (struct command){0};
-    if (c->versioned) decoded = contexts_command(command);
+    if (is_opaque(c)) decoded = c->role->command_of(command);
     operation_begin(c, io, operation, &decoded, deadline_ns);
     operation_send(c, io);
     return QRT_OK;
@@ -889,13 +867,13 @@ const struct client_result *client_result(const struct client *c) {
 }
 
 void client_stop(struct client *c) {
-    if (c->mover) return; /* else nobody would serve the slot */
-    c->stopped = true;
+    if (c->role->unstoppable) return;
+    c->work.stopped = true;
     if (c->operation.busy) return;
     c->exchange.operation = 0;
     c->phase = PHASE_REST;
 }
 
 bool client_idle(const struct client *c) {
-    return c->workload.sweeps || (!c->operation.busy && !c->exchange.operation && !work_is_left(c));
+    return c->role->background || (!c->operation.busy && !c->exchange.operation && !work_is_left(c));
 }

@@ -3,7 +3,7 @@
  * history. A written value is unique, so that histories tell. A manual client (no workload) sends what it is told. */
 #pragma once
 
-#include "client/workload.h"
+#include "client/job.h"
 #include "history/history.h"
 #include "protocol/caches.h"
 #include "protocol/protocol.h"
@@ -15,12 +15,11 @@ struct client_config {
     uint16_t node_count, asked; /* asked: whom it asks without a hint, the first ones; 0: all */
     uint64_t left;              /* but for these, as of client_grow */
     uint64_t seed;
-    const struct workload *workload; /* copied; NULL: manual */
-    uint64_t operations;             /* this client's share; 0 with a workload: until stopped */
-    int64_t timeout_ns, retry_ns;    /* manual clients; a workload has its own */
-    bool apart;                      /* reads are taken by another node than writes (protocol_reads.apart) */
-    bool once;                       /* a write is sent again only after a refusal: the nodes would execute it twice */
-    bool versioned;                  /* it asks a versioned store (client/roles/versioned.h) */
+    const struct client_job *job; /* copied; NULL: a manual client */
+    int64_t timeout_ns, retry_ns; /* manual clients; a workload has its own */
+    bool apart;                   /* reads are taken by another node than writes (protocol_reads.apart) */
+    bool once;                    /* a write is sent again only after a refusal: the nodes would execute it twice */
+    bool versioned;               /* it asks a versioned store (client/roles/versioned.c) */
     uint64_t
         first; /* requests are numbered from here: others may have had its id before. With shards it names the run */
     struct shards shards; /* count 0: all keys are in one group, of all nodes */

@@ -560,11 +560,7 @@ static void see_command(struct tree *seen, const struct command *command, qrt_st
     }
 }
 
-void workload_see(const struct workload *w, struct tree *seen, struct bytes request, qrt_status status,
-                  struct bytes data) {
+void workload_see(struct tree *seen, struct bytes request, qrt_status status, struct bytes data) {
     struct command command;
-    if (w->transactions)
-        txn_workload_see(w, seen, request, data);
-    else if (command_decode(request, &command))
-        see_command(seen, &command, status, data);
+    if (command_decode(request, &command)) see_command(seen, &command, status, data);
 }

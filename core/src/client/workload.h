@@ -41,9 +41,6 @@ struct workload {
     int64_t think_ns;     /* mean pause between operations, exponential */
     double rate;          /* operations that all clients together are to begin in a second; 0: whenever they can */
     uint8_t transactions; /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
-    bool sweeps;          /* its client is the cluster's own, and never done (client/roles/sweeper.h) */
-    uint16_t slot,
-        to; /* to: not 0: instead of all this, its client brings that slot to that shard (client/roles/mover.h) */
 };
 
 /* w holds the defaults for what is absent: begin with workload_standard. Where the text names a machine, they
@@ -74,5 +71,4 @@ struct workload_draw {
 void workload_draw(const struct workload *w, struct random *r, uint16_t client, uint64_t *written,
                    const struct tree *seen, struct workload_draw *draw);
 /* What its client knows after the answer to a request. */
-void workload_see(const struct workload *w, struct tree *seen, struct bytes request, qrt_status status,
-                  struct bytes data);
+void workload_see(struct tree *seen, struct bytes request, qrt_status status, struct bytes data);

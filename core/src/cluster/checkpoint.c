@@ -37,7 +37,7 @@ static struct saved look(struct cluster *c) {
 static qrt_status begin(struct cluster *c, struct error *e) {
     struct saved s = look(c);
     if (!saves(c->config.protocol)) return cluster_lacks(c, saves, "%s has no checkpoints; %s have them", e);
-    if (cluster_unsharded(c, "checkpoints on request: its nodes take them by themselves", e)) return e->status;
+    if (cluster_refuses(c, FEATURE_CHECKPOINTS, e)) return e->status;
     if (!s.nodes) return error_set(e, QRT_EDOWN, "no node is up to take a checkpoint");
     c->saving = (struct saving){cluster_now(c) + PATIENCE, s.commit, s.skipped};
     return QRT_OK;

@@ -286,8 +286,7 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
     } else if (condition->kind == CONDITION_LEADER) {
         say_leader_missing(c, why, sizeof why);
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s", text, why);
-    } else if (condition->kind == CONDITION_REPLICATED &&
-               (c->config.shards.count ? cluster_shards_led(c, why, sizeof why) : c->class->leader(c->runtime) != 0)) {
+    } else if (condition->kind == CONDITION_REPLICATED && cluster_is_led(c, why, sizeof why)) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: a voter is down, or a replica is still being built",
                   text);
     } else if (condition->kind == CONDITION_REPLICATED || !c->class->leader(c->runtime)) {

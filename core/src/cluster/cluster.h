@@ -8,6 +8,7 @@
 #include "check/linear/linear.h"
 #include "cluster/assumption.h"
 #include "cluster/bounds.h"
+#include "cluster/refusals.h"
 #include "cluster/tally.h"
 #include "cluster/wait_limit.h"
 #include "explain/explain.h"
@@ -67,7 +68,7 @@ struct cluster {
     bool retries;               /* the option client_retry was given */
     bool loaded, endless;       /* endless: some load ends only when it is stopped */
     bool remote;                /* as of struct cluster_extras */
-    bool swept;                 /* it has its sweeper (client/roles/sweeper.h) */
+    bool swept;                 /* it has its sweeper (client/roles/sweeper.c) */
     bool closing;               /* other threads still use it, and are told so */
     struct work_before work;
     struct wait_limit patience;
@@ -130,6 +131,8 @@ const char *cluster_missing(const struct cluster *c);
 /* Why nobody leads, in the user's terms: "2 of 5 nodes are up, 3 are needed". True where nobody has to, and enough are
  * there to take requests. */
 bool cluster_no_leader(struct cluster *c, char *out, size_t size);
+/* Whether every group has a leader. If not, `why` has the reason. */
+bool cluster_is_led(struct cluster *c, char *why, size_t size);
 /* Whose disks are full, in words; false: nobody's. */
 bool cluster_full(struct cluster *c, char *out, size_t size);
 /* Where disks are full: the leader and a quorum have room for a write all the same. */
@@ -155,9 +158,6 @@ qrt_status cluster_transfer(struct cluster *c, uint16_t to, int64_t until, int64
 qrt_status cluster_checkpoint(struct cluster *c, int64_t until, int64_t slice_ns, uint64_t *index, struct error *e);
 /* shards.c: spreads the data as the options want it. */
 qrt_status cluster_spread(struct cluster *c, struct error *e);
-#define TRANSFER "transfer of leadership"
-/* Refuses what is for one log, where there are several: "a cluster with shards has no " `lacks`. */
-qrt_status cluster_unsharded(const struct cluster *c, const char *lacks, struct error *e);
 /* Whether each shard has a leader; why the first without one has none: "shard 2, on n4, n5 and n6: 1 of 3 nodes are up, 2 are needed". */
 bool cluster_shards_led(struct cluster *c, char *out, size_t size);
 json_t *cluster_shards(struct cluster *c); /* as reports have them */

@@ -8,7 +8,6 @@
 
 #include "check/transactions/search.h"
 #include "check/transactions/transactions.h"
-#include "client/roles/sweeper.h"
 #include "client/roles/txn_workload.h"
 #include "history/edn.h"
 #include "node/holdings.h"
@@ -18,14 +17,12 @@
 
 qrt_status cluster_transacts(struct cluster *c, int64_t retry_ns, struct error *e) {
     const char *machine = c->config.machine->name;
-    struct workload w;
     if (!c->config.shards.count)
         return error_set(e, QRT_EUNSUPPORTED,
                          "transactions of clients need a cluster with shards: use shards=1 or more");
     if (strcmp(machine, "kv")) return error_set(e, QRT_EUNSUPPORTED, "machine=%s has no transactions: use kv", machine);
     if (c->swept || c->config.shards.count == 1) return QRT_OK; /* within one shard nothing stays open */
-    sweeper_workload(&w, c->config.shards.count, retry_ns);
-    c->swept = c->class->client(c->runtime, &w, 0) != 0;
+    c->swept = c->class->client(c->runtime, &(struct client_job){.kind = JOB_SWEEP, .retry_ns = retry_ns}) != 0;
     return QRT_OK;
 }
 

@@ -101,8 +101,6 @@ static qrt_status check_step(const struct cluster *c, const struct directive *d,
                      c->config.protocol->name);
 }
 
-#define BY_HAND "promotion or removal on request: with replace_after=, shards replace a node that you stop"
-
 static qrt_status refuse(struct error *e) {
     return error_set(e, QRT_EUNSUPPORTED, "this cluster cannot change its members: make it with spares=4, for example");
 }
@@ -121,8 +119,9 @@ qrt_status cluster_takes(const struct cluster *c, const struct plan *plan, struc
         if (fault_orders(plan->directives[i].verb) && check_step(c, &plan->directives[i], e)) return e->status;
     for (size_t i = 0; i < plan->count && !c->remote; i++) {
         uint8_t verb = plan->directives[i].verb;
-        if (verb == FAULT_TRANSFER && cluster_unsharded(c, TRANSFER, e)) return e->status;
-        if ((verb == FAULT_PROMOTE || verb == FAULT_REMOVE) && cluster_unsharded(c, BY_HAND, e)) return e->status;
+        if (verb == FAULT_TRANSFER && cluster_refuses(c, FEATURE_TRANSFER, e)) return e->status;
+        if ((verb == FAULT_PROMOTE || verb == FAULT_REMOVE) && cluster_refuses(c, FEATURE_MEMBER_CHANGES, e))
+            return e->status;
         if (verb >= FAULT_ADD && verb <= FAULT_REMOVE && !c->config.founders) return refuse(e);
     }
     return QRT_OK;
@@ -180,7 +179,7 @@ static qrt_status add_to_shards(struct cluster *c, int64_t until, int64_t slice_
 /* A leader that is lost takes the wish with it, so the next one is asked again. Only additions are not repeated: each adds a node. */
 qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until, int64_t slice_ns, uint16_t *node,
                           struct error *e) {
-    if (w->what != CHANGE_ADD && cluster_unsharded(c, BY_HAND, e)) return e->status;
+    if (w->what != CHANGE_ADD && cluster_refuses(c, FEATURE_MEMBER_CHANGES, e)) return e->status;
     if (c->config.shards.count) return add_to_shards(c, until, slice_ns, node, e);
     for (;;) {
         qrt_status status = *node ? QRT_OK : begin(c, w, node, e);

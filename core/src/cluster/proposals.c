@@ -9,7 +9,6 @@
 #include "cluster/versioned.h"
 #include "shard/txn_commands.h"
 
-#define SCANS "scans, and no commands without a key: read and write key by key"
 #define FULL_PAUSE_NS 50000000 /* before a proposal that met a full disk is made again */
 
 /* Nodes by hand that all know of no such key answer nobody who has it: there is nothing to wait for. */
@@ -69,8 +68,7 @@ static uint16_t proposal_target(struct cluster *c) {
 }
 
 qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e) {
-    static const char how[] = "proposals, as they have no key that says which shard is meant: write through a client";
-    if (cluster_unsharded(c, how, e)) return e->status;
+    if (cluster_refuses(c, FEATURE_PROPOSALS, e)) return e->status;
     if (node && !cluster_place(c, node, e)) return QRT_ENOTFOUND;
     if (node && c->remote)
         return error_set(e, QRT_EUNSUPPORTED, "nodes by hand take proposals only at their leader: leave out the node");
@@ -134,7 +132,7 @@ qrt_status cluster_elect(struct cluster *c, uint16_t node, uint64_t *ticket, str
 }
 
 qrt_status cluster_client(struct cluster *c, uint16_t *client, struct error *e) {
-    *client = c->class->client(c->runtime, NULL, 0);
+    *client = c->class->client(c->runtime, NULL);
     if (*client) return QRT_OK;
     return error_set(e, QRT_EFULL, "this cluster already has %d clients, which is the maximum: reuse one of them",
                      CLIENTS_MAX);
@@ -145,11 +143,9 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     uint64_t inner = 0;
     struct command decoded;
     if (denied(c, e)) return QRT_EDENIED;
-    if (c->config.protocol->versioned && operation == CLIENT_WRITE)
-        return error_set(e, QRT_EUNSUPPORTED, "%s runs no state machine: use get, put and delete",
-                         c->config.protocol->name);
+    if (operation == CLIENT_WRITE && cluster_refuses(c, FEATURE_COMMANDS, e)) return e->status;
     bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
-    if (!one && cluster_unsharded(c, SCANS, e)) return e->status;
+    if (!one && cluster_refuses(c, FEATURE_SCANS, e)) return e->status;
     qrt_status s = c->class->submit(c->runtime, client, operation, command, &inner);
     if (s == QRT_EFULL)
         return error_set(e, s, "%d operations are under way on this connection, which is the maximum", CLIENTS_MAX);
@@ -221,13 +217,8 @@ static void say_unsent(struct cluster *c, const struct ticket *t, struct error *
 /* A client's operation that nobody took, a read without an answer, or one that a node declined. */
 static void say_not_executed(struct cluster *c, const struct ticket *t, struct error *e) {
     char why[ERROR_TEXT_MAX - 256] = "";
-    uint16_t leader = c->class->leader(c->runtime);
-    bool headless = !leader && !c->config.protocol->leaderless;
     char full[ERROR_TEXT_MAX / 2];
-    if (c->config.shards.count)
-        headless = !cluster_shards_led(c, why, sizeof why);
-    else if (headless)
-        cluster_no_leader(c, why, sizeof why);
+    bool headless = !c->config.protocol->leaderless && !cluster_is_led(c, why, sizeof why);
     error_set(e, t->status, "the operation of client %u was not executed%s%s%s", t->node - QRT_CLIENT,
               headless ? "; no leader: " : ": no node answered in time, or a node refused", headless ? why : "",
               cluster_full_too(c, full, sizeof full));
@@ -445,7 +436,7 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
                          c->config.protocol->name);
     if (cluster_reads_of(c, w, e)) return e->status;
     for (uint32_t i = 0; i < w->mix_count; i++)
-        if (w->mix[i].operation == COMMAND_SCAN && w->mix[i].weight > 0 && cluster_unsharded(c, SCANS, e))
+        if (w->mix[i].operation == COMMAND_SCAN && w->mix[i].weight > 0 && cluster_refuses(c, FEATURE_SCANS, e))
             return e->status;
     uint64_t clients = w->operations && w->operations < w->clients ? w->operations : w->clients;
     size_t room = c->class->client_room(c->runtime, (size_t)clients);
@@ -465,7 +456,7 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
     for (uint32_t i = 0; i < w->clients; i++) {
         uint64_t share = w->operations / w->clients + (i < w->operations % w->clients);
         if (w->operations && !share) continue;
-        c->class->client(c->runtime, w, share);
+        c->class->client(c->runtime, &(struct client_job){.kind = JOB_LOAD, .workload = *w, .operations = share});
     }
     return QRT_OK;
 }

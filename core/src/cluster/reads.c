@@ -1,7 +1,6 @@
 /* Reads by name, and the clocks that leased and cached ones rest on. */
 #include "client/reading.h"
 #include "cluster/cluster.h"
-#include "cluster/versioned.h"
 
 #define NO_CACHES "%s has no caches; %s have them"
 
@@ -31,10 +30,7 @@ qrt_status cluster_caches(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
     if (!o->cache_lease) return QRT_OK;
     if (!protocol_caches(c->config.protocol)) return cluster_lacks(c, protocol_caches, NO_CACHES, e);
-    if (o->shards)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "cache_lease= does not work with shards: a lease does not follow its key to another shard; "
-                         "leave out one of them");
+    if (cluster_refuses(c, FEATURE_CACHES, e)) return e->status;
     if (c->config.machine == &c->machine)
         return error_set(e, QRT_EUNSUPPORTED,
                          "cache_lease= does not work with a state machine of your own: the leader cannot tell which "
@@ -45,7 +41,7 @@ qrt_status cluster_caches(const struct cluster *c, struct error *e) {
 qrt_status cluster_reading(const struct cluster *c, const char *read, uint8_t *operation, struct error *e) {
     char why[ERROR_TEXT_MAX / 2];
     *operation = reading_find(read);
-    if (*operation && c->config.protocol->versioned) return versioned_refuse_read(c, e);
+    if (*operation && cluster_refuses(c, FEATURE_READ_MODES, e)) return e->status;
     if (*operation) return cluster_reads(c, *operation, e);
     reading_refuse(read, why, sizeof why);
     return error_set(e, QRT_ENOTFOUND, "%s", why);

@@ -68,6 +68,13 @@ static void presence_take(struct cluster *c, struct presence *s) {
     if (v.up) s->followed = 0;
 }
 
+bool cluster_is_led(struct cluster *c, char *why, size_t size) {
+    if (c->config.shards.count) return cluster_shards_led(c, why, size);
+    if (c->class->leader(c->runtime)) return true;
+    cluster_no_leader(c, why, size);
+    return false;
+}
+
 bool cluster_no_leader(struct cluster *c, char *out, size_t size) {
     const char *there = c->remote ? "answer" : "are up";
     char together[40] = "reach each other";

@@ -11,9 +11,8 @@ static qrt_status check_options(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
     if (!protocol_shards(c->config.protocol))
         return cluster_lacks(c, protocol_shards, "%s cannot be sharded; %s can", e);
-    if (*o->capture) return error_set(e, QRT_EUNSUPPORTED, "shards= does not work with capture: leave out one of them");
-    if (o->repair)
-        return error_set(e, QRT_EUNSUPPORTED, "shards= does not work with repair: use replace_after=10s, for example");
+    if (*o->capture && cluster_refuses(c, FEATURE_CAPTURE, e)) return e->status;
+    if (o->repair && cluster_refuses(c, FEATURE_REPAIR, e)) return e->status;
     if (o->spares && !o->replace_after)
         return error_set(e, QRT_EINVAL,
                          "spares= needs shards that change their members: set replace_after=10s, for example");
@@ -87,10 +86,6 @@ qrt_status cluster_moves(struct cluster *c, const struct directive *d, struct er
     return error_set(e, QRT_EINVAL,
                      "shard %u has slot %u already: name another shard, or wait until an earlier move has ended",
                      asked[0], asked[1]);
-}
-
-qrt_status cluster_unsharded(const struct cluster *c, const char *lacks, struct error *e) {
-    return c->config.shards.count ? error_set(e, QRT_EUNSUPPORTED, "a cluster with shards has no %s", lacks) : QRT_OK;
 }
 
 /* What the leader says of a shard's members; without a leader, the node that has come furthest. NULL: they have not changed, or no node

@@ -18,7 +18,7 @@ static qrt_status begin(struct cluster *c, uint16_t to, uint16_t *leader, struct
     struct directive d = {.verb = FAULT_TRANSFER, .timing = FAULT_AT, .target = to ? FAULT_NODE : 0};
     if (!protocol_changes(c->config.protocol))
         return cluster_lacks(c, protocol_changes, "%s cannot transfer leadership; %s can", e);
-    if (cluster_unsharded(c, TRANSFER, e)) return e->status;
+    if (cluster_refuses(c, FEATURE_TRANSFER, e)) return e->status;
     if (to && check_successor(c, to, e)) return e->status;
     if (to) d.node = cluster_place(c, to, e);
     if (cluster_leader(c, leader, e)) return e->status;

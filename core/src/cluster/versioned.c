@@ -15,18 +15,6 @@ static qrt_status refuse_operation(const struct cluster *c, uint8_t operation, s
                      c->config.protocol->name, command_name(operation));
 }
 
-qrt_status versioned_refuse_order(const char *protocol, const char *advice, struct error *e) {
-    return error_set(e, QRT_EUNSUPPORTED,
-                     "%s is not linearizable, whatever its quorums are: a write that has reached one replica may be "
-                     "seen by one read and missed by the next; %s",
-                     protocol, advice);
-}
-
-qrt_status versioned_refuse_read(const struct cluster *c, struct error *e) {
-    return versioned_refuse_order(c->config.protocol->name, "leave out read=, and pass a context for monotonic reads",
-                                  e);
-}
-
 qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct command *command, uint64_t *ticket,
                             struct error *e) {
     struct version_request r = {command->operation, command->key, command->value, command->expected};
@@ -60,7 +48,7 @@ qrt_status versioned_load(const struct cluster *c, struct workload *w, struct er
     bool chosen = w->mix_count != standard.mix_count;
     for (uint32_t i = 0; i < w->mix_count && !chosen; i++)
         chosen = w->mix[i].operation != standard.mix[i].operation || w->mix[i].weight != standard.mix[i].weight;
-    if (w->read_count) return versioned_refuse_read(c, e);
+    if (w->read_count) return cluster_refuses(c, FEATURE_READ_MODES, e);
     for (uint32_t i = 0; i < w->mix_count; i++) {
         if (has_operation(w->mix[i].operation))
             w->mix[kept++] = w->mix[i];

@@ -12,7 +12,7 @@ size_t clients_place(size_t count, size_t *turn, bool (*done)(const void *runtim
 }
 
 struct client_config clients_config(const struct runtime_config *c, const uint16_t *members, uint16_t nodes,
-                                    uint16_t id, const struct workload *workload, uint64_t operations) {
+                                    uint16_t id, const struct client_job *job) {
     return (struct client_config){
         .id = id,
         .nodes = members,
@@ -20,8 +20,7 @@ struct client_config clients_config(const struct runtime_config *c, const uint16
         .asked = nodes,
         .left = c->left,
         .seed = (uint64_t)c->options.seed,
-        .workload = workload,
-        .operations = operations,
+        .job = job,
         .timeout_ns = c->options.timeout,
         .retry_ns = c->options.client_retry,
         .apart = c->protocol->reads && c->protocol->reads->apart,

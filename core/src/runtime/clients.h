@@ -13,9 +13,9 @@ struct client_place { /* where a client is, for one input */
 /* Where a new client goes: behind the `count` there are, or, where all ids are given, to the next after *turn that is done for
  * good; CLIENTS_MAX: there is none. */
 size_t clients_place(size_t count, size_t *turn, bool (*done)(const void *runtime, size_t i), const void *runtime);
-/* nodes: how many there are by now. workload NULL: a manual one. */
+/* nodes: how many there are by now. job NULL: a manual client. */
 struct client_config clients_config(const struct runtime_config *c, const uint16_t *members, uint16_t nodes,
-                                    uint16_t id, const struct workload *workload, uint64_t operations);
+                                    uint16_t id, const struct client_job *job);
 /* Seals the frame of a request, the client's `number`th, and traces that it leaves. */
 void clients_seal(const struct client_place *p, const struct effect *e, uint8_t *frame, uint64_t number);
 void clients_note(const struct client_place *p, const struct effect *e);

@@ -64,12 +64,8 @@ void director_act(const struct fault_action *a, const struct cluster_seen *seen,
         return;
     }
     if (d->verb == FAULT_MOVE) { /* it takes a while, and goes on by itself */
-        struct workload w;
-        workload_standard(&w, "kv");
-        w.clients = 1;
-        w.slot = (uint16_t)d->slot;
-        w.to = (uint16_t)d->shard;
-        means->client(context, &w);
+        struct client_job job = {.kind = JOB_MOVE, .slot = (uint16_t)d->slot, .shard = (uint16_t)d->shard};
+        means->client(context, &job);
         return;
     }
     if (fault_moves(d->verb) || fault_orders(d->verb)) {

@@ -2,6 +2,7 @@
  * carries out; directives of links, clocks and disks are the fault engine's affair. */
 #pragma once
 
+#include "client/job.h"
 #include "client/workload.h"
 #include "fault/faults.h"
 #include "runtime/condition.h"
@@ -14,7 +15,7 @@ struct director_means {
     void (*change)(void *context, uint16_t leader, const struct wish *w);
     /* One message is lost or late, or a step of an order is taken; NULL where time is real: nobody can name it before it arrives. */
     void (*move)(void *context, const struct directive *d);
-    void (*client)(void *context, const struct workload *w); /* a client with work of its own begins */
+    void (*client)(void *context, const struct client_job *job); /* a client with work of its own begins */
 };
 
 struct places { /* for nodes: those that it began with, those that there are by now, and the spares behind them */

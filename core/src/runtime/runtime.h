@@ -196,7 +196,7 @@ struct runtime_class {
     bool (*ticket)(void *runtime, uint64_t ticket, struct ticket *out, struct bytes *data);
     void (*forget)(void *runtime, uint64_t ticket); /* nobody asks for it any more */
     /* w NULL: manual. 0: all ids are taken by clients that are manual, or not yet done. */
-    uint16_t (*client)(void *runtime, const struct workload *w, uint64_t operations);
+    uint16_t (*client)(void *runtime, const struct client_job *job);
     /* How many more there may be now, counted up to `wanted` at least. */
     size_t (*client_room)(void *runtime, size_t wanted);
     /* client 0: live, one that is nobody's own and waits for nothing. */

@@ -9,6 +9,26 @@
 #define ASKED_MAX 3 /* groups at a time */
 #define TABLE_BYTES (KEY_SLOTS * sizeof(struct shard_slot))
 
+void routes_init(struct routes *r, const struct shards *shards, uint16_t there) {
+    *r = (struct routes){.shards = *shards, .group = shards_first(shards), .there = there};
+    if (shards->count) r->seats = mem_zero(shards->count + 1u, sizeof *r->seats);
+}
+
+void routes_enter(struct routes *r, uint16_t group, struct seat *seat) {
+    r->seats[r->group] = *seat;
+    r->group = group;
+    *seat = r->seats[group];
+}
+
+void routes_forget_sessions(struct routes *r) {
+    for (uint16_t i = 1; i <= r->shards.count; i++) r->seats[i].session = 0;
+}
+
+uint16_t routes_outsider(const struct routes *r, const struct seat *seat, uint16_t members, struct random *random) {
+    bool lost = r->shards.change && seat->silent >= members && random_chance(random, 0.75);
+    return lost ? (uint16_t)random_between(random, 1, r->there) : 0;
+}
+
 uint16_t routes_find(const struct routes *r, uint16_t slot) {
     return r->moved && r->moved[slot].version ? r->moved[slot].group : shards_of_slot(&r->shards, slot);
 }
@@ -72,17 +92,26 @@ bool routes_hear(struct routes *r, uint16_t slot, const struct message *m) {
 }
 
 void routes_free(struct routes *r) {
+    free(r->seats);
     free(r->moved);
     free(r->members);
 }
 
 void routes_clone(struct routes *to, const struct routes *from) {
     *to = *from;
+    if (from->seats) to->seats = mem_copy(from->seats, (from->shards.count + 1u) * sizeof *from->seats);
     if (from->members) to->members = mem_copy(from->members, members_bytes(from));
     if (from->moved) to->moved = mem_copy(from->moved, TABLE_BYTES);
 }
 
-uint64_t routes_fingerprint(const struct routes *r) {
+uint64_t routes_fingerprint(const struct routes *r, uint64_t hash) {
+    if (!r->moved && !r->members) return hash;
     uint64_t f = r->moved ? hash_bytes(r->moved, TABLE_BYTES, 0) : 0;
-    return r->members ? hash_bytes(r->members, members_bytes(r), f) : f;
+    return hash_fold(hash, r->members ? hash_bytes(r->members, members_bytes(r), f) : f);
+}
+
+uint64_t routes_seats_fingerprint(const struct routes *r, uint64_t hash) {
+    for (uint16_t i = 1; i <= r->shards.count; i++)
+        hash = hash_fold(hash_fold(hash, r->seats[i].session), r->seats[i].leader);
+    return hash;
 }

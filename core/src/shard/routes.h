@@ -18,9 +18,19 @@ struct routes {
     struct shards shards;        /* count 0: there is one group */
     struct shard_slot *moved;    /* by slot; NULL: no slot is known to have moved */
     struct shard_nodes *members; /* by group; NULL: no group is known to have changed */
+    struct seat *seats;          /* by group; the client itself holds the seat of the current group */
+    uint16_t group;              /* the current group, which the request under way is for; 0: there are no shards */
     uint16_t there;              /* nodes that the cluster has by now */
 };
 
+/* there: the number of nodes that the cluster has by now. */
+void routes_init(struct routes *r, const struct shards *shards, uint16_t there);
+/* Makes `group` the current group: stores *seat for the previous group, and loads the seat of the new one. */
+void routes_enter(struct routes *r, uint16_t group, struct seat *seat);
+void routes_forget_sessions(struct routes *r);
+/* If all `members` of the current group are silent, other nodes may have replaced them, and any node knows which. So
+ * this mostly returns a random node then. 0: ask a member. */
+uint16_t routes_outsider(const struct routes *r, const struct seat *seat, uint16_t members, struct random *random);
 uint16_t routes_find(const struct routes *r, uint16_t slot); /* its group */
 /* False: this was known, or is older. */
 bool routes_learn(struct routes *r, uint16_t slot, struct shard_slot where);
@@ -35,4 +45,6 @@ void routes_ask(const struct routes *r, struct random *random, uint16_t silent, 
 bool routes_hear(struct routes *r, uint16_t slot, const struct message *m);
 void routes_free(struct routes *r);
 void routes_clone(struct routes *to, const struct routes *from);
-uint64_t routes_fingerprint(const struct routes *r);
+/* These fold what the client knows of slots and members, and of leaders and sessions, into `hash`. */
+uint64_t routes_fingerprint(const struct routes *r, uint64_t hash);
+uint64_t routes_seats_fingerprint(const struct routes *r, uint64_t hash);

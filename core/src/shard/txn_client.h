@@ -9,7 +9,7 @@
 
 enum txn_client_kind {
     TXN_CLIENT_OTHER = 0,       /* the operation is no transaction, and has met a lock */
-    TXN_CLIENT_SWEEP = 1,       /* the same, of client/roles/sweeper.h: it ends a committed transaction in all slots */
+    TXN_CLIENT_SWEEP = 1,       /* the same, of client/roles/sweeper.c: it ends a committed transaction in all slots */
     TXN_CLIENT_TRANSACTION = 2, /* the operation is one */
     TXN_CLIENT_LISTS = 3,       /* the same, and its values are lists */
 };

@@ -11,7 +11,7 @@
  * Invariants
  *  1. A prepared key is locked: nobody else reads what will be written there, or writes it, before the transaction has ended.
  *  2. The coordinator's first decision stands. Whoever meets a lock may ask for an abort, and is told what was decided; so a client that
- *     is gone leaves no lock for ever. Where nobody wants the keys, client/roles/sweeper.h asks.
+ *     is gone leaves no lock for ever. Where nobody wants the keys, client/roles/sweeper.c asks.
  *  3. A transaction that its coordinator does not know was aborted, or has finished everywhere. The coordinator forgets a committed one
  *     when each of its slots was written, in whichever group.
  *  4. Each try of a transaction has its own locks and its own decision. The next try begins when this one can no longer commit. */

@@ -1,25 +1,37 @@
-#include "client/roles/sweeper.h"
-
+/* The role of the cluster's own client that ends transactions whose clients are gone, even if no other client wants
+ * their keys.
+ *
+ * It asks one group after another for a transaction that was already open at its last visit. The group answers as if a
+ * client had met that transaction's lock. So shard/txn_client.h gives the transaction some time, and then ends it as
+ * its coordinator decides.
+ *
+ * `seen` maps each group to the index that it had applied at the last visit. */
+#include "client/roles/role.h"
 #include "protocol/message.h"
 #include "shard/txn_commands.h"
 
-void sweeper_workload(struct workload *w, uint16_t groups, int64_t retry_ns) {
-    workload_standard(w, "kv");
-    w->sweeps = true;
-    w->clients = 1;
-    w->retry_ns = retry_ns;
-    w->timeout_ns = SWEEPER_ROUND * retry_ns;
-    w->think_ns = SWEEPER_ROUND * retry_ns / groups + 1;
+static void begin(struct role_state *s) {
+    s->retry_ns = s->job.retry_ns;
+    s->timeout_ns = SWEEPER_ROUND * s->retry_ns;
+    s->think_ns = SWEEPER_ROUND * s->retry_ns / s->shards.count + 1;
 }
 
-uint8_t sweeper_next(const struct tree *seen, uint16_t group, struct buffer *request) {
-    struct txn_command o = {.kind = TRANSACTION_OVERDUE};
+static uint8_t next(struct role_state *s, struct workload_draw *draw, struct buffer *request) {
+    struct txn_command overdue = {.kind = TRANSACTION_OVERDUE};
     struct bytes index;
-    if (tree_get(seen, bytes_of(&group, sizeof group), &index)) memcpy(&o.number, index.data, sizeof o.number);
-    txn_command_write(&o, request);
+    (void)draw;
+    s->group = (uint16_t)(1 + s->begun % s->shards.count);
+    if (tree_get(&s->seen, bytes_of(&s->group, sizeof s->group), &index))
+        memcpy(&overdue.number, index.data, sizeof overdue.number);
+    buffer_clear(request);
+    txn_command_write(&overdue, request);
     return CLIENT_READ;
 }
 
-void sweeper_see(struct tree *seen, uint16_t group, uint64_t index) {
-    tree_put(seen, bytes_of(&group, sizeof group), bytes_of(&index, sizeof index));
+static void ended(struct role_state *s, const struct role_result *r) {
+    if (r->outcome == HISTORY_OK)
+        tree_put(&s->seen, bytes_of(&r->group, sizeof r->group), bytes_of(&r->index, sizeof r->index));
 }
+
+const struct role role_sweeper = {
+    .begin = begin, .next = next, .ended = ended, .checks_answers = true, .background = true};

@@ -1,4 +1,4 @@
-/* See teller.h.
+/* See txn_workload.h. `seen` has the accounts of the next transfer, with their values.
  *
  * An account is "account2of5", so banks of different sizes are apart, and a history says by itself which reads have all accounts. Its
  * value is the balance and a word that no other value has, "95 c3-17": reads show which write they have seen. One that was never
@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 
+#include "client/roles/role.h"
 #include "history/edn.h"
 #include "protocol/message.h"
 #include "shard/txn_commands.h"
@@ -40,70 +41,74 @@ static void add_step(struct buffer *request, uint8_t kind, struct bytes key, str
     transaction_step_write(&(struct transaction_step){kind, key, value}, request);
 }
 
-static void add_read(const struct txn_workload *t, uint64_t number, struct buffer *request) {
+static void add_read(struct role_state *t, uint64_t number, struct buffer *request) {
     char room[48];
-    add_step(request, STEP_READ, txn_workload_key(t->workload, number, room), bytes_text(""));
+    add_step(request, STEP_READ, txn_workload_key(&t->job.workload, number, room), bytes_text(""));
 }
 
-static void draw_reads(const struct txn_workload *t, struct buffer *request) {
-    uint32_t accounts = t->workload->keys;
-    if (random_chance(t->random, AUDIT_SHARE)) {
+static void draw_reads(struct role_state *t, struct buffer *request) {
+    uint32_t accounts = t->job.workload.keys;
+    if (random_chance(&t->draws, AUDIT_SHARE)) {
         for (uint32_t i = 0; i < accounts; i++) add_read(t, i, request);
         return;
     }
-    uint64_t one = workload_key(t->workload, t->random), other = workload_key(t->workload, t->random);
+    uint64_t one = workload_key(&t->job.workload, &t->draws), other = workload_key(&t->job.workload, &t->draws);
     add_read(t, one, request);
     add_read(t, other == one ? (one + 1) % accounts : other, request);
 }
 
-static void draw_transfer(const struct txn_workload *t, struct buffer *request) {
-    int64_t amount = random_between(t->random, 1, AMOUNT_MAX);
+static void draw_transfer(struct role_state *t, struct buffer *request) {
+    int64_t amount = random_between(&t->draws, 1, AMOUNT_MAX);
     struct tree_cursor c;
     struct bytes key, found;
     char room[64];
-    if (random_chance(t->random, 0.5)) amount = -amount;
-    for (tree_seek(t->seen, (struct bytes){0}, &c); tree_next(&c, &key, &found); amount = -amount) {
+    if (random_chance(&t->draws, 0.5)) amount = -amount;
+    for (tree_seek(&t->seen, (struct bytes){0}, &c); tree_next(&c, &key, &found); amount = -amount) {
         struct reader r = reader_of(found);
         struct bytes value = transaction_found_next(&r);
         size_t size = text_format(room, sizeof room, "%" PRId64 " c%u-%" PRIu64, balance_of(value) + amount, t->client,
-                                  ++*t->written);
+                                  ++t->written);
         add_step(request, value.data ? STEP_IS : STEP_ABSENT, key, value);
         add_step(request, STEP_PUT, key, bytes_of(room, size));
     }
-    tree_free(t->seen);
+    tree_free(&t->seen);
 }
 
-static void draw_lists(const struct txn_workload *t, struct buffer *request) {
-    const struct workload *w = t->workload;
+static void draw_lists(struct role_state *t, struct buffer *request) {
+    const struct workload *w = &t->job.workload;
     uint64_t first = t->begun * w->clients / ((uint64_t)LIST_TRANSACTIONS * w->keys) * w->keys;
     char key[48], element[48];
-    for (int64_t steps = random_between(t->random, 1, LIST_STEPS_MAX); steps > 0; steps--) {
-        uint64_t number = first + workload_key(w, t->random);
-        if (random_chance(t->random, 0.5)) {
+    for (int64_t steps = random_between(&t->draws, 1, LIST_STEPS_MAX); steps > 0; steps--) {
+        uint64_t number = first + workload_key(w, &t->draws);
+        if (random_chance(&t->draws, 0.5)) {
             add_read(t, number, request);
             continue;
         }
-        size_t size = text_format(element, sizeof element, "c%u-%" PRIu64 " ", t->client, ++*t->written);
+        size_t size = text_format(element, sizeof element, "c%u-%" PRIu64 " ", t->client, ++t->written);
         add_step(request, STEP_APPEND, txn_workload_key(w, number, key), bytes_of(element, size));
     }
 }
 
-uint8_t txn_workload_draw(const struct txn_workload *t, struct buffer *request) {
+static uint8_t next(struct role_state *t, struct workload_draw *draw, struct buffer *request) {
+    (void)draw;
+    buffer_clear(request);
     txn_command_write(&(struct txn_command){.kind = TRANSACTION_ALONE}, request);
-    if (t->workload->transactions == WORKLOAD_LISTS)
+    if (t->job.workload.transactions == WORKLOAD_LISTS)
         draw_lists(t, request);
-    else if (t->seen->count)
+    else if (t->seen.count)
         draw_transfer(t, request);
     else
         draw_reads(t, request);
     return CLIENT_WRITE;
 }
 
-void txn_workload_see(const struct workload *w, struct tree *seen, struct bytes request, struct bytes answer) {
+static void ended(struct role_state *t, const struct role_result *r) {
+    struct tree *seen = &t->seen;
     struct txn_command o = {0};
     struct transaction_step s;
-    if (w->transactions != WORKLOAD_BANK || !txn_command_read(request, &o)) return;
-    struct reader steps = reader_of(o.steps), found = reader_of(answer);
+    if (r->outcome != HISTORY_OK || t->job.workload.transactions != WORKLOAD_BANK || !txn_command_read(r->request, &o))
+        return;
+    struct reader steps = reader_of(o.steps), found = reader_of(r->data);
     while (transaction_step_next(&steps, &s) && s.kind == STEP_READ) {
         const uint8_t *begin = found.at;
         transaction_found_next(&found);
@@ -111,6 +116,8 @@ void txn_workload_see(const struct workload *w, struct tree *seen, struct bytes 
     }
     if (seen->count != 2) tree_free(seen);
 }
+
+const struct role role_txn_workload = {.begin = role_load_begin, .next = next, .ended = ended, .checks_answers = true};
 
 /* ---- judging ---- */
 

@@ -33,7 +33,7 @@ qrt_status cluster_holds(struct cluster *c, uint16_t node, uint8_t kind, struct 
     struct buffer question = {0};
     uint16_t place = cluster_place(c, node, e);
     if (!place) return QRT_ENOTFOUND;
-    if (cluster_unsharded(c, "logs and values to show by node: read through a client", e)) return e->status;
+    if (cluster_refuses(c, FEATURE_NODE_DATA, e)) return e->status;
     buffer_append(&question, &kind, 1);
     buffer_append(&question, asked.data, asked.size);
     buffer_clear(answer);

@@ -123,13 +123,14 @@ static void put_plan(struct touches *t, const struct call *call, const struct pl
 /* A load makes its clients one by one. */
 static void put_client(struct touches *t, const struct call *call, struct bytes data) {
     struct buffer text = {0};
-    struct workload w;
+    struct client_job job;
+    const struct workload *w = &job.workload;
     t->has_clients = true;
     if (!data.size) return put_touch(t, call, "client", 0, 0, data);
-    memcpy(&w, data.data, sizeof w);
-    if (w.sweeps || (t->clients && t->clients--)) return; /* a cluster starts its sweeper by itself */
-    t->clients = (w.operations && w.operations < w.clients ? w.operations : w.clients) - 1;
-    workload_print(&w, &text);
+    memcpy(&job, data.data, sizeof job);
+    if (job.kind == JOB_SWEEP || (t->clients && t->clients--)) return; /* a cluster starts its sweeper by itself */
+    t->clients = (w->operations && w->operations < w->clients ? w->operations : w->clients) - 1;
+    workload_print(w, &text);
     put_touch(t, call, "load", 0, 0, bytes_of(text.data, text.size));
     buffer_free(&text);
 }

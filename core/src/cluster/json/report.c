@@ -389,7 +389,7 @@ void report_no_state(struct cluster *c, uint16_t node, struct error *e) {
 
 const char *report_inspect(struct cluster *c, uint16_t node, struct error *e) {
     uint16_t place = cluster_place(c, node, e);
-    if (!place || cluster_unsharded(c, "state to show by node: status() has its shards", e)) return NULL;
+    if (!place || cluster_refuses(c, FEATURE_NODE_STATE, e)) return NULL;
     json_t *root = json_object();
     if (!c->class->inspect(c->runtime, place, inspect_field, root)) {
         json_decref(root);

@@ -162,11 +162,11 @@ static void forget(void *runtime, uint64_t number) {
     pthread_mutex_unlock(&l->ticket_mutex);
 }
 
-static uint16_t client(void *runtime, const struct workload *w, uint64_t operations) {
+static uint16_t client(void *runtime, const struct client_job *job) {
     struct live *l = runtime;
-    struct order o = {.kind = ORDER_CLIENT, .workload = w, .operations = operations};
+    struct order o = {.kind = ORDER_CLIENT, .job = job};
     order_wait(&l->clients.actor, &o);
-    if (w || !o.client) return o.client;
+    if (job || !o.client) return o.client;
     size_t number = (size_t)(o.client - QRT_CLIENT - 1);
     l->manual = mem_reach(l->manual, &l->manual_count, &l->manual_capacity, number + 1, sizeof *l->manual);
     l->manual[number].ticket = UINT64_MAX;
@@ -184,7 +184,7 @@ static uint16_t borrow_client(struct live *l) {
     pthread_mutex_lock(&l->ticket_mutex);
     uint16_t id = l->spare_count ? l->spare[--l->spare_count] : 0;
     pthread_mutex_unlock(&l->ticket_mutex);
-    return id ? id : client(l, NULL, 0);
+    return id ? id : client(l, NULL);
 }
 
 static bool is_busy(struct live *l, size_t client) {

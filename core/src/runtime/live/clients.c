@@ -128,8 +128,7 @@ static void add_client(struct live_clients *all, struct order *o) {
     size_t place = clients_place(all->count, &all->turn, is_done, all);
     if (place == CLIENTS_MAX) return;
     o->client = (uint16_t)(QRT_CLIENT + 1 + place);
-    struct client_config config =
-        clients_config(&l->config, l->members, live_there(l), o->client, o->workload, o->operations);
+    struct client_config config = clients_config(&l->config, l->members, live_there(l), o->client, o->job);
     config.first = all->first;
     if (place == all->count) {
         all->clients = mem_grow(all->clients, &all->capacity, all->count + 1, sizeof *all->clients);
@@ -143,7 +142,7 @@ static void add_client(struct live_clients *all, struct order *o) {
     }
     struct live_client *c = &all->clients[place];
     if (l->hosting->remote) client_meet(c->client, l->members); /* not to begin with one who has left */
-    c->manual = o->workload == NULL || o->workload->sweeps;     /* neither is ever done */
+    c->manual = !job_ends(o->job);
     struct client_io io = input_begin(all, c, o->time);
     client_start(c->client, &io);
     input_end(all, c);

@@ -89,9 +89,9 @@ static void change(void *moment, uint16_t leader, const struct wish *w) {
         ask(&a, w, e);
 }
 
-static void client(void *moment, const struct workload *w) {
+static void client(void *moment, const struct client_job *job) {
     struct moment *m = moment;
-    struct order o = {.kind = ORDER_CLIENT, .workload = w};
+    struct order o = {.kind = ORDER_CLIENT, .job = job};
     order_wait(&m->live->clients.actor, &o);
 }
 

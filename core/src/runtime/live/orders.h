@@ -39,7 +39,7 @@ struct order {
     double drift;
     uint64_t number; /* between processes: the answer repeats it; 0: none is wanted */
     uint64_t ticket, operations;
-    const struct workload *workload;
+    const struct client_job *job;
     void (*call)(struct actor *a, struct order *o);
     struct buffer data;
     qrt_status status;

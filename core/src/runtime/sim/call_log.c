@@ -69,9 +69,9 @@ void call_log_propose(struct sim *s, uint16_t node, struct bytes data) {
     if (s->calls) note(s, CALL_PROPOSE, node, data);
 }
 
-void call_log_client(struct sim *s, const struct workload *w, uint64_t operations) {
-    struct bytes data = w ? bytes_of((const uint8_t *)w, sizeof *w) : (struct bytes){0};
-    if (s->calls) note(s, CALL_CLIENT, 0, data)->number = operations;
+void call_log_client(struct sim *s, const struct client_job *job) {
+    struct bytes data = job ? bytes_of((const uint8_t *)job, sizeof *job) : (struct bytes){0};
+    if (s->calls) note(s, CALL_CLIENT, 0, data);
 }
 
 void call_log_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command) {
@@ -202,7 +202,7 @@ static void run_to(struct sim_rerun *r, struct sim *s, uint64_t events, int64_t 
 static void repeat(struct sim *s, const struct call_log *c, const struct call *call, const uint8_t *data) {
     const struct runtime_class *class = &sim_class;
     struct bytes bytes = bytes_of(data, call->size);
-    struct workload w;
+    struct client_job job;
     uint64_t ticket;
     s->now = call->now;
     switch ((enum call_kind)call->kind) {
@@ -212,8 +212,8 @@ static void repeat(struct sim *s, const struct call_log *c, const struct call *c
     case CALL_FAULT: class->fault(s, &c->plans[call->number], NULL); break;
     case CALL_ADVISE: class->advise(s, call->who, call->operation, &(struct error){0}); break;
     case CALL_CLIENT:
-        if (call->size) memcpy(&w, data, sizeof w);
-        class->client(s, call->size ? &w : NULL, call->number);
+        if (call->size) memcpy(&job, data, sizeof job);
+        class->client(s, call->size ? &job : NULL);
         break;
     }
 }

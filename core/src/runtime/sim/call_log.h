@@ -31,7 +31,7 @@ void call_log_free(struct call_log *c);
 struct call_log *call_log_clone(const struct call_log *from);
 /* Each before it is carried out. */
 void call_log_propose(struct sim *s, uint16_t node, struct bytes data);
-void call_log_client(struct sim *s, const struct workload *w, uint64_t operations);
+void call_log_client(struct sim *s, const struct client_job *job);
 void call_log_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command);
 void call_log_stop_clients(struct sim *s);
 void call_log_advise(struct sim *s, uint16_t node, uint8_t act);

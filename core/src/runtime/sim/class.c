@@ -87,9 +87,9 @@ static void forget(void *runtime, uint64_t number) {
     tickets_forget(&((struct sim *)runtime)->tickets, number);
 }
 
-static uint16_t client(void *runtime, const struct workload *w, uint64_t operations) {
-    call_log_client(runtime, w, operations);
-    return sim_client_add(runtime, w, operations);
+static uint16_t client(void *runtime, const struct client_job *job) {
+    call_log_client(runtime, job);
+    return sim_client_add(runtime, job);
 }
 
 static size_t client_room(void *runtime, size_t wanted) {

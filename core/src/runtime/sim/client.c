@@ -65,12 +65,11 @@ void sim_clients_grow(struct sim *s) {
         client_grow(s->clients[i].client, (uint16_t)s->config.options.nodes, s->config.left);
 }
 
-uint16_t sim_client_add(struct sim *s, const struct workload *w, uint64_t operations) {
+uint16_t sim_client_add(struct sim *s, const struct client_job *job) {
     size_t place = clients_place(s->client_count, &s->client_turn, is_done, s);
     if (place == CLIENTS_MAX) return 0;
     uint16_t id = (uint16_t)(QRT_CLIENT + 1 + place);
-    struct client_config config =
-        clients_config(&s->config, s->members, (uint16_t)s->config.options.nodes, id, w, operations);
+    struct client_config config = clients_config(&s->config, s->members, (uint16_t)s->config.options.nodes, id, job);
     if (place == s->client_count) {
         s->clients = mem_grow(s->clients, &s->client_capacity, s->client_count + 1, sizeof *s->clients);
         s->clients[s->client_count++] = (struct sim_client){.out = {.node = id}, .idle = true};
@@ -80,7 +79,7 @@ uint16_t sim_client_add(struct sim *s, const struct workload *w, uint64_t operat
         client_renew(s->clients[place].client, &config);
     }
     struct sim_client *c = &s->clients[place];
-    c->manual = w == NULL || w->sweeps; /* neither is ever done */
+    c->manual = !job_ends(job);
     struct client_io io = io_of(s, c);
     client_start(c->client, &io);
     carry_out(s, c);

@@ -111,8 +111,8 @@ static void move(void *sim, const struct directive *d) {
         sim_move(sim, d);
 }
 
-static void client(void *sim, const struct workload *w) {
-    sim_client_add(sim, w, 0);
+static void client(void *sim, const struct client_job *job) {
+    sim_client_add(sim, job);
 }
 
 static const struct director_means means = {hit, partition, change, move, client};

@@ -1,0 +1,25 @@
+/* What a new client is to do. A client without a job is manual: it sends what its user submits. */
+#pragma once
+
+#include "client/workload.h"
+
+enum job_kind {
+    JOB_LOAD = 1,  /* its share of a workload */
+    JOB_MOVE = 2,  /* moves one slot to another shard */
+    JOB_SWEEP = 3, /* ends the transactions of clients that are gone; it is never done */
+};
+
+#define SWEEPER_ROUND 10 /* times retry_ns: the mean time between two visits of the sweeper to a shard */
+
+struct client_job { /* plain data */
+    enum job_kind kind;
+    struct workload workload; /* JOB_LOAD */
+    uint64_t operations;      /* JOB_LOAD: this client's share; 0: until it is stopped */
+    uint16_t slot, shard;     /* JOB_MOVE */
+    int64_t retry_ns;         /* JOB_SWEEP: the time after which other clients resend */
+};
+
+/* Whether the client can ever be done, so that another client may take its id. Accepts NULL. */
+static inline bool job_ends(const struct client_job *job) {
+    return job && job->kind != JOB_SWEEP;
+}

@@ -1,0 +1,38 @@
+/* The role of a client that draws single operations from a workload. */
+#include <string.h>
+
+#include "base/real.h"
+#include "client/roles/role.h"
+#include "protocol/message.h"
+
+#define PERIOD_MAX (INT64_C(1) << 55) /* ns: a year */
+
+void role_load_begin(struct role_state *s) {
+    const struct workload *w = &s->job.workload;
+    s->timeout_ns = w->timeout_ns;
+    s->retry_ns = w->retry_ns;
+    s->think_ns = w->think_ns;
+    s->resends = w->retry;
+    s->sessionless = !strcmp(w->machine, "values");
+    s->period_ns = w->rate > 0 ? real_to_ns((double)w->clients / w->rate) : 0;
+    if (s->period_ns > PERIOD_MAX) s->period_ns = PERIOD_MAX;
+}
+
+static uint8_t next(struct role_state *s, struct workload_draw *draw, struct buffer *request) {
+    const struct workload *w = &s->job.workload;
+    const struct command *command = &draw->command;
+    buffer_clear(request);
+    workload_draw(w, &s->draws, s->client, &s->written, &s->seen, draw);
+    if (command->operation == COMMAND_PROPOSE) { /* no machine reads the value, so it is sent as it is */
+        buffer_append(request, command->value.data, command->value.size);
+        return CLIENT_RAW;
+    }
+    command_encode(command, request);
+    return command_is_read(command->operation) ? workload_reading(w, &s->draws) : CLIENT_WRITE;
+}
+
+static void ended(struct role_state *s, const struct role_result *r) {
+    if (r->outcome == HISTORY_OK) workload_see(&s->seen, r->request, r->status, r->data);
+}
+
+const struct role role_load = {.begin = role_load_begin, .next = next, .ended = ended, .checks_answers = true};

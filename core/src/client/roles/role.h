@@ -1,0 +1,77 @@
+/* The role of a client: which request it sends next, and what it learns from the answer. client.c does the rest for
+ * all roles: it finds the node, resends, keeps the session and records the history.
+ *
+ *   role.c          the choice of a role; the manual role, which sends what its user submits
+ *   load.c          draws the operations of a workload
+ *   txn_workload.c  draws transactions
+ *   versioned.c     a client of the versioned store, manual or with a workload
+ *   mover.c         moves one slot to another shard
+ *   sweeper.c       ends the transactions of clients that are gone */
+#pragma once
+
+#include "client/job.h"
+#include "history/history.h"
+#include "shard/layout.h"
+
+/* What a role works with. The client owns it; it outlasts a job, so that the values of the next job are new too. */
+struct role_state {
+    uint16_t client; /* the client's number, without QRT_CLIENT */
+    struct shards shards;
+    struct client_job job;
+
+    /* The role's `begin` sets these, and its `ended` may change them. */
+    int64_t timeout_ns; /* of an operation */
+    int64_t retry_ns;   /* silence after which the client asks another node */
+    int64_t think_ns;   /* the mean pause between operations */
+    int64_t period_ns;  /* between the scheduled starts of two operations; 0: there is no schedule */
+    bool resends;       /* false: only after a refusal, never after silence */
+    bool sessionless;   /* the client opens no session before its first operation */
+    bool stopped;       /* it begins no further operation */
+
+    uint16_t group;      /* where a request without a slot goes; `next` sets it */
+    uint64_t begun;      /* operations of this job */
+    uint64_t written;    /* values drawn; each value contains this number */
+    struct random draws; /* for the choice of operations */
+    struct tree seen;    /* what the role remembers of answers */
+    void *own;           /* further state, of a role that has `clone`, `fingerprint` and `free` */
+};
+
+struct role_result { /* how an operation has ended */
+    struct bytes request;
+    enum history_outcome outcome;
+    qrt_status status;
+    bool answered; /* by a node; only then are data and index set */
+    struct bytes data;
+    uint64_t index;
+    uint16_t group;
+    int64_t latency_ns;
+};
+
+struct role { /* any function may be NULL */
+    void (*begin)(struct role_state *s);
+    /* Replaces the last request by the next, and returns its enum client_operation. If the history is to record it,
+     * draw->command says how. NULL: the client is manual. */
+    uint8_t (*next)(struct role_state *s, struct workload_draw *draw, struct buffer *request);
+    void (*ended)(struct role_state *s, const struct role_result *r);
+
+    void *(*clone)(const void *own);
+    uint64_t (*fingerprint)(const void *own);
+    void (*free)(void *own);
+
+    /* Only for a store whose requests are not commands of a state machine. They travel as opaque proposals, and the
+     * history records what these two functions make of a request and of its answer. */
+    struct command (*command_of)(struct bytes request);
+    struct bytes (*result_of)(struct bytes answer, qrt_status *status);
+
+    bool checks_answers; /* an answer that no built-in machine gives is rejected as corrupt */
+    bool unstoppable;    /* client_stop has no effect */
+    bool background;     /* the client counts as idle, so that no caller waits for it */
+};
+
+extern const struct role role_manual, role_load, role_txn_workload, role_versioned_manual, role_versioned_load,
+    role_mover, role_sweeper;
+
+/* job NULL: a manual client. versioned: the cluster is a versioned store. */
+const struct role *role_for(const struct client_job *job, bool versioned);
+/* The `begin` of every role with a workload: it takes the times from there. */
+void role_load_begin(struct role_state *s);
