@@ -18,7 +18,7 @@ import quorate as q
 from live_support import ByHand, by_hand, eventually
 from quorate.cli import main, parser
 from quorate.remote import node_command
-from test_readme import DOCS, ROOT, blocks, lua_environment
+from test_readme import DOCS, MANUAL, ROOT, blocks, lua_environment, name_of
 
 DEPLOY = ROOT / "docs/guides/deploy.md"
 LUA = ROOT / "docs/reference/lua.md"
@@ -33,12 +33,12 @@ def command_lines(page: Path) -> Iterator[str]:
     """Every `quorate ...` of the page, in blocks and within sentences, without what stands behind a #."""
     shown = [line for block in re.findall(SHELL, text(page), re.M | re.S) for line in block.splitlines()]
     shown += re.findall(r"`(quorate [^`]+)`", text(page).replace("\n", " "))
-    for line in shown:
+    for line in (line.removeprefix(".venv/bin/") for line in shown):
         if re.match(r"quorate [a-z]", line) and not re.search(r"\.\.\.|\w\|\w", line):
             yield line
 
 
-@pytest.mark.parametrize("page", DOCS, ids=lambda p: p.name)
+@pytest.mark.parametrize("page", DOCS, ids=name_of)
 def test_command_lines_are_ones(page: Path) -> None:
     """The command line's own parser takes each of them."""
     for line in command_lines(page):
@@ -66,6 +66,39 @@ def test_the_types_of_lua_are_current() -> None:
     assert runpy.run_path(str(ROOT / "docs/lua.py"))["meta"]() == there
 
 
+@pytest.mark.parametrize("name", ["python", "options"])
+def test_generated_references_are_current(name: str) -> None:
+    """If not: python docs/python.py, python docs/options.py."""
+    written = runpy.run_path(str(ROOT / f"docs/{name}.py"))["page"]()
+    current = written == text(ROOT / f"docs/reference/{name}.md")  # pytest's diff of such texts takes minutes
+    assert current, f"docs/reference/{name}.md is out of date: run python docs/{name}.py"
+
+
+def test_the_python_reference_names_what_there_is() -> None:
+    """Every public name has a section or a row, and every public member of a class is in a section."""
+    page = text(ROOT / "docs/reference/python.md")
+    head = page.partition("\n## ")[0]
+    sections = dict(re.findall(r"^### `(\w+)`\n(.*?)(?=^##)", page, re.M | re.S))
+    assert {*sections, *re.findall(r"^\| `(\w+)` \|", page, re.M)} == set(q.__all__)
+    for name in sections:
+        if isinstance(cls := getattr(q, name), type):
+            foreign = [base for base in cls.__mro__ if not base.__module__.startswith("quorate")]
+            members = {*dir(cls), *getattr(cls, "__dataclass_fields__", ())}.difference(*map(dir, foreign))
+            said = head + "".join(sections.get(base.__name__, "") for base in cls.__mro__)
+            for member in (member for member in members if not member.startswith("_")):
+                assert re.search(rf"`(\w+\.)?{member}[`(:]", said), f"{name}.{member}"
+    assert not re.search(r"quorate\._| at 0x", page)
+
+
+def test_the_reference_of_options_names_what_there_is() -> None:
+    """Every option has a row with its default, in the table of its protocol or of every cluster."""
+    tables = dict(re.findall(r"^#+ (.*)\n\n((?:\|.*\n)+)", text(ROOT / "docs/reference/options.md"), re.M))
+    for protocol in (protocol["name"] for protocol in q.protocols()):
+        for option in q.options(protocol):
+            table = tables["Every cluster" if option["section"] == "cluster" else protocol]
+            assert f"| {option['name']} | {option['default']} |" in table.replace("`", ""), option
+
+
 def test_the_lua_reference_names_what_there_is(tmp_path: Path) -> None:
     """Every function of the module is in it, and no other; so are the methods of a cluster."""
     functions, cluster = text(LUA).split("### Functions")[1], text(LUA).split("### Cluster\n")[1]
@@ -87,12 +120,12 @@ def test_the_lua_reference_names_what_there_is(tmp_path: Path) -> None:
 
 def test_lines_fit_a_screen() -> None:
     """128 characters, but for tables."""
-    for page in (p for p in DOCS if p.name != "README.md"):
+    for page in MANUAL:
         long = [line for line in text(page).splitlines() if len(line) > 128 and not line.startswith("|")]
         assert not long, f"{page.name}: {long[0]}"
 
 
-@pytest.mark.parametrize("page", [p for p in DOCS if p.name != "README.md"], ids=lambda p: p.name)
+@pytest.mark.parametrize("page", MANUAL, ids=name_of)
 def test_lua_blocks_run(page: Path, tmp_path: Path) -> None:
     """They print what follows --> in them. The README's are compared elsewhere; connect() needs nodes."""
     for program in blocks(page, "lua"):
@@ -171,19 +204,6 @@ def test_the_unit_is_one(tmp_path: Path) -> None:
     assert "quorate@" not in said("quorate") and "Umask" in said("wrong")
 
 
-PAGES = {
-    "raft": ["raft"],
-    "paxos": ["paxos"],
-    "floodset": ["floodset"],
-    "benor": ["benor"],
-    "versions": ["versions"],
-    "elections": ["timestamp", "bully", "ring"],
-    "primary-backup": ["primary-backup"],
-    "two-phase-commit": ["2pc"],
-    "three-phase-commit": ["3pc"],
-    "live": ["raft"],
-    "detectors": ["raft"],
-}
 SECONDS = {"us": 1e-6, "ms": 1e-3, "s": 1.0}
 
 
@@ -193,19 +213,16 @@ def plain(value: str) -> str | float:
     return float(number[1]) * SECONDS[number[2] or "s"] if number else value.replace(" ", "")
 
 
-@pytest.mark.parametrize(("page", "protocols"), PAGES.items(), ids=list(PAGES))
-def test_option_tables_say_what_holds(page: str, protocols: list[str]) -> None:
-    """Every option of a page's table exists and has the default that stands there."""
-    known = {o["name"]: o["default"] for p in protocols for o in q.options(p)}
-    [path] = ROOT.glob(f"docs/*/{page}.md")
-    rows = re.findall(r"^\| option .*?(?=^[^|]|\Z)", text(path), re.M | re.S)
+@pytest.mark.parametrize("page", ["live", "detectors", "shards", "costs"])
+def test_option_tables_say_what_holds(page: str) -> None:
+    """Some guides explain their options in a table. Each exists, and has the default that the table gives."""
+    known = {o["name"]: o["default"] for o in q.options("raft")}
+    rows = re.findall(r"^\| option \| default (?:.*\|\n)+", text(ROOT / f"docs/guides/{page}.md"), re.M)
     assert rows, page
-    header, _, *lines = rows[-1].strip().splitlines()
-    column = [cell.strip() for cell in header.strip("|").split("|")].index("default")
-    for line in lines:
+    for line in rows[-1].splitlines()[2:]:
         cells = [cell.strip() for cell in line.strip("|").split("|")]
         names = re.findall(r"`(\w+)`", cells[0])
-        defaults = [d.strip(" `") for d in cells[column].split(", ")]
+        defaults = [d.strip(" `") for d in cells[1].split(", ")]
         if len(defaults) != len(names):  # QUORATE_LOG, or warn
             defaults = [""] * len(names)
         for name, default in zip(names, defaults, strict=True):

@@ -44,7 +44,7 @@ static const struct option_spec specs[] = {
     {"timeout", OPTION_DURATION, AT(timeout), 1e-6, HOUR, "5", NULL, "how long propose, elect and client operations wait"},
     {"client_retry", OPTION_DURATION, AT(client_retry), 1e-6, HOUR, "100ms", NULL, "time without an answer after which a client resends to the next node"},
     {"cache_lease", OPTION_DURATION, AT(cache_lease), 0, HOUR, "0", NULL, "how long a client may keep the answer to a read with read=cached; a write waits as long for a client that is silent, and after a change of leader; 0: no caches"},
-    {"quorum", OPTION_TEXT, AT(quorum), 0, 0, "majority", NULL, "who decides: majority, two-thirds, all, weighted:3,1,1, flexible:2,4 (elect, commit), grid:2x3"},
+    {"quorum", OPTION_TEXT, AT(quorum), 0, 0, "majority", NULL, "the quorum rule: majority, two-thirds, all, weighted:3,1,1, flexible:2,4 (elect, commit), grid:2x3"},
     {"detector", OPTION_TEXT, AT(detector), 0, HEALTH_MIXTURE_MAX, "none", "none|timeout|polling|phi|phi-exponential|nfd-e|bertier|threshold|mixture", "failure detector: every node monitors every other by heartbeats, and the protocol learns of each suspicion"},
     {"detector_interval", OPTION_DURATION, AT(detector_interval), 1e-6, HOUR, "20ms", NULL, "time between two heartbeats (or polls)", "detector"},
     {"detector_timeout", OPTION_DURATION, AT(detector_timeout), 0, HOUR, "0", NULL, "timeout, polling: silence after which a node is suspected (0: interval x nodes); nfd-e: margin (0: 2 intervals); phi: acceptable pause", "detector=timeout|polling|nfd-e|phi|threshold|mixture"},

@@ -1,0 +1,96 @@
+"""Writes docs/reference/options.md from the option tables of the core.
+
+    python docs/options.py
+
+A test compares the page.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+import quorate as q
+
+PAGE = Path(__file__).parent / "reference/options.md"
+HEAD = """# Options
+
+<!-- Written by docs/options.py from the option tables of the core. Change those, and run it. -->
+
+A cluster takes [the options of every cluster](#every-cluster) and those of its protocol.
+`quorate options raft` prints them, and `q.options("raft")` returns them.
+
+| where | example |
+|---|---|
+| Python | `q.Cluster("raft", nodes=5, delay="2ms")` |
+| Lua | `q.cluster { protocol = "raft", nodes = 5, delay = "2ms" }` |
+| C | `(qrt_option[]){{"nodes", "5"}, {"delay", "2ms"}}` |
+| the command line | `quorate campaign --nodes 5 --option delay=2ms` |
+
+A duration is seconds, or text with a unit. A size is bytes, or text such as `64KiB`. An unknown option, and a
+value outside its range, is refused. An option that *needs* others has no effect without them, and gives a
+warning. The fields of [workloads](../guides/workloads.md), [plans](../guides/plans.md) and
+[networks](../guides/networks.md) are on their own pages."""
+
+Option = Mapping[str, Any]
+UNITS = {
+    "duration": {"d": 86400, "h": 3600, "s": 1, "ms": 1e-3, "us": 1e-6, "ns": 1e-9},
+    "size": {"GiB": 2**30, "MiB": 2**20, "KiB": 2**10},
+}
+
+
+def amount(value: float, kind: str) -> str:
+    """A bound, in the largest unit that gives a small whole number."""
+    for unit, size in UNITS.get(kind, {}).items():
+        count = round(value / size, 6)
+        if 1 <= count < 1000 and count == int(count):
+            return f"{count:.0f} {unit}"
+    number = re.sub(r"e\+0?", "e", f"{value:.3g}") if abs(value) >= 1e9 else f"{value:,.10g}"
+    return number + ({"duration": " s", "size": " B"}.get(kind, "") if value else "")
+
+
+def values(option: Option) -> str:
+    """The values that an option takes."""
+    kind = option["type"]
+    if option["choices"]:
+        return ", ".join(f"`{choice}`" for choice in option["choices"].split("|"))
+    if kind == "bool" or "low" not in option:
+        return kind
+    return f"{kind}, {amount(option['low'], kind)} to {amount(option['high'], kind)}"
+
+
+def table(options: Iterable[Option]) -> str:
+    """A row for each option."""
+    rows = ["| option | default | values | meaning |", "|---|---|---|---|"]
+    for option in options:
+        meaning = re.sub(r"([*<|])", r"\\\1", option["help"])
+        if needs := option["needs"].replace("|", "\\|").split():
+            meaning += f". Needs {' and '.join(f'`{need}`' for need in needs)}"
+        default = option["default"] and f"`{option['default']}`"
+        rows.append(f"| `{option['name']}` | {default} | {values(option)} | {meaning} |")
+    return "\n".join(rows)
+
+
+def parts() -> Iterator[str]:
+    """Clusters, protocols, and what works without a cluster."""
+    yield from (HEAD, "## Every cluster", table(o for o in q.options("raft") if o["section"] == "cluster"))
+    yield "## Protocols"
+    for name in (protocol["name"] for protocol in q.protocols()):
+        if own := [option for option in q.options(name) if option["section"] != "cluster"]:
+            yield from (f"### {name}", table(own))
+    yield "## Detectors"
+    yield "For [failure detectors](../guides/detectors.md#on-your-own-data) without a cluster."
+    for kind in q.detector_kinds():
+        yield from (f"### {kind}", table(q.detector_options(kind)))
+    yield from ("## Hash rings", "For [`q.Ring`](../guides/placement.md).", table(q.ring_options()))
+
+
+def page() -> str:
+    """The page."""
+    return "\n\n".join(parts()) + "\n"
+
+
+if __name__ == "__main__":
+    PAGE.write_text(page(), encoding="utf-8")
