@@ -19,14 +19,18 @@ html_copy_source = html_use_index = html_show_copyright = html_show_sphinx = Fal
 html_show_search_summary = False  # needs a server
 
 
+def menu(pages: list[str]) -> str:
+    """Makes these pages the entries below the current one."""
+    return "\n".join(["\n```{toctree}", ":hidden:", "", *pages, "```\n"])
+
+
 def prepare(app: Sphinx, page: str, source: list[str]) -> None:
-    """The tables of README.md become the menu. Images that are centred with HTML become ordinary ones."""
+    """The list of an index page becomes its menu. Images that are centred with HTML become ordinary ones."""
     text = re.sub(r'<p align="center">(<img [^>]*>)</p>', r"\1", source[0])
-    for section in source[0].split("\n## ")[1:] if page == root_doc else []:
-        title, *lines = section.splitlines()
-        pages = re.findall(r"\]\(([\w/-]+)\.md\)", "\n".join(line for line in lines if line.startswith("|")))
-        if pages:
-            text += "\n".join(["\n```{toctree}", f":caption: {title}", ":hidden:", "", *pages, "```\n"])
+    if page == root_doc:
+        text += menu([*re.findall(r"^\| \[\w+\]\((docs/\w+/README)\.md\)", text, re.M), "CHANGELOG"])
+    elif re.fullmatch(r"docs/\w+/README", page):
+        text += menu(re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)", text, re.M))
     source[0] = text
 
 

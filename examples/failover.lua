@@ -1,4 +1,4 @@
--- The README's example in Lua.
+-- Build a Raft cluster, crash its leader and then a majority, and check it. It prints what failover.py prints.
 local q = require "quorate"
 
 local c <close> = q.cluster { protocol = "raft", nodes = 5, seed = 7 }

@@ -1,4 +1,4 @@
-"""The README's example: build a Raft cluster, inject failures, check it. Every run prints the same."""
+"""Build a Raft cluster, crash its leader and then a majority, and check it. Every run prints the same."""
 
 import quorate as q
 

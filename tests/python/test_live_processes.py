@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_support import eventually
-from test_readme import README, ROOT, lua_environment
+from test_readme import FIRST_CLUSTER, ROOT, blocks, lua_environment
 
 APART = ("ipc", "tcp")
 PATIENCE = 10.0
@@ -57,9 +57,9 @@ def own_things() -> tuple[int, int, set[int]]:
 
 
 @pytest.mark.parametrize("transport", APART)
-def test_the_script_of_the_readme(transport: str):
-    """README.md's script, word for word but for its runtime: the same lines, and every property ok."""
-    [program] = re.findall(r"^```python\n(.*?)^```$", README, re.M | re.S)
+def test_the_first_cluster(transport: str):
+    """The manual's script, word for word but for its runtime: the same lines, and every property ok."""
+    program = blocks(FIRST_CLUSTER, "python")[0]
     changed = program.replace("seed=7)", f'seed=7, runtime="live", transport="{transport}")')
     assert changed != program
     cluster(transport).close()
@@ -71,9 +71,9 @@ def test_the_script_of_the_readme(transport: str):
 
 
 @pytest.mark.parametrize("transport", APART)
-def test_the_script_of_the_readme_in_lua(transport: str):
+def test_the_first_cluster_in_lua(transport: str):
     """The same from Lua."""
-    program = (ROOT / "examples/readme.lua").read_text(encoding="utf-8")
+    program = (ROOT / "examples/failover.lua").read_text(encoding="utf-8")
     changed = program.replace("seed = 7 }", f'seed = 7, runtime = "live", transport = "{transport}" }}')
     assert changed != program
     environment = {**os.environ, **lua_environment()}

@@ -1,10 +1,11 @@
-"""What README.md shows is what happens: its Python and Lua blocks are run, and their output compared."""
+"""What the README and the manual show is what happens: their programs are run, and their output compared."""
 
 from __future__ import annotations
 
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -14,8 +15,16 @@ import pytest
 import quorate as q
 
 ROOT = Path(__file__).resolve().parents[2]
-README = (ROOT / "README.md").read_text(encoding="utf-8")
-DOCS = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*/*.md"))]
+README = ROOT / "README.md"
+FIRST_CLUSTER = ROOT / "docs/start/first-cluster.md"
+MANUAL = sorted((ROOT / "docs").glob("*/*.md"))
+DOCS = [README, *MANUAL]
+SHOWN = {"readme": README, "failover": FIRST_CLUSTER}  # examples that a page shows with their output
+
+
+def name_of(page: Path) -> str:
+    """The id of a page in the names of tests: guides/plans.md."""
+    return page.relative_to(ROOT).as_posix().removeprefix("docs/")
 
 
 def blocks(path: Path, language: str) -> list[str]:
@@ -40,17 +49,50 @@ def lua_environment() -> dict[str, str]:
     return {"LUA_PATH": f"{ROOT}/lua/?.lua;{ROOT}/lua/?/init.lua;;", "LUA_CPATH": f"{module}/?.so;;"}
 
 
-def test_python():
-    """The twenty lines print what the README says, to the last digit of the trace hash."""
-    [program], [printed] = blocks(ROOT / "README.md", "python"), blocks(ROOT / "README.md", "text")
+@pytest.mark.parametrize(("example", "page"), SHOWN.items(), ids=list(SHOWN))
+def test_python(example: str, page: Path):
+    """The first program of the page prints what the page says, to the last digit; so does its file."""
+    program, [printed] = blocks(page, "python")[0], blocks(page, "text")
     assert run([sys.executable, "-c", program]) == printed
+    file = (ROOT / f"examples/{example}.py").read_text(encoding="utf-8")
+    assert program.replace("\n\n", "\n") in file.replace("\n\n", "\n")
 
 
-def test_lua():
-    """The twin prints the same, but for nil before the reason."""
-    [printed] = blocks(ROOT / "README.md", "text")
-    lua = run(["lua5.4", str(ROOT / "examples/readme.lua")], **lua_environment())
+@pytest.mark.parametrize(("example", "page"), SHOWN.items(), ids=list(SHOWN))
+def test_lua(example: str, page: Path):
+    """The same program in Lua prints the same, except for nil before the reason of an error."""
+    [printed] = blocks(page, "text")
+    lua = run(["lua5.4", str(ROOT / f"examples/{example}.lua")], **lua_environment())
     assert re.sub(r"^nil\t(.*)\t[a-z-]+$", r"\1", lua, flags=re.M) == printed
+
+
+def test_commands(tmp_path: Path):
+    """The README's commands work in their order, unless their line says what they need."""
+    lines = [line for line in blocks(README, "sh")[1].splitlines() if " needs " not in line]
+    assert len(lines) >= 4
+    for line in lines:
+        program, *words = shlex.split(line, comments=True)
+        assert program == ".venv/bin/quorate"
+        command = [sys.executable, "-m", "quorate", *words]
+        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+        assert done.returncode == (1 if "--bug" in words else 0), line + done.stderr
+
+
+def test_the_calls_of_the_protocols():
+    """Each protocol has a row in the README, takes the call in it, and refuses put if the call is another."""
+    rows = re.findall(r"^\| \[(`.*`)\]\(docs/protocols/.* \| (.*) \|$", README.read_text("utf-8"), re.M)
+    calls, call = {}, ""
+    for names, cell in rows:
+        call = call if cell == "the same" else cell.strip("`")
+        calls |= dict.fromkeys(re.findall(r"`([\w-]+)`", names), call)
+    assert set(calls) == {protocol["name"] for protocol in q.protocols()} - {"null"}
+    for protocol, call in calls.items():
+        with q.Cluster(protocol, nodes=4) as c:
+            eval(call, {"c": c, "k": "key", "v": "value"})
+            assert not c.check().violations
+            if ".put(" not in call:
+                with pytest.raises(q.UnsupportedError):
+                    c.client().put("key", "value")
 
 
 def built(source: Path, folder: Path) -> str:
@@ -90,12 +132,7 @@ def test_c_of_ones_own_machine(tmp_path: Path):
     assert run([built(ROOT / "examples/rate_limiter.c", tmp_path)]).count(": 5 of 8 requests allowed") == 3
 
 
-def test_examples_are_the_same():
-    """The file under examples/ is the block of the README."""
-    assert blocks(ROOT / "README.md", "python")[0] in (ROOT / "examples/readme.py").read_text()
-
-
-@pytest.mark.parametrize("page", [p for p in DOCS if p.name != "README.md"], ids=lambda p: p.name)
+@pytest.mark.parametrize("page", MANUAL, ids=name_of)
 def test_pages_run(page: Path, tmp_path: Path):
     """The Python blocks of the other pages run without an error."""
     for program in blocks(page, "python"):
@@ -124,6 +161,15 @@ def test_links_and_examples():
             assert (page.parent / target).exists(), f"{page.name}: {target}"
     for example in (ROOT / "examples").iterdir():
         assert example.name in everything or example.name.startswith((".", "__")), example.name
+
+
+def test_each_folder_lists_its_pages():
+    """The README has one row for each folder, and the folder's index has one item for each page."""
+    indexes = re.findall(r"^\| \[\w+\]\((docs/\w+/README\.md)\)", README.read_text("utf-8"), re.M)
+    assert sorted((ROOT / index).parent for index in indexes) == sorted({page.parent for page in MANUAL})
+    for index in (ROOT / index for index in indexes):
+        listed = re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w-]+\.md)\)", index.read_text("utf-8"), re.M)
+        assert sorted([*listed, index.name]) == sorted(page.name for page in index.parent.glob("*.md"))
 
 
 def test_the_page_of_raft_lists_every_mistake_and_property():

@@ -49,6 +49,15 @@ def test_links() -> None:
     assert len(PAGES) > 40 and not wrong, "\n".join(wrong)
 
 
+def test_menu() -> None:
+    """The sidebar has the five folders in their order, and every page of the manual."""
+    html = (SITE / "index.html").read_text(encoding="utf-8")
+    menu = re.findall(r'class="toctree-l(\d)[^>]*><a [^>]*href="([^"]+)"', html)
+    folders = ["start", "guides", "protocols", "reference", "internals"]
+    assert [link for level, link in menu if level == "1"][:5] == [f"docs/{f}/README.html" for f in folders]
+    assert set(SITE.glob("docs/*/*.html")) <= {SITE / link for _, link in menu}
+
+
 def test_no_other_host() -> None:
     """The pages are whole without a network."""
     loads = {load for page in PAGES.values() for load in page.loads}

@@ -19,7 +19,7 @@ PAGES = [
 
 def test_pages_use_plain_words() -> None:
     """README, changelog, manual."""
-    assert "README.md" in PAGES and "docs/protocols/raft.md" in PAGES
+    assert "README.md" in PAGES and {"docs/start/README.md", "docs/protocols/raft.md"} <= set(PAGES)
     report([fault for path in PAGES for fault in wording.judge(path, wording.page_text(read(path)))])
 
 
