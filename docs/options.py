@@ -35,7 +35,7 @@ warning. The fields of [workloads](../guides/workloads.md), [plans](../guides/pl
 [networks](../guides/networks.md) are on their own pages."""
 
 Option = Mapping[str, Any]
-UNITS = {
+UNITS: dict[str, dict[str, float]] = {
     "duration": {"d": 86400, "h": 3600, "s": 1, "ms": 1e-3, "us": 1e-6, "ns": 1e-9},
     "size": {"GiB": 2**30, "MiB": 2**20, "KiB": 2**10},
 }
@@ -53,7 +53,7 @@ def amount(value: float, kind: str) -> str:
 
 def values(option: Option) -> str:
     """The values that an option takes."""
-    kind = option["type"]
+    kind: str = option["type"]
     if option["choices"]:
         return ", ".join(f"`{choice}`" for choice in option["choices"].split("|"))
     if kind == "bool" or "low" not in option:

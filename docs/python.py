@@ -20,6 +20,7 @@ from typing import Any
 import quorate as q
 
 PAGE = Path(__file__).parent / "reference/python.md"
+PUBLIC: list[str] = vars(q)["__all__"]
 HEAD = """# Python
 
 <!-- Written by docs/python.py from the docstrings. Change those, and run it. -->
@@ -37,7 +38,7 @@ SECTIONS = {
     "Clients": "Client KeyTransaction VersionedClient Siblings Merge",
     "Results of a cluster": """
         Committed Elected Transaction LoadReport CheckResult Property Explanation Moment Status NodeStatus
-        Diagnosis Finding Ill ShardBalance
+        Diagnosis Finding RepairRequest Ill ShardBalance
     """,
     "Traces and histories": "Trace Ballot History HistoryVerdict play Play",
     "Many runs": """
@@ -59,9 +60,7 @@ SECTIONS = {
     """,
 }
 # Other calls return these classes; their constructors are for the library.
-RETURNED = """
-    Client History KeyTransaction Pending Play Remote SeedRun SweepResult Trace VersionedClient
-""".split()
+RETURNED = "Client History KeyTransaction Pending Play Remote SeedRun SweepResult Trace VersionedClient"
 
 
 def wrapped(text: str, indent: str = "") -> str:
@@ -109,7 +108,7 @@ def signature(name: str, thing: Any) -> str:
 
 def is_public(thing: Any) -> bool:
     """Whether the package offers a class under its own name."""
-    return thing.__name__ in q.__all__ and getattr(q, thing.__name__) is thing
+    return thing.__name__ in PUBLIC and getattr(q, thing.__name__) is thing
 
 
 def own_classes(cls: type) -> list[type]:
@@ -161,7 +160,7 @@ def entry(name: str) -> Iterator[str]:
     elif thing.__name__ != name:
         yield f"Another name of `{thing.__name__}`."
     else:
-        if inspect.isfunction(thing.__init__) and not is_dataclass(thing) and name not in RETURNED:
+        if inspect.isfunction(thing.__init__) and not is_dataclass(thing) and name not in RETURNED.split():
             yield wrapped(signature(f"q.{name}", thing))
         yield from paragraphs(thing.__doc__)
         if bases := [base.__name__ for base in thing.__mro__[1:] if is_public(base)]:
@@ -169,10 +168,10 @@ def entry(name: str) -> Iterator[str]:
         yield from members(thing)
 
 
-def errors(base: type[Exception]) -> Iterator[type[Exception]]:
+def errors(base: type) -> Iterator[type]:
     """A public error and, depth first, those derived from it."""
     yield base
-    for name in q.__all__:
+    for name in PUBLIC:
         cls = getattr(q, name)
         if inspect.isclass(cls) and cls.__name__ == name and getattr(cls, "__bases__", ())[:1] == (base,):
             yield from errors(cls)
@@ -184,14 +183,15 @@ def error_table() -> str:
     for cls in errors(q.QuorateError):
         bases = ", ".join(f"`{base.__name__}`" for base in cls.__bases__)
         short = f"`{vars(cls)['name']}`" if vars(cls).get("name") else ""
-        rows.append(f"| `{cls.__name__}` | {bases} | {short} | {inline(' '.join(cls.__doc__.split()))} |")
+        meaning = inline(" ".join(str(cls.__doc__).split()))
+        rows.append(f"| `{cls.__name__}` | {bases} | {short} | {meaning} |")
     return "\n".join(rows)
 
 
 def page() -> str:
     """The page."""
     listed = [*" ".join(SECTIONS.values()).split(), *(cls.__name__ for cls in errors(q.QuorateError))]
-    differing = set(listed) ^ set(q.__all__)
+    differing = set(listed) ^ set(PUBLIC)
     assert not differing, f"SECTIONS in docs/python.py and quorate.__all__ differ in {sorted(differing)}"
     parts = [HEAD]
     for title, names in SECTIONS.items():
