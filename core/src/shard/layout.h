@@ -2,25 +2,26 @@
  *
  *   key --hash--> slot 0..1023 --> group 1..count --> `replicas` nodes
  *
- * Each group has its own log, leader and machine, and is a shard to people. The only group of other clusters has number 0. */
+ * Each group has its own log, leader and state machine; users call it a shard. A cluster without shards has one
+ * group, number 0. */
 #pragma once
 
 #include "base/slots.h"
 
 #define SHARDS_MAX 64
 #define SHARD_REPLICAS_MAX 9
-#define SHARD_NODES_MAX 64 /* of a cluster whose groups change their members */
+#define SHARD_NODES_MAX 64 /* the most nodes of a cluster whose groups change their members */
 
 struct shards {
     uint16_t count;           /* 0: the cluster has one group, of all its members */
-    uint16_t replicas, nodes; /* nodes: that the cluster began with */
+    uint16_t replicas, nodes; /* nodes: the number that the cluster began with */
     bool change;              /* groups replace their members: node/replicas.h */
-    const uint8_t *owners;    /* by slot, its first group: shard/owners.h; NULL: slots go to the groups in turn */
+    const uint8_t *owners;    /* the first group of each slot (shard/owners.h); NULL: slots go to the groups in turn */
 };
 
-/* The nodes of a group, as a node or client knows them. What has the higher version is newer. */
+/* The nodes of a group, as a node or client knows them. A higher version is newer. */
 struct shard_nodes {
-    uint64_t version; /* a commit index of the group at which they were its members; 0: it began with them */
+    uint64_t version; /* a commit index at which these were the group's members; 0: its first members */
     uint64_t nodes;   /* bit i - 1: node i */
 };
 
@@ -30,15 +31,15 @@ static inline void shards_keep_newer(struct shard_nodes *known, struct shard_nod
 static inline uint64_t shards_bit(uint16_t node) {
     return UINT64_C(1) << (node - 1);
 }
-/* Those of such a set, ascending; returns how many. */
+/* Lists the nodes of a set, ascending; returns how many. */
 uint16_t shards_list(uint64_t set, uint16_t nodes[SHARD_NODES_MAX]);
 
-/* The group that is meant where none is named. */
+/* The default group, for calls that name no group. */
 static inline uint16_t shards_first(const struct shards *s) {
     return s->count != 0;
 }
 
-/* Where a slot is, as one group or client knows it. What has the higher version is newer. */
+/* Where a slot is, as one group or client knows it. A higher version is newer. */
 struct shard_slot {
     uint32_t version; /* how often it has moved */
     uint16_t group;
@@ -47,12 +48,13 @@ struct shard_slot {
 };
 
 enum slot_state {
-    SLOT_HERE = 0,    /* with that group, and nothing is under way */
+    SLOT_HERE = 0,    /* that group has the slot, and no move is under way */
     SLOT_LEAVES = 1,  /* given to that group; its data is still here */
     SLOT_ARRIVES = 2, /* from that group; its data is not complete */
 };
 
-/* The session of a client, in all groups (shard/sessions.h). run: tells the runs of a live cluster on one folder apart. */
+/* The session of a client, in all groups (shard/sessions.h). run: distinguishes the runs of live clusters on one
+ * folder. */
 static inline uint64_t session_of(uint64_t run, uint16_t client) {
     return run << 16 | client;
 }
@@ -63,12 +65,14 @@ static inline uint16_t session_client(uint64_t session) {
     return (uint16_t)session;
 }
 
-static inline uint16_t shards_of_slot(const struct shards *s, uint16_t slot) { /* its group, before it ever moves */
+static inline uint16_t shards_of_slot(const struct shards *s, uint16_t slot) { /* the group before any move */
     return s->owners ? s->owners[slot] : (uint16_t)(1 + slot % s->count);
 }
-bool shards_has(const struct shards *s, uint16_t group, uint16_t node); /* did the group begin with it? */
-uint16_t shards_leader(const struct shards *s, uint16_t group); /* who should be its first one: so leaders are spread */
-/* The nodes of a group, ascending; returns how many they are. Groups begin at even distances, so that nodes have equally many. */
+bool shards_has(const struct shards *s, uint16_t group, uint16_t node); /* whether the node is a first member */
+/* the preferred first leader; this spreads the leaders */
+uint16_t shards_leader(const struct shards *s, uint16_t group);
+/* Lists the first members of a group, ascending; returns how many. Groups begin at even distances, so that all nodes
+ * have equally many replicas. */
 uint16_t shards_members(const struct shards *s, uint16_t group, uint16_t members[SHARD_REPLICAS_MAX]);
 /* The groups of a node, ascending; returns how many. Without shards that is group 0. */
 uint16_t shards_of_node(const struct shards *s, uint16_t node, uint16_t groups[SHARDS_MAX]);

@@ -1,4 +1,4 @@
-/* See key_locks.h, and shard/txn_commands.h for how a transaction goes. */
+/* See locks.h. txn_commands.h describes the steps of a transaction. */
 #include "shard/locks.h"
 
 #include "machine/command.h"
@@ -15,8 +15,8 @@ struct lock {
 
 struct decision {
     uint64_t since;
-    uint64_t lost;        /* only by a mistake */
-    struct slot_set left; /* to finish, since it was committed; empty: it is not decided */
+    uint64_t lost;        /* set only by a known bug */
+    struct slot_set left; /* the slots that must still finish the committed transaction; empty: undecided */
 };
 
 void key_locks_free(struct key_locks *l) {
@@ -79,7 +79,7 @@ uint16_t key_locks_decider(struct bytes key) {
     return id.slot;
 }
 
-/* Its age is counted in the log of this group. */
+/* The record gets the index of its arrival, because its age is counted in this group's log. */
 bool key_locks_take(struct shard_state *shard, uint64_t index, bool begun, struct bytes key, struct bytes record) {
     struct tree *t = begun ? &shard->locks.begun : &shard->locks.locked;
     if (!is_sound(begun, key, record)) return false;
@@ -97,7 +97,7 @@ static qrt_status refuse(struct buffer *reply, const struct transaction_id *id, 
     return QRT_EBUSY;
 }
 
-/* Whether another transaction keeps the key from being read, or written. One that only reads it lets others read. */
+/* Whether another transaction keeps the key from being read, or written. A read lock lets others read. */
 static bool is_locked(const struct shard_state *shard, struct bytes key, bool writes, struct transaction_id *holder) {
     struct bytes record;
     if (!tree_get(&shard->locks.locked, key, &record)) return false;
@@ -131,14 +131,14 @@ static void write_key(struct shard_state *shard, uint64_t index, uint8_t kind, s
     buffer_free(&unused);
 }
 
-/* NULL data: it is absent. */
+/* NULL data: the key is absent. */
 static struct bytes value_of(const struct shard_state *shard, struct bytes key) {
     uint64_t *counter;
     struct bytes value;
     return tree_get(shard_pairs(shard, &counter), key, &value) ? value : (struct bytes){0};
 }
 
-/* The same for the transaction that may have locked the key to write it. */
+/* The value as the lock's holder sees it, with its own pending write. */
 static struct bytes value_to_be(const struct shard_state *shard, struct bytes key) {
     struct bytes record;
     if (!tree_get(&shard->locks.locked, key, &record)) return value_of(shard, key);
@@ -153,7 +153,7 @@ static qrt_status compare(const struct shard_state *shard, const struct transact
     return same ? QRT_OK : QRT_ECONFLICT;
 }
 
-/* Locks its key. What a read finds goes into the reply. */
+/* Locks the step's key. The result of a read goes into the reply. */
 static qrt_status take_step(struct shard_state *shard, struct lock lock, const struct transaction_step *s,
                             struct buffer *reply) {
     struct buffer joined = {0};
@@ -173,9 +173,10 @@ static qrt_status take_step(struct shard_state *shard, struct lock lock, const s
     return fits ? QRT_OK : QRT_ETOOLARGE;
 }
 
-/* ---- orders ---- */
+/* ---- commands ---- */
 
-/* Whether all keys are here, free, and as they should be. Where a slot is elsewhere, the answer is a struct shard_slot, and its number. */
+/* Checks that all keys are here and unlocked, and that all comparisons hold. If a slot is elsewhere, the answer is
+ * its struct shard_slot, and its number. */
 static qrt_status examine(struct shard_state *shard, const struct txn_command *o, struct buffer *reply) {
     struct transaction_step s;
     struct shard_slot where;
@@ -202,7 +203,8 @@ static void decide(struct shard_state *shard, const struct transaction_id *id, c
     tree_put(&shard->locks.begun, bytes_of(id, sizeof *id), bytes_of(d, sizeof *d));
 }
 
-/* Frees the keys that a transaction holds here; committed: after it has written them. */
+/* Unlocks the keys that a transaction holds here, after writing them if it has committed. A slot that is moving
+ * stays as it is, because it is being copied. */
 static void finish(struct shard_state *shard, uint64_t index, const struct transaction_id *id, bool committed) {
     struct tree *locked = &shard->locks.locked;
     struct buffer key = {0};
@@ -236,7 +238,7 @@ static qrt_status prepare(struct shard_state *shard, uint64_t index, const struc
     return status;
 }
 
-/* Finishes it here, takes the slots of this group out of `left`, and answers with the others. */
+/* Finishes the transaction here, removes this group's slots from `left`, and answers with the rest. */
 static qrt_status finish_slots(struct shard_state *shard, uint64_t index, const struct transaction_id *id,
                                bool committed, struct slot_set *left, struct buffer *reply) {
     finish(shard, index, id, committed);

@@ -1,5 +1,6 @@
-/* Which group of a sharded cluster has a slot, as a client knows it: as the cluster began, until a group says that the slot has moved.
- * The same for the nodes of a group, which any node names when it refuses a request. */
+/* What a client knows of a sharded cluster: which group has each slot, and which nodes each group has. It starts
+ * from the cluster's first layout. It learns of moves from the groups, and of new members from any node that refuses
+ * a request. */
 #pragma once
 
 #include "base/random.h"
@@ -11,7 +12,7 @@ struct seat {
     uint16_t leader;          /* where the last answer came from, or the last hint; 0 unknown */
     uint16_t reader;          /* the same for reads, where they go elsewhere */
     uint64_t session;         /* 0: none, or the group has not answered since an unknown outcome */
-    uint16_t unheard, silent; /* requests since the last that it took; timeouts since its last answer */
+    uint16_t unheard, silent; /* requests since the last that it accepted; timeouts since its last answer */
 };
 
 struct routes {
@@ -31,17 +32,17 @@ void routes_forget_sessions(struct routes *r);
 /* If all `members` of the current group are silent, other nodes may have replaced them, and any node knows which. So
  * this mostly returns a random node then. 0: ask a member. */
 uint16_t routes_outsider(const struct routes *r, const struct seat *seat, uint16_t members, struct random *random);
-uint16_t routes_find(const struct routes *r, uint16_t slot); /* its group */
-/* False: this was known, or is older. */
+uint16_t routes_find(const struct routes *r, uint16_t slot); /* the group of the slot */
+/* False: the client knew this, or knows something newer. */
 bool routes_learn(struct routes *r, uint16_t slot, struct shard_slot where);
-/* Its nodes, ascending; returns how many. nodes has room for all of the cluster. */
+/* Lists a group's nodes, ascending; returns how many. `nodes` has room for all nodes of the cluster. */
 uint16_t routes_members(const struct routes *r, uint16_t group, uint16_t *nodes);
-/* From the data of a refusal. False: it names no members, or no newer ones. */
+/* Learns a group's members from the data of a refusal. False: it names no newer members. */
 bool routes_meet(struct routes *r, uint16_t group, struct bytes told);
-/* Asks nodes of a few other groups than the silent one where the slot is. number: of the exchange under way. */
+/* Asks nodes of a few groups, other than the silent one, where the slot is. number: of the exchange under way. */
 void routes_ask(const struct routes *r, struct random *random, uint16_t silent, uint16_t slot, uint64_t number,
                 struct outbox *out);
-/* An answer to that. False: it says nothing new about the slot. */
+/* Takes an answer to routes_ask. False: it says nothing new about the slot. */
 bool routes_hear(struct routes *r, uint16_t slot, const struct message *m);
 void routes_free(struct routes *r);
 void routes_clone(struct routes *to, const struct routes *from);

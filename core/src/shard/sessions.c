@@ -1,13 +1,13 @@
-/* See slot_sessions.h. */
+/* See sessions.h. */
 #include "shard/sessions.h"
 
 #include "shard/locks.h"
 #include "shard/slots.h"
 
-struct last { /* a record begins with it, and the answer follows */
+struct last { /* the head of a record; the answer follows it */
     uint64_t session, sequence;
     int32_t status;
-    uint32_t slot; /* of the command; KEY_SLOTS: it has none, or its answer is in another group */
+    uint32_t slot; /* of the command; KEY_SLOTS: it has no slot, or its answer is in another group */
 };
 
 static struct last last_read(struct bytes record, struct bytes *answer) {

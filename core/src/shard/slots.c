@@ -8,7 +8,7 @@
 #include "shard/locks.h"
 #include "shard/sessions.h"
 
-#define EXPORT_BYTES 262144 /* items in one answer, or one large item */
+#define EXPORT_BYTES 262144 /* the most that one answer holds, unless a single item is larger */
 
 static const struct shard_slot *table_of(const struct shard_state *shard) {
     return (const struct shard_slot *)(const void *)shard->slots->data;
@@ -45,7 +45,7 @@ bool slots_restore(struct shard_state *shard, struct bytes *snapshot) {
     return true;
 }
 
-/* Clones and snapshots that are being written have the old table. */
+/* Copies the table, because clones and snapshots that are being written share the old one. */
 static void change(struct shard_state *shard, uint16_t slot, struct shard_slot to) {
     struct blob *changed = blob_new(blob_bytes(shard->slots));
     shard->served = (uint16_t)(shard->served + is_here(shard, to) - is_here(shard, table_of(shard)[slot]));
@@ -54,7 +54,7 @@ static void change(struct shard_state *shard, uint16_t slot, struct shard_slot t
     shard->slots = changed;
 }
 
-/* NULL: the machine has none. */
+/* NULL: the machine has no counter. */
 static uint64_t *counter_of(struct shard_state *shard) {
     uint64_t *counter = NULL;
     shard_pairs(shard, &counter);
@@ -115,7 +115,7 @@ static qrt_status export(struct shard_state *shard, const struct move_command *o
     size_t begin = reply->size;
     for (uint8_t part = o->data.size ? *o->data.data : PART_PAIRS; part < PART_COUNT; part++, last = (struct bytes){0})
         for (tree_seek(tree_of(shard, part), last, &c); next_item(&c, part, o->slot, &key, &value);) {
-            if (last.data && bytes_equal(key, last)) continue; /* the last one of the answer before */
+            if (last.data && bytes_equal(key, last)) continue; /* the previous answer ended with this key */
             if (part == PART_SESSIONS) value = slot_sessions_export(value, o->slot);
             if (reply->size > begin && reply->size + value.size > EXPORT_BYTES) return QRT_OK;
             buffer_append(reply, &part, sizeof part);
@@ -125,7 +125,7 @@ static qrt_status export(struct shard_state *shard, const struct move_command *o
     return QRT_OK;
 }
 
-/* The slot begins to arrive, or goes on to. False: the order is of an older move. */
+/* Marks the slot as arriving, unless it already is. False: the command belongs to an older move. */
 static bool arrive(struct shard_state *shard, const struct move_command *o) {
     struct shard_slot now = table_of(shard)[o->slot];
     if (o->version < now.version || (o->version == now.version && now.state != SLOT_ARRIVES)) return false;
@@ -163,7 +163,7 @@ static qrt_status drop(struct shard_state *shard, const struct move_command *o) 
     struct shard_slot now = table_of(shard)[o->slot];
     if (now.state != SLOT_LEAVES || now.version != o->version) return QRT_OK;
     erase(shard, o->slot);
-    now.state = SLOT_HERE; /* as far as is known */
+    now.state = SLOT_HERE; /* with the new group, as far as this one knows */
     change(shard, o->slot, now);
     return QRT_OK;
 }

@@ -5,7 +5,7 @@
 #include "base/hash.h"
 #include "base/slots.h"
 
-enum { PATIENCE = 4 }; /* pauses, each twice as long as the one before: then a transaction is taken for left alone */
+enum { PATIENCE = 4 }; /* pauses, each twice as long as the last; then the holder counts as abandoned */
 
 #define TOO_LARGE "a transaction reads at most 512 KiB from each shard, and a value holds at most 256 KiB"
 
@@ -87,8 +87,9 @@ static uint64_t groups_missing(const struct txn_client *e, const struct routes *
     return groups;
 }
 
-/* To the next group that has keys of it; when all have prepared, the decision. Groups are asked in ascending order, so transactions do
- * not wait for each other in a circle. If a move makes them, one is aborted after a while, like one that was left alone. */
+/* Writes the prepare for the next group that has keys of the transaction, or the commit when all have prepared.
+ * Groups are asked in ascending order, so transactions do not deadlock. If a move causes a deadlock, one transaction
+ * is aborted after a while, like an abandoned one. */
 static void write_preparing(struct txn_client *e, const struct routes *r, struct reader steps) {
     struct txn_command o = {0};
     uint64_t missing = groups_missing(e, r, steps);
@@ -132,14 +133,14 @@ void txn_client_next(struct txn_client *e, const struct routes *r, struct bytes 
 
 /* ---- answers ---- */
 
-/* The slots that are still to finish. False: the answer has none. */
+/* Reads the slots that are still to finish. False: the answer is not such a set. */
 static bool read_rest(struct bytes data, struct slot_set *rest) {
     *rest = (struct slot_set){0};
     if (data.size == sizeof *rest) memcpy(rest, data.data, sizeof *rest);
     return data.size == sizeof *rest;
 }
 
-/* Of a step that ends another transaction; each can be repeated. */
+/* Takes the answer to a step that ends another transaction. Each such step can be repeated. */
 static enum txn_client_turn freed(struct txn_client *e, qrt_status status, struct bytes data) {
     bool told = read_rest(data, &e->unfinished), here = slot_set_has(&e->unfinished, (uint16_t)e->holder.slot);
     if (e->frees == TRANSACTION_ABORT && (here || (e->kind == TXN_CLIENT_SWEEP && slot_set_any(&e->unfinished)))) {
@@ -181,7 +182,7 @@ static enum txn_client_turn finish_next(struct txn_client *e) {
     return wait_longer(e);
 }
 
-/* The group has taken the steps that it was asked for. Its answer is what each read has found. */
+/* The group has prepared the steps that it was asked for. Its answer has the result of each read. */
 static void take_steps(struct txn_client *e, struct bytes data) {
     struct reader answer = reader_of(data), asked = reader_of(bytes_of(e->asked.data, e->asked.size));
     while (reader_left(&asked)) {
@@ -212,7 +213,8 @@ static enum txn_client_turn prepared(struct txn_client *e, struct routes *r, qrt
 static enum txn_client_turn own_told(struct txn_client *e, struct routes *r, qrt_status status, struct bytes data) {
     if (e->step <= TRANSACTION_PREPARE) return prepared(e, r, status, data);
     if (e->step == TRANSACTION_FORGET) return TXN_CLIENT_OVER;
-    if (e->step == TRANSACTION_COMMIT) e->result = status == QRT_ECONFLICT ? QRT_MORE : status; /* others aborted it */
+    /* another client aborted it */
+    if (e->step == TRANSACTION_COMMIT) e->result = status == QRT_ECONFLICT ? QRT_MORE : status;
     read_rest(data, &e->locked);
     return finish_next(e);
 }
@@ -232,7 +234,7 @@ bool txn_client_decides(const struct txn_client *e) {
     return !e->frees && (!txn_client_transacts(e) || e->step == TRANSACTION_ALONE || e->step == TRANSACTION_COMMIT);
 }
 
-/* ---- what its user and the history are told ---- */
+/* ---- results, for the user and the history ---- */
 
 struct bytes txn_client_answer(struct txn_client *e, struct bytes operation) {
     struct reader steps = steps_of(operation);

@@ -1,5 +1,6 @@
-/* What a client does, beside an operation's own request, so that transactions end (shard/txn_commands.h): the steps of its own
- * transaction, and those that free a key which another one has locked. One request after another, each for one slot. */
+/* The client's side of transactions (shard/txn_commands.h). It sends the steps of the client's own transaction, and
+ * the steps that end another transaction whose lock is in the way. It sends one request at a time, each for one
+ * slot. */
 #pragma once
 
 #include "history/history.h"
@@ -8,9 +9,9 @@
 #include "shard/txn_commands.h"
 
 enum txn_client_kind {
-    TXN_CLIENT_OTHER = 0,       /* the operation is no transaction, and has met a lock */
-    TXN_CLIENT_SWEEP = 1,       /* the same, of client/roles/sweeper.c: it ends a committed transaction in all slots */
-    TXN_CLIENT_TRANSACTION = 2, /* the operation is one */
+    TXN_CLIENT_OTHER = 0,       /* the operation is not a transaction, and has met a lock */
+    TXN_CLIENT_SWEEP = 1,       /* the same for the sweeper, which ends a committed transaction in all slots */
+    TXN_CLIENT_TRANSACTION = 2, /* the operation is a transaction */
     TXN_CLIENT_LISTS = 3,       /* the same, and its values are lists */
 };
 
@@ -20,13 +21,13 @@ struct tries { /* what a client remembers of its transactions */
 };
 
 struct txn_client {
-    struct buffer request; /* the one under way; empty: that of the operation itself */
+    struct buffer request; /* the request under way; empty: the operation's own request */
 
-    struct transaction_holder holder; /* has locked what is wanted; session 0: nobody */
-    uint8_t waits;                    /* how often it was given time to end */
-    uint8_t frees;                    /* enum txn_command_kind: the step that ends it; 0: none yet */
-    bool written;                     /* it was committed */
-    struct slot_set unfinished;       /* of its slots */
+    struct transaction_holder holder; /* the transaction whose lock is in the way; session 0: there is no such lock */
+    uint8_t waits;                    /* how often the holder was given time to end */
+    uint8_t frees;                    /* enum txn_command_kind: the step that ends the holder; 0: not yet chosen */
+    bool written;                     /* the holder has committed */
+    struct slot_set unfinished;       /* the holder's slots that are still to finish */
 
     uint8_t kind; /* enum txn_client_kind */
     uint8_t step; /* enum txn_command_kind */
@@ -41,7 +42,7 @@ struct txn_client {
 enum txn_client_turn {
     TXN_CLIENT_OVER = 0,  /* the operation has its answer */
     TXN_CLIENT_SENDS = 1, /* the next request follows */
-    TXN_CLIENT_WAITS = 2, /* the same after a pause: somebody else is to go on first */
+    TXN_CLIENT_WAITS = 2, /* the same after a pause, in which another transaction can finish */
 };
 
 static inline bool txn_client_transacts(const struct txn_client *e) {
@@ -53,13 +54,13 @@ void txn_client_name(struct txn_client *e, struct tries *t, uint64_t session, st
 void txn_client_free(struct txn_client *e); /* NULL is allowed, also below */
 struct txn_client *txn_client_clone(const struct txn_client *e);
 uint64_t txn_client_fingerprint(const struct txn_client *e);
-/* Writes the next request. operation: that of the operation itself. */
+/* Writes the next request. operation: the operation's own request. */
 void txn_client_next(struct txn_client *e, const struct routes *r, struct bytes operation);
-/* The group has answered. *status: of TXN_CLIENT_OVER, how the operation ended. */
+/* Takes a group's answer. With TXN_CLIENT_OVER, *status is the result of the operation. */
 enum txn_client_turn txn_client_told(struct txn_client *e, struct routes *r, qrt_status *status, struct bytes data);
 /* Whether the operation may have been executed if the request under way was. */
 bool txn_client_decides(const struct txn_client *e);
-/* Of a transaction that is over: what its reads have found, one after another (transaction_found_next). */
+/* The results of the reads of a finished transaction, one after another (transaction_found_next). */
 struct bytes txn_client_answer(struct txn_client *e, struct bytes operation);
 /* A transaction as histories have it: [[:r "a" "1"] [:w "a" "2"]]; once it is committed, with what its reads have found. */
 struct bytes txn_client_tell(struct txn_client *e, struct bytes operation);
