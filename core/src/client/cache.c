@@ -7,9 +7,9 @@
 #include "machine/tree.h"
 
 #define CACHE_BYTES_MAX (16u << 20) /* a cache that would hold more is emptied */
-#define CACHE_OVERHEAD 128u         /* bytes that an answer takes beside its key and value, about */
+#define CACHE_OVERHEAD 128u         /* the approximate bytes that an answer takes beside its key and value */
 
-struct restorable { /* stands before the value; without padding, as its bytes are hashed */
+struct cached { /* precedes the value; has no padding, because its bytes are hashed */
     int64_t until;
     uint64_t index;
     uint32_t status, operation;
@@ -58,7 +58,7 @@ static void drop(struct cache *c, struct bytes key) {
 bool cache_find(const struct cache *c, const struct buffer *request, int64_t now, struct wire_client_reply *reply) {
     struct command command;
     struct bytes stored;
-    struct restorable k;
+    struct cached k;
     if (!c || !command_decode(bytes_of(request->data, request->size), &command)) return false;
     if (!tree_get(&c->answers, command.key, &stored)) return false;
     memcpy(&k, stored.data, sizeof k);
@@ -71,7 +71,7 @@ void cache_keep(struct cache *c, const struct buffer *request, int64_t asked, co
     struct command command;
     if (!c || !reply->term || !command_decode(bytes_of(request->data, request->size), &command)) return;
     if (reply->number <= c->called_back && !cache_errs(&c->config, CACHE_OVERTAKEN_ANSWER)) return;
-    struct restorable k = {asked + c->config.lease_ns, reply->index, reply->status, command.operation};
+    struct cached k = {asked + c->config.lease_ns, reply->index, reply->status, command.operation};
     size_t size = CACHE_OVERHEAD + command.key.size + sizeof k + reply->data.size;
     drop(c, command.key);
     if (c->bytes + size > CACHE_BYTES_MAX) cache_clear(c);

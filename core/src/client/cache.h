@@ -10,7 +10,7 @@
 #include "machine/command.h"
 #include "protocol/caches.h"
 
-#define CACHE_LOOKUP_NS 1000 /* what a look into the cache takes: virtual time goes on while a client only reads */
+#define CACHE_LOOKUP_NS 1000 /* the duration of a lookup, so that virtual time passes while a client only reads */
 
 struct cache;
 
@@ -20,7 +20,7 @@ struct cache *cache_clone(const struct cache *c);
 uint64_t cache_fold(uint64_t hash, const struct cache *c);
 void cache_clear(struct cache *c);
 
-/* The answer to a read whose lease lasts; its data points into the cache until that changes. */
+/* Finds the answer to a read whose lease still lasts. Its data points into the cache until the cache changes. */
 bool cache_find(const struct cache *c, const struct buffer *request, int64_t now, struct wire_client_reply *reply);
 /* Keeps the answer to a read that began at `asked`, if it came with a lease. */
 void cache_keep(struct cache *c, const struct buffer *request, int64_t asked, const struct wire_client_reply *reply);

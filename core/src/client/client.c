@@ -1,4 +1,5 @@
-/* A client as an actor: Jepsen's process (Kingsbury 2013) with a replicated session (Ongaro 2014, 6.3).
+/* A client as an actor: Jepsen's process (Kingsbury 2013) with a replicated session (Ongaro 2014, 6.3). This file
+ * has requests, retries and the history. The client's role (roles/role.h) decides what it asks.
  *
  *                  .------------- opens a session: exchange of CLIENT_OPEN, resent as long as there is work
  *                  v
@@ -6,29 +7,28 @@
  *     ^         ^                         |
  *     |         '---- unknown outcome ----'---- known outcome, nothing left --> REST
  *
- * An exchange is one request and its resends, all under one number: the next node when nothing comes within
- * retry_ns; at once the leader that a refusal names; after a short pause another node when it names none, or the same one
- * when it names itself: it is full of requests.
+ * An exchange is one request and its resends, all under one number. After retry_ns of silence the client asks the
+ * next node. If a refusal names a leader, it asks that leader at once. If a refusal names no leader, it pauses and
+ * asks another node. If a node names itself, its queue is full: the client pauses and asks it again.
  *
  * Invariants
  *  1. At most one operation is under way, and at most one exchange.
  *  2. A write is sent with the same session and sequence every time, so that it is applied at most once. With shards
  *     that holds for all groups together (shard/sessions.h): there, opening only shows that the group answers.
- *  3. A write that was ever sent and was not answered ends unknown: it may take effect at any later time,
- *     also after a refusal, because the network may have duplicated it. The client then gives its session up,
- *     and goes on in the history as a new process, since one whose operation is open can begin no other.
- *  4. A read has no effect, so that one without an answer has failed.
+ *  3. A write that was ever sent and was not answered ends unknown: it may take effect at any later time, also after
+ *     a refusal, because the network may have duplicated it. The client then gives up its session. It continues in
+ *     the history as a new process, because a process with an open operation cannot begin another.
+ *  4. A read has no effect, so a read without an answer has failed.
  *  5. Answers count only from a known node, with the number of the exchange under way.
- *  6. A workload ends also where nobody answers: an operation has its patience, and so has the opening of a session before
- *     it, without which it has failed.
+ *  6. A workload ends even if no node answers. Each operation has a timeout. So has the opening of a session before
+ *     it; if that expires, the operation has failed.
  *
- * A workload's rate is a timetable: each operation has its time, one that finds the client busy begins late, and what it was
- * late by is part of its latency. Else those that an outage kept from being asked would count as if nobody had waited (Tene's
- * coordinated omission).
+ * A workload's rate is a schedule: each operation has its start time. An operation that finds the client busy begins
+ * late, and the delay is part of its latency. Otherwise the operations that an outage has delayed would seem not to
+ * have waited (Tene's coordinated omission).
  *
- * An opaque proposal has no session: resent after silence it may be committed twice (section 6.3's
- * at-least-once). Opaque proposals, scans and bytes that are no command are not in the history: no model
- * judges them. */
+ * An opaque proposal has no session, so a resend after silence may commit it twice (section 6.3's at-least-once).
+ * Opaque proposals, scans and bytes that are not a command are not in the history, because no model judges them. */
 #include "client/client.h"
 
 #include <stdlib.h>
@@ -50,7 +50,7 @@ enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3 };
 
 enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_THINKING = 4 };
 
-#define PROCESS_STEP 100000u /* client 7 goes on as process 100007, 200007, ...: no client has so great a number */
+#define PROCESS_STEP 100000u /* client 7 continues as process 100007, 200007, ...; no client has such a number */
 
 struct exchange {
     uint64_t number; /* the request counter */
@@ -63,19 +63,19 @@ struct exchange {
 
 struct operation {
     bool busy;
-    uint32_t copies;  /* of its request that left, or may have */
+    uint32_t copies;  /* copies of its request that have left, or may have */
     uint8_t kind;     /* enum client_operation */
     uint8_t function; /* enum command_operation; 0: no command */
     bool recorded;
-    uint64_t number; /* of the history */
+    uint64_t number; /* in the history */
     int64_t invoked;
-    int64_t late; /* behind its time */
+    int64_t late; /* how long after its scheduled time it began */
     struct buffer request;
 };
 
 struct client {
     uint16_t id, node_count, asked;
-    uint16_t *nodes; /* in a sharded cluster those of the group that it works with */
+    uint16_t *nodes; /* with shards: those of the current group */
     struct routes routes;
     struct seat seat;           /* of the current group */
     uint64_t session, sequence; /* of its last write */
@@ -94,15 +94,15 @@ struct client {
     struct operation operation;
 
     struct buffer answer;
-    struct buffer pages; /* of the scan under way: what its reads before this one gave */
+    struct buffer pages; /* of the scan under way: the results of its earlier reads */
     struct client_result result;
     uint64_t ok, failed, unknown;  /* outcomes so far */
-    struct txn_client *txn_client; /* NULL: no transaction has to do with the operation under way */
+    struct txn_client *txn_client; /* NULL: the operation under way involves no transaction */
     struct tries tries;
     struct cache *cache;
     struct answered answered;
     bool retired;
-    uint64_t seen_hash, answer_hash; /* of what it had when it retired */
+    uint64_t seen_hash, answer_hash; /* of `seen` and `answer` when it retired */
 };
 
 static bool is_manual(const struct client *c) {
@@ -127,17 +127,17 @@ static bool node_is_known(const struct client *c, uint16_t node) {
     return false;
 }
 
-/* Any node may answer it: the client keeps to one, and goes on to the next when nothing comes. */
+/* For such reads the client keeps to one node, and goes to the next after silence. */
 static bool any_node_answers(uint8_t operation) {
     return operation == CLIENT_STALE || operation == CLIENT_FOLLOWER;
 }
 
-/* Who is believed to take such operations. */
+/* The node that is believed to accept such operations. */
 static uint16_t *target_of(struct client *c, uint8_t operation) {
     return c->apart && operation == CLIENT_READ ? &c->seat.reader : &c->seat.leader;
 }
 
-/* The request under way is not the operation's own. */
+/* The request under way is a step of a transaction, and not the operation's own request. */
 static bool runs_txn_client(const struct client *c) {
     return c->txn_client && c->txn_client->request.size;
 }
@@ -225,8 +225,8 @@ static void exchange_end(struct client *c, struct client_io *io) {
     outbox_timer(io->out, TIMER_RESEND, INT64_MAX);
 }
 
-/* Some time between an eighth and a quarter of the patience, so that refused clients do not march in step. A transaction mostly takes
- * less: the first pauses for it are shorter. */
+/* Pauses for a random time between an eighth and a quarter of retry_ns, so that refused clients do not retry
+ * together. The first pauses for a lock are shorter, because most transactions end sooner. */
 static void exchange_pause(struct client *c, struct client_io *io) {
     int64_t least = c->work.retry_ns / (c->txn_client && !c->operation.copies ? 128 >> c->txn_client->waits : 8) + 1;
     c->exchange.pausing = true;
@@ -234,7 +234,7 @@ static void exchange_pause(struct client *c, struct client_io *io) {
     outbox_timer(io->out, TIMER_RESEND, random_between(&c->timing, least, 2 * least));
 }
 
-/* Whoever was asked leads no more, or cannot be heard. */
+/* The node that was asked no longer leads, or cannot be heard. */
 static void exchange_silent(struct client *c, struct client_io *io) {
     if (!any_node_answers(c->exchange.operation)) *target_of(c, c->exchange.operation) = 0;
     c->seat.silent++;
@@ -374,7 +374,7 @@ static void operation_expire(struct client *c, struct client_io *io) {
     struct wire_client_reply known = {0};
     bool open = c->operation.copies && (c->operation.kind == CLIENT_WRITE || c->operation.kind == CLIENT_RAW);
     if (txn_client_transacts(c->txn_client) &&
-        c->txn_client->result <= QRT_OK) /* decided; others free what is still locked */
+        c->txn_client->result <= QRT_OK) /* decided; other clients free the remaining locks */
         operation_end(c, io, c->txn_client->result ? HISTORY_FAILED : HISTORY_OK, c->txn_client->result, &known);
     else if (open && txn_client_decides(c->txn_client))
         operation_end(c, io, HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL);
@@ -395,8 +395,8 @@ static bool operation_looks_up(struct client *c, struct client_io *io) {
     return true;
 }
 
-/* Sends the next request, after opening a session where it needs one. A write of which copies have left goes to its slot's new group
- * as it is. */
+/* Sends the next request, after opening a session if it needs one. A write that was already sent goes to its slot's
+ * new group unchanged. */
 static void operation_send(struct client *c, struct client_io *io) {
     if (c->operation.kind == CLIENT_CACHED && operation_looks_up(c, io)) return;
     if (c->txn_client && !c->operation.copies) txn_client_next(c->txn_client, &c->routes, request_of(c));
@@ -441,7 +441,7 @@ static bool work_is_left(const struct client *c) {
     return !is_manual(c) && !c->work.stopped && (c->work.job.operations == 0 || c->work.begun < c->work.job.operations);
 }
 
-/* The operation that begins now takes the next time of the timetable. */
+/* The operation that begins now takes the next time of the schedule. */
 static void work_take_time(struct client *c, const struct client_io *io) {
     if (!c->work.period_ns) return;
     c->operation.late = io->now > c->due ? io->now - c->due : 0;
@@ -457,7 +457,7 @@ static void work_begin(struct client *c, struct client_io *io) {
     operation_send(c, io);
 }
 
-/* No session is to be had for as long as an operation may take, and the load is one that ends. */
+/* The client has waited for a session as long as an operation may take, and its load has an end. */
 static bool work_waits_too_long(const struct client *c, const struct client_io *io) {
     bool opens = c->phase == PHASE_OPENING && !c->operation.busy && c->work.job.operations && work_is_left(c);
     return opens && io->now - c->operation.invoked >= c->work.timeout_ns;
@@ -476,7 +476,7 @@ static void work_expire(struct client *c, struct client_io *io) {
 
 static void work_next(struct client *c, struct client_io *io) {
     if (!work_is_left(c)) return;
-    if (c->work.period_ns && c->due == INT64_MIN) /* clients do not march in step */
+    if (c->work.period_ns && c->due == INT64_MIN) /* clients start at different times */
         c->due = io->now + random_between(&c->timing, 0, c->work.period_ns);
     /* With shards, only the operation shows which group must open the session. */
     if (!c->seat.session && !c->work.sessionless && !is_sharded(c)) {
@@ -540,8 +540,8 @@ static void on_open_reply(struct client *c, struct client_io *io, const struct w
 
 /* ---- scans that take more than one answer ---- */
 
-/* An answer is cut before the pair that would be too much for it. Where one may have been, what is behind it is asked for as
- * well, by a read of its own. */
+/* A node cuts an answer before the pair that would not fit. If it may have done so, the client asks for the rest
+ * with another read. */
 static bool scan_goes_on(struct client *c, struct client_io *io, struct bytes data) {
     if (c->pages.size + data.size > CLIENT_SCAN_MAX || !scan_next(&c->operation.request, data)) return false;
     buffer_append(&c->pages, data.data, data.size);
@@ -561,7 +561,7 @@ static void operation_moves(struct client *c, struct client_io *io, struct shard
     c->exchange.restarts = true;
 }
 
-/* Whether a transaction has to do with this answer, so that another request follows. Else *status is the operation's. */
+/* Whether the answer concerns a transaction, so that another request follows. Otherwise *status is the operation's. */
 static bool txn_client_goes_on(struct client *c, struct client_io *io, qrt_status *status, struct bytes data) {
     struct transaction_holder holder;
     if (!c->txn_client && is_sharded(c) && transaction_holds(*status, data, &holder))
@@ -722,7 +722,7 @@ struct client *client_clone(const struct client *c) {
     return to;
 }
 
-/* Without times: when a timer is due is known to the runtime. */
+/* The fingerprint has no times: the runtime knows when timers are due. */
 uint64_t client_fingerprint(const struct client *c) {
     const struct exchange *x = &c->exchange;
     const struct operation *op = &c->operation;
@@ -785,7 +785,7 @@ void client_message(struct client *c, struct client_io *io, const struct message
         outbox_note(io->out, QRT_KIND_REJECT, QRT_DROP_FOREIGN, m->from, 0, 0, 0, 0);
         return;
     }
-    if (is_sharded(c) && m->group != c->routes.group) { /* late, or to routes_ask */
+    if (is_sharded(c) && m->group != c->routes.group) { /* late, or an answer to routes_ask */
         bool current = c->exchange.operation && r->number == c->exchange.number;
         if (current && routes_hear(&c->routes, slot_wanted(c), m)) operation_send(c, io);
         return;

@@ -1,6 +1,6 @@
-/* A client as an actor: an id, links, a clock, a session; deterministic like a protocol. It opens a session, sends one
- * operation at a time, resends to the next node or the hinted leader, and records what it asked and was told in a
- * history. A written value is unique, so that histories tell. A manual client (no workload) sends what it is told. */
+/* A client as an actor: it has an id, links, a clock and a session, and is deterministic like a protocol. It opens a
+ * session, sends one operation at a time, resends to the next node or the hinted leader, and records requests and
+ * answers in a history. Each written value is unique, so that a read shows which write it has seen. */
 #pragma once
 
 #include "client/job.h"
@@ -12,16 +12,16 @@
 struct client_config {
     uint16_t id; /* QRT_CLIENT + number */
     const uint16_t *nodes;
-    uint16_t node_count, asked; /* asked: whom it asks without a hint, the first ones; 0: all */
-    uint64_t left;              /* but for these, as of client_grow */
+    uint16_t node_count, asked; /* asked: without a hint it asks only this many, the first; 0: all */
+    uint64_t left;              /* it skips these nodes; see client_grow */
     uint64_t seed;
     const struct client_job *job; /* copied; NULL: a manual client */
     int64_t timeout_ns, retry_ns; /* manual clients; a workload has its own */
-    bool apart;                   /* reads are taken by another node than writes (protocol_reads.apart) */
+    bool apart;                   /* reads go to another node than writes (protocol_reads.apart) */
     bool once;                    /* a write is sent again only after a refusal: the nodes would execute it twice */
     bool versioned;               /* it asks a versioned store (client/roles/versioned.c) */
-    uint64_t
-        first; /* requests are numbered from here: others may have had its id before. With shards it names the run */
+    /* The first request number, since other clients may have had its id. With shards it identifies the run. */
+    uint64_t first;
     struct shards shards; /* count 0: all keys are in one group, of all nodes */
     struct cache_config cache;
 };
@@ -40,7 +40,7 @@ struct client_result { /* of the last manual operation */
     struct bytes data; /* points into the client until its next operation */
     uint64_t term, index;
     int64_t latency_ns;
-    uint16_t last_leader; /* hint seen last; 0 none: for the error's reason */
+    uint16_t last_leader; /* the last hint, for the text of an error; 0: no hint */
     bool unsent;          /* it failed, and no request of it ever left */
     bool expired;         /* it is unknown, as the nodes no longer knew its session */
 };
@@ -49,14 +49,14 @@ struct client;
 struct client *client_new(const struct client_config *config);
 void client_free(struct client *c);
 struct client *client_clone(const struct client *c);
-/* Of a workload's client that is idle, and so for ever: gives back what it remembers. Its fingerprint stays. */
+/* Frees what a client remembers, once it has finished its job. Its fingerprint stays the same. */
 void client_retire(struct client *c);
-/* Gives it work again: as a new client, but that its requests, values and processes are numbered on, since late answers and the
- * history know the old ones. */
+/* Gives a finished client a new job. It continues the numbers of its requests, values and processes, because late
+ * answers and the history have the old ones. */
 void client_renew(struct client *c, const struct client_config *config);
-/* From now on there are so many to ask, without those that left: bit i - 1 is the ith of its nodes. */
+/* From now on the client asks the first `asked` nodes, except those that have left: bit i - 1 is its ith node. */
 void client_grow(struct client *c, uint16_t asked, uint64_t left);
-/* Others are its nodes now, as many as before. */
+/* Replaces its nodes by as many others. */
 void client_meet(struct client *c, const uint16_t *nodes);
 uint64_t client_fingerprint(const struct client *c);
 void client_start(struct client *c, struct client_io *io);
@@ -65,11 +65,11 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id);
 /* QRT_EBUSY while an operation is under way. deadline_ns on the client's clock. */
 qrt_status client_submit(struct client *c, struct client_io *io, uint8_t operation, struct bytes command,
                          int64_t deadline_ns);
-/* Right behind the call that sent: the request in its outbox has certainly not left. A runtime that never says so is believed
- * to have sent everything. */
+/* Directly after a call that sent: the request in the outbox has certainly not left. Without this call, the client
+ * assumes that it has. */
 void client_unsent(struct client *c);
-/* Whoever asked waits no longer: an operation of which nothing has left fails now, others go on. */
+/* The caller no longer waits. An operation that was never sent fails now; any other continues. */
 void client_withdraw(struct client *c, struct client_io *io);
 const struct client_result *client_result(const struct client *c);
 void client_stop(struct client *c);       /* finishes what is under way, begins nothing new */
-bool client_idle(const struct client *c); /* nothing under way and nothing left to begin; nobody waits for a sweeper */
+bool client_idle(const struct client *c); /* nothing under way and nothing left to begin; a sweeper is always idle */

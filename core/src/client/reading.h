@@ -1,4 +1,4 @@
-/* How a read is answered, by the name that users give it. */
+/* Read modes, and their names for users. */
 #pragma once
 
 #include <stddef.h>
@@ -8,11 +8,11 @@
 
 /* enum client_operation; NULL: linearizable; 0: there is no such name. */
 uint8_t reading_find(const char *name);
-const char *reading_name(uint8_t operation); /* NULL: it does not read */
-/* Why there is none, for people. */
+const char *reading_name(uint8_t operation); /* NULL: the operation is not a read */
+/* Writes the error text for an unknown name. */
 void reading_refuse(const char *name, char *out, size_t size);
 
-/* What the request of such an operation says: enum read_how. */
+/* The enum read_how that the request of such an operation carries. */
 static inline uint8_t reading_how(uint8_t operation) {
     switch (operation) {
     case CLIENT_LEASED: return READ_LEASED;

@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "machine/command.h"
 
-/* The pairs of an answer, and the last key. False: these are no pairs. */
+/* Counts the pairs of an answer, and finds the last key. False: malformed. */
 static bool scan_pairs(struct bytes data, uint64_t *count, struct bytes *last) {
     struct reader r = reader_of(data);
     for (*count = 0; reader_left(&r); ++*count) {

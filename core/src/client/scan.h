@@ -9,5 +9,5 @@
 
 /* If the answer `data` may have been cut, turns its request into the one for the rest. False: nothing is left. */
 bool scan_next(struct buffer *request, struct bytes data);
-/* What all reads of the scan gave; *data is that of the last. */
+/* Joins the results of all reads of the scan; *data is the result of the last read, and then the whole. */
 qrt_status scan_whole(struct buffer *pages, struct bytes *data);

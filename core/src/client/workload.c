@@ -14,7 +14,7 @@
 #include "protocol/message.h"
 
 #define RETRY_STANDARD_NS 200000000 /* 0.2 s, but at most a quarter of the timeout */
-#define WRONG_SHARE 0.125           /* of the cas that expect a value nobody wrote */
+#define WRONG_SHARE 0.125           /* the share of cas operations that expect a value that was never written */
 #define SCAN_LIMIT "10"
 
 /* ---- which commands a machine has, and how often each is drawn where nothing is said ---- */
@@ -113,7 +113,7 @@ static const struct field FIELDS[] = {
 };
 #define FIELD_COUNT (sizeof FIELDS / sizeof *FIELDS)
 
-/* What a reader knows; jansson keeps no positions, so that errors look their field up in the text again. */
+/* The state of the parser. Jansson keeps no positions, so an error looks for its field in the text again. */
 struct parse {
     struct workload *w;
     struct bytes text;
@@ -183,7 +183,7 @@ static qrt_status read_time(const struct parse *p, const struct field *f, const 
     return refuse(p, f->name, QRT_ERANGE, "%g s is outside %g to %g s", seconds, f->low, f->high);
 }
 
-/* A time is that of retry_after. */
+/* A time here sets retry_after. */
 static qrt_status read_retry(const struct parse *p, const struct field *f, const json_t *value) {
     static const struct field after = {"retry", FIELD_TIME, offsetof(struct workload, retry_ns), 1e-6, 1e6};
     bool time = json_is_number(value) || json_is_string(value);
@@ -215,8 +215,8 @@ static qrt_status refuse_operation(const struct parse *p, const char *name) {
     return status;
 }
 
-/* Takes what `known` lists, in that order and not in the text's: a draw goes by order, and languages whose objects have none (Lua's
- * tables) would give other runs. */
+/* Reads the weights in the order of `known`, and not of the text. A draw depends on the order, and languages whose
+ * objects have no order (Lua's tables) would otherwise give other runs. */
 static qrt_status read_weights(const struct parse *p, const char *field, const json_t *object,
                                const struct weighted *known, size_t size, const char *(*name_of)(uint8_t operation),
                                struct weighted *out, uint32_t *count) {
@@ -555,7 +555,7 @@ static void see_command(struct tree *seen, const struct command *command, qrt_st
     case COMMAND_PUT:
     case COMMAND_WRITE: tree_put(seen, command->key, command->value); break;
     case COMMAND_DELETE:
-    case COMMAND_APPEND: /* its value is known to nobody but the store */ tree_delete(seen, command->key); break;
+    case COMMAND_APPEND: /* only the store knows the new value */ tree_delete(seen, command->key); break;
     default: break;
     }
 }

@@ -1,4 +1,5 @@
-/* A workload is seeded data beside the plan: how many clients ask for what, how often, how patiently.
+/* A workload is seeded data beside the plan: how many clients there are, what they ask,
+ * how often, and with which timeouts.
  * JSON: {"clients": 8, "operations": 2000, "machine": "kv", "mix": {"get": 0.5, "put": 0.3, "cas": 0.2},
  *        "keys": 5, "key_skew": 0, "value_size": 8, "timeout": 1.0, "retry": true, "retry_after": 0.2,
  *        "think": 0.0, "rate": 0, "read": "linearizable", "transactions": "none"}
@@ -13,7 +14,7 @@
 
 #define WORKLOAD_MIX_MAX 12
 #define WORKLOAD_READS_MAX 5
-#define WORKLOAD_MACHINE_MAX 16 /* bytes of a machine's name, with its end */
+#define WORKLOAD_MACHINE_MAX 16 /* bytes of a machine's name, with the terminating zero */
 #define WORKLOAD_VALUE_MAX 4000 /* bytes of a drawn value */
 
 struct weighted {
@@ -24,7 +25,7 @@ struct weighted {
 enum workload_transactions { WORKLOAD_SINGLE = 0, WORKLOAD_BANK = 1, WORKLOAD_LISTS = 2 };
 
 struct workload {
-    char machine[WORKLOAD_MACHINE_MAX]; /* whose commands: "kv", "register", "counter", "lock" */
+    char machine[WORKLOAD_MACHINE_MAX]; /* the machine whose commands it draws: "kv", "register", "counter", "lock" */
     uint32_t clients;
     uint64_t operations; /* in all, shared evenly; 0: until stopped */
     struct weighted mix[WORKLOAD_MIX_MAX];
@@ -34,12 +35,12 @@ struct workload {
     uint32_t keys;                             /* "k0" .. */
     double key_skew;                           /* 0 uniform; else Zipf-like exponent */
     uint32_t value_size;                       /* bytes; every written value is unique ("c3-17" padded) */
-    int64_t timeout_ns;   /* an operation not answered by then ends unknown, or failed when it was never sent */
-    int64_t retry_ns;     /* resend to the next node (or the hinted leader) when not answered by then */
-    bool patience;        /* the text does not say retry_ns: a cluster whose client_retry was given has that instead */
-    bool retry;           /* false: resent after a refusal only, never after silence */
-    int64_t think_ns;     /* mean pause between operations, exponential */
-    double rate;          /* operations that all clients together are to begin in a second; 0: whenever they can */
+    int64_t timeout_ns; /* an operation not answered by then ends unknown, or failed when it was never sent */
+    int64_t retry_ns;   /* resend to the next node (or the hinted leader) when not answered by then */
+    bool patience;    /* the text does not set retry_ns, so the cluster's option client_retry applies if it was given */
+    bool retry;       /* false: resent after a refusal only, never after silence */
+    int64_t think_ns; /* mean pause between operations, exponential */
+    double rate;      /* operations that all clients together are to begin in a second; 0: whenever they can */
     uint8_t transactions; /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
 };
 
@@ -50,15 +51,16 @@ qrt_status workload_parse(struct workload *w, struct bytes json, struct error *e
 void workload_warning(const struct workload *w);
 void workload_print(const struct workload *w, struct buffer *out);
 void workload_standard(struct workload *w, const char *machine);
-/* The same; but for a protocol that executes operations itself (protocol_operations), those of a register that it has. */
+/* The same, but a protocol that executes operations itself (protocol_operations) gets the register operations that
+ * it has. */
 void workload_standard_for(struct workload *w, const char *machine, uint32_t operations);
 /* Which commands a machine has, and how often each is drawn; up to WORKLOAD_MIX_MAX, or operation 0. NULL: no such machine. */
 const struct weighted *workload_mix(const char *machine);
 
-/* The operation by which the next read is asked for. Draws only where there is a choice. */
+/* Draws the read mode (enum client_operation) of the next read. It uses no random number if there is no choice. */
 uint8_t workload_reading(const struct workload *w, struct random *r);
 
-uint64_t workload_key(const struct workload *w, struct random *r); /* draws the number of one */
+uint64_t workload_key(const struct workload *w, struct random *r); /* draws the number of a key */
 
 /* A drawn command; its bytes point into scratch or into what the client saw. */
 struct workload_draw {
@@ -70,5 +72,5 @@ struct workload_draw {
  * that one, or now and then another. */
 void workload_draw(const struct workload *w, struct random *r, uint16_t client, uint64_t *written,
                    const struct tree *seen, struct workload_draw *draw);
-/* What its client knows after the answer to a request. */
+/* Remembers the value that an answered request has read or written. */
 void workload_see(struct tree *seen, struct bytes request, qrt_status status, struct bytes data);

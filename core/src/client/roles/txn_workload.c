@@ -1,8 +1,9 @@
 /* See txn_workload.h. `seen` has the accounts of the next transfer, with their values.
  *
- * An account is "account2of5", so banks of different sizes are apart, and a history says by itself which reads have all accounts. Its
- * value is the balance and a word that no other value has, "95 c3-17": reads show which write they have seen. One that was never
- * written has the opening balance. A list is its elements, each with a space after it. */
+ * An account is named "account2of5". So banks of different sizes share no keys, and a history shows by itself which
+ * reads cover all accounts. Its value is the balance and a unique word, "95 c3-17", so a read shows which write it
+ * has seen. An account that was never written has the opening balance. A list is its elements, each followed by a
+ * space. */
 #include "client/roles/txn_workload.h"
 
 #include <inttypes.h>
@@ -16,7 +17,7 @@ enum {
     OPENING_BALANCE = 100,
     AMOUNT_MAX = 20,
     LIST_STEPS_MAX = 4,
-    LIST_TRANSACTIONS = 100, /* for each list: then clients go on to new ones, since every read has the whole list */
+    LIST_TRANSACTIONS = 100, /* for each list; then clients use new lists, because every read returns a whole list */
 };
 #define AUDIT_SHARE 0.25
 
