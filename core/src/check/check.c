@@ -20,13 +20,13 @@ _Static_assert(CHECKERS <= 8, "a byte holds the readers of an event");
 #define MEMORY_DEFAULT ((uint64_t)1 << 30)
 
 /* What is judged, and by which rule. It never changes, so clones share it, on several threads too. */
-struct fixed_options {
+struct terms {
     uint32_t references;
     struct check_config config; /* members and rule are copies */
 };
 
 struct checkers {
-    struct fixed_options *terms;
+    struct terms *terms;
     struct property *properties; /* of those that judge; without a name: not judged in this run */
     struct property *reported;   /* those with a name, as of the last question */
     size_t property_count;
@@ -52,9 +52,9 @@ uint64_t checkers_acts(const char *property) {
     return 0;
 }
 
-static struct fixed_options *terms_new(const struct check_config *given) {
-    struct fixed_options *t = mem_alloc(sizeof *t);
-    *t = (struct fixed_options){1, *given};
+static struct terms *terms_new(const struct check_config *given) {
+    struct terms *t = mem_alloc(sizeof *t);
+    *t = (struct terms){1, *given};
     size_t members = (size_t)given->member_count * (given->groups ? given->groups : 1);
     t->config.members = mem_copy(given->members, members * sizeof *given->members);
     t->config.rule = mem_copy(given->rule, given->rule_size);
@@ -62,7 +62,7 @@ static struct fixed_options *terms_new(const struct check_config *given) {
     return t;
 }
 
-static void terms_release(struct fixed_options *t) {
+static void terms_release(struct terms *t) {
     if (__atomic_sub_fetch(&t->references, 1, __ATOMIC_ACQ_REL)) return;
     free((void *)(uintptr_t)t->config.members);
     free((void *)(uintptr_t)t->config.rule);
