@@ -1,22 +1,23 @@
-/* Ben-Or's randomised consensus (Ben-Or 1983; Aspnes 2003, section 4), for values rather than bits: asynchronous, without
- * leaders and ballots, standing f < n/2 crashes. Each round has two phases; with q = floor(n/2) + 1 = n - f:
+/* Ben-Or's randomised consensus (Ben-Or 1983; Aspnes 2003, section 4), for values rather than bits: asynchronous,
+ * without leaders and ballots, tolerating f < n/2 crashes. Each round has two phases; with q = floor(n/2) + 1 = n - f:
  *
  *   report   tell all the present estimate; wait for q reports. If more than n/2 of them say v, suggest v, else nothing
  *   suggest  tell all the suggestion; wait for q. If f + 1 suggest v, decide v. If any does, v is the next estimate,
  *            else the coin: one of the values reported in this round, drawn at random
  *
- * Two suggestions of a round are never different values, because each stands on a majority of reports; a decided value is
- * suggested by f + 1, so that every quorum of n - f sees it, and it is every estimate of the next round. With two values
- * the coin is Ben-Or's; with more, each toss can only lose values, so one is left with probability 1 (and rounds
+ * Two suggestions of a round are never different values, because each needs a majority of reports; a decided value is
+ * suggested by f + 1, so that every quorum of n - f sees it, and it is every estimate of the next round. With two
+ * values the coin is Ben-Or's; with more, each toss can only lose values, so one is left with probability 1 (and rounds
  * are counted: the term of a decision).
  *
  * Invariants
  *  1. What a node says in a phase is durable before it is said, and it never says anything else in that phase: a node
  *     that comes back repeats itself.
- *  2. A node works on one instance: the first whose decision it does not know. One that proposed nothing takes for
- *     its estimate the first value that it hears of.
- *  3. What was lost is asked for by repeating what one said oneself: whoever has passed that phase answers with what it
- *     said there, and whoever knows the decision with that. Nothing else is answered. */
+ *  2. A node works on one instance: the first whose decision it does not know. A node without a proposal takes the
+ *     first value that it receives as its estimate.
+ *  3. A node recovers from message loss by repeating its own message: a node that has passed that phase answers with
+ *     its own message of that phase, and a node that knows the decision answers with the decision. Nothing else is
+ *     answered. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -58,20 +59,20 @@ struct voice {      /* what a member said in a step of the present instance */
 struct benor {
     struct decisions base;
     struct benor_options options;
-    struct draws *draws;             /* as of struct protocol_config */
+    struct draws *draws;             /* as in struct protocol_config */
     uint64_t instance;               /* being worked on: known + 1 */
     uint32_t step;                   /* where we are, as in voice; 0: no estimate yet */
     uint32_t tosses;                 /* of the coin, in this instance */
-    struct buffer pool[MEMBERS_MAX]; /* the values heard of in it; their memory is used again */
+    struct buffer pool[MEMBERS_MAX]; /* the values seen in this instance; the buffers are reused */
     uint16_t pool_count;
     uint16_t *said; /* by step - 2: what we said, a place in the pool or NOTHING */
     size_t said_count, said_capacity;
     struct voice voices[MEMBERS_MAX]; /* by slot: in our step; our own among them once it is durable */
     struct voice ahead[MEMBERS_MAX];  /* by slot: the latest of a later step */
     struct member_set reported;       /* places of the values that were reported to us in this round */
-    uint64_t said_record;             /* the record behind what we said last */
+    uint64_t said_record;             /* the record of our last message */
 
-    uint64_t rounds_total, decided_here; /* what it took where we worked along, since the start */
+    uint64_t rounds_total, decided_here; /* statistics of the instances that we took part in since the start */
 };
 
 static uint32_t round_of(uint32_t step) {
@@ -84,7 +85,7 @@ static struct bytes value_at(const struct benor *b, uint16_t place) {
     return place == NOTHING ? (struct bytes){0} : bytes_of(b->pool[place].data, b->pool[place].size);
 }
 
-/* The value's place in the pool; NOTHING when that is full, which no honest cluster can make it. */
+/* The value's place in the pool. Returns NOTHING if the pool is full, which cannot happen with honest peers. */
 static uint16_t place_of(struct benor *b, struct bytes value) {
     for (uint16_t i = 0; i < b->pool_count; i++)
         if (bytes_equal(value_at(b, i), value)) return i;
@@ -141,8 +142,8 @@ static void repeat_later(struct benor *b) {
 
 /* ---- rounds ---- */
 
-/* Moves to a step and says that there, to all; whoever is known to have passed it is asked. Our own voice is heard when its
- * record is durable. */
+/* Enters a step and broadcasts our value for it. Members known to be further are asked for theirs. Our own value counts
+ * once its record is durable. */
 static void say(struct benor *b, uint32_t step, uint16_t place) {
     CHECK(step == b->said_count + 2);
     b->said = mem_grow(b->said, &b->said_capacity, b->said_count + 1, sizeof *b->said);
@@ -181,7 +182,7 @@ static void decide(struct benor *b, uint64_t instance, uint32_t round, struct by
     if (b->instance <= b->base.instances.known) forget_instance(b);
 }
 
-/* How many of the voices of this step say each value; the number of voices. */
+/* Counts the members that sent each value in this step. Returns how many members were heard. */
 static size_t count_voices(const struct benor *b, uint16_t *counts) {
     size_t heard = 0;
     memset(counts, 0, MEMBERS_MAX * sizeof *counts);
@@ -193,7 +194,7 @@ static size_t count_voices(const struct benor *b, uint16_t *counts) {
     return heard;
 }
 
-/* The place of the value that most say, by the order of its bytes where two are level; NOTHING: nobody says any. */
+/* The place of the most frequent value; the smaller bytes win a tie. Returns NOTHING if no member sent a value. */
 static uint16_t loudest(const struct benor *b, const uint16_t *counts) {
     uint16_t best = NOTHING;
     for (uint16_t i = 0; i < b->pool_count; i++) {
@@ -205,7 +206,7 @@ static uint16_t loudest(const struct benor *b, const uint16_t *counts) {
     return best;
 }
 
-/* How many of the reported values stand before that one, by their bytes. */
+/* The number of reported values that sort before this one, by their bytes. */
 static uint64_t rank_of(const struct benor *b, uint16_t place) {
     uint64_t rank = 0;
     for (uint16_t i = 0; i < b->pool_count; i++)
@@ -213,8 +214,8 @@ static uint64_t rank_of(const struct benor *b, uint16_t place) {
     return rank;
 }
 
-/* The coin: one of the values that were reported to us in this round, our own among them. An outcome that a search has set must
- * not depend on the order in which we heard of the values. */
+/* The coin: one of the values that were reported to us in this round, our own among them. An outcome that a search has
+ * set must not depend on the order in which we heard of the values. */
 static uint16_t toss(struct benor *b) {
     uint16_t chosen = NOTHING;
     set_add(&b->reported, b->said[b->step - 3]);
@@ -248,7 +249,7 @@ static void end_suggest(struct benor *b, const uint16_t *counts) {
     say(b, next, best != NOTHING ? best : toss(b));
 }
 
-/* As far as the voices carry us: a step ends with a quorum, ourselves among it. */
+/* Ends the step once a quorum, including this node, has been heard. */
 static void advance(struct benor *b) {
     uint16_t counts[MEMBERS_MAX];
     if (!b->step || b->base.recovering || b->voices[b->base.slot].step != b->step) return;
@@ -266,7 +267,7 @@ static void ask(struct benor *b, uint16_t whom) {
     send(b, whom, ASK, b->base.instances.known + 1, 0, false, false, (struct bytes){0});
 }
 
-/* Somebody is in this very instance: what it says counts, and may wake us. */
+/* Handles a message of the current instance. It may give this node its first estimate. */
 static void hear(struct benor *b, const struct wire_benor *v, uint16_t from, int slot) {
     uint32_t step = 2 * v->round + (v->what == SUGGEST);
     uint16_t place = v->has ? place_of(b, v->value) : NOTHING;
@@ -293,7 +294,8 @@ static bool is_sound(const struct wire_benor *v) {
 static void on_benor(struct benor *b, const struct message *m, int slot) {
     const struct wire_benor *v = &m->as.benor;
     if (outbox_rejects(b->base.out, m, QRT_DROP_CORRUPT, !is_sound(v))) return;
-    bool wants = v->asks || v->what == ASK || (v->what == REPORT && v->round == 1); /* others are being told */
+    /* Other senders get the decision's broadcast. */
+    bool wants = v->asks || v->what == ASK || (v->what == REPORT && v->round == 1);
     if (v->what == DECIDED) {
         b->base.asking = false;
         decide(b, v->instance, v->round, v->value, false);
@@ -302,7 +304,7 @@ static void on_benor(struct benor *b, const struct message *m, int slot) {
     } else if (v->what != ASK && v->instance == b->instance) {
         hear(b, v, m->from, slot);
     }
-    if (v->known >= b->instance && !b->base.asking) ask(b, m->from); /* it knows what we are after */
+    if (v->known >= b->instance && !b->base.asking) ask(b, m->from); /* the sender knows the decision that we need */
 }
 
 static void on_message(struct benor *b, const struct message *m) {
@@ -316,7 +318,7 @@ static void on_message(struct benor *b, const struct message *m) {
 
 /* ---- timers ---- */
 
-/* To everyone whom we have not heard of in this step; whoever has passed it answers. */
+/* Repeats our message to every member not yet heard in this step. A member that has passed the step answers. */
 static void on_repeat_timer(struct benor *b) {
     if (!b->step || b->base.recovering) return;
     for (uint16_t i = 0; i < b->base.members.count; i++)
@@ -326,7 +328,7 @@ static void on_repeat_timer(struct benor *b) {
 
 static void on_learn_timer(struct benor *b) {
     ask(b, decisions_another(&b->base));
-    b->base.asking = false; /* nobody may have news: the next hint may be followed at once */
+    b->base.asking = false; /* the peer may not answer, so do not block the next request */
     decisions_learn_later(&b->base, TIMER_LEARN, b->options.learn_interval);
 }
 
@@ -351,7 +353,7 @@ static bool replay_said(struct benor *b, struct reader *in) {
     if (instance < b->instance) return true;
     uint32_t step = 2 * round + (what == SUGGEST);
     uint16_t place = has ? place_of(b, value) : NOTHING;
-    /* The decision of the instance before stands before it in the log, and so does every step before. */
+    /* The log holds the previous instance's decision and every earlier step before this record. */
     if (instance != b->instance || step != b->said_count + 2 || (has && place == NOTHING)) return false;
     b->said = mem_grow(b->said, &b->said_capacity, b->said_count + 1, sizeof *b->said);
     b->said[b->said_count++] = place;
@@ -418,7 +420,7 @@ static void benor_step(void *state, const struct event *e, struct outbox *out) {
     b->base.out = NULL;
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
 static void *benor_create(const struct protocol_config *c) {
     const struct benor_options *options = c->options;
@@ -463,7 +465,7 @@ static uint64_t benor_fingerprint(const void *state) {
     return hash_fold_all(f, b->base.waiting, b->base.waiting_count);
 }
 
-/* ---- looked at from outside ---- */
+/* ---- inspection ---- */
 
 static void benor_status(const void *state, struct protocol_status *s) {
     const struct benor *b = state;
@@ -493,20 +495,20 @@ static void benor_inspect(const void *state, inspect_fn *field, void *context) {
     view_number(field, context, "rounds", b->rounds_total);
 }
 
-/* ---- without time: protocol/untimed.h ---- */
+/* ---- the exhaustive search: protocol/untimed.h ---- */
 
 static void normal_place(const struct benor *b, uint16_t place, struct normal *n) {
     normal_number(n, place != NOTHING);
     normal_value(n, value_at(b, place));
 }
 
-/* Round 1 is like no other: a node that knows the decision answers its reports. */
+/* Round 1 is special: a node that knows the decision answers reports of that round. */
 static void normal_step(uint32_t step, struct normal *n) {
     normal_round(n, step ? round_of(step) : 1);
     normal_number(n, step < 4 ? step : 4 + (step & 1));
 }
 
-/* Nobody asks what we said before the lowest round. */
+/* Our messages before the lowest round are left out, because no member asks for them. */
 static void benor_normal(const void *state, struct normal *n) {
     const struct benor *b = state;
     normal_number(n, b->base.instances.known << 1 | b->base.asking);
@@ -529,7 +531,7 @@ static void benor_normal(const void *state, struct normal *n) {
     normal_place(b, NOTHING, n);
 }
 
-/* The round of a decision is handed on, and changes nothing else. */
+/* The round of a decision is only passed on, and affects nothing else. */
 static void benor_normal_message(const struct message *m, struct normal *n) {
     const struct wire_benor *v = &m->as.benor;
     normal_number(n, v->instance << 32 | v->known << 24 | (uint64_t)v->what << 16 | (uint64_t)v->asks << 8 | v->has);

@@ -7,8 +7,8 @@ void benor_draw(struct draw *d) {
     draw_time(d, "learn_interval", random_between(d->random, 10 * unit, 200 * unit));
 }
 
-/* Coins take their time: with a bare majority up, one round in eight decides at worst, so progress is measured over more
- * rounds than a deterministic protocol needs. */
+/* Coin tosses take time: with a bare majority up, one round in eight decides at worst. So progress gets more time than
+ * with a deterministic protocol. */
 void benor_finish(struct draw *d, struct draw_wishes *w) {
     (void)w;
     d->unit *= 4;
