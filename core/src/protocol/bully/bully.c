@@ -1,19 +1,20 @@
-/* The bully algorithm (Garcia-Molina 1982): the highest id that is up leads.
+/* The bully algorithm (Garcia-Molina 1982): the live node with the highest id leads.
  *
- *   asking ---- nobody above answers for reply_timeout ----> announcing ---- reply_timeout ----> leader
- *     |                                                          |
- *     +-- somebody above answers --> waiting (for its word)      +-- somebody above announces --> follower
+ *   asking ---- no higher node answers for reply_timeout ----> announcing ---- reply_timeout ----> leader
+ *     |                                                            |
+ *     +-- a higher node answers --> waiting (for its announcement) +-- a higher node announces --> follower
  *
- * Whoever is asked by somebody below answers and holds an election itself; so does whoever hears somebody below announce
- * itself, and a node that comes back. With all up and the lowest asked, n(n-1)/2 ELECTION, as many ANSWER and n-1
- * COORDINATOR: n^2 - 1 messages, the worst case.
+ * A node that is asked by a lower node answers and starts its own election. A node also starts one when a lower node
+ * announces itself, and when it restarts. In the worst case all nodes are up and the lowest starts. That takes n(n-1)/2
+ * ELECTION, as many ANSWER and n-1 COORDINATOR messages: n^2 - 1 in all.
  *
- * It needs a bound: a message, and the step that it causes, takes at most half of reply_timeout. Then nobody leads beside
- * another. The leader's announcement has reached everybody by the time it leads (that is what it waits for), so whoever led
- * before has stepped down; and nobody below it that asks from then on fails to hear its answer. Without the bound, two lead.
+ * Safety needs a delay bound: a message and the step that it causes take at most half of reply_timeout. Then there are
+ * never two leaders. The winner waits until its announcement has reached every node, so the previous leader has stepped
+ * down. Every lower node that asks from then on gets the winner's answer in time. Without the bound, two nodes can
+ * lead.
  *
- * An epoch is one that only its leader gives itself, above all that it has heard of; whoever knows a later one says so, and
- * the announcement is made again. */
+ * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
+ * reports it, and the leader announces itself again. */
 #include "protocol/shared/election.h"
 
 enum stage { STAGE_ELECTION = 1, STAGE_ANSWER = 2, STAGE_COORDINATOR = 3, STAGE_STALE = 4 };
@@ -42,7 +43,7 @@ static void begin_announcing(struct bully *b) {
     b->announced = election_next_epoch(&b->base);
     b->base.seen = b->announced;
     outbox_note(b->base.out, QRT_KIND_TERM, 0, 0, b->announced, 0, 0, 0);
-    enter(b, PHASE_ANNOUNCING, INT64_MAX); /* the time begins when the announcement leaves */
+    enter(b, PHASE_ANNOUNCING, INT64_MAX); /* the timer starts when the announcement is sent */
     election_persist(&b->base, b->announced, b->base.node);
 }
 
@@ -80,7 +81,7 @@ static void on_stored(void *state, uint64_t epoch) {
 }
 
 static void on_election(struct bully *b, uint16_t from) {
-    if (from > b->base.node) return; /* it does not ask below itself */
+    if (from > b->base.node) return; /* nodes ask only higher nodes */
     send(b, from, STAGE_ANSWER, b->base.seen);
     if (b->phase == PHASE_IDLE) begin_election(b);
 }
@@ -138,7 +139,7 @@ static void on_timer(void *state, uint32_t id) {
     (void)id;
     switch ((enum phase)b->phase) {
     case PHASE_ASKING: begin_announcing(b); break;
-    case PHASE_WAITING: begin_election(b); break; /* who answered has died since */
+    case PHASE_WAITING: begin_election(b); break; /* the node that answered has crashed since */
     case PHASE_ANNOUNCING: lead(b); break;
     case PHASE_IDLE: break;
     }

@@ -1,4 +1,4 @@
-/* What the bully election says. */
+/* The messages of the bully election. */
 #pragma once
 
 /* clang-format off */
