@@ -1,6 +1,6 @@
 #include "protocol/draw.h"
 
-/* Whoever is silent for a unit has stopped: well above what slow disks and links need. */
+/* A server that is silent for one unit counts as crashed. That is well above what slow disks and links need. */
 void chain_replication_draw(struct draw *d) {
     struct random *r = d->random;
     d->unit = random_between(r, 60 * DRAW_MS, 250 * DRAW_MS);
@@ -10,7 +10,7 @@ void chain_replication_draw(struct draw *d) {
         draw_time(d, "query_time", random_between(r, 0, d->unit / 300));
         draw_time(d, "update_time", random_between(r, 0, d->unit / 200));
         draw_time(d, "forward_time", random_between(r, 0, d->unit / 200));
-        draw_choice(d, "duplicates", "work"); /* as released campaigns have it, whose hashes stay */
+        draw_choice(d, "duplicates", "work"); /* as in released campaigns, whose hashes must not change */
     }
     if (d->temper != TEMPER_SMALL_BATCH) return;
     draw_count(d, "max_in_flight", random_between(r, 4, 40));

@@ -1,17 +1,19 @@
-/* Chain replication (van Renesse and Schneider, OSDI 2004): writes enter at the head, pass every server, and are answered by the
- * tail; the tail answers reads. The last node is the master, which says who stands where (master.c); no fault hits it.
+/* Chain replication (van Renesse and Schneider, OSDI 2004): writes enter at the head, pass every server, and are
+ * answered by the tail; the tail answers reads. The last node is the master, which decides the order of the servers
+ * (master.c); no fault hits it.
  *
  *   client --write--> head --update--> ... --update--> tail --answer--> client
  *                       <----ack-----  ...  <----ack----
  *
  * Invariants
- *  1. Each server holds a prefix of what the one before it holds: it forwards what is durable here, in order.
+ *  1. Each server holds a prefix of what its predecessor holds: it forwards what is durable here, in order.
  *  2. So what the tail has is everywhere, and is committed; the others learn that by acknowledgements.
- *  3. Who becomes the tail by a failure holds all that was ever answered, and answers what it had forwarded. Who comes to the end
- *     of the chain does once the one before it, no tail any more, has said so behind all that it sent.
+ *  3. A server that becomes the tail through a failure holds every acknowledged update, and answers those that it had
+ *     forwarded. A server that is appended to the chain holds them all once the old tail has sent its whole log, and
+ *     confirmed that it is no longer the tail.
  *
- * A record: u8 CHAIN_RECORD_ENTRIES, u64 first, u32 count, entries (protocol/shared/entries.h): the log is cut at first and goes on
- * with them. */
+ * A record: u8 CHAIN_RECORD_ENTRIES, u64 first, u32 count, entries (protocol/shared/entries.h): the log is cut at first
+ * and goes on with them. */
 #include "protocol/chain_replication/chain.h"
 
 #include <stdlib.h>
@@ -88,7 +90,7 @@ static void truncate(struct chain *c, uint64_t from) {
         c->asked_count = kept + 1 > c->asked_first ? (size_t)(kept + 1 - c->asked_first) : 0;
 }
 
-/* Who waits for the entry that was just appended. Those of committed ones are forgotten now and then. */
+/* Records the client that waits for the entry just appended. Clients of committed entries are dropped in batches. */
 static void remember(struct chain *c, struct asker who) {
     uint64_t index = c->log.last, done = c->commit >= c->asked_first ? c->commit + 1 - c->asked_first : 0;
     if (!c->asked_count) {
@@ -124,7 +126,7 @@ static struct bytes askers_of(struct chain *c, uint64_t from, uint64_t to) {
     return bytes_of(c->names.data, size);
 }
 
-/* Entries sent+1..to; none when to is `sent`. */
+/* Sends the entries sent+1..to, or no entries if to is `sent`. */
 static void send_update(struct chain *c, uint64_t to) {
     struct message m = {.kind = WIRE_CHAIN_UPDATE,
                         .as.chain_update = {.version = c->place.version,
@@ -140,11 +142,11 @@ static void send_update(struct chain *c, uint64_t to) {
     c->sent = to;
 }
 
-/* word: also where there is nothing new, the next server wants to hear that this one knows its place. A new tail answers nobody
- * before it has heard that (become_whole). So the word goes to whoever was linked last, and not only once in each version: after a
- * restart of all servers the next one may be linked later than this one learns the version, and no write may come that would
- * tell it. An update without entries promises nothing that the one before it did not: all that is known of its receiver is
- * what the receiver itself has said. */
+/* Sends new entries to the successor. word: send an update even if nothing is new, to show that this server knows its
+ * position. A new tail serves no client before it gets such an update (become_whole). The update is sent for every new
+ * link, not just once per version: after a restart of all servers, the successor may be linked after this server learns
+ * the version, and no write may follow. An empty update is safe, because the sender learns about the receiver only from
+ * the receiver's own messages. */
 static void forward(struct chain *c, bool word) {
     if (!c->place.next) return;
     while (c->sent < c->processed && c->sent - c->held < (uint64_t)c->options.max_in_flight) {
@@ -176,7 +178,7 @@ static void settle(struct chain *c) {
     if (chain_is_tail(c) && commit_to(c, least(c->processed, c->durable), 3)) acknowledge(c);
 }
 
-/* ---- work: one thing after the other, each for its time ---- */
+/* ---- the work queue: one job at a time, each taking its configured time ---- */
 
 static void answer_read(struct chain *c, uint64_t token) {
     if (!chain_is_tail(c)) {
@@ -224,14 +226,14 @@ static void on_work_timer(struct chain *c) {
     c->job_head = 0;
 }
 
-/* ---- what clients ask ---- */
+/* ---- client requests ---- */
 
 static bool same(struct asker a, struct asker b) {
     return a.client && a.client == b.client && a.number == b.number;
 }
 
-/* The client has sent it again while this server, or one behind it, still works on it, and will hear of that. Only where work takes
- * time: else few wait, and to look for them would cost more than they do. */
+/* Whether the client has resent a request that this server or a later one is still processing, and will answer. Checked
+ * only if work takes time. Otherwise few requests wait, and the search would cost more than the duplicates. */
 static bool is_duplicate(const struct chain *c, struct asker who, bool read) {
     if (!c->options.update_time || c->options.duplicates == CHAIN_WORKS) return false;
     for (size_t i = c->job_head; read && i < c->job_count; i++)
@@ -274,7 +276,7 @@ static void on_read(struct chain *c, uint64_t token, struct asker who) {
     if (!chain_is_tail(c))
         outbox_reply(c->out, token, QRT_ENOTLEADER, c->place.tail);
     else if (c->commit < c->floor)
-        outbox_reply(c->out, token, QRT_EFULL, c->node); /* soon */
+        outbox_reply(c->out, token, QRT_EFULL, c->node); /* the client may retry soon */
     else if (is_duplicate(c, who, true))
         outbox_reply(c->out, token, QRT_MORE, 0);
     else
@@ -290,14 +292,14 @@ static bool is_sound(const struct wire_chain_update *u) {
     return entries_sound(u->entries, u->count, u->previous_term, u->epoch);
 }
 
-/* The logs do not agree there; this is where they may. */
+/* The logs disagree where the update begins. Tells the predecessor where they may agree. */
 static void ask_again(struct chain *c, const struct wire_chain_update *u) {
     uint64_t place = u->previous_index ? log_find_term(&c->log, u->previous_index - 1, u->previous_term) : 0;
     struct message m = {.kind = WIRE_CHAIN_ACK, .as.chain_ack = {place, log_term(&c->log, place), c->commit, 1}};
     outbox_send(c->out, c->place.previous, &m, 0, c->epoch, place);
 }
 
-/* Takes over what is new. False: it conflicts with what is committed here. */
+/* Appends the new entries. Returns false if they conflict with committed entries. */
 static bool take_entries(struct chain *c, const struct wire_chain_update *u) {
     uint64_t index = u->previous_index, first = 0;
     struct reader in = reader_of(u->entries), names = reader_of(u->asked);
@@ -305,7 +307,7 @@ static bool take_entries(struct chain *c, const struct wire_chain_update *u) {
     for (uint32_t i = 0; i < u->count && entry_take(&in, &raw); i++) {
         uint16_t client = read_u16(&names);
         struct asker who = {client, read_u64(&names)};
-        if (client <= QRT_CLIENT && (client || who.number > CHAIN_NUMBER_MAX)) who.number = 0; /* nobody's */
+        if (client <= QRT_CLIENT && (client || who.number > CHAIN_NUMBER_MAX)) who.number = 0; /* no client waits */
         uint64_t term;
         memcpy(&term, raw.data, sizeof term);
         if (++index <= c->log.last) {
@@ -324,8 +326,9 @@ static bool take_entries(struct chain *c, const struct wire_chain_update *u) {
     return true;
 }
 
-/* It holds all that was answered, as the one before it, which answers nothing any more, has sent that. Beyond `agreed` may stand what
- * this server had before it stopped, and nobody else took over. */
+/* This server now holds every acknowledged update: its predecessor has sent them all, and no longer answers clients.
+ * Entries beyond `agreed` are left from before this server's crash and are on no other server, so they are
+ * truncated. */
 static void become_whole(struct chain *c, uint64_t agreed) {
     if (agreed < c->log.last) {
         truncate(c, agreed + 1);
@@ -341,7 +344,7 @@ static void become_whole(struct chain *c, uint64_t agreed) {
 static void on_update(struct chain *c, const struct message *m) {
     const struct wire_chain_update *u = &m->as.chain_update;
     if (outbox_rejects(c->out, m, QRT_DROP_CORRUPT, !is_sound(u))) return;
-    if (m->from != c->place.previous) return; /* late: the master has dropped it */
+    if (m->from != c->place.previous) return; /* late: the master has dropped the sender */
     set_epoch(c, u->epoch);
     if (u->previous_index > c->log.last || log_term(&c->log, u->previous_index) != u->previous_term) {
         ask_again(c, u);
@@ -369,7 +372,7 @@ static void on_ack(struct chain *c, const struct message *m) {
     forward(c, false);
 }
 
-/* ---- the master's word ---- */
+/* ---- messages from the master ---- */
 
 static void report(struct chain *c) {
     uint8_t holds = c->whole ? CHAIN_HOLDS_ALL : c->forgot ? CHAIN_LOST_DISK : CHAIN_HOLDS_PART;
@@ -378,8 +381,8 @@ static void report(struct chain *c) {
     outbox_send(c->out, c->master, &m, 0, c->epoch, c->log.last);
 }
 
-/* The update that makes a new tail whole may have overtaken the master's word, or been lost with a connection. Without a further
- * write the tail would then answer no read, so it asks for another update. */
+/* The update that makes a new tail whole may have overtaken the master's message, or been lost with a connection.
+ * Without a further write the tail would then answer no read, so it asks for another update. */
 static void ask_to_become_whole(struct chain *c) {
     enum { PATIENCE = 4 }; /* heartbeats */
     c->waited = !c->whole && c->place.tail == c->node && c->place.previous ? (uint8_t)(c->waited + 1) : 0;
@@ -396,10 +399,10 @@ static void take_place(struct chain *c, const struct wire_chain_place *p) {
     c->place = *p;
     set_epoch(c, p->epoch);
     if (p->head == c->node && !c->forgot) {
-        c->whole = true; /* there is nobody to learn from */
+        c->whole = true; /* the head has no predecessor to learn from */
         chain_set_role(c, QRT_ROLE_LEADER);
     } else {
-        if (!p->previous) c->whole = false; /* it has no place */
+        if (!p->previous) c->whole = false; /* it is not in the chain */
         chain_set_role(c, c->whole ? QRT_ROLE_FOLLOWER : QRT_ROLE_RECOVERING);
     }
     if (linked) c->sent = c->held = log_find_term(&c->log, p->from, p->from_term);
@@ -449,7 +452,7 @@ static void on_start(struct chain *c, const struct event *e) {
 }
 
 static void on_stored(struct chain *c, uint64_t index, uint64_t generation) {
-    if (c->rule || generation != c->generation) return; /* of a log that is no more */
+    if (c->rule || generation != c->generation) return; /* the log was truncated since */
     if (index - 1 > c->durable) c->durable = index - 1;
     settle(c);
 }
@@ -480,7 +483,7 @@ static void chain_step(void *state, const struct event *e, struct outbox *out) {
     c->out = NULL;
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
 static void *chain_create(const struct protocol_config *config) {
     struct chain *c = mem_zero(1, sizeof *c);
@@ -518,7 +521,8 @@ static void *chain_clone(const void *state) {
     return c;
 }
 
-/* Of a server that is up the master hears at least so often: a beat, its place, its report, and a timer that rang late. */
+/* Within failure_timeout the master must hear from every live server. That takes one heartbeat interval and three
+ * delays: the master's message, the report, and a late timer. */
 static int64_t delay_bound(const void *options) {
     const struct chain_options *o = options;
     return (o->failure_timeout - o->heartbeat_interval) / 3;

@@ -1,7 +1,7 @@
-/* Chain replication's state, and what its files offer each other.
+/* Chain replication's state, and the functions that its files share.
  *
  *   chain.c   a server: its log, what it forwards, commits and answers; the interface table
- *   master.c  the master: who is in the chain, in which order
+ *   master.c  the master: the chain's members and their order
  *   view.c    status, inspect, fingerprint, invariants */
 #pragma once
 
@@ -23,19 +23,19 @@ struct chain_options {
     int64_t max_append_bytes, max_in_flight, max_pending;
 };
 
-struct chain_job {  /* what a server works at, one after the other */
+struct chain_job {  /* a unit of work; a server does one at a time */
     uint64_t token; /* of a read; 0: entries up to index */
     uint64_t index;
     int64_t cost;
-    struct asker who; /* waits for a read */
+    struct asker who; /* the client that waits for the read */
 };
 
 struct chain_server { /* as the master sees it */
     uint64_t life, version, last, last_term;
-    uint64_t dropped; /* the life in which it was seen to have restarted */
+    uint64_t dropped; /* the incarnation in which it was seen to have restarted */
     int64_t heard;
-    bool alive, whole;                /* whole: it holds all that was ever answered */
-    uint16_t next;                    /* whom it was told to forward to; 0: nobody yet */
+    bool alive, whole;                /* whole: it holds every update that was ever acknowledged */
+    uint16_t next;                    /* the successor that it was told to forward to; 0: not told yet */
     uint64_t linked, from, from_term; /* see chain_place */
 };
 
@@ -54,21 +54,21 @@ struct chain {
     struct outbox *out; /* of the step under way */
     int64_t now;
 
-    uint64_t life;  /* a number of its own after each start */
-    uint64_t epoch; /* the version in which the head became that */
+    uint64_t life;  /* identifies this incarnation */
+    uint64_t epoch; /* the version in which the current head became the head */
     uint64_t led;   /* the last epoch of which this server was the head */
     struct wire_chain_place place;
     uint8_t role;
     bool whole, forgot, gap;
-    uint64_t heard; /* the latest version in which the previous server spoke */
-    uint8_t waited; /* how often the master has called it the tail since it last asked to become whole */
+    uint64_t heard; /* the latest version in which the predecessor sent a message */
+    uint8_t waited; /* how often the master has named it the tail since it last asked to become whole */
 
     struct log log;
     uint64_t commit, durable, processed;
-    uint64_t sent, held; /* by the next server: sent to it, and known to be there */
-    uint64_t floor;      /* before that is committed, this tail answers no read */
+    uint64_t sent, held; /* the last index sent to the successor, and the last that it is known to hold */
+    uint64_t floor;      /* this tail serves no read until this index is committed */
     uint64_t generation; /* of the log: counts truncations */
-    struct asker *asked; /* [i]: who waits for entry asked_first + i */
+    struct asker *asked; /* [i]: the client that waits for entry asked_first + i */
     uint64_t asked_first;
     size_t asked_count, asked_capacity;
     struct chain_job *jobs;

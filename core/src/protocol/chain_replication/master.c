@@ -1,14 +1,15 @@
-/* The master of a chain: it notices who has stopped, and tells everybody's place (van Renesse and Schneider 2004, section 3).
+/* The master of a chain detects crashes and tells each server its position (van Renesse and Schneider 2004, section 3).
  *
- *   a server is silent, or comes back without knowing its place
- *        head:   the next one is the head
- *        tail:   the one before it is the tail, and answers what it had forwarded
- *        middle: 1 the master tells the next server, 2 which says how much it has, 3 the master tells that to the previous
- *                one, 4 which sends the rest
+ *   a server is silent, or restarts without knowing its position
+ *        head:     its successor becomes the head
+ *        tail:     its predecessor becomes the tail, and answers what it had forwarded
+ *        middle:   (1) the master tells the successor, (2) which reports how much it has, (3) the master passes that to
+ *                  the predecessor, (4) which sends the rest
  *
- *   a server that is in no place is fed by the tail until it has caught up, and then becomes the tail
+ *   a server outside the chain is fed by the tail until it has caught up, and then becomes the tail
  *
- * The last server that holds all that was answered stays in the chain whatever becomes of it: the others wait for its disk.
+ * The last server that holds every acknowledged update stays in the chain even if it crashes. The others wait for it to
+ * come back with its disk.
  *
  * A record: u8 CHAIN_RECORD_ORDER, u64 version, u64 epoch, u64 named, u16 count, (u16 slot, u8 whole)*. */
 #include "protocol/chain_replication/chain.h"
@@ -17,7 +18,7 @@ static uint16_t id_of(const struct chain *c, int slot) {
     return slot < 0 ? 0 : c->members.ids[slot];
 }
 
-static int place_of(const struct chain_master *r, int slot) { /* in the chain; -1: in none */
+static int place_of(const struct chain_master *r, int slot) { /* in the chain; -1: not in the chain */
     for (uint16_t i = 0; i < r->count; i++)
         if (r->order[i] == slot) return i;
     return -1;
@@ -92,7 +93,8 @@ void master_on_record(struct chain *c, struct reader *in) {
     }
 }
 
-/* The chain is another one. Whoever has another server behind it hears of that when the new one has said how much it has. */
+/* Begins a new version of the chain. A server learns of a new successor only once that successor has reported how much
+ * it has. */
 static void change(struct chain *c, bool new_head) {
     struct chain_master *r = c->rule;
     r->version++;
@@ -112,12 +114,12 @@ static bool others_are_whole(const struct chain_master *r, int slot) {
     return false;
 }
 
-/* It has stopped; back: and has been started again. */
+/* Handles a crashed server. back: it has already restarted. */
 static void drop(struct chain *c, int slot, bool back) {
     struct chain_master *r = c->rule;
     int at = place_of(r, slot);
     for (int i = 0; i < c->members.count; i++)
-        if (r->servers[i].next == id_of(c, slot)) r->servers[i].next = 0; /* it has to say how much it has */
+        if (r->servers[i].next == id_of(c, slot)) r->servers[i].next = 0; /* it must report again how much it has */
     if (slot == r->joiner) {
         r->joiner = -1;
         change(c, false);
@@ -135,7 +137,7 @@ static void drop(struct chain *c, int slot, bool back) {
     change(c, at == 0);
 }
 
-/* One more at the end of the chain: first fed, then the tail. */
+/* Adds a server at the end of the chain. The tail feeds it first, and then it becomes the tail. */
 static void extend(struct chain *c) {
     struct chain_master *r = c->rule;
     if (!r->count) return;
@@ -179,7 +181,7 @@ void master_on_report(struct chain *c, const struct message *m, int slot) {
     } else if (back && listed) {
         int previous = previous_of(r, slot);
         if (previous >= 0) r->servers[previous].next = 0;
-        change(c, false); /* so that its new link is told from the old one, which had the same end */
+        change(c, false); /* a new version tells the new link from the old link to the same server */
     }
     if (q->version != r->version) {
         tell(c, slot);
@@ -211,7 +213,7 @@ void master_on_beat(struct chain *c) {
 
 void master_start(struct chain *c, uint8_t how) {
     struct chain_master *r = c->rule;
-    if (start_forgot(how) || c->gap) return; /* nobody else knows who is in the chain */
+    if (start_forgot(how) || c->gap) return; /* no other node knows the chain's members */
     for (int i = 0; i < c->members.count; i++) {
         r->servers[i].alive = i != c->slot;
         r->servers[i].heard = c->now;

@@ -1,4 +1,4 @@
-/* Chain replication, looked at from outside. Nothing here changes anything. */
+/* Chain replication's read-only functions. */
 #include <inttypes.h>
 
 #include "protocol/chain_replication/chain.h"
@@ -66,7 +66,7 @@ static uint64_t fold_rule(uint64_t f, const struct chain *c) {
     return f;
 }
 
-/* Without `life`, which is made of the wall clock. */
+/* Leaves out `life`, which is derived from the wall clock. */
 uint64_t chain_fingerprint(const void *state) {
     const struct chain *c = state;
     uint64_t f = hash_fold(c->node, c->epoch);
@@ -75,7 +75,7 @@ uint64_t chain_fingerprint(const void *state) {
     f = hash_fold(hash_fold(hash_fold(f, c->place.version), c->place.linked), c->heard);
     f = hash_fold(f, (uint64_t)c->place.previous | (uint64_t)c->place.next << 16 | (uint64_t)c->place.head << 32 |
                          (uint64_t)c->place.tail << 48);
-    f = hash_fold(hash_fold(f, c->log.last), c->log.last_hash); /* the chain of hashes stands for all before */
+    f = hash_fold(hash_fold(f, c->log.last), c->log.last_hash); /* the prefix hash covers all earlier entries */
     f = hash_fold(hash_fold(hash_fold(f, c->commit), c->durable), c->processed);
     f = hash_fold(hash_fold(hash_fold(f, c->sent), c->held), c->floor);
     for (uint64_t i = c->commit + 1; i <= c->log.last; i++) {
