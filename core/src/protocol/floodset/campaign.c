@@ -1,6 +1,6 @@
 #include "protocol/draw.h"
 
-/* Where a protocol needs a bound on delays, the network is drawn with one far below that given here. */
+/* For a protocol that needs a delay bound, the campaign draws network delays far below the bound that is set here. */
 void floodset_draw(struct draw *d) {
     d->unit = random_between(d->random, 60 * DRAW_MS, 250 * DRAW_MS);
     int64_t most = d->nodes > 4 ? 3 : d->nodes - 1;

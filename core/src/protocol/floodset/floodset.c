@@ -1,8 +1,9 @@
 /* Voting consensus by the minimum value: FloodSet (Lynch 1996, section 6.2) over synchronous rounds (rounds.h).
  *
- * In each of f + 1 rounds every node sends all others the least value that it knows, or that it knows none; at the end of the
- * last one it decides that value. At most f nodes fail while an instance lasts, so in one round nobody does, and behind
- * it all know the same. An instance in which no value reached a living node ends void, alike for all.
+ * In each of f + 1 rounds every node sends all others the least value that it knows, or that it knows no value; at the
+ * end of the last one it decides that value. At most f nodes fail while an instance lasts, so there is a round without
+ * failures, after which all nodes know the same value. An instance in which no value reached a living node ends without
+ * a decision (void) on all nodes.
  *
  *   idle --- a proposal, or the first message of an instance (begin) ---> round 1 .. f + 1 ---> decided, or void
  *
@@ -10,8 +11,8 @@
  *  1. A node takes part in an instance from its beginning, or not at all.
  *  2. Nothing is written: a node that comes back has forgotten everything. It listens first, asks all others
  *     how far they are, and stays out of every instance that it may have missed the beginning of.
- *  3. At most two instances are under way at a node: whoever has ended the first may begin the next while others
- *     are up to one bound behind. Nodes that have come back may begin a third, which this node then stays out of.
+ *  3. At most two instances are under way at a node: a node that has ended the first may begin the next while others
+ *     lag by up to one bound. Nodes that have come back may begin a third, which this node then stays out of.
  *
  * Outside of the model (messages lost or late, clocks that drift, nodes that pause) nodes may decide differently. */
 #include <inttypes.h>
@@ -25,7 +26,7 @@
 
 #define RUNS 2u
 
-/* identifies timers in the trace; a run's is its place */
+/* identifies timers in the trace; a run's timer is its index in `runs` */
 enum floodset_timer { TIMER_RUN = 0, TIMER_LISTEN = 2 };
 
 /* detail of QRT_KIND_NOTE: term is the round, index the instance, peer the sender */
@@ -47,12 +48,12 @@ struct floodset {
     struct floodset_options options;
     int64_t now;           /* mono time of the step under way */
     bool listening;        /* invariant 2 */
-    bool answered;         /* somebody who listens no more has told how far it is */
+    bool answered;         /* a node that is no longer listening has reported its last instance */
     uint64_t first;        /* the first instance to take part in */
     uint64_t highest;      /* the last instance that was begun */
     struct run runs[RUNS]; /* by instance, modulo their number */
-    uint64_t waiting_for;  /* the instance that those who proposed here are waiting for; 0 none */
-    struct buffer mine;    /* what the first of them proposed */
+    uint64_t waiting_for;  /* the instance that local proposals wait for, or 0 */
+    struct buffer mine;    /* the value of the first waiting proposal */
 };
 
 static uint32_t rounds_wanted(const struct floodset *s) {
@@ -80,7 +81,7 @@ static void merge(struct run *run, struct bytes value) {
     buffer_append(&run->value, value.data, value.size);
 }
 
-/* Round 1. value: NULL, it knows none. */
+/* Begins round 1. value: NULL if this node knows no value. */
 static struct run *begin(struct floodset *s, uint64_t instance, const struct bytes *value) {
     struct run *run = &s->runs[instance % RUNS];
     run->instance = instance;
@@ -92,7 +93,7 @@ static struct run *begin(struct floodset *s, uint64_t instance, const struct byt
     return run;
 }
 
-/* In the next free instance, with the value of the first who waits here. */
+/* Begins the next free instance, with the value of the first waiting proposal. */
 static void begin_own(struct floodset *s) {
     uint64_t instance = (s->highest >= s->first ? s->highest : s->first - 1) + 1;
     struct bytes value = bytes_in(&s->mine);
@@ -144,7 +145,7 @@ static void on_flood(struct floodset *s, const struct message *m) {
         bool late = f->instance <= s->highest || run->instance;
         if (late) {
             outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_LATE, m->from, f->round, f->instance, 0, 0);
-            if (f->instance > s->highest) s->highest = f->instance; /* no room: not at all, then (invariant 1) */
+            if (f->instance > s->highest) s->highest = f->instance; /* no free run: skip the instance (invariant 1) */
             return;
         }
         begin(s, f->instance, NULL);
@@ -155,7 +156,7 @@ static void on_flood(struct floodset *s, const struct message *m) {
         merge(run, f->value);
 }
 
-/* ---- coming back ---- */
+/* ---- after a restart ---- */
 
 static void listen(struct floodset *s) {
     struct message m = {.kind = WIRE_FLOOD_STATE, .as.flood_state = {.asks = 1}};
@@ -163,8 +164,8 @@ static void listen(struct floodset *s) {
     outbox_timer(s->base.out, TIMER_LISTEN, 2 * rounds_length(s->options.bound));
 }
 
-/* It goes on when somebody has told it how far the others are: two message times behind its question. If nobody can, nobody
- * remembers, and it asks for ever. */
+/* The node stops listening two round lengths after its request, if a peer has reported the last instance. If all nodes
+ * have restarted, no peer can answer, and the node asks forever. */
 static void on_listen_timer(struct floodset *s) {
     if (!s->listening) return;
     if (!s->answered) {
@@ -198,7 +199,7 @@ static void on_start(struct floodset *s, uint8_t how) {
 
 /* ---- proposals, dispatch ---- */
 
-/* The earliest instance under way here; 0: none. */
+/* The earliest active instance on this node, or 0. */
 static uint64_t under_way(const struct floodset *s) {
     uint64_t a = s->runs[0].instance, b = s->runs[1].instance;
     return a && b ? (a < b ? a : b) : a + b;
@@ -247,7 +248,7 @@ static void floodset_step(void *state, const struct event *e, struct outbox *out
     s->base.out = NULL;
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
 static void *floodset_create(const struct protocol_config *c) {
     const struct floodset_options *options = c->options;
@@ -288,7 +289,7 @@ static uint64_t floodset_fingerprint(const void *state) {
     return hash_bytes(s->mine.data, s->mine.size, f);
 }
 
-/* ---- looked at from outside ---- */
+/* ---- inspection ---- */
 
 static void floodset_status(const void *state, struct protocol_status *st) {
     const struct floodset *s = state;

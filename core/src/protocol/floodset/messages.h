@@ -1,9 +1,9 @@
-/* What FloodSet says (Lynch 1996, section 6.2). */
+/* The messages of FloodSet (Lynch 1996, section 6.2). */
 #pragma once
 
 /* clang-format off */
 #define FLOODSET_MESSAGES(M) \
-    /* The least value that the sender knows (knows 1), or that it knows none. */ \
+    /* The least value that the sender knows. knows is 0 if it knows no value. */ \
     M(27, flood, FLOOD, "flood", F(uint64_t, instance) F(uint32_t, round) F(uint8_t, knows) B(value)) \
     /* A node that has come back asks (asks 1) which instance was the last to begin, and is told (begun). */ \
     M(28, flood_state, FLOOD_STATE, "flood state", F(uint64_t, begun) F(uint8_t, asks))

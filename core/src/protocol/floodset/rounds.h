@@ -1,13 +1,14 @@
 /* A round synchroniser: rounds of equal length by a node's own clock, from a bound on how long a message takes.
  *
  *   first node to begin  |--- round 1 ---|--- round 2 ---|--- round 3 ---|
- *   one that it woke         |--- round 1 ---|--- round 2 ---|--- round 3 ---|
+ *   a node that it woke      |--- round 1 ---|--- round 2 ---|--- round 3 ---|
  *                        <-->  at most the bound
  *
- * A run begins at a node when it wants to, or with the first message of it that the node hears. Whoever begins speaks to
- * all, so nodes that do not fail in that moment begin within one bound of each other. A message of a round is sent at
- * its beginning and takes one bound at most; with rounds longer than two bounds it reaches everyone before their own same
- * round ends (Lynch 1996, sections 2 and 25: the time-bounded synchroniser). Drift is taken to be nothing within a run.
+ * A node begins a run on its own initiative, or when it receives the run's first message. A node that begins sends to
+ * all nodes, so nodes that do not fail at that moment begin within one bound of each other. A message of a round is
+ * sent at its beginning and takes one bound at most; with rounds longer than two bounds it reaches every node before
+ * that node ends the same round (Lynch 1996, sections 2 and 25: the time-bounded synchroniser). Clock drift within a
+ * run is assumed to be zero.
  *
  * Pure arithmetic: the owner sets the timer, sends, and hands in the time. */
 #pragma once
@@ -26,12 +27,12 @@ static inline int64_t rounds_length(int64_t bound_ns) {
 static inline void rounds_begin(struct rounds *r, int64_t now, int64_t bound_ns, uint32_t last) {
     *r = (struct rounds){.began = now, .length = rounds_length(bound_ns), .round = 1, .last = last};
 }
-/* Until the present round ends; never negative. */
+/* The time until the current round ends; never negative. */
 static inline int64_t rounds_left(const struct rounds *r, int64_t now) {
     int64_t left = r->began + (int64_t)r->round * r->length - now;
     return left > 0 ? left : 0;
 }
-/* Moves on when the present round has ended; whether it did. */
+/* Advances to the next round if the current one has ended. Returns whether it did. */
 static inline bool rounds_advance(struct rounds *r, int64_t now) {
     if (rounds_left(r, now) > 0) return false;
     r->round++;
