@@ -5,14 +5,15 @@
  *      | <------ accepted(b, i)  |        2b   durable: everything up to i
  *      | the next accept, or heartbeat, says what is chosen
  *
- * A write costs 2(n-1) messages. What is proposed while entries are under way leaves at once, up to max_in_flight_bytes ahead. A
- * message that follows on something that the acceptor lacks makes it ask (catch_up.c), so the leader remembers nothing of what got
- * lost. Where inputs come in bursts (protocol_config.bursts) what one burst proposes leaves in one message to each acceptor. */
+ * A write costs 2(n-1) messages. What is proposed while entries are under way leaves at once, up to max_in_flight_bytes
+ * ahead. An acceptor that finds a gap requests the missing entries (catch_up.c), so the leader does not track lost
+ * messages. If inputs come in bursts (protocol_config.bursts), the proposals of one burst go to each acceptor in one
+ * message. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 /* ---- the leader ---- */
 
-/* Entries next..to, or none when to is next - 1. */
+/* Sends the entries next..to, or no entries if to is next - 1. */
 static void send_accept(struct multi *p, uint16_t slot, uint64_t to) {
     const struct multi_peer *peer = &p->peers[slot];
     uint64_t previous = peer->next - 1 > p->log.base ? peer->next - 1 : p->log.base;
@@ -76,7 +77,7 @@ void multi_meet(struct multi *p, uint16_t slot) {
     peer->from = p->log.last;
 }
 
-/* The ballot's first entry: once it is chosen, so is all that was taken over. */
+/* Appends the ballot's first entry. Once it is chosen, so is the whole adopted log. */
 void multi_lead(struct multi *p) {
     p->leader = p->node;
     p->start = p->log.last + 1;
@@ -87,7 +88,7 @@ void multi_lead(struct multi *p) {
     replicate_all(p);
 }
 
-/* Chosen is what a quorum has accepted in this ballot, durably. */
+/* An entry is chosen once a quorum has durably accepted it in this ballot. */
 void multi_choose(struct multi *p) {
     uint64_t accepted[MEMBERS_MAX];
     p->peers[p->slot].counted = p->durable;
@@ -118,8 +119,8 @@ void multi_on_accepted(struct multi *p, const struct message *m, int slot) {
 
 /* ---- the acceptor ---- */
 
-/* What we have stays, even if there is more behind it than was sent: an old message may come late. What differs was never chosen,
- * and gives way. */
+/* Appends the new entries. Matching entries stay, even beyond the end of the message, because an old message may arrive
+ * late. Conflicting entries were never chosen, and are truncated. */
 void multi_take_entries(struct multi *p, uint64_t previous, uint32_t count, struct bytes entries) {
     uint64_t index = previous, first = 0;
     struct reader in = reader_of(entries);

@@ -1,21 +1,23 @@
-/* Multi-Paxos: who leads (ballot leader election: Ng, Haridi and Carbone 2023, section 5).
+/* Multi-Paxos: ballot leader election (Ng, Haridi and Carbone 2023, section 5).
  *
- *   acceptor --- no leader at work for a while, and a quorum reached ---> candidate --- its promises, its log ---> leader
- *      ^                    (may_begin, prepare.c)                                         (multi_lead)             |
- *      +--------- a higher ballot, or no quorum reached any more (become_acceptor) --------------------------------+
+ *   acceptor --- no working leader for a while, a quorum reached ---> candidate --- promises, log ---> leader
+ *      ^                    (may_begin, prepare.c)                                  (multi_lead)         |
+ *      +--------- a higher ballot, or no quorum reached any more (become_acceptor) ----------------------+
  *
- * All members send each other heartbeats. One says whom its sender hears, so both ends of a link know whether it works both ways;
- * whether the sender is served, by a leader that reaches a quorum; and its ballot, so that the next one is higher at once.
+ * All members send each other heartbeats. A heartbeat lists the nodes that its sender hears, so both ends of a link
+ * know whether it works both ways. It says whether the sender is served, which means that it has a leader that reaches
+ * a quorum. It also carries the sender's ballot, so that the next ballot is high enough at the first try.
  *
- * A node begins a ballot when it is not served, none of those that it hears is, and it reaches a quorum itself. How long its log is
- * does not matter: phase 1 brings it what it lacks. That is what partial partitions ask for:
+ * A node begins a ballot when it reaches a quorum, and neither it nor any node that it hears is served. The length of
+ * its log does not matter, because phase 1 fetches what it lacks. This handles three kinds of partial partition:
  *
- *   quorum loss     only one node still reaches a quorum, and it hears the old leader: but the old leader knows that it reaches
- *                   none, steps down and says so
- *   constrained     the only node that reaches a quorum lags behind: it leads all the same
- *   chained         a node that cannot hear the leader hears others that are served, and lets it work
+ *   quorum loss   Only one node still reaches a quorum, and it hears the old leader. The old leader knows that it
+ *                 reaches no quorum, steps down and says so.
+ *   constrained   The only node that reaches a quorum lags behind. It leads anyway.
+ *   chained       A node cannot hear the leader, but hears nodes that are served. It leaves the leader alone.
  *
- * A leader that is refused for a ballot that nobody leads (its candidate died) begins a higher one at once. */
+ * A leader that is refused because of a ballot without a leader (its candidate crashed) begins a higher ballot at
+ * once. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 void multi_set_role(struct multi *p, uint8_t role) {
@@ -51,7 +53,7 @@ static bool is_heard(const struct multi *p, int slot) {
     return p->now - p->peers[slot].heard_mono < p->options.election_timeout;
 }
 
-/* A quorum of either phase hears us, and we hear it. */
+/* Whether we have two-way links to a quorum of each phase. */
 static bool reaches_quorum(const struct multi *p) {
     struct member_set linked = {0};
     for (int i = 0; i < p->members.count; i++)
@@ -75,12 +77,12 @@ static void send_heartbeats(struct multi *p) {
     for (int i = 0; i < p->members.count; i++)
         if (i != p->slot && is_heard(p, i)) set_add(&heard, i);
     struct member_set audience = multi_audience(p, &heard);
-    if (p->learns) heard = (struct member_set){0}; /* nobody shall count on it */
+    if (p->learns) heard = (struct member_set){0}; /* no node may count this one towards a quorum */
     struct message m = {.kind = WIRE_MULTI_HEARTBEAT};
     struct wire_multi_heartbeat *h = &m.as.multi_heartbeat;
     h->ballot = p->promised;
     h->commit = p->commit;
-    /* It overtakes the disk: what is still on its way there is not told. */
+    /* A heartbeat does not wait for the disk, so an acceptor reports no acceptance while records are pending. */
     h->accepted = multi_leads(p) ? p->log.last : p->pending.count || p->learns ? 0 : p->agreed;
     h->heard_low = heard.words[0];
     h->heard_high = heard.words[1];
@@ -116,7 +118,8 @@ void multi_on_heartbeat_timer(struct multi *p) {
     }
 }
 
-/* Nobody need keep to a leader that has given up, or that a failure detector has: whoever is first begins soon. */
+/* The leader has stepped down or is suspected. Shortens the wait before the next ballot to a random part of the
+ * timeout. */
 static void lose_leader(struct multi *p) {
     p->leader = 0;
     p->silence = (struct silence){p->now, (int64_t)random_below(&p->random, (uint64_t)p->options.election_timeout / 4)};
@@ -126,7 +129,7 @@ void multi_on_opinion(struct multi *p, uint16_t peer, bool suspected) {
     if (suspected && peer == p->leader && !multi_leads(p)) lose_leader(p);
 }
 
-/* It says how far its log goes and what is chosen; so what got lost on the way is noticed. */
+/* The leader's heartbeat says where its log ends and what is chosen, which reveals lost messages. */
 static void on_leader(struct multi *p, const struct message *m) {
     const struct wire_multi_heartbeat *h = &m->as.multi_heartbeat;
     if (!multi_follow(p, h->ballot, m)) return;
@@ -151,7 +154,7 @@ void multi_on_heartbeat(struct multi *p, const struct message *m, int slot) {
     else if (m->from == p->leader)
         lose_leader(p);
     else if (multi_leads(p) && h->ballot == p->promised && h->accepted <= p->log.last)
-        multi_accepted_up_to(p, slot, h->accepted, true); /* 0 from who does not count */
+        multi_accepted_up_to(p, slot, h->accepted, true); /* a recovering member reports 0 */
 }
 
 /* ---- higher ballots ---- */

@@ -1,16 +1,16 @@
-/* Multi-Paxos: who lacks a part of the log asks for it.
+/* Multi-Paxos: requests for missing parts of the log.
  *
- * An acceptor asks the leader, when a message follows on something that it has not, or when the leader's heartbeat tells of more
- * than has come. A node that begins a ballot asks the acceptor whose log it has to take over. Both say where their own log ends; if
- * the other one holds that entry it goes on from there, else from what the asker knows to be chosen, which all logs that matter
- * have in common. Whoever is asked remembers nothing but which snapshot it sends. */
+ * An acceptor asks the leader when a message leaves a gap, or when the leader's heartbeat reports entries that have not
+ * arrived. A candidate asks the acceptor whose log it must adopt. The request says where the requester's log ends. If
+ * the receiver holds that entry, it sends what follows. Otherwise it starts after the requester's commit index, up to
+ * which all relevant logs agree. The receiver keeps no state except the snapshot that it is sending. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 uint16_t multi_source(const struct multi *p) {
     return p->taking ? p->members.ids[p->source] : p->leader == p->node ? 0 : p->leader;
 }
 
-/* Once between two heartbeats, so that a run of messages behind a lost one does not make a run of questions. */
+/* Asks at most once per heartbeat interval, so that the messages after a lost one do not each cause a request. */
 void multi_ask(struct multi *p) {
     uint16_t to = multi_source(p);
     if (!to || p->restoring || (p->asked && !p->taking)) return;
@@ -19,7 +19,7 @@ void multi_ask(struct multi *p) {
         multi_fetch(p);
         return;
     }
-    /* What stands behind the part that has come may differ from the rest of it. */
+    /* While we adopt a log, our entries after the fetched part may differ from that log. */
     uint64_t last = p->taking && p->taken > p->commit ? p->taken : p->log.last;
     struct message m = {
         .kind = WIRE_MULTI_ASK,
@@ -66,7 +66,7 @@ void multi_on_log(struct multi *p, const struct message *m, int slot) {
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, corrupt)) return;
     if (!p->taking || a->ballot != p->promised || slot != p->source || p->restoring) return;
     if (!log_knows(&p->log, a->previous) || log_term(&p->log, a->previous) != a->previous_ballot) return;
-    /* A second copy, or nothing new, is no reason to ask at once: the next heartbeat does. */
+    /* A duplicate, or an answer with nothing new, causes no new request. The next heartbeat retries. */
     uint64_t end = a->previous + a->count;
     if (end <= p->taken && end < p->best.index) return;
     p->taken = end;

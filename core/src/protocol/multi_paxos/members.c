@@ -1,16 +1,18 @@
-/* Multi-Paxos: members that come and go, and a leader that hands over.
+/* Multi-Paxos: membership changes and leadership transfer.
  *
- * A configuration is an entry of the log, with the rules of protocol/shared/configuration.h. Those rules need a leader whose log is at
- * least as far as the logs of a quorum of that log's own last configuration. Phase 1 can bring a candidate a log with other voters than
- * those that it has asked. Then it asks again (multi_taken), until the promises and the log fit.
+ * A configuration is an entry of the log, with the rules of protocol/shared/configuration.h. Those rules need a leader
+ * whose log is at least as up-to-date as the logs of a quorum of that log's own last configuration. Phase 1 can bring a
+ * candidate a log with other voters than those that it has asked. Then it asks again (multi_taken), until the promises
+ * and the log fit.
  *
  * A leader sends entries to its members. A member sends heartbeats to its members, and every node answers the
- * heartbeats that it hears. So a node that has missed a change still counts for members that it does not know yet. And a node that has
- * missed its own removal hears that the others are served, begins no ballot, and gets the log from the leader. Once it knows that its
- * removal is chosen, it is silent.
+ * heartbeats that it hears. So a node that has missed a change still counts for members that it does not know yet. And
+ * a node that has missed its own removal hears that the others are served, begins no ballot, and gets the log from the
+ * leader. Once it knows that its removal is chosen, it is silent.
  *
- * Handing over. The leader takes no proposals until all is chosen, and a voter that answers now has the whole log. Then it steps down, and
- * tells that voter to begin a ballot. After an election timeout without such a voter it leads on. */
+ * Leadership transfer. The leader takes no proposals until all entries are chosen, and a voter that answers now has the
+ * whole log. Then it steps down, and tells that voter to begin a ballot. After an election timeout without such a voter
+ * it continues to lead. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 /* ---- which configuration is in force ---- */
@@ -37,7 +39,7 @@ struct member_set multi_audience(const struct multi *p, const struct member_set 
     return gone ? (struct member_set){0} : *heard;
 }
 
-/* ---- what people want of the leader ---- */
+/* ---- operator requests to the leader ---- */
 
 bool multi_is_changing(const struct multi *p) {
     return p->yields || p->wish.what || configuration_is_open(&p->config, p->commit);
@@ -56,7 +58,7 @@ qrt_status multi_refuses(const void *state, const struct wish *w, struct error *
     return change_refused(&leader, w, e);
 }
 
-/* How far the nodes of the wish are: a number that stands still when nothing reaches them. */
+/* The progress of the nodes in the requested change: a number that changes only when they receive data. */
 static uint64_t progress_of(const struct multi *p) {
     uint64_t sum = 0;
     for (uint16_t i = 0; i < p->members.count; i++)
@@ -142,7 +144,7 @@ void multi_settle(struct multi *p) {
     }
 }
 
-/* The sender has stepped down, so an order that comes late deposes nobody: a later leader has a higher ballot. */
+/* The sender has already stepped down, so a late message deposes no leader: any later leader has a higher ballot. */
 void multi_on_hand_over(struct multi *p, const struct message *m, int slot) {
     uint64_t ballot = m->as.multi_hand_over.ballot;
     bool corrupt = ballot == 0 || ballot > MULTI_NUMBER_MAX || multi_owner(p, ballot) != slot;

@@ -1,12 +1,13 @@
-/* Multi-Paxos (Lamport 1998, 2001), with leaders by ballot leader election (Ng, Haridi and Carbone 2023) and flexible quorums
- * (Howard, Malkhi and Spiegelman 2016).
+/* Multi-Paxos (Lamport 1998, 2001), with leaders by ballot leader election (Ng, Haridi and Carbone 2023) and flexible
+ * quorums (Howard, Malkhi and Spiegelman 2016).
  *
- * This file: life and death of a node, its records, proposals, dispatch, the interface table. multi_paxos.h says where the rest is,
- * and why one value of Paxos is a whole log here.
+ * This file: the lifecycle of a node, its records, proposals, dispatch, the interface table. multi_paxos.h says where
+ * the rest is, and why one value of Paxos is a whole log here.
  *
- * A record: u64 promised, u8 learns, u64 life, u64 first, u32 count, entries (protocol/shared/entries.h). Replayed, it cuts the
- * log where it begins and adds its entries, if it has any. One that holds only a promise names an index beyond the log, so that a
- * checkpoint makes it superfluous only if it was taken later; every checkpoint carries the promise as well. */
+ * A record: u64 promised, u8 learns, u64 life, u64 first, u32 count, entries (protocol/shared/entries.h). Replayed, it
+ * cuts the log where it begins and adds its entries, if it has any. One that holds only a promise names an index beyond
+ * the log, so that a checkpoint makes it superfluous only if it was taken later; every checkpoint carries the promise
+ * as well. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 #include <stdlib.h>
@@ -20,7 +21,7 @@
 
 /* ---- records ---- */
 
-/* What lies beyond `last` is gone: no record under way can make it durable any more. */
+/* The log was truncated after `last`, so pending records no longer make later indexes durable. */
 void multi_cut_pending(struct multi *p, uint64_t last) {
     if (p->durable > last) p->durable = last;
     records_cut(&p->pending, last);
@@ -29,7 +30,7 @@ void multi_cut_pending(struct multi *p, uint64_t last) {
 void multi_persist(struct multi *p, uint64_t first) {
     uint64_t last = p->log.last, cookie = first > last ? last + 1 : last;
     struct bytes entries = log_slice(&p->log, first, last, &p->scratch);
-    if (p->restoring >= cookie) cookie = p->restoring + 1; /* not superfluous by the checkpoint under way */
+    if (p->restoring >= cookie) cookie = p->restoring + 1; /* the pending checkpoint must not make it superfluous */
     size_t size = RECORD_HEADER + (size_t)entries.size;
     struct writer w = writer_of(outbox_persist(p->out, size, cookie, p->promised), size);
     write_u64(&w, p->promised);
@@ -46,7 +47,8 @@ void multi_save(struct multi *p) {
     if (p->unsaved) multi_persist(p, p->log.last + 1);
 }
 
-/* Whoever loses its disk, or catches up, writes a record: the last one says it; a checkpoint, where no record is left. */
+/* A member writes a record when it loses its disk and when it catches up. So the last record has the current state. A
+ * checkpoint's state counts only if no record is left. */
 void multi_recall(struct multi *p, uint64_t promised, bool learns, uint64_t life) {
     if (p->promised < promised) p->promised = promised;
     p->recall_ends = !learns && (p->recall_ends || p->learns);
@@ -94,7 +96,7 @@ static bool multi_pardon(void *state, struct outbox *out) {
 /* ---- the log and the machine ---- */
 
 void multi_truncate(struct multi *p, uint64_t from) {
-    if (from <= p->log.base) from = p->log.base + 1; /* only a switched-on mistake asks for more */
+    if (from <= p->log.base) from = p->log.base + 1; /* happens only with a bug switched on */
     if (from > p->log.last) return;
     log_orphan(&p->log, from > p->applied ? from : p->applied + 1, p->log.last, p->out, p->leader);
     outbox_note(p->out, QRT_KIND_TRUNCATE, 0, 0, p->promised, from, 0, 0);
@@ -144,7 +146,7 @@ static void on_start(struct multi *p, uint8_t how) {
     if (lost) {
         p->learns = p->unsaved = true;
         p->life = multi_draw_nonce(p);
-    } else if (p->recall_ends) { /* the record of it survived, but the crash may have come before the note left */
+    } else if (p->recall_ends) { /* the record survived, but the crash may have come before its note */
         outbox_note(p->out, QRT_KIND_CAUGHT_UP, 0, 0, p->promised, p->log.last, 0, 0);
     }
     multi_set_role(p, p->learns ? QRT_ROLE_RECOVERING : QRT_ROLE_FOLLOWER);
@@ -245,7 +247,7 @@ static void multi_step(void *state, const struct event *e, struct outbox *out) {
     p->out = NULL;
 }
 
-/* A leader's first entry must find its way to full disks as well: without it nothing can be read. */
+/* A leader's first entry must also reach acceptors with a full disk, because reads need it chosen. */
 static bool holds_values(struct bytes entries, uint32_t count) {
     struct reader in = reader_of(entries);
     struct bytes raw;
@@ -261,7 +263,7 @@ static bool multi_grows(const struct message *m) {
     return m->kind == WIRE_MULTI_ACCEPT && holds_values(m->as.multi_accept.entries, m->as.multi_accept.count);
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
 static void *multi_create(const struct protocol_config *c) {
     struct multi *p = mem_zero(1, sizeof *p);

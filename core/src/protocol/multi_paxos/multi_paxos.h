@@ -1,31 +1,34 @@
-/* Multi-Paxos: a replicated log by Paxos, and what its files offer each other.
+/* Multi-Paxos, a replicated log: its state, and the functions that its files share.
  *
- *   multi_paxos.c     life and death of a node, records, proposals, dispatch, the interface table
- *   ballots.c         heartbeats: who reaches a quorum, who follows whom, who begins a ballot   (Ng and others 2023)
- *   prepare.c         phase 1: promises, and the log that a new leader has to take over         (Lamport 2001, 2.2)
- *   accept.c          phase 2: leader and acceptors, what is chosen                             (Lamport 2001, 2.2)
- *   catch_up.c        who lacks a part of the log asks for it
- *   snapshot.c        checkpoints, compaction, snapshots for those who lack what is compacted
- *   read.c            reads that a quorum confirms
- *   recover.c         a member whose disk was wiped or damaged
- *   members.c         members that come and go; a leader that hands over                        (Ongaro 2014, 4)
- *   view.c            status, inspect, fingerprint, invariants
+ *   multi_paxos.c   lifecycle, records, proposals, dispatch, the interface table
+ *   ballots.c       ballot leader election: heartbeats, and when a node begins a ballot (Ng and others 2023)
+ *   prepare.c       phase 1: promises, and the log that a new leader must adopt (Lamport 2001, 2.2)
+ *   accept.c        phase 2: leader and acceptors, what is chosen (Lamport 2001, 2.2)
+ *   catch_up.c      requests for missing parts of the log
+ *   snapshot.c      checkpoints, compaction, snapshots for nodes that lack compacted entries
+ *   read.c          reads that a quorum confirms
+ *   recover.c       recovery of a member whose disk was wiped or damaged
+ *   members.c       membership changes and leadership transfer (Ongaro 2014, 4)
+ *   view.c          status, inspect, fingerprint, invariants
  *
- * One Paxos value is a whole log. What a leader asks to accept in its ballot only ever grows at the end, so that of two logs
- * accepted in one ballot the longer one holds the other, and a message need say only what is new. Each leader begins with an entry
- * of its own, and each entry keeps the ballot of the leader who added it. So the ballot of a log's last entry is the ballot in
- * which the log was accepted, and nothing else need be stored for it. Acceptors take entries in order: the gaps that Lamport's
- * leader fills with no-ops cannot arise, and that first entry is the one no-op.
+ * One Paxos value is a whole log. Within a ballot, the leader's log only grows at the end. So of two logs accepted in
+ * one ballot the longer contains the shorter, and a message carries only the new entries. Each leader begins with an
+ * entry of its own, and each entry keeps the ballot of the leader that added it. So the ballot of a log's last entry is
+ * the ballot in which the log was accepted, and need not be stored separately. Acceptors take entries in order. The
+ * gaps that Lamport's leader fills with no-ops cannot arise, and the leader's first entry is the only no-op that it
+ * needs.
  *
  * Invariants
- *  1. A ballot belongs to one node (multi_owner), which begins it once: the promise to itself is durable before it asks others.
- *  2. What was promised and what was accepted are durable before they are spoken. Only a leader's accepts go in parallel with its
- *     disk, and it counts itself when its record is durable.
+ *  1. A ballot belongs to one node (multi_owner), which begins it once: the promise to itself is durable before it asks
+ *     others.
+ *  2. Promises and acceptances are durable before they are sent. Only a leader's accepts go in parallel with its disk,
+ *     and it counts itself when its record is durable.
  *  3. applied <= commit <= last; the log begins where the newest durable checkpoint ends, or before.
- *  4. A node whose disk was wiped, or found damaged, only learns until it has caught up: it neither promises nor counts nor
- *     leads.
+ *  4. A node whose disk was wiped or damaged only learns until it has caught up. It does not promise, count towards a
+ *     quorum, or lead.
  *
- * Nothing holds an absolute time but contact_mono, silence.since, heard_mono, wish.since and now, which fingerprints leave out. */
+ * Only contact_mono, silence.since, heard_mono, wish.since and now hold absolute times, and fingerprints leave them
+ * out. */
 #pragma once
 
 #include "protocol/protocol.h"
@@ -40,12 +43,13 @@
 #define MULTI_DATA_MAX (512u * 1024u)        /* the largest proposal: one entry always fits into one frame */
 #define MULTI_NUMBER_MAX (UINT64_C(1) << 56) /* no honest peer's ballot, index or round comes near */
 #define MULTI_SNAPSHOT_MAX (UINT64_C(1) << 31)
-#define MULTI_OWNERS 64 /* of ballots, where there are spares: a cluster may be opened again with more of them */
+/* The number of ballot owners if there are spares; fixed, because a cluster may be reopened with more spares. */
+#define MULTI_OWNERS 64
 
 /* identifies timers in the trace */
 enum multi_timer {
-    MULTI_TIMER_HEARTBEAT = 1, /* of every node: all that waits for a time looks at its clock then */
-    MULTI_TIMER_GATHER = 2,    /* at once, but behind all that has arrived: what was proposed leaves together */
+    MULTI_TIMER_HEARTBEAT = 1, /* on every node; timeouts are checked when it fires */
+    MULTI_TIMER_GATHER = 2,    /* fires after all pending input, so that proposals are sent in one batch */
     MULTI_TIMER_CHECKPOINT = 3,
     MULTI_TIMER_HAND_OVER = 4,
     MULTI_TIMER_CHANGE = 5,
@@ -77,24 +81,24 @@ struct multi_options {
 struct multi_snapshot { /* of the machine, up to index */
     uint64_t index, ballot, hash;
     uint64_t total, checksum; /* of the head, followed by the machine's bytes */
-    bool headed;              /* members have changed: snapshot.c */
+    bool headed;              /* the stream begins with a configuration: snapshot.c */
 };
 
 struct multi_peer {
-    int64_t heard_mono;         /* its last heartbeat */
-    bool hears;                 /* and it had heard ours lately */
-    bool served;                /* and it had a leader at work */
-    uint64_t life;              /* as it promised us our ballot */
-    struct multi_snapshot sent; /* is on its way to it, though newer ones are taken meanwhile; index 0: none */
-    struct blob *head, *blob;   /* its bytes */
-    uint64_t fetched;           /* how many of them it had when it asked last */
+    int64_t heard_mono;         /* when its last heartbeat arrived */
+    bool hears;                 /* that heartbeat said that it hears us */
+    bool served;                /* that heartbeat said that it has a working leader */
+    uint64_t life;              /* its `life` when it promised our ballot */
+    struct multi_snapshot sent; /* the snapshot being sent to it, even if newer ones are taken; index 0: no transfer */
+    struct blob *head, *blob;   /* that snapshot's bytes */
+    uint64_t fetched;           /* how many of these bytes it had at its last request */
     /* while we lead */
-    uint64_t recover_nonce, recover_index; /* which question of it the entry at recover_index answers */
+    uint64_t recover_nonce, recover_index; /* its recover request, and the entry that was appended for it */
     uint64_t match;                        /* it has accepted up to here, durably */
-    uint64_t counted;                      /* the same, while it counted: it may have lost its disk since */
-    uint64_t next;                         /* the next entry to send */
-    uint64_t from;                         /* what is under way to it begins behind this one */
-    uint64_t round;                        /* the latest that it echoed */
+    uint64_t counted; /* the same, but only acceptances sent while not recovering; it may have lost its disk since */
+    uint64_t next;    /* the next entry to send */
+    uint64_t from;    /* the entries in flight to it begin after this index */
+    uint64_t round;   /* the latest that it echoed */
 };
 
 struct multi_place { /* the end of a log: ordered by ballot, then by index */
@@ -103,7 +107,7 @@ struct multi_place { /* the end of a log: ordered by ballot, then by index */
 
 struct multi {
     uint16_t node, slot;
-    uint16_t owners; /* so many slots have ballots in turn */
+    uint16_t owners; /* this many slots take turns at owning ballots */
     struct members members;
     uint64_t bugs;
     struct acts *acts;
@@ -114,20 +118,21 @@ struct multi {
 
     uint64_t promised; /* the highest ballot: lower ones are refused */
     uint64_t seen;     /* the highest that we heard of */
-    uint16_t leader;   /* of the promised ballot, once it has spoken */
+    uint16_t leader;   /* of the promised ballot, once we have heard from it */
     uint8_t role;      /* qrt_role */
     bool unsaved;      /* the promise or the log's end changed since the last record */
     bool gap;          /* recovery found records missing or damaged */
-    bool learns;       /* and nothing else: invariant 4; durable */
+    bool learns;       /* the node lost data and only learns (invariant 4); durable */
     uint64_t life;     /* drawn whenever the disk was lost; durable */
 
-    struct quorum_rule quorum; /* promises read, acceptances write; only these two must meet (Howard and others 2016) */
+    /* Promises use read quorums, acceptances write quorums; only these two must overlap (Howard and others 2016). */
+    struct quorum_rule quorum;
     struct log log;
     uint64_t commit, applied, durable;
     struct pending_records pending;
 
-    int64_t contact_mono;   /* the leader's last sign of life */
-    struct silence silence; /* without a leader for so long, we begin a ballot */
+    int64_t contact_mono;   /* when the leader was last heard */
+    struct silence silence; /* after this long without a leader, we begin a ballot */
     struct multi_peer *peers;
 
     struct configuration config; /* in force: the last of configs */
@@ -137,42 +142,44 @@ struct multi {
     /* phase 1 */
     uint64_t pass;
     struct member_set answered; /* in this pass */
-    bool confirming;            /* the second one, of the quorum that answered the first */
+    bool confirming;            /* this is the second pass, to the quorum that answered the first */
     struct member_set first;
-    struct multi_place best; /* the log to take over, among theirs */
+    struct multi_place best; /* the end of the log to adopt: the best among the promises */
     uint16_t source;         /* the slot that has it */
-    bool taking;             /* all have promised: it is on its way */
-    uint64_t taken;          /* it has come up to here */
+    bool taking;             /* a quorum has promised, and the log is being fetched */
+    uint64_t taken;          /* the log has been fetched up to here */
 
     /* acceptor */
     uint64_t agreed;  /* in the promised ballot we have accepted up to here */
-    uint64_t settled; /* the same at the leader's heartbeat before */
-    bool asked;       /* for what we lack, since the last heartbeat of ours */
+    uint64_t settled; /* `agreed` at the leader's previous heartbeat */
+    bool asked;       /* we have requested missing entries since our last heartbeat */
 
     /* leader */
-    uint64_t start;         /* the first entry of its own */
+    uint64_t start;         /* the index of its first own entry */
     bool bursts, gathering; /* gathering: proposals wait for the end of their burst */
-    bool second;            /* as of struct protocol_config */
+    bool second;            /* as in struct protocol_config */
     uint64_t round, round_confirmed;
     struct reads reads;
     struct waiting_change wish;
-    bool yields;        /* it takes no proposals, and hands over to a voter that answers this round and has all */
-    uint16_t successor; /* 0: the first that does */
+    /* Transferring leadership, and refusing proposals. The successor must be a voter that answers yields_round and has
+     * the whole log. */
+    bool yields;
+    uint16_t successor; /* 0: the first voter that qualifies */
     uint64_t yields_round;
 
     struct multi_snapshot snapshot; /* the newest durable checkpoint */
     struct blob *head, *blob;       /* its bytes */
     bool snapshotting;              /* FX_CHECKPOINT is under way */
-    bool timed;                     /* the next is due by the clock */
-    uint64_t wanted;                /* somebody wants one up to there at least, however little it adds */
+    bool timed;                     /* the periodic checkpoint is due */
+    uint64_t wanted;                /* a checkpoint up to at least this index was requested, however little it adds */
     struct multi_snapshot incoming; /* a peer's, as far as `stream` has it; index 0: none */
     struct buffer stream;
-    bool fetching;      /* it is on its way from whom we take the log from */
+    bool fetching;      /* `incoming` is being fetched from multi_source */
     uint64_t restoring; /* FX_RESTORE up to this index is under way; 0 none */
 
     /* while we only learn */
     uint64_t recover_nonce;
-    struct multi_place fresh; /* we count again once this entry is ours, and chosen; index 0: not known */
+    struct multi_place fresh; /* we count again once we hold this entry and it is chosen; index 0: not known */
     bool recall_ends;         /* while starting: a recalled record ended a recovery */
 
     struct buffer scratch;
@@ -184,7 +191,7 @@ static inline bool multi_errs(const struct multi *p, enum multi_bug bug) {
 static inline bool multi_leads(const struct multi *p) {
     return p->role == QRT_ROLE_LEADER;
 }
-/* Ballots 1..n are those of the members in turn, and so on: each has numbers of its own. */
+/* The members own the ballots 1, 2, 3, ... in turn, so no two members share a ballot. */
 static inline uint16_t multi_owner(const struct multi *p, uint64_t ballot) {
     return (uint16_t)((ballot - 1) % p->owners);
 }
@@ -201,13 +208,14 @@ static inline struct multi_place multi_end(const struct multi *p) {
 }
 
 /* multi_paxos.c */
-/* The record of the promise and the entries first..log.last, one atomic write; first = log.last + 1: the promise alone. */
+/* The record of the promise and the entries first..log.last, one atomic write; first = log.last + 1: the promise
+ * alone. */
 void multi_persist(struct multi *p, uint64_t first);
-/* The same where only the promise, or the place of a truncation, has changed; nothing when they have not. */
+/* Persists a change of only the promise or a truncation. Does nothing if there is no unsaved change. */
 void multi_save(struct multi *p);
-/* Recovery: what a record or a checkpoint says beside the log. */
+/* Recovery: restores the state other than the log from a record or a checkpoint. */
 void multi_recall(struct multi *p, uint64_t promised, bool learns, uint64_t life);
-bool multi_is_full(const struct multi *p); /* a leader holds as much as it may that is not yet chosen */
+bool multi_is_full(const struct multi *p); /* the leader has reached its limit of entries not yet chosen */
 void multi_cut_pending(struct multi *p, uint64_t last);
 void multi_truncate(struct multi *p, uint64_t from);
 void multi_append(struct multi *p, uint8_t kind, uint64_t session, uint64_t sequence, struct bytes data,
@@ -222,25 +230,26 @@ void multi_on_heartbeat(struct multi *p, const struct message *m, int slot);
 void multi_on_opinion(struct multi *p, uint16_t peer, bool suspected);
 void multi_set_role(struct multi *p, uint8_t role);
 void multi_set_ballot(struct multi *p, uint64_t ballot);
-/* Leaves whatever role it has; in a higher ballot, if this one is. */
+/* Gives up the current role, and moves to `ballot` if that is higher. */
 void become_acceptor(struct multi *p, uint64_t ballot);
-/* The leader of this ballot speaks: false, and it is refused, when a higher one was promised. */
+/* Handles a message from the leader of this ballot. If a higher ballot was promised, refuses it and returns false. */
 bool multi_follow(struct multi *p, uint64_t ballot, const struct message *m);
 void multi_refuse(struct multi *p, uint16_t to, uint64_t ballot);
 void multi_on_refuse(struct multi *p, const struct message *m);
 
 /* prepare.c */
 void multi_begin_ballot(struct multi *p);
-void multi_ask_again(struct multi *p); /* whoever has not answered */
+void multi_ask_again(struct multi *p); /* the acceptors that have not answered */
 void multi_on_prepare(struct multi *p, const struct message *m, int slot);
 void multi_on_promise(struct multi *p, const struct message *m, int slot);
 void multi_on_own_promise(struct multi *p);
-void multi_taken(struct multi *p, uint64_t index); /* of the log to take over we have as much */
+void multi_taken(struct multi *p, uint64_t index); /* we now hold the log to adopt up to index */
 
 /* accept.c */
 void multi_lead(struct multi *p);
-void multi_meet(struct multi *p,
-                uint16_t slot); /* the leader knows nothing of its log: it sends the next entry, and is asked */
+/* Resets what the leader knows of this member's log. The leader sends the next entry, and the member requests what it
+ * lacks. */
+void multi_meet(struct multi *p, uint16_t slot);
 void multi_replicate(struct multi *p, uint16_t slot);
 void multi_replicate_soon(struct multi *p); /* at the end of the burst, where the runtime has bursts */
 void multi_on_gather_timer(struct multi *p);
@@ -252,7 +261,8 @@ void multi_on_accepted(struct multi *p, const struct message *m, int slot);
 void multi_accepted_up_to(struct multi *p, int slot, uint64_t last, bool counts);
 
 /* catch_up.c */
-/* Whom we take the log from: the leader or, in phase 1, the acceptor whose log we are to take over; 0: nobody. */
+/* The node that we fetch the log from: the leader or, in phase 1, the acceptor whose log we must adopt. 0 if there is
+ * no such node. */
 uint16_t multi_source(const struct multi *p);
 void multi_ask(struct multi *p);
 void multi_on_ask(struct multi *p, const struct message *m, int slot);
@@ -265,36 +275,37 @@ void multi_want_checkpoint(struct multi *p); /* now, or as soon as another is du
 static inline bool multi_owes_checkpoint(const struct multi *p) {
     return p->wanted > p->snapshot.index;
 }
-void multi_send_snapshot(struct multi *p, int slot, uint64_t place); /* to who has all up to `place` */
+void multi_send_snapshot(struct multi *p, int slot, uint64_t place); /* to a member that has the log up to `place` */
 void multi_drop_sent(struct multi *p);
 void multi_on_snapshot(struct multi *p, const struct message *m);
 void multi_on_fetch(struct multi *p, const struct message *m, int slot);
-void multi_fetch(struct multi *p); /* the next part of the one that is on its way */
+void multi_fetch(struct multi *p); /* requests the next chunk of the incoming snapshot */
 
 /* read.c */
 void multi_on_read(struct multi *p, uint64_t token);
 void multi_serve_reads(struct multi *p);
 void multi_advance_round(struct multi *p);
-uint64_t multi_call_roll(struct multi *p); /* begins a round, and returns it: a node that echoes it is there now */
+uint64_t multi_call_roll(struct multi *p); /* begins a round and returns it; a node that echoes it is reachable now */
 void multi_on_round(struct multi *p, int slot, uint64_t round);
 
 /* recover.c */
-uint64_t multi_draw_nonce(struct multi *p); /* no two lives share one, even if their seeds do */
+uint64_t multi_draw_nonce(struct multi *p); /* differs between incarnations, even with the same seed */
 void multi_ask_recovery(struct multi *p);
 void multi_on_recover(struct multi *p, const struct message *m, int slot);
 void multi_on_fresh(struct multi *p, const struct message *m);
 void multi_maybe_caught_up(struct multi *p);
 
 /* members.c */
-void multi_use_config(struct multi *p); /* the last of configs is another one */
+void multi_use_config(struct multi *p); /* call when the last of configs has changed */
 void multi_config_appended(struct multi *p, uint64_t index, struct bytes data);
 bool multi_may_lead(const struct multi *p);
-struct member_set multi_audience(const struct multi *p, const struct member_set *heard); /* of its heartbeats */
+/* The receivers of its heartbeats. */
+struct member_set multi_audience(const struct multi *p, const struct member_set *heard);
 bool multi_is_changing(const struct multi *p);
 qrt_status multi_refuses(const void *state, const struct wish *w, struct error *e);
 void multi_on_change(struct multi *p, const struct wish *w);
 void multi_on_change_timer(struct multi *p);
-void multi_settle(struct multi *p); /* after each step of a leader whose members have changed, or that has a wish */
+void multi_settle(struct multi *p); /* after each step of a leader with a past or pending membership change */
 void multi_on_hand_over(struct multi *p, const struct message *m, int slot);
 
 /* view.c: the interface's read-only half */

@@ -3,15 +3,16 @@
  *   candidate                    acceptors
  *      | prepare(b)    ------->  |        1a   b is promised, durably, by its owner first
  *      | <------- promise(b, a, last)     1b   the log that was accepted last, in ballot a
- *      | the same again          |             of those who answered
- *      | ask(b)        ------->  |             of the one whose log is the best, if our own is not
+ *      | the same again          |             to the acceptors that answered
+ *      | ask(b)        ------->  |             to the acceptor with the best log, unless ours is the best
  *      | <------- log(b, ...)    |
  *
- * The value of the highest-numbered proposal (P2c) is the log of the highest ballot, and the longest in that one. Acceptors that
- * promised b cannot change their logs but for a higher ballot, which ends this one; so what is asked for is what was promised.
+ * The value of the highest-numbered proposal (P2c) is the log of the highest ballot, and the longest in that one.
+ * Acceptors that promised b change their logs only for a higher ballot, which ends this one. So the log that is fetched
+ * is the log that the promise described.
  *
- * A quorum is asked twice because members may lose their disks, and catch up again: recover.c has the argument. If the log
- * that was taken over has other voters, all of this begins again with them: members.c. */
+ * A quorum is asked twice because members may lose their disks, and catch up again: recover.c has the argument. If the
+ * log that was taken over has other voters, all of this begins again with them: members.c. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 static bool is_before(struct multi_place a, struct multi_place b) {
@@ -37,7 +38,7 @@ static uint64_t next_ballot(const struct multi *p) {
     return ballot > highest ? ballot : ballot + n;
 }
 
-/* Our own promise counts when it is durable (multi_on_own_promise), as everyone's does. */
+/* Our own promise counts when it is durable (multi_on_own_promise), like every other promise. */
 void multi_begin_ballot(struct multi *p) {
     bool led = multi_leads(p);
     multi_set_ballot(p, next_ballot(p));
@@ -86,7 +87,7 @@ void multi_on_prepare(struct multi *p, const struct message *m, int slot) {
 /* The log that we took over has other voters. They promise too, and one of them may have a still better log. */
 static void ask_new_voters(struct multi *p) {
     p->answered = (struct member_set){0};
-    set_add(&p->answered, p->slot); /* our own promise was durable before anybody was asked */
+    set_add(&p->answered, p->slot); /* our own promise was durable before any request was sent */
     p->confirming = false;
     p->pass = multi_draw_nonce(p);
     p->best = multi_end(p);
@@ -94,7 +95,7 @@ static void ask_new_voters(struct multi *p) {
     multi_ask_again(p);
 }
 
-/* We hold the log to take over up to `index`. What may stand behind its end was never chosen. */
+/* We hold the log to adopt up to `index`. Any entries of ours after that log's end were never chosen. */
 void multi_taken(struct multi *p, uint64_t index) {
     if (index < p->best.index) {
         multi_ask(p);

@@ -1,12 +1,14 @@
 /* Multi-Paxos: linearizable reads without the log.
  *
  * A leader answers a read from its machine once
- *  1. a quorum has echoed a round that began after the read came: no higher ballot can have chosen anything before, because its
- *     promises would have come from one of these, and who has promised a higher ballot echoes nothing;
- *  2. the machine has applied what was chosen when the read came, the ballot's first entry included: with it, all that earlier
- *     ballots chose is known.
+ *  1. a quorum has echoed a round that began after the read came: no higher ballot can have chosen anything before,
+ *     because it needs a promise from a member of this quorum, and a member that has promised a higher ballot echoes
+ *     nothing;
+ *  2. the machine has applied what was chosen when the read came, the ballot's first entry included: with it, all that
+ *     earlier ballots chose is known.
  *
- * A round is a number that every accept carries and every answer echoes. Reads that come while one is under way share the next. */
+ * A round is a number that every accept carries and every answer echoes. Reads that come while one is under way share
+ * the next. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 static void begin_round(struct multi *p) {
@@ -20,7 +22,7 @@ void multi_serve_reads(struct multi *p) {
 
 void multi_advance_round(struct multi *p) {
     uint64_t echoed[MEMBERS_MAX];
-    for (;;) { /* the only voter confirms the next round at once */
+    for (;;) { /* a sole voter confirms the next round at once */
         p->peers[p->slot].round = p->round;
         for (uint16_t i = 0; i < p->members.count; i++) echoed[i] = p->peers[i].round;
         uint64_t confirmed = multi_reached(p, echoed);

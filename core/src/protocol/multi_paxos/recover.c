@@ -1,26 +1,31 @@
 /* Multi-Paxos: a member whose disk was wiped, or damaged.
  *
- * It has forgotten what others may still rely on: promises, and entries that it accepted. Until it can stand by them it only learns:
- * it takes the leader's entries, but neither promises nor begins a ballot, and its answers say that they do not count. It asks the
- * leader, who adds an entry f after the question. Once f is in its own durable log, and it has learnt that f is chosen, it counts.
+ * It has forgotten what others may still rely on: promises, and entries that it accepted. Until it can honour them
+ * again it only learns: it takes the leader's entries, but neither promises nor begins a ballot, and its answers say
+ * that they do not count. It asks the leader, which adds an entry f after the question. Once f is in its own durable
+ * log, and it has learnt that f is chosen, it counts.
  *
- * Why that is safe. Let f be chosen in ballot t, by a quorum R. R is without the member W, as W did not count.
+ * Why that is safe. Let f be chosen in ballot t, by a quorum R. R does not include the recovering member W, as W did
+ * not count.
  *
- *  - Promises. The old W may have promised a ballot s > t to C, and W now accepts in t what C will never hear of. That is why C asks
- *    a quorum V twice, the second time after all of V has promised, and takes only answers of the same life. So nobody in V lost
- *    its disk between its promise and that moment, T. From T on nobody in V accepts anything in a ballot below s: who still has its
- *    disk remembers; and of those who lose theirs after T take the first to catch up, by an f of ballot t. V and R share a member,
- *    which is another one, and which remembers s. So t is at least s, and whoever catches up has promised t. The same holds for
- *    the next one, and so on. What C is told the second time is therefore all that V will ever have accepted below s.
- *  - Entries. Let W have accepted e in ballot s before it lost its disk. By the same argument s is at most t. So the leader of t has
- *    e, if it can ever be chosen, and has it before f; and W's log, which reaches f, holds it.
- *  - Ballots of its own. If W led ballot s, then s is at most t, and its next one is above t. If W only asked for s, it may ask for
- *    it again: the pass tells old answers from new ones.
+ *  - Promises. The old W may have promised a ballot s > t to C, and W now accepts in t what C will never hear of. That
+ *    is why C asks a quorum V twice, the second time after all of V has promised, and takes only answers with an
+ *    unchanged `life`. So no member of V lost its disk between its promise and that moment, T. From T on, no member of
+ *    V accepts anything in a ballot below s. Members that keep their disks remember s. Of those that lose their disks
+ *    after T, take the first that catches up, by an f of ballot t. V and R share a different member, which remembers s.
+ *    So t is at least s, and the member that catches up has promised t. The same holds for the next one, and so on.
+ *    What C is told the second time is therefore all that V will ever have accepted below s.
+ *  - Entries. Let W have accepted e in ballot s before it lost its disk. By the same argument s is at most t. So the
+ *    leader of t has e, if it can ever be chosen, and has it before f; and W's log, which reaches f, holds it.
+ *  - Ballots of its own. If W led ballot s, then s is at most t, and its next one is above t. If W only asked for s, it
+ *    may ask for it again: the pass tells old answers from new ones.
  *
- * Where members change, V and R may be quorums of different configurations. V is one of the log that C takes over (members.c). That log
- * holds all that was chosen below s before T, so the next entry to be chosen there needs a quorum that meets V all the same.
+ * Where members change, V and R may be quorums of different configurations. V is a quorum of the configuration in the
+ * log that C takes over (members.c). That log holds all that was chosen below s before T, so the next entry to be
+ * chosen there needs a quorum that still overlaps V.
  *
- * A damaged member keeps what its log still holds. All of that was true once, so it is an ordinary log that lags behind. */
+ * A damaged member keeps what its log still holds. All of that was true once, so it is an ordinary log that lags
+ * behind. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 uint64_t multi_draw_nonce(struct multi *p) {
@@ -40,7 +45,7 @@ void multi_on_recover(struct multi *p, const struct message *m, int slot) {
     struct multi_peer *peer = &p->peers[slot];
     if (!multi_leads(p) || q->ballot != p->promised) return;
     if (peer->recover_nonce != q->nonce) {
-        if (multi_is_full(p)) return; /* it asks again */
+        if (multi_is_full(p)) return; /* the sender retries */
         multi_append(p, ENTRY_NOOP, 0, 0, (struct bytes){0}, 0);
         peer->recover_nonce = q->nonce;
         peer->recover_index = p->log.last;
@@ -66,7 +71,7 @@ void multi_maybe_caught_up(struct multi *p) {
     p->fresh = (struct multi_place){0};
     p->recover_nonce = 0;
     bool holds = log_knows(&p->log, f.index) && log_term(&p->log, f.index) == f.ballot;
-    if (!holds) return; /* another one took its place, or a snapshot went past it: it asks anew */
+    if (!holds) return; /* another entry replaced it, or a snapshot covers it: ask again */
     p->learns = false;
     p->unsaved = true;
     multi_save(p); /* the note waits for this record: until it is durable a crash would undo it */

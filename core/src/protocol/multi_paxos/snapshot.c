@@ -1,14 +1,15 @@
-/* Multi-Paxos: checkpoints, compaction, and snapshots for those who lack what is compacted.
+/* Multi-Paxos: checkpoints, compaction, and snapshots for nodes that lack compacted entries.
  *
- * Who asks for entries that are compacted away is sent the first part of the newest checkpoint, and fetches the others one by one,
- * whatever checkpoints are taken meanwhile. The checksum names it: who has a part of the same goes on there, whoever sends it now.
+ * A node that asks for entries that are compacted away is sent the first chunk of the newest checkpoint, and fetches
+ * the others one by one, whatever checkpoints are taken meanwhile. The checksum identifies the snapshot, so a partial
+ * transfer can resume with a different sender.
  *
  * A checkpoint's meta: u64 prefix hash, u64 promised, u8 learns, u64 life: what must outlive the records that it makes
- * superfluous. Where members have changed, a head follows: u64 index of the configuration, the configuration. A peer is sent that head
- * before the machine's bytes, in messages of their own kind.
+ * superfluous. Where members have changed, a head follows: u64 index of the configuration, the configuration. A peer is
+ * sent that head before the machine's bytes, in messages of their own kind.
  *
- * While a peer's snapshot is being made durable (restoring) no entry is taken. What conflicts with it leaves the log before,
- * durably; so whatever survives a crash fits together. */
+ * While a peer's snapshot is being made durable (restoring) no entry is taken. Conflicting entries are truncated
+ * durably first, so the log and the snapshot are consistent after any crash. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 #include "base/check.h"
@@ -17,7 +18,7 @@
 
 /* ---- taking checkpoints ---- */
 
-/* False: it is damaged. */
+/* Returns false if the head is damaged. */
 static bool head_read(const struct multi *p, struct reader *in, struct configuration *c) {
     uint64_t index = read_u64(in);
     bool sound = configuration_read(c, &p->members, in);
@@ -53,7 +54,7 @@ static uint64_t checksum_of(struct bytes head, const struct blob *blob) {
     return head.size ? hash_bytes(head.data, head.size, hash) : hash;
 }
 
-/* By entries or, where they are large, by bytes. */
+/* A checkpoint is due after enough entries or enough bytes. */
 static bool is_due(const struct multi *p) {
     if (__builtin_expect(multi_owes_checkpoint(p), 0)) return true;
     if (p->applied >= p->snapshot.index + (uint64_t)p->options.snapshot_threshold) return true;
@@ -78,7 +79,8 @@ void multi_want_checkpoint(struct multi *p) {
     if (multi_owes_checkpoint(p)) multi_maybe_checkpoint(p);
 }
 
-/* A leader keeps what its learners need next. Else a busy log would overtake each snapshot, and they would never catch up. */
+/* A leader keeps what its learners need next. Else a busy log would overtake each snapshot, and they would never catch
+ * up. */
 static void compact(struct multi *p, uint64_t index) {
     uint64_t keep = (uint64_t)p->options.snapshot_keep, most = (uint64_t)p->options.snapshot_bytes / 4;
     uint64_t to = index > keep ? index - keep : 0;
@@ -94,7 +96,7 @@ static void compact(struct multi *p, uint64_t index) {
     configurations_compact(&p->configs, p->log.base);
 }
 
-/* ---- a snapshot has taken the machine's place ---- */
+/* ---- after a snapshot has replaced the machine ---- */
 
 static void begin_log(struct multi *p, const struct configuration *config) {
     log_reset(&p->log, p->snapshot.index, p->snapshot.ballot, p->snapshot.hash);
@@ -102,7 +104,7 @@ static void begin_log(struct multi *p, const struct configuration *config) {
     multi_use_config(p);
 }
 
-/* The log begins anew behind the snapshot: what it held there had to give way (try_install). */
+/* The log restarts after the snapshot. try_install has already truncated the conflicting entries. */
 static void restored(struct multi *p, const struct configuration *config) {
     const struct multi_snapshot *s = &p->snapshot;
     log_orphan(&p->log, p->applied + 1, p->log.last, p->out, p->leader);
@@ -161,7 +163,7 @@ void multi_on_checkpoint(struct multi *p, const struct event *e) {
 
 /* ---- sending ---- */
 
-/* It is durable, and so is the promise by which it was asked for: it need not wait for what is written now. */
+/* The snapshot and the promise for this request are durable, so the chunk need not wait for pending writes. */
 static void send_part(struct multi *p, int slot, uint64_t offset) {
     const struct multi_peer *peer = &p->peers[slot];
     const struct multi_snapshot *s = &peer->sent;
@@ -181,7 +183,8 @@ static void send_part(struct multi *p, int slot, uint64_t offset) {
     outbox_send(p->out, p->members.ids[slot], &m, FX_BEFORE_DURABLE, p->promised, s->index);
 }
 
-/* One that has begun goes on, or a busy log would overtake each of them before it is there. */
+/* A transfer keeps its snapshot. Otherwise, with a busy log, a newer snapshot would replace each one before it
+ * arrived. */
 void multi_send_snapshot(struct multi *p, int slot, uint64_t place) {
     struct multi_peer *peer = &p->peers[slot];
     if (!p->snapshot.index) return;
@@ -231,12 +234,12 @@ static void drop_incoming(struct multi *p) {
     p->fetching = false;
 }
 
-/* It is whole: if it is what it claims to be, it replaces the machine. */
+/* Once the stream is complete and its checksum is right, the snapshot replaces the machine. */
 static void try_install(struct multi *p) {
     struct multi_snapshot s = p->incoming;
     if (!s.index || p->stream.size < s.total || p->snapshotting || p->restoring) return;
-    bool own = multi_leads(p) || (p->role == QRT_ROLE_CANDIDATE && !p->taking); /* a ballot of ours rests on our log */
-    if (s.index <= p->commit || own) {                                          /* overtaken while it came, or waited */
+    bool own = multi_leads(p) || (p->role == QRT_ROLE_CANDIDATE && !p->taking); /* our ballot depends on our log */
+    if (s.index <= p->commit || own) { /* it became obsolete in transit, or while it waited */
         drop_incoming(p);
         return;
     }
@@ -271,7 +274,7 @@ void multi_on_snapshot(struct multi *p, const struct message *m) {
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, !is_sound(q))) return;
     if (q->ballot != p->promised || multi_source(p) != m->from || p->restoring || q->index <= p->commit) return;
     if (log_has(&p->log, q->index) &&
-        log_term(&p->log, q->index) == q->index_ballot) { /* it is chosen: that is all we lacked */
+        log_term(&p->log, q->index) == q->index_ballot) { /* we only lacked the news that it is chosen */
         p->asked = false;
         multi_commit(p, q->index, 0);
         multi_ask(p);
@@ -287,7 +290,7 @@ void multi_on_snapshot(struct multi *p, const struct message *m) {
     p->fetching = true;
     if (q->offset == p->stream.size && q->data.size)
         buffer_append(&p->stream, q->data.data, q->data.size);
-    else if (goes_on) /* a second copy */
+    else if (goes_on) /* a duplicate */
         return;
     if (p->stream.size < q->total)
         multi_fetch(p);

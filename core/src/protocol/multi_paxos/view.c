@@ -1,4 +1,4 @@
-/* Multi-Paxos, looked at from outside: status, inspect, fingerprint, invariants. Nothing here changes anything. */
+/* Multi-Paxos's read-only functions: status, inspect, fingerprint, invariants. */
 #include <inttypes.h>
 
 #include "protocol/multi_paxos/multi_paxos.h"
@@ -30,8 +30,8 @@ static void prove_log(const struct multi *p, uint64_t index, struct proof *proof
     proof->hash = log_hash(&p->log, index);
 }
 
-/* An acceptance proves the log up to its end; a promise, or the wish for one, the ballot; a leader's word its ballot, and what it
- * knows to be chosen. A member that only learns has promised nothing yet. */
+/* An acceptance proves the sender's log up to its end. A prepare or a promise proves the ballot. An accept proves the
+ * leader's ballot and its chosen prefix. A recovering member has promised nothing yet. */
 bool multi_proves(const void *state, const struct message *m, struct proof *proof) {
     const struct multi *p = state;
     const struct wire_multi_accepted *a = &m->as.multi_accepted;
@@ -86,7 +86,7 @@ static uint64_t fold_peer(uint64_t f, const struct multi *p, int slot) {
 
 static uint64_t fold_log(uint64_t f, const struct multi *p) {
     f = hash_fold(hash_fold(f, p->log.base), p->log.base_hash);
-    f = hash_fold(hash_fold(f, p->log.last), p->log.last_hash); /* the chain stands for all that lies between */
+    f = hash_fold(hash_fold(f, p->log.last), p->log.last_hash); /* the prefix hash covers all entries in between */
     f = hash_fold(hash_fold(hash_fold(f, p->commit), p->applied), p->durable);
     for (uint64_t i = p->applied + 1; i <= p->log.last; i++)
         if (log_has(&p->log, i)) f = hash_fold(f, log_slot_of(&p->log, i)->token);
@@ -151,7 +151,7 @@ static bool leader_invariants(const struct multi *p, struct error *e) {
 
 bool multi_invariants(const void *state, struct error *e) {
     const struct multi *p = state;
-    /* Switched-on mistakes break these too, and the checkers are to see them from outside. */
+    /* Enabled bugs break these invariants too, and the checkers must find those bugs from outside. */
     if (p->bugs || p->role == QRT_ROLE_NONE) return true;
     HOLDS(p->commit <= p->log.last);
     HOLDS(p->applied <= p->commit);
