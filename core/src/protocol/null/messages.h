@@ -1,4 +1,4 @@
-/* What the null protocol says. */
+/* The message of the null protocol. */
 #pragma once
 
 /* clang-format off */

@@ -1,6 +1,6 @@
-/* The null protocol: what a runtime costs when the protocol costs nothing. A ping goes round the ring of members, folds its term
- * into the node's state and into itself, and ends when it has made its hops. A proposal of 8 bytes (the number of hops,
- * little-endian; 1 otherwise) starts one.
+/* The null protocol: what a runtime costs when the protocol costs nothing. A ping goes round the ring of members, folds
+ * its term into the node's state and into itself, and ends when it has made its hops. A proposal of 8 bytes (the number
+ * of hops, little-endian; 1 otherwise) starts one.
  *
  * It has the required rows of struct protocol and nothing else, so a new protocol can begin as a copy of this file. */
 #include <inttypes.h>
