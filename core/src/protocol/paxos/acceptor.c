@@ -1,7 +1,7 @@
 /* Paxos: the acceptor (Lamport 2001, section 2.2: P1a, phases 1b and 2b).
  *
- * A promise for ballot b: no ballot below b is accepted here any more. An acceptance: this is the value of ballot b. Both
- * are in the record before the answer leaves; the driver holds the answer until then. */
+ * A promise for ballot b: no ballot below b is accepted here any more. An acceptance: this is the value of ballot b.
+ * Both are in the record before the answer leaves; the driver holds the answer until then. */
 #include "protocol/paxos/paxos.h"
 
 static void refuse(struct paxos *p, uint16_t to, uint64_t instance, uint64_t ballot, uint64_t promised) {
@@ -11,7 +11,7 @@ static void refuse(struct paxos *p, uint16_t to, uint64_t instance, uint64_t bal
     outbox_send(p->base.out, to, &m, 0, ballot, instance);
 }
 
-/* Raises the promise; whether anything changed. */
+/* Raises the promise. Returns whether anything changed. */
 static bool promise(struct paxos *p, uint64_t instance, uint64_t ballot) {
     struct decree *i = instances_edit(&p->base.instances, instance);
     if (ballot <= i->promised) return false;
@@ -20,7 +20,7 @@ static bool promise(struct paxos *p, uint64_t instance, uint64_t ballot) {
     return true;
 }
 
-/* Records the acceptance; whether anything changed. */
+/* Records the acceptance. Returns whether anything changed. */
 static bool accept_(struct paxos *p, uint64_t instance, uint64_t ballot, struct bytes value) {
     struct decree *i = instances_edit(&p->base.instances, instance);
     bool repeated = i->accepted == ballot && i->promised == ballot;
@@ -31,7 +31,8 @@ static bool accept_(struct paxos *p, uint64_t instance, uint64_t ballot, struct 
     return true;
 }
 
-/* Whether it is for the acceptor to answer: who asks what is decided is told that, and who comes too late is refused. */
+/* Whether the acceptor should handle the request. A request for a decided instance gets the decision instead, and a
+ * ballot below the promise gets a refusal. */
 static bool heeds(struct paxos *p, const struct message *m, uint64_t instance, uint64_t ballot) {
     const struct decree *i = instances_at(&p->base.instances, instance);
     if (i->decided) {

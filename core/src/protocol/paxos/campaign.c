@@ -1,6 +1,6 @@
 #include "protocol/draw.h"
 
-/* Rivals that pause for less time than a message takes meet in the middle of each other's ballots. */
+/* If rival proposers back off for less time than a message takes, their ballots interleave. */
 void paxos_draw(struct draw *d) {
     struct random *r = d->random;
     d->unit = random_between(r, 60 * DRAW_MS, 250 * DRAW_MS);
@@ -11,8 +11,8 @@ void paxos_draw(struct draw *d) {
     draw_time(d, "learn_interval", random_between(r, 10 * unit, 200 * unit));
 }
 
-/* Many proposals at once, messages that are lost or overtake each other all the while, proposers that fall asleep over
- * their ballots: ballots of rivals cross, and each reaches other acceptors. */
+/* Requests many concurrent proposals, constant loss or reordering, and proposers that are paused during their ballots.
+ * Rival ballots then interleave, and each reaches different acceptors. */
 void paxos_finish(struct draw *d, struct draw_wishes *w) {
     struct random *r = d->random;
     bool rivals = random_chance(r, 0.8), lossy = random_chance(r, 0.2), unruly = random_chance(r, 0.2);

@@ -1,11 +1,11 @@
-/* Paxos: the learner. Whoever finds a quorum of acceptances tells all others; who misses that asks: at once when somebody
- * speaks of a later instance, and now and then a node drawn at random.
+/* Paxos: the learner. The node that finds a quorum of acceptances tells all others. A node that misses this message
+ * asks for the decision: at once when a peer mentions a later instance, and periodically from a random peer.
  *
- * The record of a decision is written behind the answers, which need not wait for it: what was chosen stays chosen,
- * and a node that forgets it is told again. */
+ * A decision's record is written after the answers, which need not wait for it. A chosen value stays chosen, and a node
+ * that forgets it is told again. */
 #include "protocol/paxos/paxos.h"
 
-#define BATCH_DECISIONS 32u /* an answer to an ask */
+#define BATCH_DECISIONS 32u /* the most in one answer to a request */
 #define BATCH_BYTES (256u * 1024u)
 
 void paxos_tell(struct paxos *p, uint16_t to, uint64_t instance, bool more) {
@@ -62,6 +62,6 @@ void paxos_on_ask(struct paxos *p, const struct message *m) {
 
 void paxos_on_learn_timer(struct paxos *p) {
     ask(p, decisions_another(&p->base));
-    p->base.asking = false; /* nobody may have news: the next hint may be followed at once */
+    p->base.asking = false; /* the peer may not answer, so do not block the next request */
     decisions_learn_later(&p->base, PAXOS_TIMER_LEARN, p->options.learn_interval);
 }

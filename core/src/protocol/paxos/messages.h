@@ -1,5 +1,5 @@
-/* What single-decree Paxos says (Lamport 2001, section 2.2), one instance for each decree. The names are those of its
- * phases: 1a, 1b, 2a, 2b. */
+/* The messages of single-decree Paxos (Lamport 2001, section 2.2), one instance for each decree. The names are those of
+ * its phases: 1a, 1b, 2a, 2b. */
 #pragma once
 
 /* clang-format off */
@@ -10,7 +10,7 @@
       F(uint64_t, instance) F(uint64_t, ballot) F(uint64_t, accepted) B(value)) \
     M(22, paxos_accept, PAXOS_ACCEPT, "accept", F(uint64_t, instance) F(uint64_t, ballot) B(value)) \
     M(23, paxos_accepted, PAXOS_ACCEPTED, "accepted", F(uint64_t, instance) F(uint64_t, ballot)) \
-    /* promised: what stands in the way. */ \
+    /* promised: the higher ballot that causes the refusal. */ \
     M(24, paxos_refuse, PAXOS_REFUSE, "refuse", F(uint64_t, instance) F(uint64_t, ballot) F(uint64_t, promised)) \
     /* What was chosen, and in which ballot. known: the sender knows all decisions up to here. more: 1 when the
      * next one follows at once. */ \

@@ -1,4 +1,5 @@
-/* Paxos for a search of progress (protocol/untimed.h): who waits, and ballots relative to the lowest round. The search has one instance. */
+/* Paxos in the search for liveness violations (protocol/untimed.h): whether a node waits, and its ballots relative to
+ * the lowest round. The search has one instance. */
 #include "protocol/paxos/paxos.h"
 #include "protocol/untimed.h"
 
@@ -6,13 +7,13 @@ bool paxos_waits(const void *state) {
     return ((const struct paxos *)state)->proposer.phase;
 }
 
-/* 0 stands for no ballot, and has no round. */
+/* 0 means no ballot, and has no round. */
 static void normal_ballot(struct normal *n, uint64_t ballot) {
     normal_number(n, (uint16_t)ballot);
     if (ballot) normal_round(n, paxos_round(ballot));
 }
 
-/* The ballot of a decision is handed on, and changes nothing else. */
+/* The ballot of a decision is only passed on, and affects nothing else. */
 void paxos_normal(const void *state, struct normal *n) {
     const struct paxos *p = state;
     const struct paxos_proposer *a = &p->proposer;

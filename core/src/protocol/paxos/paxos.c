@@ -1,4 +1,4 @@
-/* Single-decree Paxos (Lamport, "The part-time parliament" 1998, "Paxos made simple" 2001): life and death, records,
+/* Single-decree Paxos (Lamport, "The part-time parliament" 1998, "Paxos made simple" 2001): lifecycle, records,
  * dispatch. See paxos.h for the roles, the invariants and the other files. */
 #include "protocol/paxos/paxos.h"
 
@@ -126,7 +126,7 @@ static void paxos_step(void *state, const struct event *e, struct outbox *out) {
     p->base.out = NULL;
 }
 
-/* Life and death */
+/* Lifecycle */
 
 static uint16_t count_acceptors(const void *options, uint16_t members) {
     int64_t wanted = ((const struct paxos_options *)options)->acceptors;
@@ -251,7 +251,8 @@ static uint32_t paxos_role_untimed(const void *state) {
     return ((const struct paxos *)state)->roles;
 }
 
-/* Whom a node asks for missed decisions is drawn, so it asks only when it hears of a later instance. */
+/* The learn timer draws a random peer, so it does not fire. A node asks for missed decisions only when it hears of a
+ * later instance. */
 static const struct protocol_untimed untimed = {
     .save = paxos_save_untimed,
     .timers = 1u << PAXOS_TIMER_BALLOT,

@@ -1,20 +1,20 @@
-/* Paxos's state, and what its files offer each other (Lamport 1998, 2001): single decrees, numbered instances.
+/* Paxos's state, and the functions that its files share (Lamport 1998, 2001): single decrees, numbered instances.
  *
- *   paxos.c            life and death of a node, records, proposals, dispatch, the interface table
+ *   paxos.c            lifecycle, records, proposals, dispatch, the interface table
  *   proposer.c         ballots: prepare, adopt, accept, back off
- *   acceptor.c         promises and acceptances, each durable before it is spoken
- *   learner.c          decisions: told, asked for, handed on
+ *   acceptor.c         promises and acceptances, each durable before it is sent
+ *   learner.c          decisions: announcing, requesting and passing them on
  *   view.c             status, inspect, fingerprint, invariants
- *   normal.c           who waits, and the normal form, for a search of progress
+ *   normal.c           the normal form, for the search for liveness violations
  *
- * A node has up to three roles. Together (the default) every node has all; apart, the last `acceptors` nodes accept and
- * nothing else, the first `proposers` nodes propose, and everybody learns.
+ * A node has up to three roles. By default every node has all three. With separate roles, the last `acceptors` nodes
+ * accept and do not propose, the first `proposers` nodes propose, and every node learns.
  *
  * Invariants
- *  1. A ballot is round << 16 | node, and durable before it is spoken; so no two ballots are alike, across crashes too.
+ *  1. A ballot is round << 16 | node, and durable before it is sent; so no two ballots are alike, across crashes too.
  *  2. What an acceptor promised and what it accepted are two variables, written together in one record.
- *  3. A proposer works on one instance: the first whose decision this node does not know. Whoever proposes here
- *     meanwhile waits for that decision too.
+ *  3. A proposer works on one instance: the first whose decision this node does not know. Proposals that arrive
+ *     meanwhile wait for that decision too.
  *  4. An acceptor that knows a decision answers with it, and neither promises nor accepts any more.
  *  5. A node whose disk was wiped, or found damaged, learns and never promises, accepts or proposes again. */
 #pragma once
@@ -50,8 +50,8 @@ struct paxos_proposer {
     bool preempted;    /* an acceptor has promised a higher ballot: the timer begins the next */
     uint32_t attempts; /* ballots of this instance that were preempted */
     uint64_t instance, ballot;
-    uint64_t round_seen;        /* the highest round that stood in our way */
-    uint64_t adopted;           /* the highest ballot that a promise reported a value of; 0 none */
+    uint64_t round_seen;        /* the highest round that preempted us */
+    uint64_t adopted;           /* the highest ballot for which a promise reported a value, or 0 */
     struct member_set answered; /* in this phase */
     uint64_t own_record;        /* our own answer counts when this record is durable; 0 none */
     struct buffer mine, value;  /* what was proposed here; what this ballot asks for */
@@ -66,8 +66,8 @@ struct paxos {
     struct acts *acts;
     struct paxos_options options;
     struct quorum_rule quorum;      /* of the acceptors: promises read, acceptances write (Howard and others 2016) */
-    uint64_t heard;                 /* somebody knows all decisions up to here */
-    struct paxos_proposer proposer; /* those who wait are told of its instance */
+    uint64_t heard;                 /* some node knows all decisions up to here */
+    struct paxos_proposer proposer; /* the waiting proposals get the decision of its instance */
 };
 
 static inline bool paxos_errs(const struct paxos *p, enum paxos_bug bug) {
@@ -83,7 +83,7 @@ static inline bool paxos_accepts(const struct paxos *p) {
 bool paxos_ballot_fits(const struct paxos *p, uint64_t ballot);
 
 /* paxos.c */
-/* What the acceptor remembers of an instance, in one record; its number, from 1. */
+/* Persists the acceptor's state of an instance in one record. Returns the record's number, from 1. */
 uint64_t paxos_save(struct paxos *p, uint64_t instance);
 void paxos_note(struct paxos *p, uint8_t what, uint16_t peer, uint64_t instance, uint64_t ballot, uint64_t link,
                 struct bytes value);
@@ -95,24 +95,24 @@ void paxos_on_promise(struct paxos *p, const struct message *m, int slot);
 void paxos_on_accepted(struct paxos *p, const struct message *m, int slot);
 void paxos_on_refuse(struct paxos *p, const struct message *m, int slot);
 void paxos_on_own_record(struct paxos *p);
-/* The instance is decided: those who wait for it are told. */
+/* The instance is decided. Answers the waiting proposals. */
 void paxos_end_ballot(struct paxos *p, uint64_t ballot, struct bytes decided);
 
 /* acceptor.c */
 void paxos_on_prepare(struct paxos *p, const struct message *m);
 void paxos_on_accept(struct paxos *p, const struct message *m);
-/* The same for a ballot of our own; the number of the record behind the answer, 0: refused. */
+/* The same for our own ballot. Returns the number of the record that the answer waits for, or 0 if refused. */
 uint64_t paxos_promise_own(struct paxos *p, uint64_t instance, uint64_t ballot);
 uint64_t paxos_accept_own(struct paxos *p, uint64_t instance, uint64_t ballot, struct bytes value);
 
 /* learner.c */
-/* `announce`: we are the one who found out, and tell all others. */
+/* announce: this node found the quorum, and tells all others. */
 void paxos_decide(struct paxos *p, uint64_t instance, uint64_t ballot, struct bytes value, bool announce);
 void paxos_tell(struct paxos *p, uint16_t to, uint64_t instance, bool more);
 void paxos_on_learn(struct paxos *p, const struct message *m);
 void paxos_on_ask(struct paxos *p, const struct message *m);
 void paxos_on_learn_timer(struct paxos *p);
-/* `from` speaks of an instance whose predecessors it knows. */
+/* Notes that `from` knows all decisions up to `known`, and requests those that we lack. */
 void paxos_hear(struct paxos *p, uint16_t from, uint64_t known);
 
 /* normal.c */

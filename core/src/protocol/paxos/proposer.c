@@ -4,8 +4,8 @@
  *              (begin_ballot)    ^ ^           (begin_accepting)         |
  *              silence: ask again' '------ preempted, after a pause -----'
  *
- * Rivals that preempt each other for ever would keep all from deciding; each pauses for a random time, whose bound doubles
- * with every ballot that it lost. */
+ * Rivals that preempt each other forever would prevent any decision. So each pauses for a random time, whose bound
+ * doubles with every ballot that it lost. */
 #include "protocol/paxos/paxos.h"
 
 #include "base/check.h"
@@ -25,7 +25,7 @@ static enum quorum_phase phase_of(const struct paxos *p) {
     return p->proposer.phase == PAXOS_PREPARING ? QUORUM_READ : QUORUM_WRITE;
 }
 
-/* Acceptors number from 0 in a rule. */
+/* The quorum rule numbers the acceptors from 0. */
 static bool is_quorum(const struct paxos *p) {
     struct member_set acceptors = {0};
     for (uint16_t i = p->first_acceptor; i < p->base.members.count; i++)
@@ -33,7 +33,8 @@ static bool is_quorum(const struct paxos *p) {
     return quorum_rule_met(&p->quorum, phase_of(p), acceptors.words);
 }
 
-/* Whether that makes a quorum; what comes of it begins another phase, so it is for the first time. */
+/* Counts an answer, and returns whether it completes a quorum. A quorum ends the phase, so this is true only once per
+ * phase. */
 static bool count_answer(struct paxos *p, int slot) {
     struct paxos_proposer *a = &p->proposer;
     if (set_has(&a->answered, slot)) return false;
@@ -46,14 +47,14 @@ static void clear_answers(struct paxos_proposer *a) {
     a->own_record = 0;
 }
 
-/* How many of the acceptors but ourselves are asked at first: all, or a thrifty proposer's bare quorum. */
+/* How many other acceptors are asked at first: all, or just a quorum if the proposer is thrifty. */
 static size_t asked_at_first(const struct paxos *p) {
     size_t own = paxos_accepts(p), others = (size_t)(p->base.members.count - p->first_acceptor) - own;
-    size_t enough = p->quorum.size[phase_of(p)]; /* 0: sizes do not tell */
+    size_t enough = p->quorum.size[phase_of(p)]; /* 0: the rule is not based on counts */
     return p->options.thrifty && enough && enough - own < others ? enough - own : others;
 }
 
-/* `wanted` of the acceptors that have not answered in this phase, drawn at random if those are more. */
+/* Asks `wanted` of the acceptors that have not answered in this phase, chosen at random if there are more. */
 static void ask_acceptors(struct paxos *p, size_t wanted) {
     const struct paxos_proposer *a = &p->proposer;
     size_t left = 0;
@@ -73,13 +74,13 @@ static void ask_acceptors(struct paxos *p, size_t wanted) {
     }
 }
 
-/* Silence: after once to twice the option's time. */
+/* Sets the retry timer to one to two times the option `retry`. */
 static void wait_for_answers(struct paxos *p) {
     int64_t t = p->options.retry;
     outbox_timer(p->base.out, PAXOS_TIMER_BALLOT, t + (int64_t)random_below(&p->base.random, (uint64_t)t));
 }
 
-/* Somebody has promised a higher ballot: the next of ours comes after a pause. */
+/* An acceptor has promised a higher ballot. Our next ballot begins after a random backoff. */
 static void preempt(struct paxos *p, uint64_t promised) {
     struct paxos_proposer *a = &p->proposer;
     if (paxos_round(promised) > a->round_seen) a->round_seen = paxos_round(promised);
@@ -109,7 +110,7 @@ static void begin_ballot(struct paxos *p) {
     wait_for_answers(p);
 }
 
-/* Phase 2a. Our own acceptance stands behind the questions, so that they need not wait for its record. */
+/* Phase 2a. Our own acceptance is persisted after the requests are sent, so that they need not wait for its record. */
 static void begin_accepting(struct paxos *p) {
     struct paxos_proposer *a = &p->proposer;
     struct bytes value = bytes_in(&a->value);
@@ -171,12 +172,12 @@ void paxos_on_refuse(struct paxos *p, const struct message *m, int slot) {
     preempt(p, q->promised);
 }
 
-/* Our own promise or acceptance is durable, and counts as everyone's does. */
+/* Our own promise or acceptance is durable, and counts like any other. */
 void paxos_on_own_record(struct paxos *p) {
     struct paxos_proposer *a = &p->proposer;
     if (!a->phase || !a->own_record || p->base.stored < a->own_record) return;
     a->own_record = 0;
-    if (!paxos_accepts(p)) return; /* a proposer apart: only its ballot was to be durable */
+    if (!paxos_accepts(p)) return; /* a proposer that is no acceptor only had to persist its ballot */
     const struct decree *i = instances_at(&p->base.instances, a->instance);
     if (a->phase == PAXOS_PREPARING && i->accepted < a->ballot)
         adopt(p, i->accepted, instances_value(&p->base.instances, a->instance));

@@ -1,12 +1,12 @@
-/* Paxos, looked at from outside: status, inspect, fingerprint, invariants. Nothing here changes anything. */
+/* Paxos's read-only functions: status, inspect, fingerprint, invariants. */
 #include <inttypes.h>
 
 #include "base/hash.h"
 #include "protocol/paxos/paxos.h"
 #include "protocol/shared/view.h"
 
-/* A proposer stands for its ballot until a quorum has promised, and then leads it. A node that accepts or learns only
- * takes no proposals, and has no role that others could look for. */
+/* A proposer is a candidate until a quorum has promised, and then a leader. A node that only accepts or learns takes no
+ * proposals, so it reports no role. */
 static uint8_t role_of(const struct paxos *p) {
     if (p->base.recovering) return QRT_ROLE_RECOVERING;
     if (!(p->roles & PAXOS_PROPOSER)) return QRT_ROLE_NONE;
@@ -85,8 +85,8 @@ static void append_value(struct buffer *out, struct bytes value) {
     buffer_append(out, value.data, value.size);
 }
 
-/* An acceptor that knows a decision answers with it alone (invariant 4), and an idle proposer remembers nothing. Pauses differ by the
- * number of attempts, which are times. Written records are durable. */
+/* An acceptor that knows a decision answers with it alone (invariant 4), and an idle proposer remembers nothing. The
+ * number of attempts is left out, because it affects only timing. Written records are durable. */
 void paxos_save_untimed(const void *state, struct buffer *out) {
     const struct paxos *p = state;
     const struct paxos_proposer *a = &p->proposer;
@@ -114,7 +114,7 @@ void paxos_save_untimed(const void *state, struct buffer *out) {
 bool paxos_invariants(const void *state, struct error *e) {
     const struct paxos *p = state;
     const struct paxos_proposer *a = &p->proposer;
-    /* Switched-on mistakes break these too, and the checkers are to see them from outside. */
+    /* Enabled bugs break these invariants too, and the checkers must find those bugs from outside. */
     if (p->bugs || !p->started) return true;
     HOLDS(p->base.instances.known <= p->base.instances.highest);
     HOLDS(p->base.stored <= p->base.written);
