@@ -1,24 +1,26 @@
 /* Primary-backup: epochs, views and switch-over.
  *
- *   backup -- silence --> pre-candidate -- a quorum would ---> candidate -- promised --> reconciling -- view --> primary
+ *   backup -- silence --> pre-candidate -- a quorum would ---> candidate -- promised --> reconciling -- view -->
+ *   primary
  *     ^   (on_election_timer)       (become_candidate)        (begin_reconciling)      (become_primary)   |
  *     +--------- a later epoch, another primary, no quorum heard (become_backup) <---------------------+
  *
  * Every member is a monitor too. A quorum of them plays the configuration manager of PacificA (Lin et al. 2008,
  * 3.2), by two rounds, promises and acceptances:
  *  - an epoch is promised to one candidate, and the monitor tells it the latest view that it has accepted;
- *  - a view (epoch, version, who is in sync) is accepted unless a later epoch was promised.
+ *  - a view (epoch, version, in-sync members) is accepted unless a later epoch was promised.
  *
  * Why no acknowledged write is lost (synchronous mode). A primary acknowledges what every member of its view has
  * on disk, and while a change of view is under way every member of both. So
- *  1. whoever is in the latest accepted view holds all that was acknowledged: a backup enters a view only after it
+ *  1. every member of the latest accepted view holds all that was acknowledged: a backup enters a view only after it
  *     has acknowledged everything, and a new epoch's first view names only those whose logs equal its candidate's;
- *  2. a candidate hears of the latest view that may ever be in force: a quorum (to read) has promised it the epoch, and
- *     one of these has accepted any view that a quorum (to write) accepted; the others can be accepted no more;
- *  3. it goes on only if it is in that view itself; and what its log holds beyond is unacknowledged, but may stay.
- * No step of this rests on a clock; the timeouts decide only when somebody asks.
+ *  2. a candidate hears of the latest view that may ever be in force: a read quorum has promised it the epoch. One of
+ *     its members has accepted any view that a write quorum accepted, and other earlier views can no longer reach a
+ *     quorum;
+ *  3. it continues only if it is in that view itself. Any further entries in its log are unacknowledged, but may stay.
+ * No step of this rests on a clock; the timeouts decide only when a node asks for an epoch.
  *
- * A view is itself a quorum to write, so that among any quorum to read somebody is in it.
+ * A view is itself a write quorum, so every read quorum includes one of its members.
  *
  * In the modes that answer early there are no views to wait for: a monitor promises an epoch only to a candidate
  * whose log reaches as far as its own, which keeps the loss small. */
@@ -36,7 +38,7 @@ static void set_epoch(struct primary *p, uint64_t epoch, uint16_t vote) {
     outbox_note(p->out, QRT_KIND_TERM, 0, 0, epoch, 0, 0, 0);
 }
 
-/* Sets the timer for the rest of the election timeout; false: that is over. */
+/* Sets the timer for the rest of the election timeout. Returns false if the timeout has expired. */
 static bool goes_on_waiting(struct primary *p) {
     int64_t t = p->options.election_timeout, spread = p->options.election_spread ? p->options.election_spread : t;
     int64_t left = silence_left(&p->silence, p->now, t, spread, &p->random);
@@ -61,7 +63,7 @@ void become_backup(struct primary *p, uint64_t epoch, uint16_t leader) {
     primary_start_election_timer(p);
 }
 
-/* Whoever hears the primary promises nothing, so that a node that was cut off cannot depose one that works. */
+/* A node that hears the primary promises nothing, so that a partitioned node cannot depose a working primary. */
 static bool hears_primary(const struct primary *p) {
     if (primary_leads(p)) return true;
     int slot = p->leader ? members_index(&p->members, p->leader) : -1;
@@ -71,7 +73,7 @@ static bool hears_primary(const struct primary *p) {
 
 /* ---- asking for an epoch ---- */
 
-/* Asks everyone who has not answered. Repeated while the candidacy lasts: messages get lost. */
+/* Asks every monitor that has not answered. Repeated while the candidacy lasts: messages get lost. */
 static void ask_for_epoch(struct primary *p) {
     bool pre = p->role == QRT_ROLE_PRE_CANDIDATE;
     uint64_t epoch = pre ? p->epoch + 1 : p->epoch;
@@ -93,7 +95,7 @@ static void begin_candidacy(struct primary *p, uint8_t role) {
     primary_start_election_timer(p);
 }
 
-/* Our own promise counts when it is durable (primary_on_own_promise_stored), as everyone's does. */
+/* Our own promise counts when it is durable (primary_on_own_promise_stored), like every other promise. */
 static void become_candidate(struct primary *p) {
     set_epoch(p, p->epoch + 1, p->node);
     begin_candidacy(p, QRT_ROLE_CANDIDATE);
@@ -115,7 +117,7 @@ static void become_primary(struct primary *p) {
     primary_set_role(p, QRT_ROLE_LEADER);
 }
 
-/* The epoch is ours and nobody else's. PacificA's reconciliation (3.4): first the logs are made alike. */
+/* This node has won the epoch. It first reconciles the logs (PacificA, 3.4). */
 static void begin_reconciling(struct primary *p) {
     if (p->options.mode == PRIMARY_SYNC)
         p->reconciling = true;
@@ -150,8 +152,9 @@ void primary_on_ask_timer(struct primary *p) {
     if (p->role == QRT_ROLE_CANDIDATE || p->role == QRT_ROLE_PRE_CANDIDATE) ask_for_epoch(p);
 }
 
-/* A detector's verdict does what the timeout would. On the primary: a switch-over, by whoever stands first in a part of
- * the election timeout. On a backup: its removal from the view. A wrong one costs that, and nothing else. */
+/* A detector's suspicion acts like the timeout. If the primary is suspected, this backup starts a switch-over after a
+ * random part of the election timeout. A suspected backup is removed from the view. A wrong suspicion costs only
+ * that. */
 void primary_on_opinion(struct primary *p, int slot, bool suspected) {
     if (slot < 0 || slot == p->slot || p->silent) return;
     p->peers[slot].suspected = suspected;
@@ -198,7 +201,7 @@ static void answer_epoch(struct primary *p, uint16_t to, uint64_t epoch, bool pr
     outbox_send(p->out, to, &m, flags, epoch, 0);
 }
 
-/* What would be granted changes nothing here; a refusal carries our own epoch, so that one that lags learns of it. */
+/* A pre-request changes nothing here. A refusal carries our own epoch, so that a lagging node learns it. */
 static void on_pre_request(struct primary *p, uint16_t from, const struct wire_epoch_request *q) {
     bool granted =
         (q->epoch > p->epoch || (q->epoch == p->epoch && (!p->vote || p->vote == from))) && reaches_as_far(p, q);
@@ -287,9 +290,9 @@ static bool is_heard(const struct primary *p, int slot, bool heeding) {
     return !(heeding && peer->suspected) && p->now - peer->heard_mono < p->options.backup_timeout;
 }
 
-/* Who is in step. A new primary's first backups hold all that it holds itself. Later, whoever is in the view stays in it
- * for as long as it is heard, and whoever has caught up with what is acknowledged comes in. heeding: a detector's
- * suspicion is as good as silence. */
+/* The members that are in sync. A new primary's first backups must hold its whole log. Later, a member of the view
+ * stays as long as it is heard, and a member that has caught up with the acknowledged writes is added. heeding: a
+ * suspected member counts as silent. */
 static struct member_set in_step(const struct primary *p, bool heeding) {
     struct member_set s = {0};
     bool leads = primary_leads(p);
@@ -309,7 +312,7 @@ void primary_review(struct primary *p) {
         return;
     }
     struct member_set s = in_step(p, true);
-    if (!primary_is_quorum(p, &s)) s = in_step(p, false); /* they cannot all be gone */
+    if (!primary_is_quorum(p, &s)) s = in_step(p, false); /* no quorum left: ignore suspicions */
     if (!primary_is_quorum(p, &s) || !set_has(&s, p->slot)) return;
     if (primary_leads(p) && set_equal(&s, &p->active.in_sync)) return;
     if (primary_leads(p) && primary_errs(p, PRIMARY_SHRINK_WITHOUT_GRANT)) {
@@ -354,7 +357,7 @@ void primary_on_view_request(struct primary *p, const struct message *m) {
     bool corrupt = q->epoch == 0 || q->epoch > PRIMARY_NUMBER_MAX || q->version == 0 ||
                    q->version > PRIMARY_NUMBER_MAX || !is_sound_set(p, q->in_sync_low, q->in_sync_high);
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (q->epoch == p->epoch && primary_replicates(p)) return; /* two primaries: only a switched-on mistake */
+    if (q->epoch == p->epoch && primary_replicates(p)) return; /* two primaries: only with a bug switched on */
     struct primary_view asked = {q->epoch, q->version, {{q->in_sync_low, q->in_sync_high}}};
     struct message a = {.kind = WIRE_VIEW_REPLY};
     if (q->epoch >= p->epoch) {

@@ -1,4 +1,4 @@
-/* What primary-backup says. */
+/* The messages of primary-backup. */
 #pragma once
 
 /* clang-format off */
@@ -7,12 +7,12 @@
     M(30, replicate_request, REPLICATE_REQUEST, "replicate request", \
       F(uint64_t, epoch) F(uint64_t, previous_index) F(uint64_t, previous_epoch) F(uint64_t, commit) \
       F(uint64_t, round) F(uint32_t, count) B(entries)) \
-    /* success: match is the last index known to agree; refusal of previous_index `refused`: match is where the
-     * primary may try next, hint_epoch the epoch that stands there. */ \
+    /* On success, match is the last index known to agree. On a refusal of previous_index `refused`, match is where
+     * the primary may try next, and hint_epoch is the backup's epoch there. */ \
     M(31, replicate_reply, REPLICATE_REPLY, "replicate reply", \
       F(uint64_t, epoch) F(uint64_t, match) F(uint64_t, hint_epoch) F(uint64_t, round) F(uint64_t, refused) \
       F(uint8_t, success)) \
-    /* pre: the monitor would promise the epoch, and promises nothing. */ \
+    /* pre: only asks whether the monitor would promise the epoch, like Raft's pre-vote. */ \
     M(32, epoch_request, EPOCH_REQUEST, "epoch request", \
       F(uint64_t, epoch) F(uint64_t, last_index) F(uint64_t, last_epoch) F(uint8_t, pre)) \
     /* A monitor promises an epoch, and tells the latest view that it has accepted: bit s of low and high is member

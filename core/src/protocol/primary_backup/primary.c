@@ -1,16 +1,16 @@
 /* Primary-backup replication (Alsberg and Day 1976), with its views agreed upon as in PacificA (Lin, Yang, Zhang and
  * Zhou 2008) and the monitors' part played by a quorum of the members themselves.
  *
- * This file: life and death of an instance, its records, proposals, dispatch, the interface table. primary.h says
- * where the rest is, epoch.c why nothing acknowledged is lost.
+ * This file: the lifecycle of an instance, its records, proposals, dispatch, the interface table. primary.h says where
+ * the rest is, epoch.c why nothing acknowledged is lost.
  *
  * Invariants
  *  1. Epoch, promise, accepted view and the entries that changed are one record, one atomic write. Every record
  *     says where it begins: replayed, it cuts the log there and adds its entries, if it has any.
- *  2. Nothing that another node may rely on (a promise, an accepted view, an acknowledgement) is sent before the
- *     record behind it. Only a primary's writes go in parallel with its disk, and it counts itself when its record
- *     is durable.
- *  3. applied <= commit <= last. The log is kept whole: there are no snapshots, and a restart applies it anew.
+ *  2. Nothing that another node may rely on (a promise, an accepted view, an acknowledgement) is sent before its record
+ *     is durable. Only a primary's writes go in parallel with its disk, and it counts itself when its record is
+ *     durable.
+ *  3. applied <= commit <= last. The log is kept whole: there are no snapshots, and a restart applies it again.
  *  4. A member that came back with less than it had told others takes no part from then on (role recovering).
  *
  * A record: u64 epoch, u16 promised to, u64 view epoch, u64 view version, 2 u64 in sync (bit = slot), u64 first,
@@ -79,7 +79,7 @@ static void on_record(struct primary *p, struct bytes data) {
 
 /* ---- the machine ---- */
 
-/* What was applied is lost: the machine begins anew. */
+/* Applied entries were truncated, so the machine is reset to its initial state. */
 static void rewind_machine(struct primary *p) {
     CHECK(p->genesis);
     p->restoring = true;
@@ -121,7 +121,7 @@ void primary_truncate(struct primary *p, uint64_t from) {
     log_orphan(&p->log, from > p->applied ? from : p->applied + 1, p->log.last, p->out, p->leader);
     outbox_note(p->out, QRT_KIND_TRUNCATE, 0, 0, p->epoch, from, 0, 0);
     log_truncate(&p->log, from);
-    records_cut(&p->pending, p->log.last); /* none under way can make durable what is gone */
+    records_cut(&p->pending, p->log.last); /* pending records no longer make the truncated entries durable */
     if (p->durable > p->log.last) p->durable = p->log.last;
     if (p->commit > p->log.last) p->commit = p->log.last;
     if (p->applied > p->log.last) rewind_machine(p);
@@ -243,7 +243,7 @@ static void primary_step(void *state, const struct event *e, struct outbox *out)
     p->out = NULL;
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
 static void *primary_create(const struct protocol_config *c) {
     struct primary *p = mem_zero(1, sizeof *p);
@@ -259,7 +259,7 @@ static void *primary_create(const struct protocol_config *c) {
     p->quorum = quorum_rule_or_majority(c->quorum, c->member_count);
     p->slot = members_init(&p->members, c);
     for (int i = 0; i < p->members.count; i++)
-        set_add(&p->view.in_sync, i); /* all logs are empty: everybody is in sync */
+        set_add(&p->view.in_sync, i); /* all logs are empty, so every member is in sync */
     p->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);
     p->peers = mem_zero(c->member_count, sizeof *p->peers);
     return p;
@@ -356,13 +356,13 @@ static const struct fault_model model = {
                "fail-over may lose answered writes",
 };
 
-/* What is answered early may be lost, by promise: that is measured, and nothing else is promised of the order. */
+/* The modes that answer early may lose answered writes by design. The loss is measured, and no order is guaranteed. */
 static const char *primary_judged_by(const void *options) {
     const struct primary_options *o = options;
     return o->mode == PRIMARY_SYNC ? "replicated-log acknowledged-log linearizability" : "acknowledged-log";
 }
 
-/* One promise an epoch, one primary an epoch: so any two votes must meet. */
+/* One promise per epoch gives one primary per epoch only if any two election quorums overlap. */
 static const struct protocol_members members = {
     .vote = true,
     .quorum_needs = QUORUM_READS_MEET,

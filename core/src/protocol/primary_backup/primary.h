@@ -1,12 +1,12 @@
-/* Primary-backup's state, and what its files offer each other.
+/* Primary-backup's state, and the functions that its files share.
  *
- *   primary.c             life and death of an instance, records, proposals, dispatch, the interface table
- *   epoch.c               epochs and views: who asks the monitors, what they grant, switch-over
- *   replicate.c           writes to the backups, their answers, what is acknowledged, reads
- *   view.c                status, inspect, fingerprint, invariants
+ *   primary.c     lifecycle, records, proposals, dispatch, the interface table
+ *   epoch.c       epochs and views: requests to the monitors, their grants, switch-over
+ *   replicate.c   writes to the backups, their answers, what is acknowledged, reads
+ *   view.c        status, inspect, fingerprint, invariants
  *
- * Everything here is one node's volatile picture; what must outlive a crash is in its records (primary.c).
- * Nothing holds an absolute time but contact_mono, silence.since, heard_mono and now, which fingerprints leave out. */
+ * All state here is volatile. What must survive a crash is in the records (primary.c). Only contact_mono,
+ * silence.since, heard_mono and now hold absolute times, and fingerprints leave them out. */
 #pragma once
 
 #include "protocol/protocol.h"
@@ -24,8 +24,8 @@
 /* identifies timers in the trace */
 enum primary_timer {
     PRIMARY_TIMER_ELECTION = 1,  /* no primary was heard */
-    PRIMARY_TIMER_HEARTBEAT = 2, /* a primary's heartbeats; a candidate's repeated questions */
-    PRIMARY_TIMER_SUSPECT = 3,   /* the primary was suspected: stand, unless somebody is heard until then */
+    PRIMARY_TIMER_HEARTBEAT = 2, /* a primary's heartbeats; a candidate's repeated requests */
+    PRIMARY_TIMER_SUSPECT = 3,   /* the primary is suspected: campaign, unless a primary is heard first */
 };
 
 enum primary_mode { PRIMARY_SYNC = 0, PRIMARY_SEMI_SYNC = 1, PRIMARY_ASYNC = 2 };
@@ -47,7 +47,8 @@ struct primary_options {
     int64_t max_pending, max_pending_bytes, max_reads;
 };
 
-/* Who replicates: granted by a quorum of the monitors before it counts. Ordered by (epoch, version). */
+/* The set of in-sync replicas. A view takes effect once a quorum of the monitors has granted it. Ordered by (epoch,
+ * version). */
 struct primary_view {
     uint64_t epoch, version;
     struct member_set in_sync; /* the primary of that epoch is one of them */
@@ -73,32 +74,32 @@ struct primary {
     int64_t now;        /* its mono time */
 
     uint64_t epoch; /* the highest that we promised or heard of */
-    uint16_t vote;  /* whom we promised it, 0 nobody */
+    uint16_t vote;  /* the node that we promised it to, or 0 */
     uint16_t leader;
     uint8_t role;             /* qrt_role */
     struct primary_view view; /* as a monitor: the latest that we accepted */
     bool unsaved;             /* epoch, vote, view or the log's end changed since the last record */
     bool recalled, gap;       /* recovery has seen a record; found records missing or damaged */
-    bool silent;              /* the disk does not hold what we have told others: we take no part */
+    bool silent;              /* we lost data, so we take no part */
 
     struct log log;
     uint64_t commit, applied, durable;
     struct pending_records pending;
-    struct blob *genesis; /* the machine before the first entry, where applied entries may have to be taken back */
+    struct blob *genesis; /* the machine's initial state, kept if applied entries may have to be rolled back */
     bool restoring;       /* FX_RESTORE of it is under way */
 
-    struct quorum_rule quorum; /* epochs read, views write (Howard and others 2016) */
+    struct quorum_rule quorum; /* epochs use read quorums, views write quorums (Howard and others 2016) */
     int64_t contact_mono;
     struct silence silence; /* the election timeout: uniform in [t, 2t) */
 
     /* candidate and primary */
     struct primary_peer *peers;         /* by slot */
     struct member_set granted, refused; /* the answers to our candidacy of this epoch and kind */
-    struct member_set accepted;         /* who has accepted the proposed view */
-    struct primary_view best;           /* the latest among those who promised us this epoch */
+    struct member_set accepted;         /* the monitors that have accepted the proposed view */
+    struct primary_view best;           /* the latest view that the promises for this epoch reported */
     struct primary_view active;         /* granted: in force */
     struct primary_view proposed;       /* with `proposing`: sent to the monitors */
-    bool reconciling;                   /* the epoch is ours; the logs are made alike before the view is asked for */
+    bool reconciling;                   /* the epoch is ours; the logs are reconciled before the view is requested */
     bool proposing;
     uint64_t epoch_start; /* index of the first entry of our own epoch */
 
@@ -113,16 +114,16 @@ static inline bool primary_errs(const struct primary *p, enum primary_bug bug) {
 static inline bool primary_leads(const struct primary *p) {
     return p->role == QRT_ROLE_LEADER;
 }
-/* Sends entries: as primary, or as the candidate that makes the logs alike. */
+/* Whether this node sends entries: as the primary, or as a candidate that reconciles the logs. */
 static inline bool primary_replicates(const struct primary *p) {
     return p->role == QRT_ROLE_LEADER || (p->role == QRT_ROLE_CANDIDATE && p->reconciling);
 }
-/* Whether what was applied may have to be taken back: what is answered early may be lost. */
+/* Whether applied entries may have to be rolled back, because a write that is answered early may be lost. */
 static inline bool primary_rewinds(const struct primary *p) {
     return p->options.mode != PRIMARY_SYNC || p->bugs;
 }
 
-/* Whether they are enough to grant a view, and so to be one. */
+/* Whether the set is a write quorum. That is needed both to grant a view and to form one. */
 static inline bool primary_is_quorum(const struct primary *p, const struct member_set *s) {
     return quorum_rule_met(&p->quorum, QUORUM_WRITE, s->words);
 }
@@ -132,11 +133,12 @@ static inline bool view_after(const struct primary_view *a, const struct primary
 
 /* primary.c: the record of epoch, promise, view and the entries first..log.last, one atomic write. */
 void primary_persist(struct primary *p, uint64_t first);
-/* The same where the log has only been cut, or not changed; nothing when nothing has changed. */
+/* Persists a change that adds no entries. Does nothing if there is no unsaved change. */
 void primary_save(struct primary *p);
-/* Removes entries from `from` on, telling their proposers that nobody knows. Not yet durable: a record follows. */
+/* Removes entries from `from` on, telling their proposers that the outcome is unknown. Not yet durable: a record
+ * follows. */
 void primary_truncate(struct primary *p, uint64_t from);
-/* detail: 1 the backups have it, 2 answered by the primary's own promise, 0 learnt from it. */
+/* detail: 1 the backups have it, 2 the primary answered early, 0 learnt from the primary. */
 void primary_commit(struct primary *p, uint64_t index, uint8_t detail);
 void primary_append(struct primary *p, uint8_t kind, uint64_t session, uint64_t sequence, struct bytes data,
                     uint64_t token);
@@ -155,7 +157,7 @@ void primary_on_view_request(struct primary *p, const struct message *m);
 void primary_on_view_reply(struct primary *p, const struct message *m, int slot);
 void primary_on_own_promise_stored(struct primary *p);
 void primary_on_own_view_stored(struct primary *p);
-/* Proposes the next view where another set of backups is in step; repeats a proposal that is under way. */
+/* Proposes the next view if the set of in-sync backups has changed. Repeats a pending proposal. */
 void primary_review(struct primary *p);
 
 /* replicate.c */

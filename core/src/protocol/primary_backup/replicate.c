@@ -7,16 +7,17 @@
  * A write costs 2(n-1) messages: one to each backup, one back; what is acknowledged is told with the next message
  * or heartbeat. Writes leave in parallel with the primary's own disk; a backup answers when its record is durable.
  *
- * A backup's log may hold what no primary acknowledged; it gives way to the primary's. In synchronous mode nothing
- * that was applied ever does. A primary that answers early may have applied what then is lost: coming back as a
- * backup it restores the machine as it was before the first entry, and applies the log anew.
+ * A backup's log may hold what no primary acknowledged; the primary's entries replace it. In synchronous mode, applied
+ * entries are never replaced. A primary that answers early may have applied what then is lost: coming back as a backup
+ * it restores the machine as it was before the first entry, and applies the log again.
  *
- * Fencing. A write is acknowledged by the backups' answers, which carry the epoch: one that has promised a later
- * epoch answers no more, and it is in our view. A read has no such answers; it waits for a round, a number that
- * every message carries and every answer echoes, until a quorum has echoed one that began after the read came. */
+ * Fencing. A write is acknowledged by the backups' answers, which carry the epoch: once a backup in the view has
+ * promised a later epoch, it acknowledges no more writes of the old primary. A read has no such answers; it waits for a
+ * round, a number that every message carries and every answer echoes, until a quorum has echoed one that began after
+ * the read came. */
 #include "protocol/primary_backup/primary.h"
 
-/* Entries next..to, or none when to is next - 1. */
+/* Sends the entries next..to, or no entries if to is next - 1. */
 static void send_entries(struct primary *p, uint16_t slot, uint64_t to) {
     struct primary_peer *peer = &p->peers[slot];
     struct message m = {.kind = WIRE_REPLICATE_REQUEST,
@@ -71,7 +72,7 @@ void primary_begin_replication(struct primary *p) {
     primary_replicate_all(p);
 }
 
-/* A primary that no quorum answers any more makes room, so that its clients look elsewhere. */
+/* A primary that no quorum answers any more steps down, so that its clients look elsewhere. */
 static bool hears_quorum(const struct primary *p) {
     struct member_set heard = {0};
     for (uint16_t i = 0; i < p->members.count; i++)
@@ -134,7 +135,8 @@ static void answer(struct primary *p, uint16_t to, struct wire_replicate_reply a
     outbox_send(p->out, to, &m, 0, p->epoch, a.match);
 }
 
-/* Where the primary may try next: our last entry before the refused place that is of no later epoch than its own. */
+/* Refuses with a hint for the next try: our last entry before the refused index whose epoch is at most
+ * previous_epoch. */
 static void refuse(struct primary *p, uint16_t to, const struct wire_replicate_request *q) {
     uint64_t place = log_find_term(&p->log, q->previous_index - 1, q->previous_epoch);
     struct wire_replicate_reply a = {
@@ -143,8 +145,8 @@ static void refuse(struct primary *p, uint16_t to, const struct wire_replicate_r
     answer(p, to, a);
 }
 
-/* Takes over what is new; what we have stays, for an old message may come late. False when it conflicts with what
- * this node holds as acknowledged by its backups, which no primary asks for. */
+/* Appends the new entries. Matching entries stay, because an old message may arrive late. Returns false on a conflict
+ * with an entry that was committed synchronously, which no correct primary causes. */
 static bool take_entries(struct primary *p, const struct wire_replicate_request *q) {
     uint64_t index = q->previous_index, first = 0;
     struct reader in = reader_of(q->entries);
@@ -224,7 +226,7 @@ static void on_agreement(struct primary *p, uint16_t slot, uint64_t match) {
     replicate(p, slot);
 }
 
-/* While the logs are made alike: the view is asked for at once when nobody is missing. */
+/* During reconciliation: requests the view at once when all members have caught up. */
 static void maybe_complete(struct primary *p) {
     if (!p->reconciling || p->proposing) return;
     for (int i = 0; i < p->members.count; i++)
@@ -248,7 +250,7 @@ void primary_on_replicate_reply(struct primary *p, const struct message *m, int 
     struct primary_peer *peer = &p->peers[slot];
     peer->heard_mono = p->now;
     peer->suspected = false;
-    if (p->reconciling) silence_begin(&p->silence, p->now); /* it gets on: its time begins anew */
+    if (p->reconciling) silence_begin(&p->silence, p->now); /* progress restarts the election timeout */
     if (a->round > peer->round) peer->round = a->round;
     if (a->success)
         on_agreement(p, (uint16_t)slot, a->match);

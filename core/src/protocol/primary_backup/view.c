@@ -1,5 +1,4 @@
-/* Primary-backup, looked at from outside: status, inspect, fingerprint, invariants. Nothing here changes
- * anything. */
+/* Primary-backup's read-only functions: status, inspect, fingerprint, invariants. */
 #include <inttypes.h>
 
 #include "protocol/primary_backup/primary.h"
@@ -68,7 +67,7 @@ static uint64_t fold_peer(uint64_t f, const struct primary *p, int slot) {
 }
 
 static uint64_t fold_log(uint64_t f, const struct primary *p) {
-    f = hash_fold(hash_fold(f, p->log.last), p->log.last_hash); /* the chain stands for all that lies before */
+    f = hash_fold(hash_fold(f, p->log.last), p->log.last_hash); /* the prefix hash covers all earlier entries */
     f = hash_fold(hash_fold(hash_fold(f, p->commit), p->applied), p->durable);
     for (uint64_t i = p->applied + 1; i <= p->log.last; i++) f = hash_fold(f, log_slot_of(&p->log, i)->token);
     for (uint32_t i = 0; i < p->pending.count; i++) {
@@ -115,7 +114,7 @@ static bool replicating_invariants(const struct primary *p, struct error *e) {
 
 bool primary_invariants(const void *state, struct error *e) {
     const struct primary *p = state;
-    /* Switched-on mistakes break these too, and the checkers are to see them from outside. */
+    /* Enabled bugs break these invariants too, and the checkers must find those bugs from outside. */
     if (p->bugs || p->role == QRT_ROLE_NONE) return true;
     HOLDS(p->commit <= p->log.last);
     HOLDS(p->applied <= p->commit);
