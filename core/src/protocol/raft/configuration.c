@@ -1,18 +1,23 @@
-/* Raft: who takes part, and how that changes while the cluster runs. protocol/shared/configuration.h has the rules.
+/* Raft: membership changes while the cluster runs. protocol/shared/configuration.h has the rules.
  *
- * Everybody votes when asked. A node whose removal is committed is not listened to (Ongaro 2014, 4.2.3). As long as nothing has
- * changed, snapshots are what they were before there were changes.
+ * Every node votes when asked. A node whose removal is committed is ignored (Ongaro 2014, 4.2.3). Until the first
+ * change, snapshots keep the format that they had before membership changes were supported.
  *
- * Succession. Where it is allowed, who was removed may have a successor in his slot, with a higher number (protocol/places.h). Who has a
- * slot is said by the configuration in force, like everything else of it, so no two leaders of a term can count one slot for two nodes:
- *  - an answer counts only if the slot is its sender's by the receiver's own log. What the one before still says, or said, is nobody's;
- *  - a leader adds a successor only once the removal is committed, so whoever holds the entry knows that the one before is gone. What
- *    was known of him is forgotten with that entry (seat), and again if it is truncated;
- *  - votes are written down by number;
- *  - a lagging node may not know the number of a leader or candidate yet, and follows and votes all the same: neither needs a slot.
+ * Succession. If it is allowed, a node with a higher id may take the member index of a removed node
+ * (protocol/places.h). The configuration in force says which node has an index, so two leaders of a term can never
+ * count one index for two nodes:
+ *  - An answer counts only if its sender has the index according to the receiver's log. Answers of the predecessor do
+ *    not count.
+ *  - A leader adds a successor only once the removal is committed, so a node that holds the entry knows that the
+ *    predecessor is gone. The state kept about that index is reset with the entry (reset_member), and again if the
+ *    entry is truncated.
+ *  - Votes are persisted by node id.
+ *  - A lagging node may not know the id of a leader or candidate yet. It follows and votes anyway, because neither
+ *    needs a member index.
  *
- * Return. In a shard, a node that was removed may be added again under its old number. It has deleted its data meanwhile, and is a
- * member with a wiped disk (recover.c). A voter that has not heard of the return yet still votes for it, if its log is the newer one. */
+ * Return. In a shard, a removed node may be added again under its old id. It has deleted its data in between, so it is
+ * a member with a wiped disk (recover.c). A voter that has not yet learnt of the return still votes for that node if
+ * the node's log is newer. */
 #include "protocol/raft/raft.h"
 
 /* ---- counting ---- */
@@ -31,9 +36,10 @@ uint64_t raft_reached(const struct raft *r, const uint64_t *values) {
     return configuration_reached(&r->config, values);
 }
 
-/* ---- which is in force ---- */
+/* ---- the configuration in force ---- */
 
-/* Whom a leader speaks to: also who was removed last, until it knows that it was. */
+/* Chooses the members that a leader sends to. They include the nodes that were just removed, so that these learn of
+ * their removal. */
 static void choose_heard(struct raft *r) {
     const struct configuration *before = configurations_previous(&r->configs);
     r->heard = configuration_members(&r->config);
@@ -42,7 +48,7 @@ static void choose_heard(struct raft *r) {
     r->heard = set_union(&r->heard, &old);
 }
 
-/* Nothing that was known of who had the slot before speaks for who has it now. */
+/* Gives a member index to another node, and forgets everything about the node that had it. */
 static void seat(struct raft *r, uint16_t member_index, uint16_t node) {
     struct raft_peer *p = &r->peers[member_index];
     r->members.ids[member_index] = node;
@@ -90,7 +96,7 @@ void raft_config_led(struct raft *r) {
     choose_heard(r);
 }
 
-/* ---- who may do what ---- */
+/* ---- permissions ---- */
 
 bool raft_may_stand(const struct raft *r) {
     return configurations_let_lead(&r->configs, r->member_index, r->node, r->commit);
@@ -162,7 +168,7 @@ void raft_forget_wish(struct raft *r) {
     r->wish.what = 0;
 }
 
-/* How far they are who are to vote: a number that stands still when nothing comes to them. */
+/* The progress of the nodes to be promoted: a number that changes only when they receive data. */
 static uint64_t progress_of(const struct raft *r) {
     uint64_t sum = 0;
     for (uint16_t i = 0; i < r->members.count; i++)
@@ -175,11 +181,11 @@ void raft_on_change_timer(struct raft *r) {
 }
 
 void raft_change_members(struct raft *r, const struct wish *w) {
-    raft_begin_round(r); /* who answers this one is there now */
+    raft_begin_round(r); /* a member that answers this round is reachable now */
     r->wish = change_begin(&r->members, w, r->round, r->log.last, r->now);
     r->wish.progress = progress_of(r);
     outbox_timer(r->out, RAFT_TIMER_CHANGE, r->options.election_timeout);
-    raft_maybe_change(r); /* where it is alone nobody else need answer */
+    raft_maybe_change(r); /* a sole voter needs no answers */
 }
 
 /* ---- when a change is committed ---- */
@@ -200,7 +206,7 @@ void raft_settle(struct raft *r) {
     }
     if (raft_leads(r) && !r->settled_mono) {
         r->settled_mono = r->now;
-        raft_heartbeat_all(r); /* which tells who was removed */
+        raft_heartbeat_all(r); /* this tells the removed nodes */
     }
     bool leaves = raft_leads(r) && !set_has(&r->config.voters, r->member_index);
     if (leaves && !r->yields) raft_hand_on(r, 0);

@@ -6,8 +6,8 @@
  *
  * A wiped member is `recovering` in the follower's place and leaves that role only through recover.c.
  *
- * The election timer is lazy: an append request only notes the time, and a timer that fires early is set again for the rest
- * (protocol/shared/silence.h). */
+ * The election timer is lazy: an append request only notes the time, and a timer that fires early is set again for the
+ * rest (protocol/shared/silence.h). */
 #include "protocol/raft/raft.h"
 
 void raft_set_role(struct raft *r, uint8_t role) {
@@ -22,9 +22,9 @@ static void set_term(struct raft *r, uint64_t term, uint16_t vote) {
     outbox_note(r->out, QRT_KIND_TERM, 0, 0, term, 0, 0, 0);
 }
 
-/* Sets the timer for the rest of the election timeout; false: that is over. */
+/* Sets the timer for the rest of the election timeout. Returns false if the timeout has expired. */
 static bool goes_on_waiting(struct raft *r) {
-    int64_t t = r->options.election_timeout, least = r->full ? 3 * t : t; /* a node that has room stands first */
+    int64_t t = r->options.election_timeout, least = r->full ? 3 * t : t; /* nodes with disk space campaign first */
     if (r->second && !r->term) least = 2 * t;
     int64_t spread = r->options.election_spread ? r->options.election_spread : t;
     int64_t left = silence_left(&r->silence, r->now, least, spread, &r->random);
@@ -63,7 +63,7 @@ void become_follower(struct raft *r, uint64_t term, uint16_t leader) {
     raft_start_election_timer(r);
 }
 
-/* Asks everyone who has not answered. Repeated while the candidacy lasts: messages get lost (5.1). */
+/* Asks every voter that has not answered. Repeated while the candidacy lasts: messages get lost (5.1). */
 static void ask_for_votes(struct raft *r) {
     bool pre = r->role == QRT_ROLE_PRE_CANDIDATE;
     for (uint16_t i = 0; i < r->members.count; i++) {
@@ -95,7 +95,7 @@ static void begin_candidacy(struct raft *r, uint8_t role) {
     raft_start_election_timer(r);
 }
 
-/* The candidate's own vote counts when it is durable (raft_on_own_vote_stored), as everyone's does. */
+/* The candidate's own vote counts when it is durable (raft_on_own_vote_stored), like every other vote. */
 void become_candidate(struct raft *r) {
     set_term(r, r->term + 1, r->node);
     begin_candidacy(r, QRT_ROLE_CANDIDATE);
@@ -132,8 +132,8 @@ void raft_on_election_timer(struct raft *r) {
         raft_start_election_timer(r);
 }
 
-/* A failure detector has given the leader up: nobody need keep to it any more (raft_is_sticky), and whoever stands first in a
- * part of the election timeout does so early. Wrong suspicions cost an election, and nothing else. */
+/* When a failure detector suspects the leader, the follower is no longer sticky (raft_is_sticky) and starts an election
+ * early, after a random part of the election timeout. A wrong suspicion costs only an election. */
 void raft_on_opinion(struct raft *r, uint16_t peer, bool suspected) {
     if (!suspected || peer != r->leader || r->role != QRT_ROLE_FOLLOWER) return;
     r->leader = 0;
@@ -154,7 +154,7 @@ void raft_on_own_vote_stored(struct raft *r) {
     if (tally(r) == QUORUM_WON) become_leader(r);
 }
 
-/* Check-quorum: a leader that a majority no longer answers makes room, so that its clients look elsewhere. */
+/* Check-quorum: a leader that a majority no longer answers steps down, so that its clients look elsewhere. */
 void raft_on_quorum_timer(struct raft *r) {
     if (!raft_leads(r)) return;
     set_add(&r->active, r->member_index);
@@ -166,14 +166,14 @@ void raft_on_quorum_timer(struct raft *r) {
         outbox_timer(r->out, RAFT_TIMER_QUORUM, r->options.election_timeout);
 }
 
-/* 4.2.3: whoever has heard a leader within the least timeout ignores candidates, so that a node that was cut
- * off, or no longer belongs, cannot depose a leader that works. */
+/* Leader stickiness (4.2.3): a node that has heard a leader within the minimum election timeout ignores candidates. So
+ * a node that was partitioned or removed cannot depose a working leader. */
 bool raft_is_sticky(const struct raft *r) {
     if (!r->options.check_quorum || !r->leader) return false;
     return raft_leads(r) || r->now - r->contact_mono < r->options.election_timeout;
 }
 
-/* 5.4.1: the candidate's log is at least as far as ours. */
+/* 5.4.1: the candidate's log is at least as up-to-date as ours. */
 static bool is_up_to_date(const struct raft *r, const struct wire_vote_request *q) {
     if (q->last_term != r->log.last_term) return q->last_term > r->log.last_term;
     return q->last_index >= r->log.last;

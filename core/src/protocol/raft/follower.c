@@ -1,12 +1,12 @@
 /* Raft: the follower's side of replication (Ongaro 2014, 3.5; figure 3.1, AppendEntries).
  *
- * What an append request claims is checked before anything changes; what it says is done in this order: the
- * log check, truncation of what conflicts, the new entries, one record, the answer behind it, commitment. */
+ * An append request is validated before anything changes. The follower then checks its log, truncates conflicting
+ * entries, appends the new entries, persists one record, answers after that record, and commits. */
 #include "protocol/raft/raft.h"
 
 bool raft_follow(struct raft *r, uint64_t term, uint16_t from) {
     if (term < r->term) return false;
-    if (term == r->term && r->role == QRT_ROLE_LEADER) return false; /* two leaders: only a switched-on mistake */
+    if (term == r->term && r->role == QRT_ROLE_LEADER) return false; /* two leaders: only with a bug switched on */
     bool follows = r->role == QRT_ROLE_FOLLOWER || r->role == QRT_ROLE_RECOVERING;
     if (term > r->term || !follows || r->leader != from) become_follower(r, term, from);
     r->contact_mono = r->now;
@@ -15,7 +15,7 @@ bool raft_follow(struct raft *r, uint64_t term, uint16_t from) {
 }
 
 static void answer(struct raft *r, uint16_t to, struct wire_append_reply a) {
-    struct message m; /* what is not set here nobody reads, and to clear it would take longer than the rest */
+    struct message m; /* not zeroed: unset fields are never read, and zeroing would dominate the cost */
     m.kind = WIRE_APPEND_REPLY;
     m.as.append_reply = a;
     m.as.append_reply.term = r->term;
@@ -23,8 +23,7 @@ static void answer(struct raft *r, uint16_t to, struct wire_append_reply a) {
     outbox_send(r->out, to, &m, 0, r->term, a.match);
 }
 
-/* The note leaves with the answer, behind every record before it; a member that does not count says nothing.
- * */
+/* The note is emitted with the answer, once all earlier records are durable. A recovering member emits no note. */
 void raft_acknowledge(struct raft *r, uint16_t to, uint64_t index) {
     if (!r->recovering) outbox_note(r->out, QRT_KIND_ACK, 0, to, r->term, index, 0, 0);
 }
@@ -35,8 +34,7 @@ static void accept(struct raft *r, uint16_t to, uint64_t match, uint64_t round) 
     answer(r, to, (struct wire_append_reply){.success = 1, .match = match, .round = round});
 }
 
-/* Where the leader may try next: our last entry before the refused place that is not of a later term than its
- * own. */
+/* Refuses with a hint for the next try: our last entry before the refused index whose term is at most previous_term. */
 static void refuse(struct raft *r, uint16_t to, const struct wire_append_request *q) {
     uint64_t place = log_find_term(&r->log, q->previous_index - 1, q->previous_term);
     struct wire_append_reply a = {.refused = q->previous_index, .match = place, .round = q->round};
@@ -45,8 +43,8 @@ static void refuse(struct raft *r, uint16_t to, const struct wire_append_request
     answer(r, to, a);
 }
 
-/* Takes over what is new. Entries that we have stay, even if there are more behind them than were sent: an
- * old request may arrive late (figure 3.1, AppendEntries 3). */
+/* Appends the new entries. Matching entries stay, even beyond the end of the request, because an old request may arrive
+ * late (figure 3.1, AppendEntries 3). */
 static void take_entries(struct raft *r, const struct wire_append_request *q) {
     uint64_t index = q->previous_index, first = 0;
     struct reader in = reader_of(q->entries);

@@ -1,17 +1,18 @@
 /* Raft: a leader hands on to another member (Ongaro 2014, 3.10).
  *
- *   the leader       takes no proposals until a member that answers now has its whole log; without one it leads on after an
- *                    election timeout. Then it tells everybody who is to follow it, and leads no more
+ *   the leader       takes no proposals until a member that answers now has its whole log; without one it leads on
+ *                    after an election timeout. Then it tells everybody who is to follow it, and leads no more
  *   the successor    stands at once, and asks nobody first whether it could win
  *   the others       keep to the old leader no longer (4.2.3), so that they vote for the successor
  *
- * A late order to stand deposes nobody. In the dissertation the leader leads until it is deposed; if it gives up waiting and
- * leads on, an order that is still on its way deposes a leader that works. Here whoever gives the order has stepped down
- * before. An order of term t makes its receiver stand for t + 1 and no more, and who is elected behind it has a term of t + 1
- * at least.
+ * A late order to stand deposes nobody. In the dissertation the leader leads until it is deposed; if it gives up
+ * waiting and leads on, an order that is still on its way deposes a leader that works. Here whoever gives the order has
+ * stepped down before. An order of term t makes its receiver stand for t + 1 and no more, and who is elected behind it
+ * has a term of t + 1 at least.
  *
- * Releases before this one do not know the message. If the successor is of one, nobody stands until somebody misses a leader, as
- * after a crash; others of one keep to the old leader for an election timeout, while the successor goes on asking. */
+ * Releases before this one do not know the message. If the successor is of one, nobody stands until somebody misses a
+ * leader, as after a crash; others of one keep to the old leader for an election timeout, while the successor goes on
+ * asking. */
 #include "protocol/raft/raft.h"
 
 qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e) {

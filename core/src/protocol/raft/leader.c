@@ -5,16 +5,15 @@
  *     |                         |           proposed while the window is full leaves together when it opens
  *     +--- done --- snapshot <--+           when the follower needs what is compacted away
  *
- * Appends leave in parallel with the leader's own disk (10.2.1): they are the only sends that do not wait. A
- * heartbeat is an append request without entries behind the last one sent, so that it finds out what was
- * lost.
+ * Appends leave in parallel with the leader's own disk (10.2.1): they are the only sends that do not wait. A heartbeat
+ * is an append request without entries that follows the last entry sent, so that it detects lost messages.
  *
- * Where inputs come in bursts (protocol_config.bursts) what one burst proposes leaves in one message to each follower,
- * behind the burst: a timer that is due at once.
+ * If inputs come in bursts (protocol_config.bursts), the proposals of one burst go to each follower in one message. A
+ * timer with delay 0 sends it after the burst.
  *
- * Two numbers say how far a follower is. `match` steers the flow and may fall, when a member turns out to
- * have lost its disk. `counted` decides commitment: acknowledgements of members that count, and it never
- * falls. */
+ * Two numbers say how far a follower is. `match` steers the flow and may fall, when a member turns out to have lost its
+ * disk. `counted` decides commitment: it includes only acknowledgements that were sent while not recovering, and it
+ * never falls. */
 #include "protocol/raft/raft.h"
 
 static struct raft_flight *flight_at(const struct raft *r, uint16_t member_index, uint32_t i) {
@@ -38,10 +37,10 @@ static void flights_acknowledge(struct raft *r, uint16_t member_index, uint64_t 
     }
 }
 
-/* Entries next..to, or none when to is next - 1. What stands before next must be known. */
+/* Sends the entries next..to, or no entries if to is next - 1. The log must know the term at next - 1. */
 HOT static uint64_t send_append(struct raft *r, uint16_t member_index, uint64_t to) {
     struct raft_peer *p = &r->peers[member_index];
-    struct message m; /* cleared as far as it is read */
+    struct message m; /* only the part that is read is zeroed */
     struct wire_append_request *q = &m.as.append_request;
     m.kind = WIRE_APPEND_REQUEST;
     *q = (struct wire_append_request){0};
@@ -58,8 +57,8 @@ HOT static uint64_t send_append(struct raft *r, uint16_t member_index, uint64_t 
     return q->entries.size;
 }
 
-/* The last entry of the next message. Entries of an older term travel apart from our own: a follower can then
- * hold the ones without the others, which is what 5.4.2 is about, and rare otherwise. */
+/* The last entry of the next message. Entries of older terms are sent separately from entries of our term. A follower
+ * can then hold only the older ones, which is the otherwise rare case of 5.4.2. */
 static uint64_t message_end(const struct raft *r, uint64_t next) {
     uint64_t to = log_run(&r->log, next, (uint64_t)r->options.max_append_bytes);
     return next < r->term_start && to >= r->term_start ? r->term_start - 1 : to;
@@ -92,7 +91,8 @@ static void send_probe(struct raft *r, uint16_t member_index) {
 
 HOT static void replicate(struct raft *r, uint16_t member_index) {
     struct raft_peer *p = &r->peers[member_index];
-    if (p->flow == RAFT_SNAPSHOT || raft_spares(r, p)) return; /* driven by the answers to its chunks; full */
+    /* Replies drive a snapshot transfer; a full disk takes no entries. */
+    if (p->flow == RAFT_SNAPSHOT || raft_spares(r, p)) return;
     if (p->next <= r->log.base)
         raft_send_snapshot(r, member_index);
     else if (p->flow == RAFT_PIPELINE)
@@ -173,7 +173,8 @@ void raft_advance_commit(struct raft *r) {
     do counted[i] = r->peers[i].counted;
     while (++i < members);
     uint64_t index = raft_reached(r, counted);
-    /* Against a majority of votes half of an even cluster would still do (flexible quorums); one less does not. */
+    /* The bug commits with one less than half of an even cluster. Exactly half would still overlap every majority of
+     * votes (flexible quorums). */
     if (raft_errs(r, RAFT_EVEN_QUORUM)) {
         size_t voters = set_count(&r->config.voters);
         if (voters % 2 == 0 && voters > 2) index = quorum_reached(counted, members, voters / 2 - 1);
@@ -210,9 +211,8 @@ void raft_agrees(struct raft *r, uint16_t member_index, uint64_t match, bool cou
     if (!r->gathering) replicate(r, member_index);
 }
 
-/* 3.5: the follower lacks what stands before our entries, or has something else there. Both sides skip a
- * whole term at a time: the place to try next is the last of our entries, up to its hint, that is not of a
- * later term. */
+/* 3.5: the follower lacks the entry before ours, or has a different one. Both sides skip a whole term at a time. The
+ * next try is our last entry, up to the follower's hint, whose term is at most conflict_term. */
 static void on_refusal(struct raft *r, uint16_t member_index, const struct wire_append_reply *a) {
     struct raft_peer *p = &r->peers[member_index];
     bool stale = p->flow == RAFT_PROBE ? a->refused != p->next - 1 : a->refused < p->match || a->refused >= p->next;

@@ -1,21 +1,22 @@
-/* Raft: a leader that answers reads alone (LeaseGuard: Davis, Demirbas and Deng 2025).
+/* Raft: leader leases, for reads without a quorum round (LeaseGuard: Davis, Demirbas and Deng 2025).
  *
- * The log is the lease. An entry that the leader has made and committed in its own term lets it read alone for `lease` after it
- * was made. Nobody grants anything, and there is no promise that a restart could forget.
+ * The log is the lease. An entry that the leader has created and committed in its own term lets it serve reads alone
+ * for `lease` after the entry's creation. Followers grant nothing, so there is no promise that a restart could forget.
  *
- * Whoever leads next holds every entry that its predecessors have committed, or ever will: a quorum had it before it voted. It
- * got each of them after it was made. So it commits nothing before the last entry that it got from others is as old as a
- * lease, and a hundredth older, as clocks may run at different rates (MODEL_DRIFT_PPM). After a restart, all that the log holds
- * came just now. What is proposed meanwhile is replicated, and committed together.
+ * The next leader holds every entry that its predecessors have committed or ever will commit, because a quorum had the
+ * entry before it voted. It received each entry after the entry's creation. So it commits nothing until one lease has
+ * passed since it last received entries from another leader, plus one percent for clock drift (MODEL_DRIFT_PPM). After
+ * a restart, all entries count as just received. Proposals during the wait are replicated, and committed together
+ * afterwards.
  *
- * As a lease is at most one election timeout long, and who stands has heard nothing for as long, it seldom waits at all: only where
- * a failure detector lets it stand early. A leader that hands over has given up its lease before (hand_over.c), and hands over only
- * once it has waited itself.
+ * A lease lasts at most one election timeout, and a candidate has heard no leader for that long. So a new leader has to
+ * wait only if a failure detector made it campaign early. A leader that transfers leadership gives up its lease first
+ * (hand_over.c), and transfers only once its own wait is over.
  *
- * The leader times one entry at a time. Without writes, leased reads make it append an empty one as soon as half of the lease is
- * over; without leased reads either, nothing is written.
+ * The leader times one entry at a time. If there are no writes, a leased read makes it append an empty entry once half
+ * of the lease has passed. Without leased reads, nothing is written.
  *
- * All of it rests on clocks that run on while a host sleeps. */
+ * Safety requires clocks that keep running while a host is suspended. */
 #include "protocol/raft/raft.h"
 #include "protocol/shared/models.h"
 
@@ -73,7 +74,8 @@ void raft_lease_committed(struct raft *r) {
     if (r->timed <= r->commit) extend(r);
 }
 
-/* As many as a majority of the voters have it, whoever they are. */
+/* For RAFT_LEARNER_LEASE: whether as many members as a majority of the voters hold the timed entry, learners
+ * included. */
 static bool others_have_it(const struct raft *r) {
     size_t have = 0;
     for (uint16_t i = 0; i < r->members.count; i++) have += r->peers[i].counted >= r->timed;

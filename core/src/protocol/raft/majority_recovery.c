@@ -1,12 +1,12 @@
 /* Raft: so many members have lost data that the others cannot elect a leader.
  *
  * After a power cut, each disk may lack a different part of the last writes that it had reported as stored. If a
- * majority of the members is `recovering` then, nobody could vote again by the rule of recover.c. But one of the logs
- * may still hold everything.
+ * majority of the members is `recovering` then, no member could vote again by the rule of recover.c. But one of the
+ * logs may still hold everything.
  *
  * The rule. A recovering member W asks all voters where their logs end, and does so twice:
- *  1. When all have answered, and those that count are no quorum, W raises its term to T, far above all terms of the
- *     answers, and asks again. Each voter enters T before it answers.
+ *  1. When all have answered, and those that are not recovering form no quorum, W raises its term to T, far above all
+ *     terms of the answers, and asks again. Each voter enters T before it answers.
  *  2. When all have given the same answers as before, the best of their logs becomes W's floor: the one with the
  *     highest last term, and among these the longest.
  *  3. From now on W votes, but only for candidates whose log reaches the floor.
@@ -32,7 +32,7 @@
  * right one may still exist. */
 #include "protocol/raft/raft.h"
 
-#define LEAP 1000  /* terms */
+#define LEAP 1000  /* how far T is above the highest reported term */
 #define PATIENCE 3 /* election timeouts without progress before W asks, or asks again */
 
 static bool reaches(struct raft_end log, struct raft_end floor) {
@@ -43,7 +43,7 @@ static struct raft_end end_of(const struct raft *r) {
     return (struct raft_end){r->log.last_term, r->log.last};
 }
 
-/* What the others send brings this member forward, or a new leader has just been found, or may yet be. */
+/* Whether to keep waiting: this member made progress recently, or has just found a leader, or may still find one. */
 static bool is_served(struct raft *r) {
     struct raft_majority_recovery *u = &r->majority_recovery;
     uint64_t progress = r->commit + r->incoming.stream.size;
@@ -53,7 +53,7 @@ static bool is_served(struct raft *r) {
     return r->now - u->since_mono < PATIENCE * r->options.election_timeout;
 }
 
-/* A snapshot may take the place of the log at any moment. */
+/* Whether a snapshot may replace the log at any moment. */
 static bool is_restoring(const struct raft *r) {
     return r->snapshotting || r->restoring;
 }
@@ -104,7 +104,7 @@ static void set_floor(struct raft *r) {
     if (reaches(end_of(r), u->floor)) raft_count_again(r, r->log.last);
 }
 
-/* All others have answered. */
+/* Called when all other voters have answered. */
 static void conclude(struct raft *r, const struct member_set *voters) {
     struct raft_majority_recovery *u = &r->majority_recovery;
     struct wire_muster own = report(r, 0);
@@ -124,7 +124,7 @@ static void conclude(struct raft *r, const struct member_set *voters) {
 }
 
 static void answer(struct raft *r, const struct message *m) {
-    if (is_restoring(r)) return; /* it asks again */
+    if (is_restoring(r)) return; /* the sender retries */
     if (m->as.muster.term > r->term) {
         if (raft_is_sticky(r)) return;
         become_follower(r, m->as.muster.term, 0);

@@ -1,4 +1,4 @@
-/* What Raft says (Ongaro 2014, figure 3.1, with section numbers beside what it adds). */
+/* Raft's messages (Ongaro 2014, figure 3.1). Additions to the figure cite their sections. */
 #pragma once
 
 /* clang-format off */
@@ -11,10 +11,10 @@
     M(12, append_request, APPEND_REQUEST, "append request", \
       F(uint64_t, term) F(uint64_t, previous_index) F(uint64_t, previous_term) F(uint64_t, commit) \
       F(uint64_t, round) F(uint32_t, count) B(entries)) \
-    /* success: match is the last index known to agree; refusal of previous_index `refused`: match is where the
-     * leader may try next, and conflict_term the term that stands there (5.3). counts is 0 from a member that is
-     * recovering from the loss of its disk: its answer moves the flow on, but belongs to no quorum. Bit 1 of it:
-     * the sender's disk is full. */ \
+    /* On success, match is the last index known to agree. On a refusal of previous_index `refused`, match is where
+     * the leader may try next, and conflict_term is the follower's term there (5.3). Bit 0 of counts is clear if the
+     * sender is recovering from data loss: its answer advances replication, but counts towards no quorum. Bit 1 is
+     * set if the sender's disk is full. */ \
     M(13, append_reply, APPEND_REPLY, "append reply", \
       F(uint64_t, term) F(uint64_t, match) F(uint64_t, conflict_term) F(uint64_t, round) F(uint64_t, refused) \
       F(uint8_t, success) F(uint8_t, counts)) \
@@ -29,13 +29,15 @@
     M(16, recover_request, RECOVER_REQUEST, "recover request", F(uint64_t, nonce)) \
     M(17, recover_reply, RECOVER_REPLY, "recover reply", \
       F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, commit) F(uint8_t, leader)) \
-    /* To all, from whom led the term until now: `to` shall stand at once (3.10). */ \
+    /* From the outgoing leader to all members: `to` must start an election at once (3.10). */ \
     M(18, hand_over, HAND_OVER, "hand over", F(uint64_t, term) F(uint16_t, to)) \
-    /* A follower asks, with index 0, how far it must have applied to answer the reads that wait for it; its leader says so
-     * under the same number, once it knows that it still leads (6.4). */ \
+    /* ReadIndex for follower reads (6.4). A follower asks with index 0. The leader confirms that it still leads, and
+     * answers under the same number with the index that the follower must apply before it serves its waiting
+     * reads. */ \
     M(19, read_point, READ_POINT, "read point", F(uint64_t, term) F(uint64_t, number) F(uint64_t, index)) \
-    /* A recovering member asks every voter where its log ends, and which entry holds its configuration (majority_recovery.c). life: 0 if the
-     * sender's acknowledgements count; else a number that changes when it loses data again. */ \
+    /* A recovering member asks every voter where its log ends, and which entry holds its configuration
+     * (majority_recovery.c). life: 0 if the sender's acknowledgements count; else a number that changes when it loses
+     * data again. */ \
     M(82, muster, MUSTER, "muster", \
       F(uint64_t, nonce) F(uint64_t, term) F(uint64_t, last_index) F(uint64_t, last_term) F(uint64_t, config) \
       F(uint64_t, life) F(uint8_t, answer))

@@ -1,15 +1,15 @@
 /* Raft (Ongaro and Ousterhout 2014; Ongaro's dissertation, whose sections the files cite).
  *
- * This file: life and death of an instance, its records, proposals, dispatch, the interface table. raft.h
- * says where the rest is.
+ * This file: the lifecycle of an instance, its records, proposals, dispatch, the interface table. raft.h says where the
+ * rest is.
  *
  * Invariants
  *  1. Term, vote, the mark of a recovering member and the entries that changed are one record, one atomic
  *     write. Every record says where it begins: replayed, it cuts the log there and adds its entries, if it
  *     has any.
- *  2. Nothing that another node may rely on (a vote, an acknowledgement) is sent before the record behind it;
- *     the driver holds sends until earlier records are durable. Only a leader's appends go in parallel with
- *     its disk, and the leader counts itself when its record is durable.
+ *  2. Nothing that another node may rely on (a vote, an acknowledgement) is sent before its record is durable; the
+ *     driver holds sends until earlier records are durable. Only a leader's appends go in parallel with its disk, and
+ *     the leader counts itself when its record is durable.
  *  3. applied <= commit <= last; the log begins where the newest durable checkpoint ends, or before.
  *  4. A record that holds only term and vote names an index beyond the log, so that a checkpoint makes it
  *     superfluous only if it was taken later; every checkpoint carries term and vote as well.
@@ -27,7 +27,7 @@
 
 enum { RECORD_RECOVERING = 1 };
 
-/* What lies beyond `last` is gone: no record under way can make it durable any more. */
+/* The log was truncated after `last`, so pending records no longer make later indexes durable. */
 void raft_cut_log(struct raft *r, uint64_t last) {
     if (r->durable > last) r->durable = last;
     records_cut(&r->pending, last);
@@ -57,7 +57,7 @@ void raft_save(struct raft *r) {
 }
 
 void raft_truncate(struct raft *r, uint64_t from) {
-    if (from <= r->log.base) from = r->log.base + 1; /* only a switched-on mistake asks for more */
+    if (from <= r->log.base) from = r->log.base + 1; /* happens only with a bug switched on */
     if (from > r->log.last) return;
     log_orphan(&r->log, from > r->applied ? from : r->applied + 1, r->log.last, r->out, r->leader);
     outbox_note(r->out, QRT_KIND_TRUNCATE, 0, 0, r->term, from, 0, 0);
@@ -106,15 +106,15 @@ void raft_recall(struct raft *r, uint64_t term, uint16_t vote, bool recovering) 
     else if (term == r->term && vote)
         r->vote = vote;
     if (term > r->term) r->term = term;
-    /* Whoever begins or ends a recovery writes a record, and no record goes before one that is older: the last one says it,
-     * and a checkpoint only where no record is left. */
+    /* A recovery begins and ends with a record, and records are deleted oldest first. So the last record has the
+     * current mark. A checkpoint's mark counts only if no record is left. */
     r->recall_ends = !recovering && (r->recall_ends || (r->recalled && r->recovering));
     r->recovering = recovering;
     r->recalled = true;
 }
 
 static void replay_entries(struct raft *r, uint64_t first, uint32_t count, struct bytes entries) {
-    if (first > r->log.last + 1) { /* what stood before it is lost: this member must be told anew */
+    if (first > r->log.last + 1) { /* earlier entries are lost, so this member must recover */
         r->gap = true;
         return;
     }
@@ -170,7 +170,7 @@ static void on_start(struct raft *r, uint8_t how) {
     raft_lease_heard(r);
     outbox_note(r->out, QRT_KIND_START, how, r->vote, r->term, r->log.last, r->commit, r->log.last_hash);
     if (r->config.index) configuration_note(&r->config, &r->members, r->out, r->term);
-    /* The record that ended a recovery survived, but the crash may have come before the note of it left. */
+    /* The record that ended a recovery survived, but the crash may have come before its note was emitted. */
     if (r->recall_ends && !r->recovering) outbox_note(r->out, QRT_KIND_CAUGHT_UP, 0, 0, r->term, r->log.last, 0, 0);
     r->role = QRT_ROLE_FOLLOWER;
     if (r->members.returns && !r->recalled) r->unsaved = true; /* the record tells its node that it is a member */
@@ -257,7 +257,8 @@ static void on_timer(struct raft *r, uint32_t id) {
     }
 }
 
-/* slot: the sender's; -1 where he has none, and what he says needs none. */
+/* Whether to handle the message. Sets *member_index to the sender's, or to -1 if the sender has no index and the
+ * message needs no index. */
 static bool hears(const struct raft *r, const struct message *m, int *member_index) {
     *member_index = -1;
     if (r->members.succession && members_index(&r->members, m->from) < 0) return !raft_ignores_stranger(r, m);
@@ -316,7 +317,7 @@ HOT static void raft_step(void *state, const struct event *e, struct outbox *out
     r->out = NULL;
 }
 
-/* Life and death */
+/* Lifecycle */
 
 static void *raft_create(const struct protocol_config *c) {
     struct raft *r = mem_zero(1, sizeof *r);
@@ -479,7 +480,7 @@ static const struct fault_model model = {
                "node is Byzantine",
 };
 
-/* One vote a term, one leader a term: so any two votes must meet. */
+/* One vote per term gives one leader per term only if any two election quorums overlap. */
 static const struct protocol_members members = {
     .vote = true,
     .quorum_needs = QUORUM_READS_MEET,

@@ -1,22 +1,22 @@
-/* Raft's state, and what its files offer each other.
+/* Raft's state, and the functions that its files share.
  *
- *   raft.c              life and death of an instance, records, proposals, dispatch, the interface table
- *   election.c          terms, roles, pre-vote, votes, check-quorum, leader stickiness     (Ongaro 2014, 3.4, 4.2.3, 9.6)
- *   leader.c            replication: windows, probing, heartbeats, commitment              (3.5, 3.6, 10.2)
- *   follower.c          append requests: the log check, truncation, commitment             (3.5)
- *   snapshot.c          checkpoints, compaction, chunks out and in                         (5)
- *   read.c              ReadIndex, at the leader and at followers                          (6.4)
- *   lease.c             a leader that reads alone (LeaseGuard)
- *   recover.c           a member whose disk was wiped or damaged
- *   majority_recovery.c            so many of them that the others cannot elect a leader
- *   hand_over.c         a leader makes room for another                                   (3.10)
- *   configuration.c     who takes part, learns, votes; how that changes                   (4)
- *   room.c              a disk that is full
- *   view.c              status, inspect, fingerprint, invariants
- *   untimed.c           what a search through every order needs
+ *   raft.c                lifecycle, records, proposals, dispatch, the interface table
+ *   election.c            terms, roles, pre-vote, votes, check-quorum, stickiness (Ongaro 2014, 3.4, 4.2.3, 9.6)
+ *   leader.c              replication: windows, probing, heartbeats, commitment (3.5, 3.6, 10.2)
+ *   follower.c            append requests: the log check, truncation, commitment (3.5)
+ *   snapshot.c            checkpoints, compaction, sending and receiving snapshots (5)
+ *   read.c                ReadIndex, at the leader and at followers (6.4)
+ *   lease.c               leader leases (LeaseGuard)
+ *   recover.c             recovery of a member whose disk was wiped or damaged
+ *   majority_recovery.c   recovery when too many members have lost data to elect a leader
+ *   hand_over.c           leadership transfer (3.10)
+ *   configuration.c       membership changes (4)
+ *   room.c                full disks
+ *   view.c                status, inspect, fingerprint, invariants
+ *   untimed.c             support for the exhaustive search
  *
- * Everything here is one node's volatile picture; what must outlive a crash is in its records (raft.c).
- * Nothing holds an absolute time but the fields whose names end in _mono, and now; fingerprints leave them out. */
+ * All state here is volatile. What must survive a crash is in the records (raft.c). Only `now` and the fields whose
+ * names end in _mono hold absolute times, and fingerprints leave them out. */
 #pragma once
 
 #include "protocol/protocol.h"
@@ -37,11 +37,11 @@
 /* identifies timers in the trace */
 enum raft_timer {
     RAFT_TIMER_ELECTION = 1,
-    RAFT_TIMER_HEARTBEAT = 2, /* a leader's heartbeats; a candidate's repeated questions */
+    RAFT_TIMER_HEARTBEAT = 2, /* a leader's heartbeats; a candidate's repeated vote requests */
     RAFT_TIMER_QUORUM = 3,
     RAFT_TIMER_RECOVER = 4,
-    RAFT_TIMER_SUSPECT = 5, /* the leader was suspected: stand, unless it or another is heard until then */
-    RAFT_TIMER_GATHER = 6,  /* at once, but behind all that has arrived: what was proposed leaves together */
+    RAFT_TIMER_SUSPECT = 5, /* the leader is suspected: start an election, unless a leader is heard first */
+    RAFT_TIMER_GATHER = 6,  /* fires after all pending input, so that proposals are sent in one batch */
     RAFT_TIMER_HAND_OVER = 7,
     RAFT_TIMER_CHANGE = 8,
     RAFT_TIMER_LEASE = 9, /* a new leader waits until its predecessors' leases are over */
@@ -78,7 +78,7 @@ struct raft_options {
 enum raft_flow {                    /* how a leader talks to a follower */
                  RAFT_PROBE = 0,    /* one message at a time until its log is found to agree */
                  RAFT_PIPELINE = 1, /* optimistic: next moves on as messages leave */
-                 RAFT_SNAPSHOT = 2, /* it needs what the log no longer holds */
+                 RAFT_SNAPSHOT = 2, /* it needs entries that are compacted away */
 };
 
 enum { RAFT_COUNTS = 1, RAFT_FULL = 2 }; /* append_reply.counts */
@@ -92,17 +92,18 @@ struct raft_peer {
     bool probe_sent; /* RAFT_PROBE: a message is out */
     bool chunk_stalled;
     bool full;        /* its last answer said that its disk has no room for entries */
-    uint64_t match;   /* flow: it agrees up to here; falls when a member turns out to have lost its disk */
+    uint64_t match;   /* its log agrees up to here; decreases if it turns out to have lost its disk */
     uint64_t next;    /* the next entry to send */
-    uint64_t counted; /* commitment: what it acknowledged while it counted; never falls within a term */
-    uint64_t round;   /* the latest round that it echoed while it counted */
+    uint64_t counted; /* for commitment: its highest acknowledgement while not recovering; never decreases in a term */
+    uint64_t round;   /* the latest round that it echoed while not recovering */
     uint64_t flight_bytes;
     uint32_t flight_head, flight_count; /* in its part of raft.flights */
     uint64_t chunk_offset;              /* acknowledged bytes of the transfer */
     struct raft_snapshot *transfer;
-    uint64_t recover_nonce, recover_index; /* which question of it the entry at recover_index answers */
+    uint64_t recover_nonce, recover_index; /* its recover request, and the entry that was appended for it */
     uint64_t question, point,
-        point_round; /* it waits for a read point; 0: it does not. Told when that round is confirmed */
+        /* Its pending read index request (0: no request), the answer, and the round that must be confirmed first. */
+        point_round;
 };
 
 /* A snapshot of the machine with what a follower needs beside it. Shared by reference, immutable. */
@@ -120,27 +121,27 @@ struct raft_incoming { /* a snapshot on its way in, chunk by chunk */
     struct buffer stream; /* its size is the offset at which the transfer resumes */
 };
 
-struct raft_end { /* of a log */
+struct raft_end { /* the end of a log */
     uint64_t term, index;
 };
 
-struct raft_answers {         /* to a question that went to all voters */
-    uint64_t nonce;           /* of the question; 0: there is none */
-    struct member_set heard;  /* who has answered, */
-    struct member_set counts; /* and whose acknowledgements count */
+struct raft_answers {         /* the answers to a request that went to all voters */
+    uint64_t nonce;           /* of the request; 0: no request is pending */
+    struct member_set heard;  /* the members that have answered */
+    struct member_set counts; /* the members among them that are not recovering */
     bool unfit;               /* a voter has another configuration, or an empty log */
     uint64_t term;            /* the highest */
-    struct raft_end best;     /* where the best log ends, */
-    uint16_t who;             /* and which member has it */
-    uint64_t sum;             /* a hash of all */
+    struct raft_end best;     /* the end of the most up-to-date log */
+    uint16_t who;             /* the member that has this log */
+    uint64_t sum;             /* a hash of all answers */
 };
 
 struct raft_majority_recovery { /* of a recovering member: majority_recovery.c */
-    struct member_set asks;     /* members that are recovering too: they have asked us */
-    uint64_t progress;          /* what we had received when we looked last, */
-    int64_t since_mono;         /* and since when it is no more */
+    struct member_set asks;     /* members that are recovering too: they have sent us a recover request */
+    uint64_t progress;          /* how much we had received at the last check */
+    int64_t since_mono;         /* when we last made progress */
     struct raft_answers now;
-    uint64_t before; /* the sum of the answers to the question before; 0: this is the first */
+    uint64_t before; /* the hash of the answers to the previous request; 0: this is the first */
     uint64_t cut;    /* the term that we have asked all voters to enter */
     bool votes;      /* we vote for logs that reach the floor */
     struct raft_end floor;
@@ -163,57 +164,59 @@ struct raft {
     bool recalled;   /* recovery has seen a record or a checkpoint */
     bool gap;        /* recovery found records missing or damaged */
     bool recovering; /* the disk was wiped or damaged and we have not caught up: durable, in every record */
-    bool full;       /* our disk has no room for entries: room.c */
-    bool second;     /* as of struct protocol_config */
-    bool squeezed;   /* ours or another was full at some time */
+    bool full;       /* our disk is full: room.c */
+    bool second;     /* as in struct protocol_config */
+    bool squeezed;   /* our disk or a peer's has been full at some time */
 
-    struct quorum_rule quorum; /* elections read, commitment and reads write (Howard and others 2016) */
+    /* Elections use read quorums; commits and reads use write quorums (Howard and others 2016). */
+    struct quorum_rule quorum;
     struct log log;
     uint64_t commit, applied;
     uint64_t durable; /* our log is durable up to here */
     struct pending_records pending;
 
-    int64_t contact_mono;   /* the leader's last sign of life */
+    int64_t contact_mono;   /* when the leader was last heard */
     struct silence silence; /* the election timeout: uniform in [t, 2t) */
 
     struct member_set granted, refused; /* the answers to our candidacy of this term and kind */
     struct member_set active;           /* heard from since the last check of the quorum */
-    struct raft_peer *peers;            /* by slot */
-    struct raft_flight *flights;        /* max_in_flight a peer */
+    struct raft_peer *peers;            /* by member index */
+    struct raft_flight *flights;        /* max_in_flight per peer */
     bool bursts, gathering;             /* gathering: proposals wait for the end of their burst */
     uint64_t term_start;                /* leader: index of the first entry of its own term */
 
-    bool yields;        /* leader: takes no proposals, and hands on to who answers this round and has all */
-    uint16_t successor; /* 0: whoever is the first */
+    /* Leader: transferring leadership, and refusing proposals. The successor must answer yields_round and have the
+     * whole log. */
+    bool yields;
+    uint16_t successor; /* 0: the first member that qualifies */
     uint64_t yields_round;
 
     struct configuration config; /* in force: the last of configs */
     struct configurations configs;
-    struct member_set heard; /* whom a leader speaks to */
-    bool settling;           /* what follows from the last change is not all done */
+    struct member_set heard; /* the members that a leader sends to */
+    bool settling;           /* the last membership change still has follow-up work: raft_settle */
     int64_t settled_mono;    /* leader: since when the last change is known to be committed; 0: it is not */
     struct waiting_change wish;
 
-    uint64_t round,
-        round_confirmed; /* of a follower: its last question for a read point, and the last that was answered */
+    uint64_t round, round_confirmed; /* on a follower: its last read index request, and the last that was answered */
     struct reads reads;
-    bool asks;          /* follower: it has asked since it started, or last led */
-    bool asked;         /* leader: some follower waits for a read point */
-    int64_t asked_mono; /* follower: when it asked last */
+    bool asks;          /* follower: it has requested a read index since it started or last led */
+    bool asked;         /* leader: some follower waits for a read index */
+    int64_t asked_mono; /* follower: when it sent its last request */
 
     /* lease.c */
-    uint64_t timed;      /* leader: the entry whose commitment is timed; 0: none is */
-    int64_t timed_mono;  /* when it was made */
-    bool leased, barred; /* leader: it has a lease, which may be over; it commits nothing yet */
+    uint64_t timed;      /* leader: the entry whose commit will extend the lease, or 0 */
+    int64_t timed_mono;  /* when that entry was created */
+    bool leased, barred; /* leader: it has a lease, possibly expired; it must not commit yet */
     int64_t lease_mono;  /* when the lease began */
     bool heard_entries;  /* another leader may still have a lease on what this log holds */
-    int64_t heard_mono;  /* since when at the latest */
+    int64_t heard_mono;  /* the latest time at which that lease can have begun */
 
     struct raft_snapshot *snapshot; /* the newest durable checkpoint, */
     uint64_t saved;                 /* and its index; 0: none */
     bool snapshotting;              /* FX_CHECKPOINT is under way */
-    bool clocked;                   /* the next is due by the clock */
-    uint64_t wanted;                /* somebody wants one up to there at least, however little it adds */
+    bool clocked;                   /* the periodic checkpoint is due */
+    uint64_t wanted;                /* a checkpoint up to at least this index was requested, however little it adds */
     struct raft_incoming incoming;
     uint64_t restoring; /* FX_RESTORE up to this index is under way; 0 none */
 
@@ -236,22 +239,21 @@ static inline bool raft_leads(const struct raft *r) {
 /* raft.c: the record of term, vote and entries first..log.last, one atomic write. first = log.last + 1 writes
  * term and vote alone. */
 HOT void raft_persist(struct raft *r, uint64_t first);
-/* The same where only term and vote, or the place of a truncation, have changed; nothing when they have not.
- * */
+/* Persists a change of only the term, the vote or a truncation. Does nothing if there is no unsaved change. */
 void raft_save(struct raft *r);
-/* Recovery: what a record or checkpoint says of term, vote and the mark of a recovering member. */
+/* Recovery: restores the term, the vote and the recovering mark from a record or checkpoint. */
 void raft_recall(struct raft *r, uint64_t term, uint16_t vote, bool recovering);
 /* The log beyond `last` was replaced: no record under way makes it durable. */
 void raft_cut_log(struct raft *r, uint64_t last);
-/* A leader holds as much uncommitted as it may. */
+/* Whether the leader has reached its limit of uncommitted entries or bytes. */
 bool raft_is_full(const struct raft *r);
-/* Removes entries from `from` on, telling their proposers that nobody knows. Not yet durable: a record
+/* Removes entries from `from` on, telling their proposers that the outcome is unknown. Not yet durable: a record
  * follows. */
 void raft_truncate(struct raft *r, uint64_t from);
 /* Advances the commit index (detail 1: decided as leader) and hands the machine what it may apply. */
 HOT void raft_commit(struct raft *r, uint64_t index, uint8_t decided);
 HOT void raft_apply(struct raft *r);
-/* Appends an entry of the current term as leader and makes it durable; sending is the caller's. */
+/* Appends an entry of the current term as leader and persists it. The caller sends it. */
 HOT void raft_append(struct raft *r, uint8_t kind, uint64_t session, uint64_t sequence, struct bytes data,
                      uint64_t token);
 
@@ -267,7 +269,7 @@ void raft_on_quorum_timer(struct raft *r);
 void raft_on_vote_request(struct raft *r, const struct message *m);
 void raft_on_vote_reply(struct raft *r, const struct message *m, int member_index);
 void raft_on_own_vote_stored(struct raft *r);
-bool raft_is_sticky(const struct raft *r); /* it keeps to a leader that works */
+bool raft_is_sticky(const struct raft *r); /* it ignores candidates, because its leader works */
 void raft_set_role(struct raft *r, uint8_t role);
 
 /* leader.c */
@@ -308,60 +310,63 @@ void raft_on_snapshot_reply(struct raft *r, const struct message *m, int member_
 /* read.c */
 void raft_on_read(struct raft *r, uint64_t token, uint8_t how);
 void raft_on_read_point(struct raft *r, const struct message *m, int member_index);
-void raft_ask_again(struct raft *r); /* follower: what it asked, or the answer, may be lost */
+void raft_ask_again(struct raft *r); /* follower: retries its request, which may be lost */
 void raft_forget_questions(struct raft *r);
 void raft_begin_round(struct raft *r);
 void raft_serve_reads(struct raft *r);
 void raft_advance_round(struct raft *r);
 
 /* lease.c */
-void raft_lease_heard(struct raft *r); /* the log has got entries of another leader's */
+void raft_lease_heard(struct raft *r); /* the log received entries from another leader */
 void raft_lease_begin(struct raft *r); /* this node leads from now on */
-void raft_lease_end(struct raft *r);   /* and no more */
+void raft_lease_end(struct raft *r);   /* this node no longer leads */
 void raft_lease_appended(struct raft *r);
 void raft_lease_committed(struct raft *r);
-void raft_lease_handed_over(struct raft *r); /* the leader of this term has given up */
+void raft_lease_handed_over(struct raft *r); /* the leader of this term has stepped down */
 void raft_on_lease_timer(struct raft *r);
-bool raft_reads_alone(struct raft *r); /* now; and sees to it that it soon may, or still does */
+bool raft_reads_alone(struct raft *r); /* whether the lease is valid now; also renews it */
 
 /* room.c */
 void raft_on_room(struct raft *r, bool full);
-/* Steps down where others have room and we have none. */
+/* Steps down if our disk is full and a quorum of the other members has space. */
 void raft_yield(struct raft *r);
 /* As far as we know, a quorum has room for an entry. */
 bool raft_has_room(const struct raft *r);
-/* Nothing need be sent to this follower: its disk is full, and it would drop it. */
+/* Whether to send no entries to this follower, because its disk is full and it would drop them. */
 bool raft_spares(const struct raft *r, const struct raft_peer *p);
 bool raft_grows(const struct message *m);
 
 /* majority_recovery.c */
 void raft_majority_recovery_ask(struct raft *r);
 void raft_on_log_end_request(struct raft *r, const struct message *m, int member_index);
-/* It counts, or its floor allows this vote. Whether the candidate's log is as far as its own is another question. */
+/* Whether this member is not recovering, or its floor allows this vote. The candidate's log is compared with its own
+ * separately. */
 bool raft_may_vote(const struct raft *r, const struct wire_vote_request *q);
-/* It votes by a floor, and holds what a leader has added since. */
+/* Whether this member votes by a floor and durably holds an entry that a leader added since. */
 bool raft_has_floor(const struct raft *r);
 
 /* hand_over.c */
 qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e);
 void raft_hand_on(struct raft *r, uint16_t successor);
-void raft_maybe_hand_over(struct raft *r, uint16_t member_index); /* this one has answered */
+void raft_maybe_hand_over(struct raft *r, uint16_t member_index); /* call when this member has answered */
 void raft_on_hand_over(struct raft *r, const struct message *m);
 
 /* configuration.c */
 enum quorum_result raft_vote(const struct raft *r, const struct member_set *yes, const struct member_set *no);
 bool raft_met(const struct raft *r, enum quorum_phase phase, const struct member_set *who);
-uint64_t raft_reached(const struct raft *r, const uint64_t *values); /* by a quorum that writes */
+uint64_t raft_reached(const struct raft *r, const uint64_t *values); /* by a write quorum */
 void raft_config_begin(struct raft *r);
-void raft_config_anew(struct raft *r); /* an entry that says the same, whoever was a member before it */
+void raft_config_anew(struct raft *r); /* appends an entry that restores the initial configuration */
 void raft_config_appended(struct raft *r, uint64_t index, struct bytes data);
-void raft_config_truncated(struct raft *r); /* the log ends earlier now */
+void raft_config_truncated(struct raft *r); /* call after the log was truncated */
 void raft_config_restored(struct raft *r, const struct configuration *c);
-void raft_config_led(struct raft *r); /* from now on by this node */
+void raft_config_led(struct raft *r); /* call when this node becomes the leader */
 bool raft_may_stand(const struct raft *r);
-/* Who is gone for good, its removal being committed, neither asks for votes nor deposes by its term. */
+/* Whether to ignore a message from a node whose removal is committed. Such a node gets no votes, and its term deposes
+ * no leader. */
 bool raft_ignores(const struct raft *r, const struct message *m, int member_index);
-/* The same of one who has no slot, as another has followed in his, or as we have not heard yet that he has it. */
+/* The same for a sender without a member index: a successor has replaced it, or we have not yet learnt that it was
+ * added. */
 bool raft_ignores_stranger(const struct raft *r, const struct message *m);
 static inline bool raft_is_changing(const struct raft *r) {
     return r->yields || r->wish.what || configuration_is_open(&r->config, r->commit);
@@ -370,7 +375,7 @@ void raft_change_members(struct raft *r, const struct wish *w);
 void raft_maybe_change(struct raft *r);
 void raft_forget_wish(struct raft *r);
 void raft_on_change_timer(struct raft *r);
-void raft_settle(struct raft *r); /* behind every step while there is something left of a change */
+void raft_settle(struct raft *r); /* runs after every step while `settling` is set */
 
 /* recover.c */
 void raft_recover_begin(struct raft *r);
@@ -378,7 +383,7 @@ void raft_on_recover_timer(struct raft *r);
 void raft_on_recover_request(struct raft *r, const struct message *m, int member_index);
 void raft_on_recover_reply(struct raft *r, const struct message *m, int member_index);
 void raft_maybe_caught_up(struct raft *r);
-void raft_count_again(struct raft *r, uint64_t index); /* the recovery ends: its log is whole up to there */
+void raft_count_again(struct raft *r, uint64_t index); /* ends the recovery: the log is complete up to index */
 
 /* view.c: the interface's read-only half */
 void raft_status(const void *state, struct protocol_status *status);

@@ -6,13 +6,13 @@
  *  2. it was still the leader then: a majority answered a round that began after the read came;
  *  3. the machine has applied that far.
  *
- * A round is a number that every append request carries and every answer echoes. Reads that come while a
- * round is under way share the next one. Rounds are numbered within a term, and answers of other terms are
- * ignored, so that no late answer can confirm a round that it does not know of.
+ * A round is a number that every append request carries and every answer echoes. Reads that come while a round is under
+ * way share the next one. Rounds are numbered within a term, and answers of other terms are ignored, so that no late
+ * answer can confirm a round that began after it was sent.
  *
- * A follower has the leader do 1 and 2, and does 3 itself: it asks for a read point, one question at a time, and what comes
- * meanwhile shares the next. It numbers its questions. An answer counts for the reads that came before its question, and for no
- * others; so no two questions may share a number, nor may those of two lives. */
+ * A follower lets the leader do 1 and 2, and does 3 itself. It requests a read index (WIRE_READ_POINT), one request at
+ * a time, and reads that arrive meanwhile share the next request. An answer is valid only for the reads that arrived
+ * before its request. So requests are numbered, and no number may repeat, even across restarts. */
 #include "protocol/raft/raft.h"
 
 #define UNKNOWN UINT64_MAX
@@ -34,7 +34,8 @@ static void send_point(struct raft *r, uint16_t to, uint64_t number, uint64_t in
     outbox_send(r->out, to, &m, FX_BEFORE_DURABLE, r->term, index);
 }
 
-/* Tells the followers whose questions the confirmed rounds answer. True: others wait for the next round. */
+/* Answers the followers' requests whose rounds are confirmed. Returns true if other requests wait for the next
+ * round. */
 static bool answer_questions(struct raft *r) {
     r->asked = false;
     for (uint16_t i = 0; i < r->members.count; i++) {
@@ -54,7 +55,7 @@ void raft_advance_round(struct raft *r) {
     uint64_t echoed[MEMBERS_MAX];
     r->peers[r->member_index].round = r->round;
     for (uint16_t i = 0; i < r->members.count; i++) echoed[i] = r->peers[i].round;
-    /* Whoever is elected later has met one of these, and they answered before that. */
+    /* Any later leader needs the vote of a member of this quorum, and that member answered before it voted. */
     uint64_t confirmed = raft_reached(r, echoed);
     if (confirmed <= r->round_confirmed) return;
     r->round_confirmed = confirmed;
@@ -63,7 +64,7 @@ void raft_advance_round(struct raft *r) {
     if (confirmed == r->round && (more || reads_want_more(&r->reads, r->round))) raft_begin_round(r);
 }
 
-/* Whatever was committed until now, by whomever, is no further. */
+/* An index that covers everything that any leader has committed so far. */
 static uint64_t read_index(const struct raft *r) {
     if (r->commit < r->term_start && raft_errs(r, RAFT_READ_INDEX_BEFORE_OWN_COMMIT)) return r->commit;
     return r->commit > r->term_start ? r->commit : r->term_start;
@@ -71,7 +72,7 @@ static uint64_t read_index(const struct raft *r) {
 
 /* ---- at a follower ---- */
 
-/* Who has just lost sight of the leader asks again once there is one. */
+/* If no leader is known, the request is sent later, by a retry. */
 static void ask(struct raft *r) {
     r->asked_mono = r->now;
     if (r->leader) send_point(r, r->leader, r->round, 0);
@@ -87,7 +88,8 @@ void raft_ask_again(struct raft *r) {
     ask(r);
 }
 
-/* Between two lives nothing is kept, so that the first number is one that no earlier life has come to. */
+/* Request numbers are not persisted, so each incarnation starts at a pseudo-random number that earlier ones are
+ * unlikely to have used. */
 static void begin_questions(struct raft *r) {
     r->asks = true;
     r->round = random_mix((uint64_t)r->now ^ r->term << 48) % (RAFT_NUMBER_MAX / 2);

@@ -1,11 +1,11 @@
 /* Raft: a member whose disk was wiped, or damaged.
  *
- * It has forgotten three things that others may still rely on: its term, votes that it gave, and entries that
- * it acknowledged. Until it can stand by all three it is `recovering`: it follows and stores, but it neither
- * votes nor stands for election, and its answers say that they do not count, for commitment, reads or the
- * quorum check. The mark is in every record, so that a crash on the way leaves it recovering.
+ * It has forgotten three things that others may still rely on: its term, votes that it gave, and entries that it
+ * acknowledged. Until it can honour all three again it is `recovering`: it follows and stores, but it neither votes nor
+ * campaigns, and its answers say that they do not count, for commitment, reads or the quorum check. The mark is in
+ * every record, so that a crash on the way leaves it recovering.
  *
- * The rule. It asks all members, with a nonce drawn for this life, until
+ * The rule. It asks all members, with a nonce drawn for this incarnation, until
  *  1. a (write) quorum of the members, none recovering itself, has answered: it adopts the highest term that it
  *     hears;
  *  2. among them a leader, which has appended a fresh entry f after the question and told its index;
@@ -14,49 +14,49 @@
  *
  * Why that is safe. Let t be the term in which f was committed and R the quorum that made it so; W, the
  * recovering member, is not in R, because its answers did not count.
- *  - Entries. Let W have acknowledged e in term s before the wipe. s > t cannot be: the leader of s was
- *    elected before the wipe by a majority V, which shares a member other than W with R; that member had
- *    voted in s when it acknowledged f in t < s, and nobody does that. So s <= t, and the leader of t has e
- *    if e can ever be committed: it wrote e itself, or was elected by votes each checked against a log that
- *    still held what its voter had acknowledged. It has f too, and e stands before f, for the leader of s was
- *    in office before f was born, and a log that holds e agrees with that leader's up to e. So W's log, which
- *    reaches f, holds whatever may be committed on W's word. (What the answering majority holds when it is
- *    asked would not do: an acknowledgement of W may be on its way, and be completed to a majority by others,
- *    later.)
- *  - Votes. Let W have voted for C in term s before the wipe. If s <= t, W knows t when it learns of the
- *    commit, and votes only above it. If s > t, nobody who answered needs to know of s, so no answer can warn
- *    W; but C cannot win any more. It needs a majority, which shares a member X other than W with R. X
- *    acknowledged f before it voted in s, and so votes only for a log that reaches f's; but C drew up its
- *    candidacy before the wipe, before f was born.
+ *  - Entries. Let W have acknowledged e in term s before the wipe. s > t cannot be: the leader of s was elected before
+ *    the wipe by a majority V, which shares a member other than W with R; that member had voted in s when it
+ *    acknowledged f in t < s, which no member does. So s <= t, and the leader of t has e if e can ever be committed: it
+ *    wrote e itself, or was elected by votes each checked against a log that still held what its voter had
+ *    acknowledged. It has f too, and e comes before f, because the leader of s was elected before f was created, and a
+ *    log that holds e agrees with that leader's up to e. So W's log, which reaches f, holds whatever may be committed
+ *    with W's acknowledgement. (Catching up with the answering majority would not be enough: an acknowledgement of W
+ *    may still be in flight, and others may complete its majority later.)
+ *  - Votes. Let W have voted for C in term s before the wipe. If s <= t, W knows t when it learns of the commit, and
+ *    votes only above it. If s > t, the members that answered may not know of s, so no answer can warn W; but C cannot
+ *    win any more. It needs a majority, which shares a member X other than W with R. X acknowledged f before it voted
+ *    in s, and so votes only for a log that reaches f's; but C sent its vote requests before the wipe, before f was
+ *    created.
  *  - X itself may have been wiped and recovered in between; then the same argument applies to X's recovery,
  *    which is earlier, and so on to the first.
- * If what was compacted away hides f from W (a snapshot went past it), W asks again with a new nonce.
+ * If compaction hides f from W (a snapshot covers it), W asks again with a new nonce.
  *
- * A damaged member keeps what its log and checkpoints still hold: a term, perhaps a vote, and a log, all of one moment before
- * the damage. It follows the same rule, and the argument holds as it stands, because it nowhere needs W to be empty:
- *  - What W keeps was true once. An older term and vote make it refuse what it refused then, and never let it grant more: it
- *    grants nothing before it has caught up, and then in no term up to t. If its kept term is above the others', its answers
- *    carry it, and the leader that it needs is elected above it.
- *  - Its log was W's log at that moment, so every entry in it was its leader's at the time and log matching holds: once f is
- *    in it, it agrees with the leader of t up to f. What conflicts is truncated on the way as from any follower. f itself
- *    cannot be in what was kept, as it was born after the question.
- *  - If W led a term, entries of that term may be lost with the record of it. W cannot lead that term again: its vote there
- *    went to itself, and the argument on votes covers that vote like any other.
- *  - What W acknowledged stays counted with the leader of that term, rightly or not: that is the argument on entries. The
- *    leader's view of where W's log ends falls as it does for a wiped one. */
+ * A damaged member keeps what its log and checkpoints still hold: a term, perhaps a vote, and a log, all of one moment
+ * before the damage. It follows the same rule, and the same argument holds, because it never needs W to be empty:
+ *  - What W keeps was true once. An older term and vote make it refuse what it refused then, and never let it grant
+ *    more: it grants nothing before it has caught up, and then in no term up to t. If its kept term is above the
+ *    others', its answers carry it, and the leader that it needs is elected above it.
+ *  - Its log was W's log at that moment, so every entry in it was its leader's at the time and log matching holds: once
+ *    f is in it, it agrees with the leader of t up to f. What conflicts is truncated on the way as from any follower. f
+ *    itself cannot be in what was kept, as it was created after the question.
+ *  - If W led a term, entries of that term may be lost with the record of it. W cannot lead that term again: its vote
+ *    there went to itself, and the argument on votes covers that vote like any other.
+ *  - What W acknowledged is still counted by the leader of that term. The argument on entries covers this. The leader's
+ *    view of where W's log ends falls as it does for a wiped one. */
 #include "protocol/raft/raft.h"
 
 static void ask(struct raft *r) {
     struct message m = {.kind = WIRE_RECOVER_REQUEST};
     m.as.recover_request.nonce = r->recover_nonce;
-    /* Few of the places that successors may have are taken. Who has come since is heard from when it leads. */
+    /* With succession or returns, most member indexes are unused, so ask only the known members. A member that was
+     * added since contacts us if it leads. */
     members_send(&r->members, r->members.succession || r->members.returns ? &r->heard : NULL, r->out, &m, r->term,
                  r->log.last);
     outbox_timer(r->out, RAFT_TIMER_RECOVER, r->options.heartbeat_interval);
 }
 
 static void ask_anew(struct raft *r) {
-    /* Two lives must not share a nonce, even if their seeds do. */
+    /* Two incarnations must not share a nonce, even if their seeds do. */
     r->recover_nonce = (random_u64(&r->random) ^ random_mix((uint64_t)r->now)) | 1;
     r->recover_target = r->recover_term = 0;
     ask(r);
@@ -86,7 +86,7 @@ void raft_on_recover_request(struct raft *r, const struct message *m, int member
     uint64_t nonce = m->as.recover_request.nonce, last = r->log.last;
     if (raft_leads(r)) {
         if (p->recover_nonce != nonce) {
-            if (raft_is_full(r)) return; /* it asks again */
+            if (raft_is_full(r)) return; /* the sender retries */
             raft_append(r, ENTRY_NOOP, 0, 0, (struct bytes){0}, 0);
             p->recover_nonce = nonce;
             p->recover_index = r->log.last;
@@ -139,7 +139,7 @@ void raft_maybe_caught_up(struct raft *r) {
     if (!r->recovering || !target || !raft_met(r, QUORUM_WRITE, &r->recover_answered)) return;
     if (r->restoring || r->commit < target || r->durable < target) return;
     if (!log_knows(&r->log, target) || log_term(&r->log, target) != r->recover_term) {
-        ask_anew(r); /* another entry took its place, or a snapshot went past it */
+        ask_anew(r); /* another entry replaced it, or a snapshot covers it */
         return;
     }
     r->vote = r->node;

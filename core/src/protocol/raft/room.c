@@ -1,18 +1,19 @@
-/* Raft on a full disk. Not in the dissertation: there a server's storage never ends.
+/* Raft on a full disk. The dissertation does not cover this: it assumes unlimited storage.
  *
- * A node without room takes no entry of a client. Its host drops what would bring one (raft_grows) and refuses proposals;
- * terms, votes and a leader's first entry still find room in the store's reserve. What is left to do here is not to stand in
- * others' way:
+ * A node with a full disk accepts no client entries. Its host drops messages that carry them (raft_grows) and refuses
+ * proposals. Terms, votes and a leader's first entry still fit into the store's reserve. This file keeps such a node
+ * from blocking the others:
  *
- *   a leader without room       steps down once a quorum that it hears has room, so that one of those leads. Where none has,
- *                               it stays: a successor could commit nothing either, not even its first entry, and reads
- *                               (read.c) need a leader whose first entry is committed.
- *   a follower without room     says so in its answers (append_reply.counts), and is sent no entries; it stands for election
- *                               two timeouts later than others do.
- *   a leader with room          refuses proposals while it knows that no quorum has: they could not be committed, and its log
- *                               would grow.
+ *   a full leader         steps down once a quorum of the members that it hears has space, so that one of them leads.
+ *                         Otherwise it stays: a successor could not even commit its first entry, and reads (read.c)
+ *                         need a leader whose first entry is committed.
+ *   a full follower       reports this in its answers (append_reply.counts) and is sent no entries. It campaigns two
+ *                         election timeouts later than the others.
+ *   a leader with space   refuses proposals while it knows that no quorum has space. They could not be committed, and
+ *                         its log would grow.
  *
- * Safety does not depend on any of it: what is dropped is a lost message, and who stands when was always free. */
+ * Safety does not depend on any of this. A dropped message is like a lost one, and any node may campaign at any
+ * time. */
 #include "protocol/raft/raft.h"
 
 bool raft_has_room(const struct raft *r) {
@@ -42,7 +43,7 @@ bool raft_spares(const struct raft *r, const struct raft_peer *p) {
     return p->full && r->log.last > r->term_start;
 }
 
-/* A leader's first entry must find its way to those that are full as well: without it nothing can be read. */
+/* A leader's first entry must also reach followers with a full disk, because reads need it committed. */
 static bool holds_values(const struct wire_append_request *q) {
     struct reader in = reader_of(q->entries);
     struct bytes raw;

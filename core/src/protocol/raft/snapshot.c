@@ -3,18 +3,16 @@
  *   stream:  | u64 prefix hash | u16 members | u16 ids ... |  the machine's bytes  |
  *            |<------------------ head ------------------->|<-------- blob ------->|
  *
- * The stream is what a leader sends; its checksum names it together with index, term and length. A follower
- * that has part of the same stream answers with its length, and the leader goes on there, whoever the leader
- * is; part of another stream is thrown away. One chunk is under way at a time; a heartbeat sends an empty
- * one, whose answer says where the follower stands, and repeats the chunk if nothing has moved since the
- * heartbeat before.
+ * The stream is what a leader sends; its checksum names it together with index, term and length. A follower that has
+ * part of the same stream answers with its length, and the leader goes on there, even after a change of leader; part of
+ * another stream is thrown away. One chunk is under way at a time; a heartbeat sends an empty one, whose answer gives
+ * the follower's offset, and repeats the chunk if nothing has moved since the heartbeat before.
  *
  * A checkpoint's meta: head, u64 term, u16 vote, u8 flags: what must outlive the records that it makes
  * superfluous.
  *
- * While a peer's snapshot is being made durable (restoring) nothing is applied. If our log conflicts with it,
- * the conflict leaves the log, durably, before the snapshot comes; so whatever survives a crash fits
- * together. */
+ * While a peer's snapshot is being made durable (restoring) nothing is applied. Entries that conflict with the snapshot
+ * are truncated durably before it is stored, so the log and the snapshot are consistent after any crash. */
 #include "protocol/raft/raft.h"
 
 #include <stdlib.h>
@@ -25,7 +23,8 @@ enum { META_RECOVERING = 1, META_TAIL = 11 };
 
 #define CHECKPOINT_LARGE (UINT64_C(1) << 20)
 
-/* In the place of the number of members, where they have changed: u64 index of the configuration, the configuration. */
+/* Replaces the number of members after a membership change. It is followed by the configuration's u64 index and the
+ * configuration. */
 #define CHANGED UINT16_MAX
 
 struct head { /* what a stream or a checkpoint's meta begins with */
@@ -118,18 +117,19 @@ static void add_checkpoint(struct raft *r, uint8_t kind, uint64_t index, uint64_
     write_u8(&w, r->recovering ? META_RECOVERING : 0);
 }
 
-/* Where the last checkpoint is large, the next waits for entries of half its size: else a store that grows would be written whole
- * again and again, in time that grows with its square. */
+/* After a large checkpoint, the next waits for entries of half its size. Otherwise a growing store would be rewritten
+ * again and again, in quadratic total time. */
 static bool checkpoint_would_repeat(const struct raft *r) {
     if (!r->snapshot || r->snapshot->total < CHECKPOINT_LARGE || raft_owes_checkpoint(r)) return false;
     uint64_t since = r->saved < r->log.base ? r->log.base : r->saved;
     return r->applied <= since || log_bytes(&r->log, since, r->applied) < r->snapshot->total / 2;
 }
 
-/* By entries or, where they are large, by bytes: else a key that is written over and over fills memory and disk. */
+/* A checkpoint is due after enough entries or enough bytes. Without the byte limit, overwriting one key with large
+ * values would fill memory and disk. */
 static bool checkpoint_is_due(const struct raft *r) {
     if (raft_owes_checkpoint(r) || r->applied >= r->saved + (uint64_t)r->options.snapshot_threshold) return true;
-    if (r->log.last_end - r->log.base_end < (uint64_t)r->options.snapshot_bytes) return false; /* as always, nearly */
+    if (r->log.last_end - r->log.base_end < (uint64_t)r->options.snapshot_bytes) return false; /* the common case */
     uint64_t since = r->saved < r->log.base ? r->log.base : r->saved;
     return r->applied > since && log_bytes(&r->log, since, r->applied) >= (uint64_t)r->options.snapshot_bytes;
 }
@@ -157,7 +157,8 @@ void raft_want_checkpoint(struct raft *r) {
     if (raft_owes_checkpoint(r)) raft_maybe_checkpoint(r);
 }
 
-/* A leader keeps what its learners need next. Else a busy log would overtake each snapshot, and they would never catch up. */
+/* A leader keeps what its learners need next. Else a busy log would overtake each snapshot, and they would never catch
+ * up. */
 static void compact(struct raft *r, uint64_t index) {
     uint64_t keep = (uint64_t)r->options.snapshot_keep;
     uint64_t to = index > keep ? index - keep : 0, most = (uint64_t)r->options.snapshot_bytes / 4;
@@ -188,8 +189,7 @@ static void reply_chunk(struct raft *r, uint16_t to, uint64_t index, uint64_t of
     outbox_send(r->out, to, &m, 0, r->term, index);
 }
 
-/* The log begins anew behind the snapshot, unless it holds the snapshot's last entry: then what follows it
- * stays. */
+/* The log restarts after the snapshot. If it holds the snapshot's last entry, the entries after that one stay. */
 static void fit_log(struct raft *r, const struct raft_snapshot *s, const struct configuration *config) {
     if (log_knows(&r->log, s->index) && log_term(&r->log, s->index) == s->term) {
         log_orphan(&r->log, r->applied + 1, s->index, r->out, r->leader);
@@ -345,11 +345,11 @@ static bool is_same_stream(const struct raft_incoming *in, const struct wire_sna
     return in->index == q->index && in->term == q->index_term && in->total == q->total && in->checksum == q->checksum;
 }
 
-/* The stream is whole: if it is what it claims to be, it replaces the machine. */
+/* Once the stream is complete and its checksum is right, the snapshot replaces the machine. */
 static void try_install(struct raft *r) {
     struct raft_incoming *in = &r->incoming;
     if (!in->index || in->stream.size < in->total || r->snapshotting || r->restoring) return;
-    if (in->index <= r->commit) { /* overtaken while it came */
+    if (in->index <= r->commit) { /* obsolete by the time it arrived */
         raft_incoming_clear(in);
         return;
     }

@@ -1,8 +1,8 @@
-/* Raft in a search through every order (protocol/untimed.h): elections, replication and commitment among fixed members.
+/* Raft in the exhaustive search (protocol/untimed.h): elections, replication and commitment among fixed members.
  *
- * Only the election timer fires, so each timeout begins one candidacy. Pre-vote and check-quorum are off: they prevent elections, and
- * a search wants all of them. The few entries of a search fill no window and cause no snapshot; nobody reads. One disk
- * may be lost, so there is never a muster. */
+ * Only the election timer fires, so each timeout begins one candidacy. Pre-vote and check-quorum are off, because they
+ * prevent elections that the search should try. The few entries of a search fill no window and cause no snapshot, and
+ * there are no reads. At most one disk is lost, so majority recovery never runs. */
 #include "protocol/untimed.h"
 
 #include "protocol/raft/raft.h"
@@ -38,7 +38,8 @@ static void raft_save_untimed(const void *state, struct buffer *out) {
     if (raft_leads(r)) save_leader(r, out);
 }
 
-/* A term never goes back, and within a term a node is a candidate only once, and a follower for good. Requests are always answered. */
+/* Terms never decrease. Within a term a node is a candidate at most once, and a follower stays a follower. Requests are
+ * always answered, so only replies can be ignored. */
 static bool raft_ignores_for_ever(const void *state, const struct message *m) {
     const struct raft *r = state;
     if (m->kind == WIRE_VOTE_REPLY) return m->as.vote_reply.term < r->term + (r->role != QRT_ROLE_CANDIDATE);

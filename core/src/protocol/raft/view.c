@@ -1,5 +1,4 @@
-/* Raft, looked at from outside: status, inspect, fingerprint, invariants. Nothing here changes
- * anything. */
+/* Raft's read-only functions: status, inspect, fingerprint, invariants. */
 #include <inttypes.h>
 
 #include "protocol/raft/raft.h"
@@ -31,10 +30,11 @@ static void prove_log(const struct raft *r, uint64_t index, struct proof *p) {
     p->hash = log_hash(&r->log, index);
 }
 
-/* An acknowledgement proves the log up to its match; a vote, or the wish for one, the term; a leader's word its term, and what it has
- * committed. All of it leaves behind the record of it (invariant 2 in raft.c) but a leader's commit index, which others may have
- * reached without its own disk: it may be taken to have lost what it never had, and is none of those who hold it then. A member that
- * recovers has promised nothing yet. */
+/* An acknowledgement proves the sender's log up to its match. A vote or a vote request proves the term. An append
+ * request proves the leader's term and its committed prefix. All of these are sent after their record is durable
+ * (invariant 2 in raft.c), except for the leader's commit index, which followers may reach without the leader's own
+ * disk. Such a leader may be judged to have lost entries that it never stored, but it does not hold them in either
+ * case. A recovering member has promised nothing yet. */
 bool raft_proves(const void *state, const struct message *m, struct proof *p) {
     const struct raft *r = state;
     const struct wire_append_reply *a = &m->as.append_reply;
@@ -98,14 +98,15 @@ void raft_inspect(const void *state, inspect_fn *field, void *context) {
     if (r->role == QRT_ROLE_LEADER) inspect_peers(r, field, context);
 }
 
-/* What a state consists of enters the fingerprint as a sum of hashes, each with its place, so that none waits for another:
- * captures hash every step. What is nested has a sum of its own, hashed again where it enters. */
+/* The fingerprint is a sum of hashes, each of one value and its position, so that the processor can compute them in
+ * parallel. This matters because captures hash every step. A nested struct has its own sum, which is hashed as one
+ * value. */
 struct sum {
     uint64_t total, place;
 };
 
 static inline void sum_add(struct sum *s, uint64_t value) {
-    s->place += 0x9e3779b97f4a7c15u; /* far apart: no two small values at their places are alike */
+    s->place += 0x9e3779b97f4a7c15u; /* a large step, so that small values at different positions do not collide */
     s->total += hash_fold(s->place, value);
 }
 
@@ -134,7 +135,7 @@ static uint64_t sum_peer(const struct raft *r, uint16_t member_index) {
     return s.total;
 }
 
-/* Of the entries that are not yet applied: whose proposal each of them is, where it is one of this node's. */
+/* Hashes the tokens of this node's proposals among the entries that are not yet applied. */
 static uint64_t sum_tokens(const struct log *l, uint64_t applied) {
     uint64_t tokens = 0, i = (applied > l->base ? applied : l->base) + 1;
     while (i <= l->last) {
@@ -154,7 +155,7 @@ static uint64_t sum_log(const struct raft *r) {
     sum_add(&s, l->base);
     sum_add(&s, l->last);
     sum_add(&s, l->base_hash);
-    sum_add(&s, l->last_hash); /* the chain stands for all that lies between */
+    sum_add(&s, l->last_hash); /* the prefix hash covers all entries in between */
     sum_add(&s, r->commit);
     sum_add(&s, r->applied);
     sum_add(&s, r->durable);
@@ -257,7 +258,7 @@ static bool peer_invariants(const struct raft *r, struct error *e) {
 
 bool raft_invariants(const void *state, struct error *e) {
     const struct raft *r = state;
-    /* Switched-on mistakes break these too, and the checkers are to see them from outside. */
+    /* Enabled bugs break these invariants too, and the checkers must find those bugs from outside. */
     if (r->bugs || r->role == QRT_ROLE_NONE) return true;
     HOLDS(r->commit <= r->log.last);
     HOLDS(r->applied <= r->commit);
