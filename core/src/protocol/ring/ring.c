@@ -1,17 +1,18 @@
 /* Election on a ring (Chang and Roberts 1979): every node that takes part sends its id round a one-way ring; an id that
- * meets a higher one goes no further; the one that comes home has won, and its news goes round once more.
+ * meets a higher one goes no further; the id that returns to its node has won, and the result goes round once more.
  *
  *   ELECTION(c) at a node i:  c > i  forward it       c < i  send i instead, once       c = i  won: send ELECTED(i)
  *   ELECTED(l) at i:          l > i  follow, forward  l < i  i was not counted: begin   l = i  lead
  *
- * n(n+1)/2 + n messages at worst (everybody begins, ids falling along the ring), n H_n + n on the average over the
- * arrangements, when all begin at once. Each is confirmed by the neighbour, which is counted apart; a neighbour that does
- * not confirm within reply_timeout is taken for dead and passed over. An id whose node died on its way would go round for
- * ever; after n nodes it is taken off, and another election begins.
+ * n(n+1)/2 + n messages at worst (every node begins, ids falling along the ring), n H_n + n on the average over the
+ * arrangements, when all begin at once. Each is confirmed by the neighbour, and confirmations are counted separately; a
+ * neighbour that does not confirm within reply_timeout is taken for dead and passed over. An id whose node died on its
+ * way would go round forever; after n nodes it is taken off, and another election begins.
  *
- * It needs that bound. Then nobody leads beside another: a winner's id has passed every node that is up, whoever led has
- * stepped down as it passed, and whoever had won with a lower id gives up as a higher one passes; and it leads only when
- * its news has come home. Without the bound, parts of the ring close upon themselves, and two lead. */
+ * Safety needs that delay bound. Then there are never two leaders. A winner's id has passed every live node. The old
+ * leader stepped down as it passed, and a winner with a lower id gives up when a higher id passes. The winner leads
+ * only once its ELECTED message has returned. Without the bound, parts of the ring form separate rings, and two nodes
+ * can lead. */
 #include "protocol/draw.h"
 #include "protocol/shared/election.h"
 
@@ -19,7 +20,8 @@ enum stage { STAGE_ELECTION = 1, STAGE_ELECTED = 2 };
 enum arrangement { ARRANGED_ASCENDING = 0, ARRANGED_DESCENDING = 1, ARRANGED_SHUFFLED = 2 };
 enum timer { TIMER_DETECTORS = 1, TIMER_FLIGHT = 16 }; /* TIMER_FLIGHT + i: of flight i */
 
-/* Messages that the neighbour has not confirmed; one too many is lost, and the watch sees to it. */
+/* The most messages that may await confirmation. A further message is dropped, and the election's timeout (on_watch)
+ * recovers from that. */
 #define FLIGHTS_MAX 16
 
 enum ring_bug { RING_LEADS_AT_ONCE = 0 };
@@ -40,7 +42,7 @@ struct flight {
 struct ring {
     struct election base;
     uint16_t next[MEMBERS_MAX];  /* our successors, the nearest first: count - 1 of them */
-    bool participant, candidate; /* an id has left us; it was our own and no higher one has passed since */
+    bool participant, candidate; /* we have sent an id; it was our own, and no higher id has passed since */
     bool announcing;
     uint64_t announced, number;
     struct flight flights[FLIGHTS_MAX];
@@ -56,7 +58,7 @@ static void send_flight(struct ring *r, const struct flight *f) {
     outbox_timer(r->base.out, (uint32_t)(TIMER_FLIGHT + (f - r->flights)), r->base.timeout);
 }
 
-/* To the next who is up; to ourselves when nobody is. */
+/* Sends to the next live node, or to ourselves if no other node is up. */
 static void pass_on(struct ring *r, uint8_t stage, uint16_t who, uint64_t epoch, uint16_t hops) {
     if (r->base.members.count == 1) {
         receive(r, stage, who, epoch, hops);
@@ -112,7 +114,7 @@ static void begin(struct ring *r) {
     pass_on(r, STAGE_ELECTION, r->base.node, r->base.seen, 1);
 }
 
-/* Our id has come home: the news goes round when its epoch is durable. */
+/* Our id has returned. The result is sent round once its epoch is durable. */
 static void win(struct ring *r) {
     r->candidate = false;
     r->announcing = true;
@@ -141,7 +143,7 @@ static void on_election(struct ring *r, uint16_t who, uint16_t hops) {
     if (who == r->base.node) {
         if (r->candidate) win(r);
     } else if (who > r->base.node && hops >= r->base.members.count) {
-        begin(r); /* it has been all round, and its node was not there to take it */
+        begin(r); /* the id has gone all round, so its node has crashed */
     } else if (who > r->base.node) {
         take_part(r, false);
         pass_on(r, STAGE_ELECTION, who, r->base.seen, (uint16_t)(hops + 1));
@@ -194,7 +196,7 @@ static void on_message(void *state, const struct message *m, int slot) {
     receive(r, q->stage, q->candidate, q->epoch, q->hops);
 }
 
-/* What went round has not come back: whoever wants a leader begins again. */
+/* The election has timed out. A candidate, or a node with waiting proposals, begins again. */
 static void on_watch(struct ring *r) {
     bool own = r->candidate || r->announcing || r->base.waiting_count;
     r->participant = r->candidate = r->announcing = false;
@@ -214,7 +216,7 @@ static void on_timer(void *state, uint32_t id) {
         on_flight_timer(r, id - TIMER_FLIGHT);
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
 /* The order of the members round the ring, the same at every node. */
 static void arrange(const struct election *e, const struct ring_options *o, uint16_t order[MEMBERS_MAX]) {
@@ -244,7 +246,7 @@ static void *ring_create(const struct protocol_config *c) {
     arrange(&r->base, o, order);
     while (order[place] != c->node) place++;
     for (uint16_t i = 0; i + 1 < n; i++) r->next[i] = order[(place + 1 + i) % n];
-    r->number = random_u64(&r->base.random) >> 1; /* what confirms a message of an earlier life confirms none of this */
+    r->number = random_u64(&r->base.random) >> 1; /* so that confirmations for an earlier incarnation do not match */
     return r;
 }
 
