@@ -1,4 +1,4 @@
-/* A user's own protocol: events to callbacks, wishes to effects. See script.h for the invariants. */
+/* A user's own protocol: events to callbacks, requests to effects. See script.h for the invariants. */
 #include "protocol/script/script.h"
 #include "protocol/shared/models.h"
 #include "protocol/shared/transaction.h"
@@ -27,8 +27,8 @@ struct script {
 
     struct outbox *out; /* of the step under way; NULL between steps */
     int64_t mono, wall;
-    int64_t rang;                /* by mono, when a timer rang last, */
-    uint32_t rings;              /* and how many have since then */
+    int64_t rang;                /* the mono time at which a timer last fired */
+    uint32_t rings;              /* how many more timers have fired at that same time */
     struct asker asker;          /* of the proposal under way */
     struct bytes command;        /* of the same, if it is an operation */
     const struct message *heard; /* the message under way, or NULL */
@@ -36,7 +36,7 @@ struct script {
     size_t start_note; /* while starting: which effect is the automatic START */
 };
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static void *script_create(const struct protocol_config *c) {
     struct script *s = mem_zero(1, sizeof *s);
@@ -59,7 +59,7 @@ static void script_destroy(void *state) {
     free(s);
 }
 
-/* Where it fails, the class has noted why, and whoever asked for the clone throws it away. */
+/* On failure the class has recorded why, and the caller discards the clone. */
 static uint64_t clone_own(const struct script *s) {
     struct buffer saved = {0};
     uint64_t own = s->own ? s->class->create(s->class->context, s->node, s->member_count) : 0;
@@ -110,7 +110,7 @@ void script_raise(struct script *x, const char *text) {
     e->size = size;
 }
 
-/* Takes the text, of mem_format. */
+/* Takes ownership of `text`, which comes from mem_format. */
 static void raise_made(struct script *x, char *text) {
     script_raise(x, text);
     free(text);
@@ -309,7 +309,7 @@ static void on_opinion(struct script *s, const struct event *e) {
                       e->as.opinion.suspicion);
 }
 
-/* A timer that sets itself to 0 would ring for ever while no time passes. */
+/* A timer that sets itself to 0 would fire forever while no time passes. */
 static void on_timer(struct script *s, uint32_t id) {
     s->rings = s->mono == s->rang ? s->rings + 1 : 0;
     s->rang = s->mono;
@@ -374,7 +374,7 @@ static void script_inspect(const void *state, inspect_fn *field, void *context) 
 }
 
 static const struct option_spec option_specs[] = {{0}};
-/* What a script's clusters meet where its class says nothing else: everything but lies. */
+/* The default fault model of a script: every fault except Byzantine nodes. */
 static const struct fault_model model = {
     MODEL_ASYNCHRONOUS,
     .crashes = MODEL_MINORITY,

@@ -1,11 +1,10 @@
-/* A protocol whose step is a user's own: a Python class or a Lua table, behind the table that every protocol fills.
+/* A protocol whose step is user code: a Python class or a Lua table, wrapped in a struct protocol.
  *
  *   event --> script_step --> script_class callback --> script_* effects --> outbox
  *
- * The user's code lives on the other side of the callbacks, as a number that `create` gave; its state crosses as
- * bytes, when a cluster is forked or fingerprinted. What a callback wants done it says through the functions below;
- * what is wrong with a wish, and what the callback itself raised, crashes the node behind the effects that it had
- * by then.
+ * The user's code lives on the other side of the callbacks, identified by a number that `create` returned; its state
+ * crosses as bytes, when a cluster is forked or fingerprinted. A callback requests effects through the functions below.
+ * An invalid request, or an exception in the callback, crashes the node after the effects requested so far.
  *
  * Invariants
  *  1. All randomness is the stream in this state, so that a clone draws what its original draws.
@@ -17,11 +16,11 @@
 
 #define SCRIPT_FORM 1                   /* of messages: the bytes of the script's own language */
 #define SCRIPT_TIMERS_MAX 64            /* names that a node may ever use */
-#define SCRIPT_TIMER_NAME_MAX 32        /* bytes of one, its end included */
+#define SCRIPT_TIMER_NAME_MAX 32        /* bytes of a name, with its NUL */
 #define SCRIPT_EFFECTS_MAX 10000        /* of one step */
 #define SCRIPT_BYTES_MAX (4u << 20)     /* sent, persisted and answered in one step */
 #define SCRIPT_MESSAGE_MAX (512u << 10) /* of one message, record or answer */
-#define SCRIPT_TIMER_FIELD "timer_"     /* and its number: the field of `inspect` with a timer's name */
+#define SCRIPT_TIMER_FIELD "timer_"     /* prefix of the `inspect` field that has a timer's name; the id follows */
 
 struct script;
 
@@ -30,7 +29,8 @@ struct script_class {
     void *context;
     uint64_t (*create)(void *context, uint16_t node, uint16_t nodes); /* the members are 1 to nodes; 0: it failed */
     void (*destroy)(void *context, uint64_t own);
-    /* The state as deterministic bytes, appended, and back. False: it cannot, and the class has noted why. */
+    /* Append the state as deterministic bytes, and load it again. On failure they return false, and the class has
+     * recorded why. */
     bool (*save)(void *context, uint64_t own, struct buffer *out);
     bool (*load)(void *context, uint64_t own, struct bytes saved);
     void (*describe)(void *context, uint64_t own, struct buffer *out); /* one line for people, appended */
@@ -38,7 +38,7 @@ struct script_class {
     void (*message)(void *context, uint64_t own, struct script *x, uint16_t from, struct bytes data);
     void (*timer)(void *context, uint64_t own, struct script *x, const char *name);
     void (*propose)(void *context, uint64_t own, struct script *x, uint64_t ticket, struct bytes value);
-    /* NULL: it does not want to know. */
+    /* NULL: the class ignores opinions. */
     void (*opinion)(void *context, uint64_t own, struct script *x, uint16_t peer, bool suspected, double suspicion);
     struct node_list byzantine; /* their notes do not reach the trace, so that checkers see honest nodes only */
 };
@@ -47,7 +47,7 @@ struct script_class {
 extern const struct protocol protocol_script;
 
 struct timer_names {
-    char (*names)[SCRIPT_TIMER_NAME_MAX]; /* id is the place */
+    char (*names)[SCRIPT_TIMER_NAME_MAX]; /* indexed by timer id */
     uint32_t count;
 };
 
@@ -55,9 +55,11 @@ struct timer_names {
 struct script_search {
     struct timer_names timers; /* of all nodes */
     struct draws draws;
-    uint32_t sample; /* decides draws with too many outcomes to try. 0 and 1: they begin with the least, the greatest */
-    uint32_t wide;   /* how many of these the step made */
-    bool clock;      /* it read a clock */
+    /* Decides draws with too many outcomes to try. Sample 0 begins with the least outcome, sample 1 with the
+     * greatest. */
+    uint32_t sample;
+    uint32_t wide; /* how many of these the step made */
+    bool clock;    /* it read a clock */
 };
 /* From now on that search decides the node's draws, and the ids of its timers. It outlives the node. */
 void script_searched(void *state, struct script_search *search);
@@ -65,7 +67,7 @@ uint64_t script_own(const void *state); /* the user's node */
 
 /* ---- for callbacks, on the node whose step is under way ---- */
 
-/* The node's code failed, or asked for the impossible: it crashes here. The first reason stands. */
+/* The node's code failed or made an invalid request, so the node crashes here. Only the first reason is kept. */
 void script_raise(struct script *x, const char *text);
 /* to 0: all other members. before_durable: does not wait for what was persisted before it. */
 void script_send(struct script *x, uint16_t to, struct bytes data, bool before_durable);
@@ -74,15 +76,16 @@ void script_persist(struct script *x, struct bytes data);
 void script_answer(struct script *x, uint64_t ticket, qrt_status status, uint16_t leader, uint64_t term, uint64_t index,
                    struct bytes data);
 /* An event of the trace, of the kinds that protocols emit: TERM to CAUGHT_UP, NOTE, BALLOT, DECIDE, STATE; within
- * start, START: it says what came back. ROLE (peer: who leads, to its knowledge), TERM and COMMIT also set what people
- * and conditions see of the node. */
+ * start, START: it says what came back. ROLE (peer: the leader, as far as the node knows), TERM and COMMIT also set
+ * what people and conditions see of the node. */
 void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,
                  uint64_t link, uint64_t value);
-/* Who made the proposal under way; client 0: the API. */
+/* The client that made the current proposal. Client 0 is the API. */
 struct asker script_asker(const struct script *x);
-/* The encoded command, if the proposal under way is an operation of a client (protocol_user.operations); else no bytes. */
+/* The encoded command, if the proposal under way is an operation of a client (protocol_user.operations); else no
+ * bytes. */
 struct bytes script_command(const struct script *x);
-void script_reject(struct script *x); /* the message under way is none */
+void script_reject(struct script *x); /* the current message is malformed */
 uint64_t script_random(struct script *x);
 uint64_t script_below(struct script *x, uint64_t count); /* of one draw; count 0: 2^64 */
 int64_t script_mono(const struct script *x);
