@@ -9,7 +9,7 @@ static struct member_set slots_of(const struct members *m, const struct wish *w)
 
 /* ---- refusals ---- */
 
-/* Of a number whose slot another has. */
+/* Checks a change for a node whose slot is held by another node, `has`. */
 static qrt_status refuse_other(const struct change_leader *l, uint8_t what, uint16_t node, uint16_t has,
                                struct error *e) {
     int slot = members_place(l->members, node);

@@ -24,7 +24,7 @@ bool configuration_is_near(const struct configuration *a, const struct configura
     return set_count(&differ) <= 1;
 }
 
-/* ---- as bytes: u8 format, u16 count, then for each node that has a part u16 id, u8 role ---- */
+/* ---- encoding: u8 format, u16 count, then u16 id and u8 role for each node that has a role ---- */
 
 static uint8_t role_of(const struct configuration *c, int slot) {
     return (uint8_t)((set_has(&c->voters, slot) ? ROLE_VOTER : 0) | (set_has(&c->before, slot) ? ROLE_BEFORE : 0) |
@@ -96,7 +96,7 @@ uint64_t configuration_reached(const struct configuration *c, const uint64_t *va
     return joint_commit(reached_by(&c->voters, values), reached_by(&c->before, values));
 }
 
-/* ---- as others see it ---- */
+/* ---- inspection ---- */
 
 /* Bit i - 1: node i, or place i where slots are places. */
 static uint64_t shown(const struct members *m, const struct member_set *slots) {
@@ -133,7 +133,7 @@ void configuration_inspect(const struct configuration *c, const struct members *
     view_number(field, context, "members_since", c->index);
 }
 
-/* ---- those of one log ---- */
+/* ---- the configurations of one log ---- */
 
 static void push(struct configurations *all, const struct configuration *c) {
     all->list = mem_grow(all->list, &all->capacity, all->count + 1, sizeof *all->list);

@@ -1,10 +1,10 @@
-/* A member of a cluster that decides numbered instances, each once: what it knows of them, who waits here for the next, and what
- * it does about decisions that it missed or forgot.
+/* State shared by the protocols that decide numbered instances: the known decisions, the proposals that wait for the
+ * next decision, and how a member learns decisions that it missed or lost.
  *
  * Its records, beside each protocol's own (kind 1):
  *
  *   u8 2 | u64 instance | term, as wide as the protocol's | value     a decision; nothing waits for it
- *   u8 3                                                              the disk does not hold what others were told */
+ *   u8 3                                                              the node lost data and is recovering */
 #pragma once
 
 #include "protocol/shared/instances.h"
@@ -20,11 +20,11 @@ struct decisions { /* the first member of each protocol's state */
     struct random random;
     struct outbox *out; /* of the step under way */
     struct instances instances;
-    bool recovering;          /* whoever forgot what it said learns, and that is all, also after further starts */
+    bool recovering;          /* the node lost data, so it only learns decisions, also after later restarts */
     bool damaged;             /* recovery met a record that it cannot read */
-    bool asking;              /* an answer to a question of ours is on its way, or lost */
+    bool asking;              /* our request for a decision is unanswered */
     uint64_t written, stored; /* records of this incarnation */
-    uint64_t *waiting;        /* tokens of those who wait for the next decision */
+    uint64_t *waiting;        /* tokens of the proposals that wait for the next decision */
     size_t waiting_count, waiting_capacity, waiting_most;
 };
 
@@ -32,20 +32,22 @@ void *decisions_create(const struct protocol_config *config, size_t size, int64_
 void decisions_destroy(void *state);
 void *decisions_clone(const void *state, size_t size);
 
-/* A proposal waits for the next decision. False: refused, and told so. open: this node takes any; next: the instance that it
- * would be for; elsewhere: who may take it instead, 0 nobody known. */
+/* Queues a proposal for the next decision. Returns false if it is refused; the proposer is then told. open: this node
+ * accepts proposals. next: the instance that it would be for. elsewhere: a node to redirect to, or 0. */
 bool decisions_wait(struct decisions *d, const struct event *proposal, bool open, uint64_t next, uint16_t elsewhere);
-void decisions_answer(struct decisions *d, uint64_t instance, uint64_t term, struct bytes value); /* all who wait */
+/* Answers all waiting proposals. */
+void decisions_answer(struct decisions *d, uint64_t instance, uint64_t term, struct bytes value);
 /* Notes a decision; false, and nothing changes, when it was known. */
 bool decisions_decide(struct decisions *d, uint64_t instance, uint64_t term, struct bytes value);
 
 void decisions_save(struct decisions *d, uint64_t instance, size_t term_size);
-/* The rest of a decision's record; false: it is none. */
+/* Replays the rest of a decision's record. Returns false if the record is malformed. */
 bool decisions_recall(struct decisions *d, uint64_t instance, uint64_t term, struct reader *rest);
 void decisions_damaged(struct decisions *d);
 void decisions_start(struct decisions *d, uint8_t how);
 
-/* A timer after once to twice the interval, and whom to ask for news then. */
+/* decisions_learn_later sets a timer for one to two times the interval. decisions_another picks a random peer to ask
+ * for decisions. */
 void decisions_learn_later(struct decisions *d, uint32_t timer, int64_t interval);
 uint16_t decisions_another(struct decisions *d);
 

@@ -134,7 +134,7 @@ void election_step(void *state, const struct event *event, struct outbox *out) {
     e->out = NULL;
 }
 
-/* ---- looked at from outside ---- */
+/* ---- inspection ---- */
 
 void election_status(const void *state, struct protocol_status *s) {
     const struct election *e = state;
@@ -187,7 +187,7 @@ const struct fault_model election_bounded = {
     .busy = busy,
 };
 
-/* Where delays are bounded, reply_timeout is five times a message there and back. */
+/* Where delays are bounded, reply_timeout is five times the round-trip time. */
 void election_draw(struct draw *d) {
     d->unit = random_between(d->random, 60 * DRAW_MS, 250 * DRAW_MS);
     draw_time(d, "reply_timeout", d->unit / 10);

@@ -2,10 +2,10 @@
  *
  *   0      8      9         17         25      29
  *   +------+------+---------+----------+-------+------+
- *   | term | kind | session | sequence | size  | data |      little-endian; the index is implied by the place
+ *   | term | kind | session | sequence | size  | data |      little-endian; the index is implied by the position
  *   +------+------+---------+----------+-------+------+
  *
- * so that an entry is encoded once, where it is born, and copied from then on. */
+ * so that an entry is encoded once, where it is created, and copied from then on. */
 #pragma once
 
 #include "base/hash.h"
@@ -17,7 +17,7 @@ static inline size_t entry_size(struct bytes data) {
     return ENTRY_HEADER + (size_t)data.size;
 }
 
-/* An entry encoded into a buffer, in place of what that held. */
+/* Encodes an entry into `scratch`, replacing its contents. */
 struct bytes entry_write(const struct entry *e, struct buffer *scratch);
 /* Writes entry_size(e->data) bytes. */
 static inline void entry_encode(uint8_t *out, const struct entry *e) {
@@ -29,7 +29,7 @@ static inline void entry_encode(uint8_t *out, const struct entry *e) {
     if (e->data.size) memcpy(out + ENTRY_HEADER, e->data.data, e->data.size);
 }
 
-/* Reads the fields of one sound encoded entry; index, hash and token are not among them and stay 0. */
+/* Reads the fields of one valid encoded entry; index, hash and token are not among them and stay 0. */
 static inline struct entry entry_view(const uint8_t *at) {
     struct entry e = {.kind = at[8]};
     memcpy(&e.term, at, 8);
@@ -40,8 +40,8 @@ static inline struct entry entry_view(const uint8_t *at) {
     return e;
 }
 
-/* Takes the next entry off the reader; *raw is its encoded form. False (and the reader failed) when the bytes
- * are no entry: cut short, or of a kind that does not exist. */
+/* Takes the next entry off the reader; *raw is its encoded form. False (and the reader failed) if the entry is
+ * truncated or of an unknown kind. */
 bool entry_take(struct reader *r, struct bytes *raw);
 
 /* True when the bytes are exactly `count` entries whose terms never fall, begin at `low` or later and end at

@@ -10,7 +10,7 @@
 
 struct instance_chunk {
     uint32_t references;
-    uint32_t used, capacity; /* bytes of values; what was replaced stays until the chunk goes */
+    uint32_t used, capacity; /* bytes in the arena, including values that were replaced */
     uint8_t *arena;
     struct decree at[INSTANCES_CHUNK];
 };

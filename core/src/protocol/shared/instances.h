@@ -1,9 +1,10 @@
 /* Numbered instances of a consensus protocol: what an acceptor remembers of each, and what was decided.
  *
- *   chunks  [ 1..64 ]  [ 65..128 ]   NULL   [ 193..256 ] ...     each with the bytes of its values behind it
- *                                                ^ an instance that was heard of before those between
+ *   chunks  [ 1..64 ]  [ 65..128 ]   NULL   [ 193..256 ] ...     each with an arena for its values
+ *                                                ^ an instance that was seen before the earlier ones
  *
- * Nothing is forgotten: an instance costs some 40 bytes and its value. Chunks are shared copy-on-write between clones. */
+ * Nothing is forgotten: an instance costs some 40 bytes and its value. Chunks are shared copy-on-write between
+ * clones. */
 #pragma once
 
 #include "base/bytes.h"
@@ -22,7 +23,7 @@ struct decree {
 struct instance_chunk;
 
 struct instances {
-    struct instance_chunk **chunks; /* NULL: nothing is known of those */
+    struct instance_chunk **chunks; /* a NULL chunk: nothing is known of its instances */
     size_t count, capacity;
     uint64_t known;   /* the decisions of all instances up to here are known */
     uint64_t highest; /* the highest instance that was touched */
@@ -34,10 +35,10 @@ uint64_t instances_fingerprint(const struct instances *t);
 static inline bool instances_fits(uint64_t number) {
     return number >= 1 && number <= INSTANCES_MAX;
 }
-/* A zeroed one where nothing is known. */
+/* Returns a zeroed decree for an unknown instance. */
 const struct decree *instances_at(const struct instances *t, uint64_t number);
 struct bytes instances_value(const struct instances *t, uint64_t number);
-/* For writing, ours alone; valid until the next call. */
+/* Returns an unshared decree for writing. It is valid until the next call. */
 struct decree *instances_edit(struct instances *t, uint64_t number);
 void instances_put(struct instances *t, uint64_t number, struct bytes value);
 /* False, and nothing changes, when it was decided before. */

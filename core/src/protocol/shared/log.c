@@ -25,7 +25,7 @@ static struct log_segment *segment_copy(const struct log_segment *from) {
     return s;
 }
 
-/* The last segment, ours alone. */
+/* Returns the last segment, after copying it if it is shared. */
 static struct log_segment *segment_own(struct log *l) {
     struct log_segment **last = &l->segments[l->count - 1];
     if (__builtin_expect(__atomic_load_n(&(*last)->references, __ATOMIC_ACQUIRE) > 1, 0)) {
@@ -43,7 +43,7 @@ static struct log_segment *segment_writable(struct log *l) {
     s->count = 0;
     s->first = l->last + 1;
     s->start = l->last_end;
-    /* Entries are much alike: what the segment before took spares this one the growing. */
+    /* Entries have similar sizes, so starting with the previous segment's size avoids reallocations. */
     s->capacity = l->count ? segment_used(l->segments[l->count - 1]) : LOG_ARENA_MIN;
     s->arena = mem_alloc(s->capacity);
     l->segments = mem_grow(l->segments, &l->capacity, l->count + 1, sizeof *l->segments);
@@ -145,7 +145,7 @@ bool log_replay(struct log *l, uint64_t first, uint32_t count, struct bytes entr
 uint64_t log_run(const struct log *l, uint64_t from, uint64_t limit) {
     uint64_t begin = log_end(l, from - 1);
     if (l->last_end - begin <= limit) return l->last;
-    uint64_t low = from, high = l->last; /* low fits or is the one that must go; high does not fit */
+    uint64_t low = from, high = l->last; /* low fits, or is the obligatory first entry; high does not fit */
     while (high - low > 1) {
         uint64_t middle = low + (high - low) / 2;
         if (log_end(l, middle) - begin <= limit)

@@ -4,7 +4,7 @@
  *      compacted away            segments[0]           segments[1]              segments[count-1]
  *   1 ............ base | base+1 ............ | 256 entries, full | ... | up to 256, the only one written |
  *
- *   segment:  entries[i] = {term, prefix hash, token, end}     arena = encoded entries, one behind the other
+ *   segment:  entries[i] = {term, prefix hash, token, end}     arena = encoded entries, back to back
  *             entry i lies in arena[end(i-1) - start, end(i) - start)
  *
  * `end` counts the encoded bytes since the log began, so that the size of any range is one subtraction. All
@@ -77,11 +77,12 @@ static inline uint64_t log_bytes(const struct log *l, uint64_t after, uint64_t t
 
 void log_free(struct log *l); /* a zeroed log is an empty one */
 void log_clone(struct log *to, const struct log *from);
-/* Throws everything away: the log now begins behind `index`. */
+/* Discards all entries. The log now begins after `index`. */
 void log_reset(struct log *l, uint64_t index, uint64_t term, uint64_t hash);
-/* Adds one encoded entry behind the last. */
+/* Appends one encoded entry. */
 HOT void log_append(struct log *l, struct bytes raw, uint64_t token);
-/* Answers the proposals from `from` to `to` whose entries go, or are overtaken by a snapshot: nobody here can say how they ended. */
+/* Answers the proposals from `from` to `to` with QRT_EUNKNOWN. Their entries are being truncated or replaced by a
+ * snapshot, so this node cannot know their outcome. */
 void log_orphan(const struct log *l, uint64_t from, uint64_t to, struct outbox *out, uint16_t leader);
 /* Removes the entries from `from` on; from > base. */
 void log_truncate(struct log *l, uint64_t from);
@@ -92,11 +93,12 @@ HOT bool log_entry(const struct log *l, uint64_t index, struct entry *entry);
 /* The last index of a run of entries that begins at `from`, takes at most `limit` encoded bytes, and at least
  * one entry. */
 HOT uint64_t log_run(const struct log *l, uint64_t from, uint64_t limit);
-/* What a record held from `first` on takes its place again; what the base covers stays compacted. False: entries before it are
- * missing. The bytes must be sound. */
+/* Replays a record's entries from index `first` on, and skips those up to the base. Returns false if earlier entries
+ * are missing. The bytes must be valid. */
 bool log_replay(struct log *l, uint64_t first, uint32_t count, struct bytes entries);
-/* The encoded entries from..to (none where to is from - 1): in place when they share a segment, else copied into scratch. */
+/* The encoded entries from..to (empty if to is from - 1): in place when they share a segment, else copied into
+ * scratch. */
 HOT struct bytes log_slice(const struct log *l, uint64_t from, uint64_t to, struct buffer *scratch);
-/* The largest index up to `index` whose term is at most `term` (terms never fall along a log); base when
- * there is none, whatever base's term is. */
+/* The largest index up to `index` whose term is at most `term` (terms never fall along a log); base if there is no such
+ * index, whatever the term of base is. */
 uint64_t log_find_term(const struct log *l, uint64_t index, uint64_t term);

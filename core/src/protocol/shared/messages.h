@@ -1,4 +1,4 @@
-/* What several protocols say alike: the votes and decisions of atomic commit. transaction: its number
+/* Messages that several protocols share: the votes and decisions of atomic commit. transaction: its number
  * (protocol/shared/transaction.h). */
 #pragma once
 

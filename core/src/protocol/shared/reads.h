@@ -1,5 +1,6 @@
-/* Linearizable reads that wait at a leader, in the order in which they came: until a quorum has echoed a round that began after
- * that, and the machine has applied what was committed then (ReadIndex; Ongaro 2014, 6.4). */
+/* Linearizable reads that wait at a leader, in arrival order. A read waits until a quorum has echoed a round that began
+ * after the read arrived, and until the machine has applied what was committed at its arrival (ReadIndex; Ongaro 2014,
+ * 6.4). */
 #pragma once
 
 #include <stdbool.h>
@@ -14,16 +15,16 @@ struct reads {
 };
 
 void reads_add(struct reads *r, uint64_t token, uint64_t round, uint64_t index);
-/* Answers those that wait no longer: that round is confirmed, and the machine is that far. */
+/* Answers the reads whose round is confirmed and whose index is applied. */
 void reads_serve(struct reads *r, struct outbox *out, uint64_t confirmed, uint64_t applied, uint64_t term);
-/* The machine, which is that far, may answer one. */
+/* Lets the machine, which has applied up to `applied`, answer one read. */
 void reads_answer(struct outbox *out, uint64_t token, uint64_t applied, uint64_t term);
-/* The node does not lead any more. */
+/* Fails all waiting reads, because the node is no longer the leader. */
 void reads_fail(struct reads *r, struct outbox *out, uint16_t leader);
 void reads_clone(struct reads *to, const struct reads *from);
 uint64_t reads_fold(uint64_t hash, const struct reads *r); /* for fingerprints */
 
-/* Some came after that round had begun. */
+/* Whether a read waits for a round after `round`. */
 static inline bool reads_want_more(const struct reads *r, uint64_t round) {
     return r->count && r->waiting[r->count - 1].round > round;
 }

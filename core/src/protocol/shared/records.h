@@ -17,7 +17,7 @@ struct pending_records { /* a ring of power-of-two size */
 
 void records_grow(struct pending_records *r);
 void records_clone(struct pending_records *to, const struct pending_records *from);
-/* What lies beyond `last` is gone: none of them can make it durable any more. */
+/* Call when the log is truncated after `last`: pending records no longer make later indexes durable. */
 void records_cut(struct pending_records *r, uint64_t last);
 
 static inline struct pending_record *records_at(const struct pending_records *r, uint32_t i) {
@@ -29,7 +29,7 @@ static inline void records_add(struct pending_records *r, struct pending_record 
     *records_at(r, r->count++) = record;
 }
 
-/* The oldest, which has become durable; false: there is none. */
+/* Removes the oldest record, which has become durable. Returns false if no record is pending. */
 static inline bool records_take(struct pending_records *r, struct pending_record *record) {
     if (!r->count) return false;
     *record = *records_at(r, 0);

@@ -1,8 +1,8 @@
-/* How long a node waits for a sign of life before it acts: a time uniform in [least, least + spread), drawn anew for every
- * silence, as followers draw one for every heartbeat (Ongaro 2014, 3.4).
+/* A randomized timeout, uniform in [least, least + spread). It is drawn again for every silence, as Raft followers do
+ * after every heartbeat (Ongaro 2014, 3.4).
  *
- * A sign of life costs two stores. The random part is drawn once the least time has passed without another, which gives the
- * same distribution: what was drawn for a shorter silence would never have mattered. */
+ * Resetting the timeout costs two stores. The random part is drawn only once `least` has passed without a reset. The
+ * distribution is the same, because a draw for a shorter silence would have had no effect. */
 #pragma once
 
 #include <stdint.h>

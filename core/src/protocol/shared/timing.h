@@ -1,4 +1,4 @@
-/* Timing options that two protocols have: those of a leader who is followed as long as it is heard. */
+/* Timing options shared by two protocols whose followers keep a leader as long as they hear from it. */
 #pragma once
 
 #include "base/option.h"
@@ -12,7 +12,8 @@
      "the random time that is added to election_timeout is below this; 0: below election_timeout"}
 /* clang-format on */
 
-/* ns. Between half the timeout and the whole, half of it is used; from the whole on, nobody can have meant it. */
+/* Checks the heartbeat interval against the election timeout, both in ns. An interval of at least the timeout is an
+ * error. The protocols cap a shorter interval at half the timeout. */
 static inline qrt_status timing_fits(int64_t heartbeat, int64_t timeout, struct error *e) {
     if (heartbeat < timeout) return QRT_OK;
     return error_set(

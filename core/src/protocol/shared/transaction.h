@@ -1,4 +1,4 @@
-/* Transaction numbers, and what a proposal of a transaction says.
+/* Transaction numbers, and the format of a transaction's proposal.
  *
  * A number names the node that took the transaction and that node's count of them:
  *
@@ -38,9 +38,10 @@ struct transaction_part {
     struct bytes work;
 };
 
-/* Whether these bytes are a list of parts; what is none is opaque. */
+/* Whether these bytes are a list of parts. Any other proposal is opaque. */
 bool transaction_is_listed(struct bytes data);
-/* Appends a list; false when nodes do not ascend, a vote is none, there are none or too many, or it is too large. */
+/* Appends a list. Returns false if the nodes do not ascend, a vote is invalid, there are no parts or too many, or the
+ * list is too large. */
 bool transaction_encode(const struct transaction_part *parts, size_t count, struct buffer *out);
 
 /* See protocol_untimed.refused_by: a list with the same work for every member. */
@@ -56,8 +57,8 @@ struct transaction {                         /* a proposal, read by one of its m
     uint8_t vote; /* the reader's own; 0: it takes no part */
 };
 
-/* slot: the reader's. refuse: of opaque bytes, the share that a member refuses. False: a malformed list, or one that names no
- * member. */
+/* slot: the reader's. refuse: of opaque bytes, the share that a member refuses. False: a malformed list, or one that
+ * names a node that is not a member. */
 bool transaction_read(struct bytes data, const struct members *members, uint16_t slot, double refuse,
                       struct transaction *out);
 

@@ -1,10 +1,10 @@
-/* What every protocol needs to be looked at from outside: lines for people, fields for scripts, facts that must hold. */
+/* Helpers for inspecting a protocol's state and for checking its invariants. */
 #pragma once
 
 #include "protocol/protocol.h"
 
 void view_number(inspect_fn *field, void *context, const char *name, uint64_t value);
-/* What is known of another member: "n2.match". */
+/* Reports a field about another member, such as "n2.match". */
 void view_peer(inspect_fn *field, void *context, uint16_t peer, const char *name, uint64_t value);
 
 /* Inside a function of struct protocol's invariants: returns false, naming the fact, where it does not hold. */
