@@ -1,6 +1,6 @@
 #include "protocol/draw.h"
 
-/* The bound on a round stands well above what slow disks and links need: that is its model. */
+/* phase_timeout is well above what slow disks and links need, as the fault model requires. */
 void three_phase_draw(struct draw *d) {
     double refuse = random_unit(d->random) * 0.15;
     draw_share(d, "refuse", d->temper == TEMPER_PLAIN ? refuse : refuse / 2);

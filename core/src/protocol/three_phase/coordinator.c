@@ -1,10 +1,10 @@
-/* The coordinator of a transaction, and the steps that whoever takes its place shares with it.
+/* The coordinator of a transaction, and the steps that a replacement coordinator shares with it.
  *
  *   begin --> COLLECT --all yes--> PRECOMMIT --all acknowledged, or the time is up--> commit
  *                |
  *                +--a no, or the time is up--> abort
  *
- * When the time for acknowledgements is up, those that are missing have crashed: that is what the bound on delays says. */
+ * When the time for acknowledgements is up, those that are missing have crashed: the delay bound guarantees that. */
 #include "protocol/three_phase/three_phase.h"
 
 static void abort_all(struct three_phase *t, struct three_phase_live *x) {
@@ -12,7 +12,8 @@ static void abort_all(struct three_phase *t, struct three_phase_live *x) {
     three_phase_decide(t, x, false, &told);
 }
 
-/* All that count have voted yes. They are told so; once they know, a commit cannot surprise anybody. */
+/* All relevant participants have voted yes. Sends them precommit, so that no operational participant is uncertain at
+ * the commit. */
 void three_phase_precommit(struct three_phase *t, struct three_phase_live *x, const struct member_set *who) {
     struct message m = {.kind = WIRE_COMMIT_PRECOMMIT, .as.commit_precommit = {.transaction = x->id}};
     x->duty = THREE_PRECOMMIT;
@@ -42,7 +43,7 @@ static void collect(struct three_phase *t, struct three_phase_live *x, const str
     if (what->vote == QRT_VOTE_YES) three_phase_prepare(t, x, data);
     if (what->vote) outbox_note(t->base.out, QRT_KIND_VOTE, what->vote, t->base.node, 0, x->id, 0, 0);
     if (what->vote == QRT_VOTE_NO) {
-        three_phase_decide(t, x, false, &(struct member_set){0}); /* nobody has heard of it */
+        three_phase_decide(t, x, false, &(struct member_set){0}); /* no participant has heard of it */
         return;
     }
     members_send(&t->base.members, &x->awaited, t->base.out, &m, 0, x->id);
@@ -80,7 +81,7 @@ void three_phase_on_vote(struct three_phase *t, const struct message *m, int slo
         three_phase_precommit(t, x, &x->voted);
 }
 
-/* Everybody that is awaited was told, and hears of the decision, whether it has acknowledged or not. */
+/* Every participant was sent precommit, and gets the decision whether or not it has acknowledged. */
 static void commit_all(struct three_phase *t, struct three_phase_live *x) {
     struct member_set told = x->leads ? x->voted : x->everyone;
     three_phase_decide(t, x, true, &told);

@@ -1,5 +1,5 @@
-/* What three-phase commit says, beside what is in protocol/shared/messages.h. recovering: the sender has crashed since
- * it voted. */
+/* The messages of three-phase commit, in addition to those in protocol/shared/messages.h. recovering: the sender has
+ * crashed since it voted. */
 #pragma once
 
 /* clang-format off */

@@ -4,19 +4,20 @@
  *                      |                                  |
  *                      +--its coordinator is silent-------+--> termination protocol
  *
- * Termination (Skeen 1982; Bernstein, Hadzilacos and Goodman 1987, section 7.5). Whoever comes first by rank asks all others
- * for their states, and the rest of the operational ones follow:
+ * Termination (Skeen 1982; Bernstein, Hadzilacos and Goodman 1987, section 7.5). The participant with the lowest rank
+ * asks all others for their states, and the other operational participants follow its decision:
  *
- *   somebody has decided              that is the decision: who knows it says so instead of its state      (rules 1, 2)
- *   somebody is precommitted          the others are precommitted too, and then all commit                  (rule 4)
- *   all operational ones are uncertain   abort: nobody can have committed                                   (rule 3)
+ *   a node has decided                    it answers with the decision, which all adopt (rules 1, 2)
+ *   a node is precommitted                the others are precommitted too, and then all commit (rule 4)
+ *   all operational nodes are uncertain   abort, because no node can have committed (rule 3)
  *
- * A rank waits longer than all before it need, so that the next takes over only when the one before has crashed. That, and
- * that silence means a crash, rests on the bound of delays; a partition breaks it, and then the two sides may decide
+ * Each rank waits longer than all lower ranks need, so it takes over only when they have crashed. This depends on the
+ * delay bound, as does taking silence for a crash. A partition breaks the bound, and the two sides may then decide
  * differently.
  *
- * A node that has crashed since it voted may have missed what the others did: it only asks. When all have crashed so, and all
- * are back, nobody has decided (a decision is durable before it is spoken), and they abort. */
+ * A node that has crashed since it voted may have missed what the others did, so it only asks. If all participants have
+ * crashed and are back without a decision, then no node has decided (a decision is durable before it is sent), and they
+ * abort. */
 #include "protocol/three_phase/three_phase.h"
 
 /* ---- voting ---- */
@@ -29,7 +30,7 @@ static unsigned rank_of(const struct three_phase *t, const struct three_phase_li
     return rank;
 }
 
-/* The coordinator, or whoever stands before this one, needs two rounds at most. */
+/* The coordinator and each lower rank need at most two rounds each. */
 static void wait_for_others(struct three_phase *t, struct three_phase_live *x) {
     x->duty = THREE_NONE;
     commit_timer(&t->base, x, 2 * t->options.phase_timeout * (1 + (int64_t)rank_of(t, x, t->base.slot)));
@@ -37,7 +38,7 @@ static void wait_for_others(struct three_phase *t, struct three_phase_live *x) {
 
 static void vote_yes(struct three_phase *t, const struct message *m, const struct transaction *what) {
     struct three_phase_live *x = commit_take(&t->base, m->as.commit_prepare.transaction);
-    if (!x) return; /* too many under way: silence is a no */
+    if (!x) return; /* too many transactions: silence counts as a no */
     x->everyone = x->writers = what->writers;
     set_add(&x->everyone, members_index(&t->base.members, m->from));
     three_phase_prepare(t, x, m->as.commit_prepare.data);
@@ -52,8 +53,8 @@ void three_phase_on_prepare(struct three_phase *t, const struct message *m) {
                    !commit_read(&t->base, p->data, &what) || !what.vote;
     if (outbox_rejects(t->base.out, m, QRT_DROP_FOREIGN, foreign)) return;
     enum transaction_outcome known = commit_outcome(&t->base, p->transaction);
-    if (known == OUTCOME_ABORT) commit_vote(&t->base, p->transaction, QRT_VOTE_NO); /* for another that asked */
-    if (known || commit_find(&t->base, p->transaction)) return;                     /* a second copy */
+    if (known == OUTCOME_ABORT) commit_vote(&t->base, p->transaction, QRT_VOTE_NO); /* it aborted when a peer asked */
+    if (known || commit_find(&t->base, p->transaction)) return;                     /* a duplicate */
     switch ((qrt_vote)what.vote) {
     case QRT_VOTE_YES: vote_yes(t, m, &what); break;
     case QRT_VOTE_READ_ONLY: commit_vote(&t->base, p->transaction, QRT_VOTE_READ_ONLY); break;
@@ -64,7 +65,7 @@ void three_phase_on_prepare(struct three_phase *t, const struct message *m) {
     }
 }
 
-/* ---- told ---- */
+/* ---- precommit and decision ---- */
 
 static void acknowledge(struct three_phase *t, uint16_t to, uint64_t id) {
     struct message m = {.kind = WIRE_COMMIT_PRECOMMIT_ACK, .as.commit_precommit_ack = {.transaction = id}};
@@ -78,7 +79,7 @@ void three_phase_on_precommit(struct three_phase *t, const struct message *m, in
     if (known) commit_tell(&t->base, m->from, id, known == OUTCOME_COMMIT, 0);
     if (known) return;
     if (!x || x->leads || !set_has(&x->everyone, slot)) {
-        outbox_reject(t->base.out, m, QRT_DROP_FOREIGN); /* nobody has this node's yes */
+        outbox_reject(t->base.out, m, QRT_DROP_FOREIGN); /* this node has not voted yes */
         return;
     }
     if (x->recovering) return;
@@ -123,7 +124,7 @@ static void terminate(struct three_phase *t, struct three_phase_live *x) {
         three_phase_decide(t, x, false, &everyone);
 }
 
-/* Back after a crash: nobody has told it the decision yet. */
+/* After a restart, while no node has told this one the decision. */
 static void still_recovering(struct three_phase *t, struct three_phase_live *x) {
     if (set_is_empty(&x->awaited) && set_is_empty(&x->counted)) {
         struct member_set everyone = x->everyone;
@@ -153,8 +154,8 @@ static void reply_state(struct three_phase *t, uint16_t to, uint64_t id, uint8_t
     outbox_send(t->base.out, to, &m, 0, 0, id);
 }
 
-/* Of a transaction that is neither live nor finished here. Its taker never decided on it, and never will; another has not
- * voted, and now never will. */
+/* A state request for a transaction that is neither active nor finished here. Its coordinator has not decided and never
+ * will. Any other node has not voted, and aborts so that it never votes yes. */
 static void asked_unknown(struct three_phase *t, const struct message *m, uint64_t id) {
     if (transaction_node(id) != t->base.node) {
         three_phase_abort_unheard(t, id);
@@ -177,9 +178,9 @@ void three_phase_on_state_request(struct three_phase *t, const struct message *m
         commit_tell(&t->base, m->from, id, known == OUTCOME_COMMIT, 0);
     } else if (!x) {
         asked_unknown(t, m, id);
-    } else if (!x->leads) { /* a coordinator that is at work decides soon, and tells */
+    } else if (!x->leads) { /* a working coordinator soon sends its decision */
         bool before = x->duty == THREE_NONE || rank_of(t, x, slot) < rank_of(t, x, t->base.slot);
-        bool takes_over = !m->as.commit_state_request.recovering; /* who is back after a crash only asks */
+        bool takes_over = !m->as.commit_state_request.recovering; /* a restarted node only asks */
         reply_state(t, m->from, id, x->own, x->recovering);
         if (before && takes_over && !x->recovering) wait_for_others(t, x);
     }

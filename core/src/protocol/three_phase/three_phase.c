@@ -1,16 +1,18 @@
-/* Three-phase commit (Skeen 1981, 1982; Bernstein, Hadzilacos and Goodman 1987, section 7.5). three_phase.h says where the
- * rest is.
+/* Three-phase commit (Skeen 1981, 1982; Bernstein, Hadzilacos and Goodman 1987, section 7.5). three_phase.h says where
+ * the rest is.
  *
- * This file: life and death of an instance, its log, recovery, dispatch, the interface table.
+ * This file: the lifecycle of an instance, its log, recovery, dispatch, the interface table.
  *
- * Between the votes and the commit stands a further round that tells every participant that all have agreed. So nobody has
- * committed while an operational participant is uncertain, and the operational ones can decide without their coordinator.
- * That needs a bound on delays, because only with it is silence a crash; it is what the fault model says.
+ * An extra round between the votes and the commit tells every participant that all have agreed. So no node commits
+ * while an operational participant is uncertain, and the operational ones can decide without their coordinator. That
+ * needs a bound on delays, because only then does silence mean a crash. The fault model states this bound.
  *
  * Invariants
- *  1. A yes leaves the node only when the record that it is prepared is durable; a decision only when it is.
- *  2. In the fault model nobody commits while an operational participant is prepared and not precommitted.
- *  3. Who has crashed since it voted takes no part in a decision, unless all have, and all are there.
+ *  1. A yes leaves the node only when the record that it is prepared is durable; a decision leaves only when its own
+ *     record is durable.
+ *  2. In the fault model no node commits while an operational participant is prepared and not precommitted.
+ *  3. A node that has crashed since it voted takes no part in a decision, unless all participants have crashed and are
+ *     back.
  *  4. Numbers are never given out twice: a record reserves them in blocks.
  *
  * A record is one of
@@ -19,7 +21,7 @@
  *   u8 PREPARED | u64 id | data             it has voted yes
  *   u8 DECIDED  | u64 id | u8 commit
  *
- * Being precommitted is not written: who crashes may not act upon it. */
+ * The precommitted state is not persisted, because a node that has crashed must not act on it. */
 #include "protocol/three_phase/three_phase.h"
 
 #include "protocol/draw.h"
@@ -155,7 +157,7 @@ static void three_phase_step(void *state, const struct event *e, struct outbox *
     t->base.out = NULL;
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
 static void *three_phase_create(const struct protocol_config *c) {
     struct three_phase *t = commit_create(c, sizeof *t, sizeof(struct three_phase_live));
@@ -180,7 +182,7 @@ static const struct option_spec option_specs[] = {
 #undef OPTION
 /* clang-format on */
 
-/* Of a round: a message, the write before its answer, and the answer. */
+/* phase_timeout covers a round: a message, the write before its answer, and the answer. */
 static int64_t delay_bound(const void *options) {
     return ((const struct three_phase_options *)options)->phase_timeout / 2;
 }
@@ -210,8 +212,8 @@ static bool three_phase_waits(const void *state) {
     return commit_next(state, NULL);
 }
 
-/* Participants are alike until two of them run the termination protocol at once: then the lower rank wins. Where the bounds allow that,
- * the search notices it, and does without symmetry. */
+/* Participants are alike until two of them run the termination protocol at once: then the lower rank wins. Where the
+ * bounds allow that, the search notices it, and does without symmetry. */
 static const struct protocol_untimed untimed = {
     .save = three_phase_save_untimed,
     .timers = UINT32_MAX,

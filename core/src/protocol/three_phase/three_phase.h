@@ -1,9 +1,9 @@
-/* Three-phase commit: its state, and what its files offer each other.
+/* Three-phase commit: its state, and the functions that its files share.
  *
- *   three_phase.c              life and death of an instance, the log, recovery, dispatch, the interface table
- *   coordinator.c              begins, collects votes, tells that all have agreed, decides
- *   participant.c              votes, is told; without its coordinator: the termination protocol; after a crash: asks
- *   view.c                     status, inspect, fingerprint, invariants */
+ *   three_phase.c   lifecycle, the log, recovery, dispatch, the interface table
+ *   coordinator.c   begins a transaction, collects votes, sends precommit, decides
+ *   participant.c   voting, the termination protocol, inquiries after a crash
+ *   view.c          status, inspect, fingerprint, invariants */
 #pragma once
 
 #include "protocol/shared/commit.h"
@@ -13,33 +13,33 @@ struct three_phase_options {
     int64_t phase_timeout, max_transactions;
 };
 
-/* Where this node stands itself; crosses the wire as the state of a reply. */
+/* This node's own state in a transaction. Crosses the wire in a state reply. */
 enum three_phase_own {
     OWN_NONE = 0,     /* it takes no part, or has not voted yet */
     OWN_PREPARED = 1, /* it has voted yes: uncertain */
     OWN_PRECOMMITTED = 2,
 };
 
-/* What it does for the others. */
+/* What this node does for the other participants. */
 enum three_phase_duty {
     THREE_NONE = 0,
     THREE_COLLECT = 1,   /* coordinator: votes are awaited */
-    THREE_PRECOMMIT = 2, /* coordinator, or who took its place: acknowledgements are awaited */
-    THREE_TERMINATE = 3, /* took its place, or is back from a crash: their states are awaited */
+    THREE_PRECOMMIT = 2, /* coordinator or its replacement: acknowledgements are awaited */
+    THREE_TERMINATE = 3, /* replacement, or restarted node: the others' states are awaited */
 };
 
 struct three_phase_live { /* a transaction that is not over here */
     uint64_t id, token;   /* token: the proposer's, volatile; 0 none */
-    bool recovering;      /* it crashed since it voted: it counts for nothing, unless all are there */
-    bool blocked;         /* and it asked and found nobody who knew */
+    bool recovering;      /* it crashed since it voted, so it counts only if all participants did */
+    bool blocked;         /* it asked, and no participant knew the outcome */
     bool leads;           /* it is the coordinator */
-    bool precommits;      /* terminating: somebody that counts is precommitted */
+    bool precommits;      /* terminating: an operational participant is precommitted */
     uint8_t own, duty;
-    struct member_set everyone; /* who votes yes or no, and the coordinator */
-    struct member_set writers;  /* of these, who has something to decide */
-    struct member_set awaited;  /* by the duty: who has not voted, acknowledged or answered */
-    struct member_set voted;    /* coordinator: who has voted yes, itself left out */
-    struct member_set counted;  /* terminating: who has answered, and has not crashed since it voted */
+    struct member_set everyone; /* the participants that vote yes or no, and the coordinator */
+    struct member_set writers;  /* those among them that need the decision */
+    struct member_set awaited;  /* the nodes whose vote, acknowledgement or state is missing */
+    struct member_set voted;    /* coordinator: the other participants that voted yes */
+    struct member_set counted;  /* terminating: the nodes that answered and have not crashed since they voted */
 };
 
 struct three_phase {
@@ -48,10 +48,12 @@ struct three_phase {
 };
 
 /* three_phase.c */
-void three_phase_prepare(struct three_phase *t, struct three_phase_live *x, struct bytes data); /* its yes, forced */
-/* The outcome as this node's own: forced, remembered, noted, told to whoever proposed it here, and to `told`. */
+/* Forces its yes vote to disk. */
+void three_phase_prepare(struct three_phase *t, struct three_phase_live *x, struct bytes data);
+/* Decides on this node: forces, remembers and notes the outcome, and tells the local proposer and the members in
+ * `told`. */
 void three_phase_decide(struct three_phase *t, struct three_phase_live *x, bool commit, const struct member_set *told);
-void three_phase_abort_unheard(struct three_phase *t, uint64_t id); /* before it was asked: it will never vote yes */
+void three_phase_abort_unheard(struct three_phase *t, uint64_t id); /* aborts before voting, so it never votes yes */
 
 /* coordinator.c */
 void three_phase_on_propose(struct three_phase *t, const struct event *e);
