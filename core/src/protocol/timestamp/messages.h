@@ -1,4 +1,4 @@
-/* What the timestamp election says. */
+/* The messages of the timestamp election. */
 #pragma once
 
 /* clang-format off */

@@ -1,15 +1,18 @@
-/* Election by timestamp and id: the node with the highest (timestamp, id) leads, found by request and reply, and made
- * safe. The timestamp is the wall clock of a node's own start: the latest to come leads.
+/* Election by timestamp and id: the node with the highest (timestamp, id) leads. It is found by request and reply, and
+ * promises make the result safe. A node's timestamp is the wall clock at its start, so the node that started last
+ * leads.
  *
- *   who is asked:  REQUEST(epoch) to all --> each promises the epoch to one and replies with its timestamp
- *                  a majority has replied: the highest (timestamp, id) among them leads --> RESULT to all
+ *   1. The initiator sends REQUEST(epoch) to all nodes.
+ *   2. Each node promises the epoch to one initiator, and replies with its timestamp.
+ *   3. When a majority has replied, the highest (timestamp, id) among them leads. The initiator sends RESULT to all.
  *
- * 3(n-1) messages to the point where all know; each confirms the result, which is repeated until it does.
+ * It takes 3(n-1) messages until all nodes know the leader. Each node confirms the result, which is repeated until it
+ * does.
  *
- * Why one leader an epoch: a majority's promises name one asker an epoch, durably; it chooses once, from the first
- * majority of replies, and a later life of it asks for a later epoch. Nothing rests on a clock: a timestamp that is wrong
- * makes another leader, not two. An asker that is refused, or loses its replies, asks again, so that a majority that is up
- * and connected elects. */
+ * An epoch has at most one leader, because a majority durably promises the epoch to one initiator. That node chooses
+ * once, from the first majority of replies, and asks for a later epoch after a restart. Safety does not depend on
+ * clocks: a wrong timestamp elects a different leader, not two. An initiator that is refused or loses its replies asks
+ * again, so a majority that is up and connected elects a leader. */
 #include "protocol/shared/election.h"
 #include "protocol/shared/models.h"
 
@@ -23,14 +26,14 @@ enum timestamp_bug { TIMESTAMP_PROMISE_BEFORE_SYNC = 0, TIMESTAMP_MINORITY = 1 }
 
 struct timestamp {
     struct election base;
-    bool wanted;    /* somebody wants a leader, and none has been elected since */
+    bool wanted;    /* an election was requested, and no leader has been elected since */
     bool asking;    /* for the epoch `promised` */
     bool confirmed; /* our own promise of it is durable */
     struct member_set replied, told;
     uint64_t best_timestamp;
     uint16_t best;
     uint16_t result_repeats; /* left */
-    uint16_t given_way;      /* how often since there was a leader: rivals pause for longer each time */
+    uint16_t given_way;      /* backoffs since the last leader; each raises the bound of the next pause */
 };
 
 static void send(struct timestamp *t, uint16_t to, uint64_t epoch, uint8_t stage, uint16_t leader, uint8_t flags) {
@@ -67,7 +70,7 @@ static void ask(struct timestamp *t) {
     request_all(t);
 }
 
-/* Somebody else asks, or has been faster: those who wait here are told his result, or we ask again. */
+/* Another initiator is asking, or was faster. Our waiting proposals get its result, or we ask again after a backoff. */
 static void give_way(struct timestamp *t) {
     if (!t->asking) return;
     t->asking = false;
@@ -133,11 +136,11 @@ static void on_reply(struct timestamp *t, uint16_t from, int slot, const struct 
 static void on_result(struct timestamp *t, uint16_t from, uint64_t epoch, uint16_t leader) {
     send(t, from, epoch, STAGE_CONFIRMED, 0, 0);
     if (epoch <= t->base.epoch) return;
-    t->result_repeats = 0; /* ours, if we have one, is of the past */
+    t->result_repeats = 0; /* our own result, if any, is obsolete */
     if (t->asking && epoch < t->base.promised) {
         t->base.epoch = epoch;
         t->base.leader = leader;
-        return; /* those who wait are told what comes of ours */
+        return; /* the waiting proposals get the result of our own election */
     }
     settle(t, epoch, leader);
 }
@@ -181,7 +184,7 @@ static void on_timer(void *state, uint32_t id) {
         ask(t);
 }
 
-/* Our promise to ourselves is durable: it counts, as everyone's does. */
+/* Our promise to ourselves is durable: it counts, like every other promise. */
 static void on_stored(void *state, uint64_t epoch) {
     struct timestamp *t = state;
     if (!t->asking || epoch != t->base.promised) return;
