@@ -4,11 +4,11 @@
  *                |                                         (participant-initiated: over at once)
  *                +--a no, or the time is up--> abort ----> TELL_ABORT  --all acknowledged, or all have voted--> over
  *
- * A manager that crashes in COLLECT knows nothing of the transaction when it comes back, and answers "abort" to whoever
- * asks: it had not decided, and never will decide otherwise. With presumed commit it knows whom it had asked, from a
- * record that stood before the question, and tells them of the abort until all have acknowledged; of what it does not
- * know, it answers "commit". What it decided to commit is in its log, with those who
- * have yet to acknowledge. */
+ * A manager that crashes in COLLECT knows nothing of the transaction when it comes back, and answers "abort" to every
+ * inquiry: it had not decided, and never will decide otherwise. With presumed commit a record forced before the prepare
+ * messages lists the participants, and the manager sends them the abort until all have acknowledged. For an unknown
+ * transaction it then answers "commit". A commit decision is in the log, with the participants that have yet to
+ * acknowledge it. */
 #include "base/check.h"
 #include "protocol/two_phase/two_phase.h"
 
@@ -27,8 +27,8 @@ static bool is_over(const struct two_phase_live *x) {
 
 /* ---- the decision ---- */
 
-/* Whether the decision is written before it is spoken. A commit always is, unless nobody changed anything; an abort
- * where it is not presumed, and where a late copy of the first message could begin the transaction anew. */
+/* Whether the decision is forced before it is sent. A commit is, unless all participants are read-only. An abort is
+ * forced if it is not presumed, or if a late copy of the first message could begin the transaction again. */
 static bool decision_is_forced(const struct two_phase *t, const struct two_phase_live *x, bool commit) {
     if (t->options.form == FORM_COMMIT) return commit;
     if (commit) return x->yes || !set_is_empty(&x->voted);
@@ -63,7 +63,7 @@ static void maybe_commit(struct two_phase *t, struct two_phase_live *x) {
 
 /* ---- beginning ---- */
 
-/* All of this node's transactions below it are over, so that nobody will ask about them any more. */
+/* The sequence below which all of this node's transactions are over, so that no participant will ask about them. */
 static uint64_t settled(const struct two_phase *t) {
     if (t->options.form == FORM_PARTICIPANT) return 0; /* nothing is acknowledged: nothing is ever forgotten */
     uint64_t least = t->base.next;
@@ -79,8 +79,8 @@ static void ask_for_votes(struct two_phase *t, struct two_phase_live *x, struct 
     commit_timer(&t->base, x, t->options.vote_timeout);
 }
 
-/* The manager's own vote. Its decision record stands for its prepare record, but in the participant-initiated form,
- * which counts a forced write for every participant. */
+/* The manager's own vote. Its decision record also serves as its prepare record, except in the participant-initiated
+ * form, which counts a forced write for every participant. */
 static void vote_self(struct two_phase *t, struct two_phase_live *x, const struct transaction *what,
                       struct bytes data) {
     if (!what->vote) return;
@@ -95,7 +95,7 @@ static void collect(struct two_phase *t, struct two_phase_live *x, const struct 
     x->awaited = what->participants;
     vote_self(t, x, what, data);
     if (what->vote == QRT_VOTE_NO) {
-        x->awaited = (struct member_set){0}; /* nobody has heard of it */
+        x->awaited = (struct member_set){0}; /* no participant has heard of it */
         decide(t, x, false);
         return;
     }
@@ -122,7 +122,8 @@ static void initiate(struct two_phase *t, struct two_phase_live *x, const struct
     outbox_send(t->base.out, manager, &m, 0, 0, x->id);
 }
 
-/* What a participant-initiated transaction needs beside: the one who takes it takes part, and its manager exists. */
+/* A participant-initiated transaction also requires that the node that receives it takes part, and that its manager
+ * exists. */
 static bool may_begin(const struct two_phase *t, const struct transaction *what) {
     if (t->options.form != FORM_PARTICIPANT) return true;
     if (what->vote == 0 || what->vote == QRT_VOTE_READ_ONLY) return false;
@@ -142,7 +143,7 @@ void two_phase_on_propose(struct two_phase *t, const struct event *e) {
         initiate(t, x, &what, data);
 }
 
-/* The message is the vote of the one who sends it. */
+/* The message also counts as its sender's yes vote. */
 void two_phase_on_begin(struct two_phase *t, const struct message *m) {
     uint64_t id = m->as.commit_begin.transaction;
     struct bytes data = m->as.commit_begin.data;
@@ -164,14 +165,14 @@ void two_phase_on_begin(struct two_phase *t, const struct message *m) {
 
 /* ---- votes and acknowledgements ---- */
 
-/* To a participant that waits, of a transaction that is not live: what is presumed, where it is not known. */
+/* Answers a waiting participant about a transaction that is not active. An unknown outcome is presumed. */
 static void answer_late(struct two_phase *t, const struct message *m, uint64_t id) {
     bool elsewhere = transaction_node(id) != t->base.node;
     if (!elsewhere && transaction_sequence(id) >= t->base.next) {
         outbox_reject(t->base.out, m, QRT_DROP_FOREIGN); /* this node has not given out that number */
         return;
     }
-    /* Its first message was lost, or is late: it must not begin anything when it comes. */
+    /* The begin message was lost or is late. It must not begin the transaction if it still arrives. */
     if (elsewhere && !commit_outcome(&t->base, id)) two_phase_abort_alone(t, id, true, 0);
     bool commit = t->options.form == FORM_COMMIT || commit_outcome(&t->base, id) == OUTCOME_COMMIT;
     commit_tell(&t->base, m->from, id, commit, 0);
@@ -227,7 +228,7 @@ void two_phase_manager_timer(struct two_phase *t, struct two_phase_live *x) {
         return;
     }
     bool commit = x->duty == DUTY_TELL_COMMIT;
-    if (!two_phase_acknowledged(t, commit)) { /* who has not voted by now will ask */
+    if (!two_phase_acknowledged(t, commit)) { /* a participant that has not voted yet will inquire */
         over(t, x);
         return;
     }
@@ -235,7 +236,8 @@ void two_phase_manager_timer(struct two_phase *t, struct two_phase_live *x) {
     commit_timer(&t->base, x, t->options.retry_interval);
 }
 
-/* After a restart: a decision that not all have acknowledged, or, where the manager had voted for itself, none. */
+/* After a restart: resends a decision that not all participants have acknowledged. If the manager had prepared but not
+ * decided, it aborts. */
 void two_phase_manager_recovered(struct two_phase *t, struct two_phase_live *x) {
     if (x->duty == DUTY_NONE) {
         CHECK(x->prepared && commit_manager(&t->base, x->id) == t->base.node);

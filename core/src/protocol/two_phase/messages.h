@@ -1,4 +1,4 @@
-/* What two-phase commit says, beside what is in protocol/shared/messages.h. */
+/* The messages of two-phase commit, in addition to those in protocol/shared/messages.h. */
 #pragma once
 
 /* clang-format off */

@@ -1,13 +1,13 @@
 /* A participant of a transaction.
  *
  *   asked --> no:        aborted
- *         --> read-only: out of it
+ *         --> read-only: done
  *         --> yes:       PREPARED (forced) --told--> committed or aborted
  *                            |
- *                            +--time is up--> asks the manager, and who else takes part --nobody knows--> BLOCKED, asks on
+ *                            +--timeout--> asks the manager and its peers --no answer--> BLOCKED, keeps asking
  *
- * Who is asked by another participant before it was asked to vote may still decide alone, and then does: its abort is
- * forced before it is told, because its vote must never be yes from then on. */
+ * A participant that gets a peer's inquiry before it was asked to vote aborts unilaterally. The abort is forced before
+ * it is sent, because the participant must never vote yes afterwards. */
 #include "protocol/two_phase/two_phase.h"
 
 /* ---- voting ---- */
@@ -42,7 +42,7 @@ void two_phase_abort_alone(struct two_phase *t, uint64_t id, bool forced, uint64
 static void vote_yes(struct two_phase *t, const struct message *m, const struct transaction *what) {
     const struct wire_commit_prepare *p = &m->as.commit_prepare;
     struct two_phase_live *x = commit_take(&t->base, p->transaction);
-    if (!x) return; /* too many under way: silence is a no */
+    if (!x) return; /* too many transactions: silence counts as a no */
     two_phase_prepare(t, x, what, p->settled, p->data);
     commit_vote(&t->base, p->transaction, QRT_VOTE_YES);
 }
@@ -62,8 +62,8 @@ void two_phase_on_prepare(struct two_phase *t, const struct message *m, int slot
     if (outbox_rejects(t->base.out, m, QRT_DROP_FOREIGN, !prepare_is_sound(t, m, &what))) return;
     if (t->options.form != FORM_PARTICIPANT) commit_settle(&t->base, slot, p->settled);
     enum transaction_outcome known = commit_outcome(&t->base, id);
-    if (known == OUTCOME_ABORT) commit_vote(&t->base, id, QRT_VOTE_NO); /* for another that asked */
-    if (known || commit_find(&t->base, id)) return;                     /* a second copy */
+    if (known == OUTCOME_ABORT) commit_vote(&t->base, id, QRT_VOTE_NO); /* it aborted when a peer asked */
+    if (known || commit_find(&t->base, id)) return;                     /* a duplicate */
     if (commit_is_settled(&t->base, id)) return;                        /* it is over */
     switch ((qrt_vote)what.vote) {
     case QRT_VOTE_YES: vote_yes(t, m, &what); break;
@@ -82,7 +82,8 @@ static void acknowledge(struct two_phase *t, uint16_t to, uint64_t id) {
     outbox_send(t->base.out, to, &m, 0, 0, id);
 }
 
-/* A switched-on mistake: it looks at the work again before it commits, and refuses some that it had agreed to. */
+/* A bug that can be switched on: the participant checks the work again before it commits, and refuses some that it
+ * voted for. */
 static bool second_look_refuses(const struct two_phase *t, const struct two_phase_live *x) {
     return random_mix(x->digest ^ t->base.node) % (uint64_t)t->options.regret == 0 &&
            two_phase_errs(t, TWO_PHASE_REFUSE_AFTER_YES);
@@ -100,16 +101,17 @@ static void conclude(struct two_phase *t, struct two_phase_live *x, bool commit,
     if (forced && txn_workload == commit_manager(&t->base, id)) acknowledge(t, txn_workload, id);
 }
 
-/* Told again, or of what it never prepared: its acknowledgement was lost, or it had none to give. */
+/* A decision for a transaction that is not active here. Our acknowledgement was lost, or we never prepared. */
 static void told_again(struct two_phase *t, const struct message *m, uint64_t id, bool commit) {
     enum transaction_outcome known = commit_outcome(&t->base, id);
     bool forgotten = commit_is_settled(&t->base, id);
     if (m->from != commit_manager(&t->base, id) || !two_phase_acknowledged(t, commit)) return;
     if (!known && commit && !forgotten) {
-        outbox_reject(t->base.out, m, QRT_DROP_FOREIGN); /* nobody commits without this node's vote */
+        outbox_reject(t->base.out, m, QRT_DROP_FOREIGN); /* a commit needs this node's vote */
         return;
     }
-    /* Its coordinator will forget, and then presume a commit: the question, if it is still to come, must find a no. */
+    /* The coordinator will forget the transaction and then presume a commit. So a late prepare message must get a
+     * no. */
     if (!known && !forgotten && t->options.form == FORM_COMMIT) two_phase_abort_alone(t, id, true, 0);
     acknowledge(t, m->from, id);
 }
@@ -146,7 +148,7 @@ void two_phase_participant_timer(struct two_phase *t, struct two_phase_live *x) 
     two_phase_ask(t, x);
 }
 
-/* From another participant that is prepared. This one knows, or is as uncertain, or has not voted and ends it. */
+/* An inquiry from a prepared peer. This node knows the outcome, or is uncertain too, or has not voted and aborts. */
 static void peer_asked(struct two_phase *t, const struct message *m) {
     uint64_t id = m->as.commit_inquiry.transaction;
     enum transaction_outcome known = commit_outcome(&t->base, id);

@@ -1,24 +1,26 @@
 /* Two-phase commit (Gray 1978; Mohan, Lindsay and Obermarck 1986; Gray and Lamport 2006, section 2). two_phase.h
  * says what the forms are and where the rest is.
  *
- * This file: life and death of an instance, its log, what it remembers, recovery, dispatch, the interface table.
+ * This file: the lifecycle of an instance, its log, what it remembers, recovery, dispatch, the interface table.
  *
  * Invariants
  *  1. A yes leaves the node only when the record that it is prepared is durable; from then on it decides what its
- *     manager, or somebody who heard it, has decided.
- *  2. A commit leaves its manager only when the decision is durable, with the list of those who must hear of it.
- *  3. Nobody forgets an outcome that somebody may still need: a manager waits for acknowledgements, or never forgets.
+ *     manager has decided, as told by the manager or by a peer.
+ *  2. A commit leaves its manager only when the decision is durable, with the list of the participants that must be
+ *     told.
+ *  3. No node forgets an outcome that another may still need: a manager waits for acknowledgements, or never forgets.
  *  4. Numbers are never given out twice: a record reserves them in blocks.
  *
  * The log. An entry is one of
  *
- *   u8 RESERVED | u64 sequence              up to it, numbers are this node's
- *   u8 PREPARED | u64 id | u64 settled | u32 size | data
- *   u8 DECIDED  | u64 id | u8 commit | u64 owed[2]    owed: who has yet to acknowledge, by place
- *   u8 OVER     | u64 id                    all have
- *   u8 COLLECTING | u64 id | u64 asked[2]   presumed commit: without a decision behind it, an abort that all must hear of
+ *   u8 RESERVED   | u64 sequence                       reserves numbers up to it for this node
+ *   u8 PREPARED   | u64 id | u64 settled | u32 size | data
+ *   u8 DECIDED    | u64 id | u8 commit | u64 owed[2]   owed: the slots that have yet to acknowledge
+ *   u8 OVER       | u64 id                             all have acknowledged
+ *   u8 COLLECTING | u64 id | u64 asked[2]              presumed commit: an abort, unless a decision follows
  *
- * A record is what is forced at once: the entries that nothing waited for, then the one that is forced (shared/commit.h). */
+ * A record is what is forced at once: the entries that nothing waited for, then the one that is forced
+ * (shared/commit.h). */
 #include "protocol/two_phase/two_phase.h"
 
 #include "protocol/draw.h"
@@ -77,7 +79,7 @@ static bool recall_prepared(struct two_phase *t, struct reader *in) {
     return true;
 }
 
-/* A manager that awaits acknowledgements goes on with that; for all others the transaction is finished. */
+/* A manager that awaits acknowledgements resumes waiting for them. On other nodes the transaction is finished. */
 static bool recall_decided(struct two_phase *t, struct reader *in) {
     uint64_t id = read_u64(in);
     bool commit = read_u8(in) != 0;
@@ -99,7 +101,7 @@ static bool recall_decided(struct two_phase *t, struct reader *in) {
     return true;
 }
 
-/* Presumed commit: unless a decision follows. */
+/* Presumed commit: the transaction is aborted, unless a decision follows in the log. */
 static bool recall_collecting(struct two_phase *t, struct reader *in) {
     uint64_t id = read_u64(in);
     struct member_set asked;
@@ -173,7 +175,8 @@ static void on_timer(struct two_phase *t, uint32_t id) {
         two_phase_manager_timer(t, x);
 }
 
-/* Decisions are taken: whoever has voted is bound until it knows one. */
+/* Decisions are accepted even with a full disk, because a participant that has voted is blocked until it knows the
+ * decision. */
 static bool two_phase_grows(const struct message *m) {
     return m->kind == WIRE_COMMIT_BEGIN || m->kind == WIRE_COMMIT_PREPARE;
 }
@@ -199,7 +202,7 @@ static void two_phase_step(void *state, const struct event *e, struct outbox *ou
     t->base.out = NULL;
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
 static void *two_phase_create(const struct protocol_config *c) {
     struct two_phase *t = commit_create(c, sizeof *t, sizeof(struct two_phase_live));
@@ -295,7 +298,7 @@ static const struct protocol_untimed untimed = {
     .refused_by = transaction_refused_by,
     .role = two_phase_role_untimed,
     .pools = true,
-    .unpooled = WIRE_COMMIT_PREPARE, /* it says who will vote no */
+    .unpooled = WIRE_COMMIT_PREPARE, /* it says which participants will vote no */
 };
 
 const struct protocol protocol_two_phase = {

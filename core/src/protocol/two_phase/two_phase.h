@@ -1,20 +1,22 @@
-/* Two-phase commit: its state, and what its files offer each other.
+/* Two-phase commit: its state, and the functions that its files share.
  *
- *   two_phase.c              life and death of an instance, the log, recovery, dispatch, the interface table
- *   manager.c                who decides: begins, collects votes, decides, tells, is asked
- *   participant.c            who votes: prepares, is told, asks
- *   view.c                   status, inspect, fingerprint, invariants
+ *   two_phase.c     lifecycle, the log, recovery, dispatch, the interface table
+ *   manager.c       the transaction manager: collects votes, decides, sends the decision, answers inquiries
+ *   participant.c   the participant: prepares, votes, learns the decision, inquires
+ *   view.c          status, inspect, fingerprint, invariants
  *
  * Four forms (option `form`):
  *
- *   presumed-nothing        Gray 1978; Mohan, Lindsay and Obermarck 1986, section 2: every decision is forced and acknowledged
- *   presumed-abort          the same paper, section 3: of a transaction that is unknown, the answer is "abort"
- *   presumed-commit         the same: who collects votes is forced before they are asked for; then only aborts are acknowledged
- *   participant-initiated   Gray and Lamport 2006, section 2: a participant's readiness begins it; no acknowledgements, and
- *                           participants do not force the decision. Option `manager` names the node that decides; 0: the
- *                           one that took the transaction
+ *   presumed-nothing        Gray 1978; Mohan, Lindsay and Obermarck 1986, section 2: every decision is forced and
+ *                           acknowledged
+ *   presumed-abort          the same paper, section 3: the answer for an unknown transaction is "abort"
+ *   presumed-commit         the same paper: the list of participants is forced before they are asked to vote; only
+ *                           aborts are acknowledged
+ *   participant-initiated   Gray and Lamport 2006, section 2: a participant's readiness begins it; no acknowledgements,
+ *                           and participants do not force the decision. Option `manager` names the node that decides;
+ *                           0: the node that received the transaction
  *
- * A transaction's manager follows from its number and the options, so that no message need name it. */
+ * A transaction's manager follows from its number and the options, so no message needs to name it. */
 #pragma once
 
 #include "protocol/shared/commit.h"
@@ -45,14 +47,14 @@ enum two_phase_duty {
 struct two_phase_live {         /* a transaction that is not over here */
     uint64_t id, token, digest; /* token: the proposer's, volatile; 0 none */
     bool prepared;              /* this node has voted yes, durably, and does not know the outcome */
-    bool blocked;               /* and its questions found no answer */
+    bool blocked;               /* it is prepared, and its inquiries got no answer */
     bool yes;                   /* manager: its own vote */
     uint8_t duty;               /* enum two_phase_duty */
     uint8_t rounds;
-    struct member_set awaited; /* manager: who has not voted */
-    struct member_set voted;   /* manager: who has voted yes, itself left out */
-    struct member_set owed;    /* manager: who has not acknowledged */
-    struct member_set peers;   /* prepared: whom to ask beside the manager */
+    struct member_set awaited; /* manager: the participants that have not voted */
+    struct member_set voted;   /* manager: the other participants that voted yes */
+    struct member_set owed;    /* manager: the participants that have not acknowledged */
+    struct member_set peers;   /* prepared: the participants to ask besides the manager */
 };
 
 struct two_phase {
@@ -71,7 +73,7 @@ static inline bool two_phase_acknowledged(const struct two_phase *t, bool commit
     return t->options.form == FORM_NOTHING || t->options.form == (commit ? FORM_ABORT : FORM_COMMIT);
 }
 
-/* two_phase.c: entries of the log; what is noted is written with the next force */
+/* two_phase.c: log entries, which are written with the next force */
 enum two_phase_entry { ENTRY_PREPARED = 2, ENTRY_DECIDED = 3, ENTRY_OVER = 4, ENTRY_COLLECTING = 5 };
 void two_phase_log_prepared(struct two_phase *t, uint64_t id, uint64_t settled, struct bytes data);
 void two_phase_log_decided(struct two_phase *t, uint64_t id, bool commit, const struct member_set *owed);
@@ -88,10 +90,10 @@ void two_phase_manager_timer(struct two_phase *t, struct two_phase_live *x);
 void two_phase_manager_recovered(struct two_phase *t, struct two_phase_live *x);
 
 /* participant.c */
-/* Records the yes of this node: the log entry is forced, so that what is sent behind it waits. */
+/* Records this node's yes vote. The log entry is forced, so later sends wait for it. */
 void two_phase_prepare(struct two_phase *t, struct two_phase_live *x, const struct transaction *what, uint64_t settled,
                        struct bytes data);
-/* Decided by this node: by its no, or for another that asked before it was asked itself. */
+/* Aborts unilaterally: this node votes no, or a peer inquired before this node was asked to vote. */
 void two_phase_abort_alone(struct two_phase *t, uint64_t id, bool forced, uint64_t token);
 void two_phase_on_prepare(struct two_phase *t, const struct message *m, int slot);
 void two_phase_on_decision(struct two_phase *t, const struct message *m);

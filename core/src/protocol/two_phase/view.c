@@ -1,4 +1,4 @@
-/* Two-phase commit, looked at from outside: status, inspect, fingerprint, invariants. */
+/* Two-phase commit's read-only functions: status, inspect, fingerprint, invariants. */
 #include <inttypes.h>
 
 #include "base/hash.h"
