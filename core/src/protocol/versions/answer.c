@@ -18,7 +18,7 @@ static int by_bytes(const void *a, const void *b) {
     return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
 }
 
-/* The latest first. */
+/* Orders siblings with the latest first. */
 static int by_time(const void *a, const void *b) {
     const struct sibling *x = a, *y = b;
     if (x->time != y->time) return x->time > y->time ? -1 : 1;

@@ -1,16 +1,19 @@
-/* Removing tombstones. A tombstone may go only when no value that it deleted exists any more: not at a replica, not in a hint, and
- * not in a message under way, however late that is. No clock decides this. The key's first replica asks all nodes, in waves:
+/* Removing tombstones. A tombstone may go only when no value that it deleted exists any more: not at a replica, not in
+ * a hint, and not in a message under way, however late that is. No clock decides this. The key's first replica asks all
+ * nodes, in waves:
  *
  *   ask      a replica agrees if its copy is this tombstone; another node, if it has no hint for the key
  *   close    the same again, and each node changes its gate
  *   remove   the replicas remove the tombstone
  *
- * A node takes a copy only if the sender names its present gate. A node's mark changes when it starts, and when it takes a hint.
+ * A node takes a copy only if the sender names its present gate. A node's mark changes when it starts, and when it
+ * takes a hint.
  *
- * Why this is safe. If all agree twice with the same marks, no node held a deleted value between its two answers, so there was a
- * moment at which none did. Nodes send only what they hold (invariant 3 of versions.h). So a deleted value can only be in a message
- * from before that moment, which names an old gate. Had it arrived before the gate changed, it would have met the tombstone, or changed
- * a mark. A node that starts draws a new gate, so nothing of this needs the disk.
+ * Why this is safe. If all agree twice with the same marks, no node held a deleted value between its two answers, so
+ * there was a moment at which no node held one. Nodes send only what they hold (invariant 3 of versions.h). So a
+ * deleted value can only be in a message from before that moment, which names an old gate. Had it arrived before the
+ * gate changed, it would have met the tombstone, or changed a mark. A node that starts draws a new gate, so nothing of
+ * this needs the disk.
  *
  * A replica that misses the last wave keeps the tombstone. Anti-entropy spreads it again, and it is collected again. */
 #include "machine/command.h"
@@ -65,7 +68,7 @@ void on_collect(struct versions *v, const struct message *m, uint32_t slot) {
 
 /* ---- the first replica ---- */
 
-/* To the nodes that have not answered it. */
+/* Sends the wave to the nodes that have not answered it. */
 static void send_wave(struct versions *v) {
     struct collection *c = &v->collection;
     struct message m = {.kind = WIRE_VERSIONS_COLLECT,
@@ -95,7 +98,7 @@ static void keep_agreed(struct collection *c) {
     c->tombstones.size = kept;
 }
 
-/* Begins the next wave; and the one after it, where this node is the only one. */
+/* Begins the next wave. With a single node, it runs the following waves too. */
 static void next_wave(struct versions *v) {
     struct collection *c = &v->collection;
     do {

@@ -1,11 +1,12 @@
 /* What a node holds: its copies of keys, in memory and in records.
  *
- * A record has a key's whole copy, so the last record of a key is all that counts. To shorten the log, the node writes all its
- * copies again, some at a time, and then takes a checkpoint without content: it tells the store that older records may go. */
+ * A record has a key's whole copy, so the last record of a key is all that counts. To shorten the log, the node writes
+ * all its copies again, some at a time, and then takes a checkpoint without content: it tells the store that older
+ * records may go. */
 #include "protocol/versions/versions.h"
 
 /* on disk; never renumber */
-enum { RECORD_COPY = 1, RECORD_EMPTY = 2 }; /* empty: all before it is void */
+enum { RECORD_COPY = 1, RECORD_EMPTY = 2 }; /* RECORD_EMPTY voids all earlier records */
 
 #define POSITION_SIZE 8u
 #define ANNOUNCED_MAX 1024 /* events in one step */
@@ -100,7 +101,7 @@ static void put_or_delete(struct tree *t, struct bytes name, bool there, struct 
         tree_delete(t, name);
 }
 
-/* In memory: the copy, and all that is derived from it. */
+/* Updates the copy in memory, and everything derived from it. */
 static void keep(struct versions *v, const struct place *p, struct copy c) {
     static const uint32_t nobody = 0;
     uint64_t change = copy_hash(p->position, c.set) - copy_hash(p->position, copy_of(v, p).set);
@@ -150,7 +151,7 @@ void on_copy(struct versions *v, const struct message *m, uint32_t slot) {
     struct place p = place_of(v, c->key);
     struct copy own = copy_of(v, &p);
     version_join(own.set, c->set, &v->joined);
-    if (v->joined.size > SET_MAX) return; /* both stay as they are, until a client has replaced some siblings */
+    if (v->joined.size > SET_MAX) return; /* both copies stay unchanged until a client replaces some siblings */
     if (!bytes_equal(bytes_in(&v->joined), own.set)) copy_put(v, &p, (struct copy){own.actor, bytes_in(&v->joined)});
     struct message stored = {.kind = WIRE_VERSIONS_STORED,
                              .as.versions_stored = {v->gate, c->request, set_hash(c->set), c->key}};
@@ -183,8 +184,8 @@ void copies_recall(struct versions *v, struct bytes record) {
         keep(v, &p, (struct copy){actor, set});
 }
 
-/* The intact part of a damaged log is an earlier state: its counters were used since, and its values may have been deleted by
- * tombstones that are gone. So a damaged disk counts as a lost one. */
+/* The intact part of a damaged log is an earlier state: its counters were used since, and its values may have been
+ * deleted by tombstones that are gone. So a damaged disk is treated as wiped. */
 void copies_start(struct versions *v, uint8_t how) {
     v->stored = v->written;
     v->fresh = how != QRT_START_RECOVERED;
@@ -195,7 +196,7 @@ void copies_start(struct versions *v, uint8_t how) {
     copies_announce(v);
 }
 
-/* Checkers see only events, and no event shows what a disk has kept. */
+/* Notes the recovered copies in the trace, because checkers see only events and cannot see the disk. */
 void copies_announce(struct versions *v) {
     struct place p;
     struct bytes value;

@@ -6,8 +6,9 @@
  *
  * A write is coordinated by a replica of its key, so that vectors have few actors. Any node coordinates a read.
  *
- * A read with a context ends as soon as its answers cover the context. They never will where a tombstone was collected or disks were
- * lost, so it also ends when all nodes have answered. Hints move to replicas and not back: asked in this order, no write is missed. */
+ * A read with a context ends as soon as its answers cover the context. They never will where a tombstone was collected
+ * or disks were lost, so it also ends when all nodes have answered. Hints move to replicas and not back: asked in this
+ * order, no write is missed. */
 #include "protocol/versions/versions.h"
 
 #define TICKS_SILENT 2 /* of half a peer_timeout each */
@@ -15,7 +16,7 @@
 
 #define PROPOSAL_KEY "proposal"
 
-/* A proposal of any other bytes replaces the values of one key. */
+/* Parses a request. Any other proposal replaces the values of the key PROPOSAL_KEY. */
 static struct version_request asked_of(struct bytes data, bool *proposed) {
     struct version_request q;
     bool other = !version_request_read(data, &q);
@@ -67,7 +68,7 @@ static unsigned quorum_of(const struct versions *v, const struct request *r) {
     return (unsigned)(r->reads ? v->options.read_quorum : v->options.write_quorum);
 }
 
-/* The next nodes on the ring that seem to be up stand in for replicas that do not. */
+/* Sloppy quorum: the next unsuspected nodes on the ring substitute for suspected replicas. */
 static void add_stand_ins(const struct versions *v, const struct place *p, unsigned missing, struct member_set *to) {
     uint32_t ring[RING_REPLICAS_MAX],
         count = v->members.count < RING_REPLICAS_MAX ? v->members.count : RING_REPLICAS_MAX;
@@ -99,7 +100,7 @@ static void gather(struct versions *v, struct request *r, uint32_t slot, struct 
     version_join(bytes_in(&r->found), set, &v->joined);
     set_add(&r->answered, (int)slot);
     r->hashes[slot] = set_hash(set);
-    if (v->joined.size > SET_MAX) return; /* the client sees the others when it has replaced these */
+    if (v->joined.size > SET_MAX) return; /* the client sees the other siblings once it has replaced these */
     buffer_clear(&r->found);
     buffer_append(&r->found, v->joined.data, v->joined.size);
 }
@@ -127,7 +128,7 @@ static void enter_stage(struct versions *v, struct request *r, const struct plac
     ask(v, r, p);
 }
 
-/* Has `from` send its copy to `behind`: invariant 3. */
+/* Makes `from` send its copy to the stale replica (invariant 3). */
 static void repair_from(struct versions *v, const struct place *p, uint16_t from, uint32_t behind) {
     struct message m = {.kind = WIRE_VERSIONS_REPAIR, .as.versions_repair = {v->gate, v->members.ids[behind], p->key}};
     if (from == v->slot)
@@ -136,7 +137,8 @@ static void repair_from(struct versions *v, const struct place *p, uint16_t from
         versions_send(v, from, &m);
 }
 
-/* One node that has everything repairs the replicas that are behind; where none has, all that have something do. */
+/* Read repair. One node that has all siblings repairs the stale replicas. If no node has them all, every node with a
+ * different copy sends it. */
 static void repair(struct versions *v, const struct request *r, const struct place *p) {
     uint64_t whole = set_hash(bytes_in(&r->found));
     int best = -1;
@@ -169,7 +171,7 @@ static void read_answer(struct versions *v, struct request *r, const struct plac
     r->done = true;
 }
 
-/* late: whoever has not answered is not waited for, where others can be asked. */
+/* late: do not wait for nodes that have not answered, if others can be asked. */
 static void read_advance(struct versions *v, struct request *r, const struct place *p, bool late) {
     bool hints = v->options.sloppy || !v->options.forward;
     while (!r->done) {
@@ -218,7 +220,7 @@ static uint64_t new_actor(struct versions *v) {
     return (uint64_t)v->node << VERSION_ACTOR_BITS | number >> (64 - VERSION_ACTOR_BITS);
 }
 
-/* The id of the sibling that an earlier copy of this request has made; 0: there is none. */
+/* The id of the sibling that an earlier copy of this request has made; 0 if there is no such sibling. */
 static uint64_t made_before(struct bytes set, uint64_t origin) {
     struct sibling s;
     for (struct reader r = version_siblings(set); version_next_sibling(&r, &s);)
@@ -259,7 +261,7 @@ static bool write_here(struct versions *v, struct request *r, const struct place
     return true;
 }
 
-/* Its own copy counts when it is durable; where it is a hint, only in a sloppy quorum. */
+/* The coordinator's own copy counts once it is durable. If that copy is a hint, it counts only in a sloppy quorum. */
 static void write_advance(struct versions *v, struct request *r) {
     if (v->stored < r->record) return;
     struct place p = place_asked(v, r);
@@ -285,8 +287,8 @@ static void coordinate(struct versions *v, struct request *r, const struct place
     write_advance(v, r);
 }
 
-/* To the first replica that seems to be up. Where none does, a strict quorum can only try them in turn. A write that
- * has arrived here through another coordinator meanwhile is not made again. */
+/* Forwards a write to the first unsuspected replica. If all are suspected, a strict quorum can only try them in turn. A
+ * write that has meanwhile arrived here through another coordinator is not made again. */
 static void forward(struct versions *v, struct request *r, const struct place *p) {
     int at = 0;
     while (at < v->options.copies && v->peers[r->order[at]].suspected) at++;
@@ -342,7 +344,7 @@ bool requests_write(const struct versions *v, struct bytes key) {
     return false;
 }
 
-/* ---- the beginning, and silence ---- */
+/* ---- new requests and timeouts ---- */
 
 static void tick_later(struct versions *v) {
     v->ticking = true;

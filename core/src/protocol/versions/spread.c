@@ -1,11 +1,14 @@
 /* How writes reach the replicas that their coordinator did not reach.
  *
- * Hinted hand-off (Dynamo, section 4.6): a node offers each of its hints to the key's replicas, and removes it when all have it.
+ * Hinted hand-off (Dynamo, section 4.6): a node offers each of its hints to the key's replicas, and removes it when all
+ * have it.
  *
- * Anti-entropy (section 4.7): two nodes have a hash tree over the keys that both are replicas of. Its leaves are arcs of the ring. A
- * node's hash is the sum of those below it, so a write changes one number. The nodes descend in turn where they differ:
+ * Anti-entropy (section 4.7): two nodes have a hash tree over the keys that both are replicas of. Its leaves are arcs
+ * of the ring. A node's hash is the sum of those below it, so a write changes one number. The nodes descend in turn
+ * where they differ:
  *
- *   A: the 16 branches --> B: the 16 leaves of a branch --> A: the keys of a leaf --> B: the copies that A does not have
+ *   A: the 16 branches --> B: the 16 leaves of a branch --> A: the keys of a leaf --> B: the copies that A does not
+ *   have
  *
  * So A fetches from B. B fetches from A when it begins an exchange itself. */
 #include <stdlib.h>
@@ -50,7 +53,7 @@ void hint_stored(struct versions *v, const struct wire_versions_stored *s, uint3
 
 /* ---- hash trees ---- */
 
-/* Of a branch or a leaf. */
+/* The hash of a branch or a leaf. */
 static uint64_t tree_hash(const struct versions *v, uint32_t slot, uint32_t node) {
     const uint64_t *leaves = &v->leaves[slot * LEAVES];
     uint64_t sum = 0;
@@ -131,7 +134,7 @@ void on_hashes(struct versions *v, const struct message *m, uint32_t slot) {
         if (read_u64(&r) != tree_hash(v, slot, h->below * FAN_OUT + i)) send_hashes(v, slot, h->below * FAN_OUT + i);
 }
 
-/* With each other node in turn. */
+/* Begins an exchange with the next node, in round-robin order. */
 void anti_entropy_begin(struct versions *v) {
     v->partner = (uint16_t)((v->partner + 1) % v->members.count);
     if (v->partner == v->slot) v->partner = (uint16_t)((v->partner + 1) % v->members.count);

@@ -62,13 +62,13 @@ static void on_message(struct versions *v, const struct message *m) {
     int slot = members_sender(&v->members, v->out, m);
     bool foreign = m->kind < WIRE_VERSIONS_HELLO || m->kind > WIRE_VERSIONS_AGREE;
     if (slot < 0 || outbox_rejects(v->out, m, QRT_DROP_FOREIGN, foreign)) return;
-    hear(v, (uint32_t)slot, m->as.versions_hello.gate); /* all begin alike */
+    hear(v, (uint32_t)slot, m->as.versions_hello.gate); /* every message begins with the gate */
     dispatch(v, m, (uint32_t)slot);
 }
 
 /* ---- timers, start, proposals ---- */
 
-/* After half to one and a half times the period, so that nodes do not march in step. */
+/* Sets a timer for 0.5 to 1.5 times the period, so that the nodes do not synchronise. */
 static void later(struct versions *v, enum versions_timer id, int64_t period) {
     if (period) outbox_timer(v->out, id, period / 2 + random_between(&v->random, 1, period));
 }
@@ -91,7 +91,8 @@ static void on_timer(struct versions *v, uint32_t id) {
     later(v, TIMER_ANTI_ENTROPY, v->options.anti_entropy);
 }
 
-/* Nothing that it draws may repeat an earlier life of this node, whose seed may have been the same: the clock goes into it. */
+/* Random draws must not repeat those of an earlier incarnation, which may have had the same seed. So the wall clock is
+ * mixed in. */
 static void on_start(struct versions *v, uint8_t how) {
     v->life = hash_fold(hash_fold(random_u64(&v->random), (uint64_t)v->wall), v->written);
     v->random = random_stream(v->life, v->node, RANDOM_PROTOCOL);
@@ -147,9 +148,9 @@ static void versions_step(void *state, const struct event *e, struct outbox *out
     v->out = NULL;
 }
 
-/* ---- life and death ---- */
+/* ---- lifecycle ---- */
 
-/* Of the nodes "n1", "n2", ...; its slots are those of the members. Users can build the same ring. */
+/* Builds the ring of the nodes "n1", "n2", ..., whose slots are those of the members. Users can build the same ring. */
 static void make_ring(struct versions *v) {
     struct ring_options options;
     char name[8];
@@ -255,7 +256,7 @@ static uint64_t versions_fingerprint(const void *state) {
     return f;
 }
 
-/* ---- looked at from outside ---- */
+/* ---- inspection ---- */
 
 static void versions_status(const void *state, struct protocol_status *s) {
     const struct versions *v = state;

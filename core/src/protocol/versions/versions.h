@@ -1,5 +1,5 @@
-/* A versioned store after Dynamo (DeCandia and others 2007): every node takes reads and writes at any time, and concurrent writes
- * become siblings (protocol/version_set.h).
+/* A versioned store after Dynamo (DeCandia and others 2007): every node takes reads and writes at any time, and
+ * concurrent writes become siblings (protocol/version_set.h).
  *
  *   copies.c     where a key lives, what this node holds, its records      section 4.2, 4.3
  *   requests.c   a coordinator's reads and writes, read repair             section 4.5, 4.6
@@ -8,11 +8,11 @@
  *   collect.c    removing tombstones
  *
  * Invariants
- *  1. No dot is given to two writes. A node counts a key's writes under an actor that it drew for this copy of the key. The actor
- *     goes when the copy goes: with a collected tombstone, a delivered hint, or the disk.
- *  2. A write is durable at its coordinator before anybody hears of it.
- *  3. Siblings enter a node's copy only by a write, or from the copy that another node has at the time of sending (send_copy).
- *     What a read gathers goes to its client alone. The safety of collect.c rests on this.
+ *  1. No dot is given to two writes. A node counts a key's writes under an actor that it drew for this copy of the key.
+ *     The actor is discarded with the copy: with a collected tombstone, a delivered hint, or the disk.
+ *  2. A write is durable at its coordinator before any other node or client hears of it.
+ *  3. Siblings enter a node's copy only by a write, or from the copy that another node has at the time of sending
+ *     (send_copy). What a read gathers goes to its client alone. The safety of collect.c rests on this.
  *  4. A copy at a node that is no replica of its key is a hint. It stays until every replica has stored it. */
 #pragma once
 
@@ -25,10 +25,10 @@
 
 #define COPIES_MAX 16
 #define SIBLINGS_MAX 256             /* a write that would make more is refused */
-#define SET_WRITE_MAX (128u * 1024u) /* bytes; the same */
+#define SET_WRITE_MAX (128u * 1024u) /* bytes; a write that would exceed this is refused */
 #define SET_MAX (960u * 1024u)       /* what writes at several nodes may add up to: it fits a frame */
 #define REQUESTS_MAX 400             /* one step may send a message to every node for each: that fits an outbox */
-#define RING_POINTS 16               /* of a node; each start and each fork pays for them */
+#define RING_POINTS 16               /* per node; each start and each fork computes them */
 #define FAN_OUT 16u                  /* of a hash tree: a root, 16 branches, 256 leaves */
 #define LEAVES (FAN_OUT * FAN_OUT)
 
@@ -69,20 +69,20 @@ struct copy {
 };
 
 struct peer {
-    uint64_t gate;  /* the last that it named */
+    uint64_t gate;  /* its gate, as of its last message */
     bool suspected; /* it left a request unanswered, and has been silent since */
 };
 
 enum stage {
     STAGE_FORWARDED = 1, /* a write that a replica coordinates */
     STAGE_QUORUM,
-    STAGE_HINTS,    /* a read whose quorum is behind its context asks the nodes that are no replicas, */
-    STAGE_REPLICAS, /* and then all replicas */
+    STAGE_HINTS,    /* a read whose quorum does not cover its context asks the nodes that are not replicas */
+    STAGE_REPLICAS, /* after that, the read asks all replicas */
 };
 
 struct request {
     uint64_t number;
-    uint64_t token; /* who waits: the service's token, or the number of a request of the node `from` */
+    uint64_t token; /* the requester: the service's token, or a request number of the node `from` */
     uint64_t origin;
     uint16_t from; /* 0: a client of this node */
     uint8_t stage;
@@ -91,7 +91,7 @@ struct request {
     uint32_t order[COPIES_MAX]; /* the replicas, as they are asked */
     struct member_set asked, answered;
     uint64_t write, record;       /* a write: its id, and the record that makes it durable here */
-    uint64_t hashes[MEMBERS_MAX]; /* a read: of what each has answered */
+    uint64_t hashes[MEMBERS_MAX]; /* a read: the hash of each node's answer */
     struct buffer data, found;    /* the request as it came; a read: all answers, joined */
 };
 
@@ -99,13 +99,13 @@ enum wave { WAVE_ASK = 1, WAVE_CLOSE = 2, WAVE_REMOVE = 3 }; /* on the wire */
 
 struct collection {
     uint64_t round, agreed;
-    uint8_t wave, age; /* wave 0: none is under way */
+    uint8_t wave, age; /* wave 0: no collection is in progress */
     struct member_set answered;
     uint64_t marks[MEMBERS_MAX]; /* of the first wave */
     struct buffer tombstones;    /* as on the wire */
 };
 
-/* Walks through a tree, a part in each step: the name at which each goes on. */
+/* Incremental walks through a tree, one part per step. Each remembers the name at which it continues. */
 enum walk { WALK_ANNOUNCE, WALK_REWRITE, WALK_HINTS, WALK_TOMBSTONES, WALKS };
 
 struct versions {
@@ -129,8 +129,10 @@ struct versions {
     struct buffer walks[WALKS];
     uint16_t partner; /* slot: of the last anti-entropy */
 
-    uint64_t written, stored;  /* numbers of records: the last, and the last durable one */
-    uint64_t saved, rewriting; /* records up to here are superfluous; will be, after the rewrite under way (0: none) */
+    uint64_t written, stored; /* numbers of records: the last, and the last durable one */
+    /* Records up to `saved` are superfluous. Those up to `rewriting` will be, after the current rewrite (0: no
+     * rewrite). */
+    uint64_t saved, rewriting;
     bool saving;
 
     struct request *requests;
@@ -177,7 +179,8 @@ void on_copy(struct versions *v, const struct message *m, uint32_t slot);
 void note_key(struct versions *v, uint8_t what, const struct place *p, uint64_t term, uint64_t link, uint64_t value);
 void note_vector(struct versions *v, uint8_t what, const struct place *p, struct bytes set);
 void note_siblings(struct versions *v, uint8_t what, const struct place *p, struct bytes set, struct bytes except);
-/* The next pair of a walk; false at the end of the tree, after which the walk begins again. The tree may change in between. */
+/* The next pair of a walk; false at the end of the tree, after which the walk begins again. The tree may change in
+ * between. */
 bool walk_next(struct versions *v, enum walk w, const struct tree *t, struct place *p, struct bytes *value);
 void copies_recall(struct versions *v, struct bytes record);
 void copies_start(struct versions *v, uint8_t how);
@@ -191,8 +194,8 @@ void on_found(struct versions *v, uint64_t request, uint32_t slot, struct bytes 
 void requests_stored(struct versions *v, uint64_t request, uint32_t slot);
 void requests_durable(struct versions *v);
 void requests_tick(struct versions *v);
-void requests_resend(struct versions *v, uint32_t slot); /* the writes that it has not answered */
-void requests_reread(struct versions *v);                /* reads begin again */
+void requests_resend(struct versions *v, uint32_t slot); /* the writes that this node has not answered */
+void requests_reread(struct versions *v);                /* restarts the pending reads */
 bool requests_write(const struct versions *v, struct bytes key);
 
 /* answer.c: into v->text. */
