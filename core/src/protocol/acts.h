@@ -1,6 +1,6 @@
-/* A published mistake that is switched on, and its acts: the times at which it makes a node do something else than the protocol
- * would. Every mistake asks `errs` right before it acts. A replay that looks for the act that mattered numbers them, and leaves
- * some out; everybody else has none to number. */
+/* The acts of a bug that is switched on: the points at which it makes a node deviate from the protocol. Every bug calls
+ * `errs` right before it acts. A replay that looks for the decisive act numbers the acts and suppresses some of them.
+ * Other runs do not number them. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,17 +9,17 @@
 
 struct acts {
     uint64_t count;
-    uint64_t without, until; /* acts from `without` on, and before `until`, are left out */
-    const uint64_t *events;  /* how many events the run has had; NULL: it has not begun */
-    uint64_t *at;            /* that number at each act */
+    uint64_t without, until; /* acts in [without, until) are suppressed */
+    const uint64_t *events;  /* the run's event count; NULL before the run begins */
+    uint64_t *at;            /* the event count at each act */
     size_t capacity;
 };
 
 void acts_free(struct acts *a);
-/* Numbers the next act. False: it is left out. */
+/* Numbers the next act. Returns false if the act is suppressed. */
 bool acts_take(struct acts *a);
 
-/* bugs: which mistakes are on; acts: NULL where nobody numbers them. */
+/* Whether the bug acts now. bugs: the bit set of enabled bugs. acts: NULL if acts are not numbered. */
 static inline bool errs(uint64_t bugs, unsigned bug, struct acts *acts) {
     return __builtin_expect(bugs >> bug & 1, 0) && (!acts || acts_take(acts));
 }

@@ -1,5 +1,5 @@
-/* Caches under leases: what the leader's side (node/leases.h) and the client's side (client/cache.h) share. A protocol does nothing
- * for them. It says in its table that it suits them (protocol_reads.caches), and ends its list of mistakes with CACHE_BUGS. */
+/* Client caches with leases: definitions shared by the leader (node/leases.h) and the client (client/cache.h). A
+ * protocol needs no code for caches. It sets protocol_reads.caches and ends its list of bugs with CACHE_BUGS. */
 #pragma once
 
 #include "protocol/protocol.h"

@@ -1,5 +1,5 @@
-/* The encoder and the decoder themselves, for the two places that every message of a simulated run passes:
- * there they stand in line. Everything else calls message.h. */
+/* The encoder and the decoder, for inlining in the two places that every message of a simulated run passes. All other
+ * code calls message.h. */
 #pragma once
 
 #include "protocol/message.h"
@@ -34,7 +34,7 @@ WIRE_MESSAGES(M)
 #undef B
 #undef F
 
-/* The word behind the checksum in one store: it is soon read back as one, by the checksum. */
+/* Writes the word after the checksum with one store, because the checksum soon reads it back with one load. */
 IN_LINE uint8_t *encode_header(const struct message *m, uint8_t *out) {
     uint64_t word = WIRE_VERSION | (uint64_t)m->kind << 8 | (uint64_t)m->group << 16 | (uint64_t)m->from << 32 |
                     (uint64_t)m->to << 48;
@@ -43,7 +43,8 @@ IN_LINE uint8_t *encode_header(const struct message *m, uint8_t *out) {
     return codec_put(out + 16, &m->id, 8);
 }
 
-/* Encodes where `place` says, when it is told the size. Returns the size; 0, and no place was asked for, as wire_append. */
+/* Encodes m into the memory that `place` returns for the frame's size. Returns that size. Returns 0, without calling
+ * `place`, in the same cases as wire_append. */
 IN_LINE size_t codec_place(const struct message *m, uint8_t *(*place)(void *self, size_t size), void *self) {
     switch ((enum wire_kind)m->kind) {
 #define F(type, name) +sizeof(type)
@@ -64,7 +65,7 @@ IN_LINE size_t codec_place(const struct message *m, uint8_t *(*place)(void *self
     return 0;
 }
 
-/* Numbers come first, and are looked for nowhere else, whatever order a list has them in. */
+/* The decoder expects all numbers before all byte strings, so a message's field list must have that order. */
 #define F(type, name)                    \
     memcpy(&to->name, at, sizeof(type)); \
     at += sizeof(type);

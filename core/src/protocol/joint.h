@@ -1,6 +1,6 @@
-/* Counting under one majority configuration or under two at once (joint consensus, Ongaro's dissertation 4.3):
- * what is decided jointly is decided by each majority alone. The empty configuration agrees with everything,
- * so that it is the neutral half of a joint one. */
+/* Quorum arithmetic for one majority configuration or for two at once (joint consensus, Ongaro's dissertation 4.3). A
+ * joint decision needs a majority of each configuration. The empty configuration agrees with everything, so it is the
+ * neutral half of a joint configuration. */
 #pragma once
 
 #include <stddef.h>
@@ -10,7 +10,7 @@
 
 #define JOINT_UNBOUNDED UINT64_MAX /* the commit index of the empty configuration */
 
-/* The greatest index that a majority has acknowledged; a voter that has said nothing counts as 0. */
+/* The greatest index that a majority has acknowledged; a voter that has not answered counts as 0. */
 static inline uint64_t joint_majority_commit(const uint64_t *acknowledged, size_t voters) {
     return voters ? quorum_reached(acknowledged, voters, quorum_majority(voters)) : JOINT_UNBOUNDED;
 }

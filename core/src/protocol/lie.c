@@ -1,6 +1,6 @@
-/* What a liar says: the message that its protocol sent, with one field made false. Each message is drawn on its own, so a
- * liar tells different peers different things (Lamport, Shostak and Pease 1982), and the frame bears a sound seal: only
- * what the receiver knows itself can tell. */
+/* Byzantine messages: the message that the protocol sent, with one field falsified. Each message is changed
+ * independently, so a Byzantine node tells different peers different things (Lamport, Shostak and Pease 1982). The
+ * frame has a valid checksum, so the receiver can detect the change only from its own state. */
 #include "base/random.h"
 #include "protocol/message.h"
 
@@ -11,7 +11,7 @@ struct field {
     bool bytes;        /* a byte string, not a number */
 };
 
-/* The numbers and the byte strings that are not empty; 0 for a frame that is not whole. */
+/* Lists the numbers and the non-empty byte strings of a frame. Returns their count, or 0 for a truncated frame. */
 static size_t fields_of(const uint8_t *frame, size_t size, struct field fields[FIELDS_MAX]) {
     size_t count = 0;
     uint32_t at = WIRE_HEADER, length;
@@ -39,7 +39,7 @@ static size_t fields_of(const uint8_t *frame, size_t size, struct field fields[F
     return count;
 }
 
-/* A number is off by one to four, and never below zero; a flag says the opposite. */
+/* Changes a number by one to four, never below zero. Inverts a flag. */
 static void change_number(uint8_t *at, uint32_t size, uint64_t bits) {
     uint64_t value = 0, step = 1 + (bits >> 8 & 3);
     memcpy(&value, at, size);

@@ -1,9 +1,11 @@
-/* Every protocol, once. A new one is two lines here: what it says, and its name. P(X, name, NAME): protocol/name/ has
- * protocol_name, and its messages are listed as NAME_MESSAGES in its messages.h.
+/* The list of all protocols. A new protocol needs two lines here: the include of its messages, and its name. P(X, name,
+ * NAME) means that protocol/name/ defines protocol_name, and that its messages are listed as NAME_MESSAGES in its
+ * messages.h.
  *
- * A message is M(number, name, NAME, label, fields): its label is for pictures, and its fields are numbers F(type, name) and
- * byte strings B(name), which follow the numbers on the wire. Structs, encoder, decoder, lies and the human-readable form
- * all come from these lists. Numbers cross the wire and the trace: never reuse one. */
+ * A message is M(number, name, NAME, label, fields): its label is for pictures, and its fields are numbers F(type,
+ * name) and byte strings B(name), which follow the numbers on the wire. Structs, encoder, decoder, Byzantine mutations
+ * (lie.c) and the human-readable form all come from these lists. Numbers cross the wire and the trace: never reuse
+ * one. */
 #pragma once
 
 #include "protocol/benor/messages.h"
@@ -40,24 +42,25 @@
     P(X, ring, RING) \
     P(X, null, NULL)
 
-/* What nodes say whatever their protocol is. */
+/* Messages that are the same for every protocol. */
 #define NODE_MESSAGES(M) \
     /* A client's request to a node (operation: enum client_operation in message.h) and the answer. */ \
     M(2, client_request, CLIENT_REQUEST, "client request", \
       F(uint64_t, session) F(uint64_t, sequence) F(uint64_t, number) F(uint8_t, operation) B(data)) \
     M(3, client_reply, CLIENT_REPLY, "client reply", \
       F(uint64_t, number) F(uint64_t, term) F(uint64_t, index) F(uint32_t, status) F(uint16_t, leader) B(data)) \
-    /* A failure detector's sign of life, with its sender's state; numbered from 1 in each incarnation. asks: a poll,
-     * answered with the same number. */ \
+    /* A failure detector's heartbeat, with the sender's state. Numbered from 1 in each incarnation. asks: this is a
+     * poll, to be answered with the same number. */ \
     M(4, heartbeat, HEARTBEAT, "heartbeat", \
       F(uint64_t, number) F(uint64_t, term) F(uint64_t, applied) F(uint64_t, load) F(uint8_t, role) F(uint8_t, asks)) \
-    /* Behind a heartbeat, of the same number, where a detector wants it: what its sender's machine is like. In millionths; all
-     * bits set: not known (detect/health.h). */ \
+    /* Health metrics of the sender's host. Sent after the heartbeat with the same number, if a detector needs them.
+     * In millionths; all bits set means unknown (detect/health.h). */ \
     M(5, sample, SAMPLE, "sample", \
       F(uint64_t, number) F(uint64_t, processor) F(uint64_t, memory) F(uint64_t, queue) F(uint64_t, disk)) \
     /* The leader of a shard to every node: the shard's members as of that commit index; bit i - 1 is node i. */ \
     M(83, shard_members, SHARD_MEMBERS, "members", F(uint64_t, term) F(uint64_t, commit) F(uint64_t, nodes)) \
-    /* A leader wants the lease back that a client got by its request `number`, and the client's answer (node/leases.c). */ \
+    /* A leader revokes the lease that a client got with its request `number`, and the client releases it
+     * (node/leases.c). */ \
     M(120, lease_call_back, LEASE_CALL_BACK, "call back", F(uint64_t, number) B(key)) \
     M(121, lease_release, LEASE_RELEASE, "release", F(uint64_t, number) B(key))
 

@@ -5,8 +5,9 @@
  *   |checksum| version | kind | group | from | to |   id    | fixed fields | (u32 size, bytes)*|
  *   +--------+---------+------+-------+------+----+---------+--------------+-------------------+
  *
- * little-endian. The checksum is XXH3-64 over bytes 8.. with the cluster id as its seed: the envelope's seal.
- * `id` is unique in a run: sender << 40 | the sender's count of sends; it links a receive to its send. */
+ * little-endian. The checksum is XXH3-64 over bytes 8.. with the cluster id as its seed. A frame with its checksum is
+ * called sealed. `id` is unique in a run: sender << 40 | the sender's count of sends; it links a receive to its
+ * send. */
 #pragma once
 
 #include <stdbool.h>
@@ -17,7 +18,7 @@
 #include "protocol/list.h"
 
 #define WIRE_VERSION 1
-/* Where a frame has its version, its group, its sender and its receiver. */
+/* The offsets of a frame's version, group, sender and receiver. */
 #define WIRE_VERSION_AT 8
 #define WIRE_GROUP 10
 #define WIRE_FROM 12
@@ -47,14 +48,14 @@ enum client_operation {
     CLIENT_OPEN = 1,  /* open a session: the reply's data is the u64 session id */
     CLIENT_WRITE = 2, /* a command through the log, exactly once: session, sequence */
     CLIENT_READ = 3,  /* a linearizable read (ReadIndex) */
-    /* A read of whatever the asked node has: not linearizable, not in histories. */
+    /* A read of the receiver's local state. It is not linearizable and is not recorded in histories. */
     CLIENT_STALE = 4,
     CLIENT_RAW = 5, /* an opaque proposal */
-    /* These go as CLIENT_READ, with what else may answer (enum read_how) as their sequence. */
+    /* These are sent as CLIENT_READ, with the read mode (enum read_how) in the sequence field. */
     CLIENT_LEASED = 6,
     CLIENT_FOLLOWER = 7,
     CLIENT_CACHED = 8, /* a term in the reply grants a lease */
-    /* Asks nothing of the machine: all that was answered before is within the reply's index. */
+    /* Does not query the machine. The reply's index covers every operation that was answered before. */
     CLIENT_CONFIRM = 16,
 };
 
@@ -69,16 +70,16 @@ struct message {
     } as;
 };
 
-/* Encodes behind what stands in out; checksum and id are left to wire_seal. Returns the frame's size, 0 for a kind that does not
- * exist or a frame over WIRE_FRAME_MAX. */
+/* Appends the encoded message to out. wire_seal sets its checksum and id later. Returns the frame's size, or 0 for an
+ * unknown kind or a frame larger than WIRE_FRAME_MAX. */
 size_t wire_append(const struct message *m, struct buffer *out);
 /* Gives the frame its id and its checksum. */
 void wire_seal(uint8_t *frame, size_t size, uint64_t id, uint64_t cluster_id);
-/* True when a frame of at least a header's size bears the checksum of its bytes. */
+/* True if the frame is at least as long as a header and its checksum is correct. */
 bool wire_is_sealed(struct bytes frame, uint64_t cluster_id);
 /* True when checksum, version, kind and structure are right; then m is filled, its blobs point into the frame. */
 bool wire_decode(struct bytes frame, uint64_t cluster_id, struct message *m);
-/* The same without the checksum: for fuzzing the structure, and for frames that never left this process's hands. */
+/* The same without the checksum: for fuzzing the structure, and for frames that never left this process. */
 bool wire_decode_unsealed(struct bytes frame, struct message *m);
 
 static inline uint64_t wire_checksum(const uint8_t *frame) {
@@ -92,8 +93,8 @@ static inline uint64_t wire_id(const uint8_t *frame) {
     return v;
 }
 
-/* Makes one field of a sealed frame false, drawn from the bits, and seals it again: what a liar says. False: the frame has
- * nothing to lie about. */
+/* Byzantine fault: falsifies one field of a sealed frame, chosen by `bits`, and seals the frame again. Returns false if
+ * the frame has no field to falsify. */
 bool wire_lie(uint8_t *frame, size_t size, uint64_t bits, uint64_t cluster_id);
 
 /* "append_request" for WIRE_APPEND_REQUEST, "unknown" for a number that is no message. */

@@ -1,11 +1,11 @@
-/* The outbox: what a step wants done. See protocol.h. */
+/* The outbox: the effects of a step. See protocol.h. */
 #include <stdlib.h>
 
 #include "base/check.h"
 #include "protocol/codec.h"
 #include "protocol/protocol.h"
 
-#define OUTBOX_EFFECTS_MAX 65536 /* no step of a sound protocol comes near this */
+#define OUTBOX_EFFECTS_MAX 65536 /* no step of a correct protocol comes near this */
 
 void outbox_free(struct outbox *o) {
     free(o->effects);
@@ -21,7 +21,7 @@ void outbox_grow(struct outbox *o) {
     buffer_clear(&o->arena);
 }
 
-/* Where a frame of that size goes. */
+/* Returns the memory for a frame of that size. */
 static inline __attribute__((always_inline)) uint8_t *frame_place(void *outbox, size_t size) {
     struct outbox *o = outbox;
     struct effect *e = &o->effects[o->count - 1];

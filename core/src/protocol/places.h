@@ -1,11 +1,11 @@
-/* Numbers of nodes, and their places. No number is used again, so a cluster that replaces its nodes now and then comes to numbers far
- * above how many it has at a time. What is known of nodes is therefore kept by place: of 64 places node 65 has the first, once node 1
- * was removed, and after it node 129. Numbers up to that of the places are places, too. */
+/* Node ids and their places. Ids are never reused, so in a cluster that replaces nodes the ids grow far beyond the
+ * number of nodes. Per-node data is therefore indexed by place. With 64 places, node 65 takes place 1 once node 1 is
+ * removed, and node 129 takes it next. An id up to the number of places is its own place. */
 #pragma once
 
 #include <stdint.h>
 
-#define NODE_LAST 32767 /* the highest number that a node can have: clients' begin behind it */
+#define NODE_LAST 32767 /* the highest node id; client ids begin after it */
 
 static inline uint16_t node_place(uint16_t node, uint16_t places) {
     if (__builtin_expect(node <= places, 1)) return node;

@@ -5,10 +5,10 @@
  * arrives inside the event; randomness is a stream in the state. The driver (node/driver.c) carries out the
  * outbox, effect by effect, in order, and a crash may fall between any two of them.
  *
- * Durability contract: a send or reply that stands behind a persist in the outbox order of this instance leaves
- * the node only when that persist (and every earlier one) is durable, unless it is flagged before_durable. A
- * protocol may therefore persist, then send, in one step, and think no more of it. Completions arrive as
- * EVENT_STORED in the order of the persists. */
+ * Durability contract: a send or reply that follows a persist in the outbox order of this instance leaves the node only
+ * when that persist (and every earlier one) is durable, unless it is flagged before_durable. A protocol may therefore
+ * persist and then send in one step, without waiting for the disk itself. Completions arrive as EVENT_STORED in the
+ * order of the persists. */
 #pragma once
 
 #include <stdbool.h>
@@ -33,23 +33,25 @@ enum entry_kind {
     ENTRY_OPEN = 2,    /* opens a client session; its index becomes the session's id */
     ENTRY_COMMAND = 3, /* a session's command: applied once, by (session, sequence) */
     ENTRY_CONFIG = 4,  /* membership; not given to the machine */
-    /* From here on there may be `sequence` client sessions. Version 0.1.0 refuses it: proposed once all members know it. */
+    /* Sets the limit on client sessions to `sequence`. Version 0.1.0 rejects this kind, so it is proposed only once all
+     * members support it. */
     ENTRY_SESSIONS = 5,
-    /* What the cluster decided about itself, in words; not given to the machine. Only clusters with the option repair have it. */
+    /* A repair decision of the cluster, as text. Not given to the machine. Occurs only with the option `repair`. */
     ENTRY_REPAIR = 6,
-    /* Where the member `sequence` is, for the runtime (node/addresses.h). Version 0.1.0 refuses it, too. */
+    /* The address of member `sequence`, for the runtime (node/addresses.h). Version 0.1.0 rejects this kind too. */
     ENTRY_MEMBER = 7,
-    /* The command at index `sequence` is not executed, and its client is answered with these bytes (node/skip.h). Proposed once all members
-     * know it. */
+    /* The command at index `sequence` is not executed, and its client is answered with these bytes (node/skip.h).
+     * Proposed once all members support this kind. */
     ENTRY_SKIP = 8,
-    /* From here on the state is that of another version of the user's own machine: two byte strings, its name before and now. Likewise. */
+    /* Changes the version of the user's state machine. Holds two byte strings: the old name and the new name. Proposed
+     * once all members support this kind. */
     ENTRY_MACHINE = 9,
 };
 #define ENTRY_LAST ENTRY_MACHINE
 
-struct asker {       /* who waits for a proposal */
+struct asker {       /* the client that waits for a proposal's result */
     uint16_t client; /* its id; 0: the API, whose ticket is the number */
-    uint64_t number; /* of the client's request; 0: nobody waits */
+    uint64_t number; /* of the client's request; 0: no client waits */
 };
 
 struct entry {
@@ -57,7 +59,7 @@ struct entry {
     uint64_t session, sequence; /* ENTRY_COMMAND */
     uint64_t hash;              /* prefix hash: over this entry and all before it */
     uint64_t token;             /* volatile: the proposer's ticket on this node in this term, else 0 */
-    struct asker asker;         /* volatile: whom this node tells, though another one was asked */
+    struct asker asker;         /* volatile: the client that this node answers, although it asked another node */
     uint8_t kind;
     struct bytes data;
 };
@@ -71,35 +73,36 @@ enum event_kind {
     EVENT_MESSAGE = 4,
     EVENT_TIMER = 5,
     EVENT_PROPOSE = 6,
-    EVENT_READ = 7,    /* wants a linearizable point for a read: answered by FX_READ_READY or FX_REPLY */
+    EVENT_READ = 7,    /* requests a linearization point for a read: answered by FX_READ_READY or FX_REPLY */
     EVENT_STORED = 8,  /* a persist is durable: cookie as given */
     EVENT_OPINION = 9, /* a failure detector's opinion of a peer */
     EVENT_LOCAL = 10,  /* from another instance on this node */
-    EVENT_ROOM = 11,   /* the node's disk is full, or has room again; until the first one it has */
-    EVENT_CHANGE = 12, /* people want the cluster itself changed; only what `refuses` does not refuse */
+    EVENT_ROOM = 11,   /* the node's disk is full, or has space again; initially it has space */
+    EVENT_CHANGE = 12, /* an operator's change to the cluster, already accepted by `refuses` */
 };
 
-/* What people may want of a cluster itself, at its leader; a checkpoint, of any node. */
+/* Changes that an operator can request. They go to the leader, except that any node can take a checkpoint. */
 enum change {
-    CHANGE_LEADER = 1,  /* the node shall lead; none: any other than now */
-    CHANGE_ADD = 2,     /* it takes part, and learns */
-    CHANGE_PROMOTE = 3, /* it votes as soon as it has caught up */
+    CHANGE_LEADER = 1,  /* transfer leadership to the node; without a node, to any other member */
+    CHANGE_ADD = 2,     /* add the node as a learner */
+    CHANGE_PROMOTE = 3, /* make the learner a voter once it has caught up */
     CHANGE_REMOVE = 4,
-    CHANGE_CHECKPOINT = 5, /* it saves what it has applied; all whose `saves` says so do */
+    CHANGE_CHECKPOINT = 5, /* checkpoint the applied state; needs protocol_log.saves */
 };
 #define WISH_MAX 16
 
-struct wish { /* at once */
+struct wish { /* one change, applied to all its nodes at once */
     uint8_t what, count;
     uint16_t nodes[WISH_MAX];
 };
 
-/* What else may answer a linearizable read. Who does not know of it answers as always; crosses the wire. */
+/* How a linearizable read may be served. A node that does not support a mode serves the read as READ_CONFIRMED. Crosses
+ * the wire. */
 enum read_how {
     READ_CONFIRMED = 0,
-    READ_LEASED = 1,   /* the leader alone, while it has a lease */
-    READ_ANYWHERE = 2, /* the node that is asked, once it has applied what its leader names */
-    READ_CACHED = 3,   /* the client itself, from now on, while it has a lease; protocols see READ_CONFIRMED */
+    READ_LEASED = 1,   /* by the leader alone, while it has a lease */
+    READ_ANYWHERE = 2, /* by any node, once it has applied up to the leader's read index */
+    READ_CACHED = 3,   /* by the client's cache, while it has a lease; protocols see READ_CONFIRMED */
 };
 
 struct event {
@@ -157,27 +160,32 @@ struct event {
 /* ---- effects out ------------------------------------------------------------------------- */
 
 enum effect_kind {
-    FX_SEND = 1,    /* peer, bytes: an encoded, unsealed frame; flag FX_BEFORE_DURABLE; term and index for the trace */
-    FX_TIMER = 2,   /* id (a), delay in ns of mono time (b); replaces an earlier setting; INT64_MAX clears */
-    FX_PERSIST = 3, /* bytes: one atomic record; index, term: cookie for EVENT_STORED. index is also the log
-                          index up to which a later checkpoint makes this record superfluous */
-    FX_APPLY = 4,   /* entries a..b are committed: hand them to the machine, then to their proposers */
-    FX_REPLY = 5,   /* token (a), status (b, a qrt_status), peer: leader hint, term, index, bytes: the proposal or
-                          read ends without being applied here; QRT_MORE: another node will answer (entry.asker) */
+    FX_SEND = 1,  /* peer, bytes: an encoded, unsealed frame; flag FX_BEFORE_DURABLE; term and index for the trace */
+    FX_TIMER = 2, /* id (a), delay in ns of mono time (b); replaces an earlier setting; INT64_MAX clears */
+    /* Bytes: one atomic record; index, term: cookie for EVENT_STORED. index is also the log index up to which a later
+     * checkpoint makes this record superfluous. */
+    FX_PERSIST = 3,
+    FX_APPLY = 4, /* entries a..b are committed: hand them to the machine, then to their proposers */
+    /* Token (a), status (b, a qrt_status), peer: leader hint, term, index, bytes: the proposal or read ends without
+     * being applied here; QRT_MORE: another node will answer (entry.asker). */
+    FX_REPLY = 5,
     FX_READ_READY = 6, /* token (a): the machine as it is now (applied up to index) may answer that read */
-    FX_CHECKPOINT = 7, /* take a snapshot of the machine, applied up to index, term; bytes: meta (configuration);
-                          EVENT_CHECKPOINT follows once it is durable, perhaps many steps later; before it,
-                          neither this nor FX_RESTORE is asked for again */
-    FX_RESTORE = 8,    /* replace the machine by a peer's snapshot (blob), up to index, term; made durable first;
-                          bytes: meta; EVENT_CHECKPOINT follows. The effect owns one reference to the blob */
-    FX_NOTE = 9,       /* a trace event: the kind in a, the detail in b, peer, term, index, link (c), value (d) */
-    FX_LOCAL = 10,     /* bytes to instance a on this node */
-    FX_RAISE = 11,     /* bytes: why. The node's own code has failed, and its incarnation ends here */
+    /* Takes a snapshot of the machine, applied up to index, term; bytes: meta (configuration). EVENT_CHECKPOINT follows
+     * once it is durable, perhaps many steps later. Until then, the protocol must not request this or FX_RESTORE
+     * again. */
+    FX_CHECKPOINT = 7,
+    /* Replaces the machine by a peer's snapshot (blob), up to index, term, which is made durable first; bytes: meta.
+     * EVENT_CHECKPOINT follows. The effect owns one reference to the blob. */
+    FX_RESTORE = 8,
+    FX_NOTE = 9,   /* a trace event: the kind in a, the detail in b, peer, term, index, link (c), value (d) */
+    FX_LOCAL = 10, /* bytes to instance a on this node */
+    FX_RAISE = 11, /* bytes: why. The node's own code has failed, and its incarnation ends here */
 };
 
 enum { FX_BEFORE_DURABLE = 1 };
 
-/* Notes that wait for the disk as sends do: what a node has told others binds it from when it leaves, not from when it was decided. */
+/* Notes that wait for the disk, as sends do. A promise binds a node from when it is sent, not from when it is
+ * decided. */
 #define BINDING_NOTES                                                                                 \
     (UINT64_C(1) << QRT_KIND_VOTE | UINT64_C(1) << QRT_KIND_ACK | UINT64_C(1) << QRT_KIND_CAUGHT_UP | \
      UINT64_C(1) << QRT_KIND_BALLOT | UINT64_C(1) << QRT_KIND_DECIDE)
@@ -191,8 +199,8 @@ struct effect {
     struct blob *blob;
 };
 
-/* A large frame has memory of its own, which may outlive the step: the effect owns one reference to it, and nothing of it is
- * in the arena. Before the frame there is room for what a transport puts there. */
+/* A large frame gets its own blob, which may outlive the step. The effect owns one reference to it, and the arena holds
+ * no part of it. This many bytes before the frame are reserved for a transport's header. */
 #define OUTBOX_ROOM 16u
 
 /* Bounded and ordered. The owner keeps it between steps, so that its memory is reused. */
@@ -200,9 +208,9 @@ struct outbox {
     struct effect *effects;
     size_t count, capacity;
     struct buffer arena;
-    uint16_t node, group; /* the sender of what is sent */
-    uint32_t large;       /* bytes from which on a frame has memory of its own; 0: none has */
-    struct draws *draws;  /* as of struct protocol_config, while a plan dictates the steps */
+    uint16_t node, group; /* the sender of its messages */
+    uint32_t large;       /* frames of at least this size get their own blob; 0: never */
+    struct draws *draws;  /* as in struct protocol_config, while a plan dictates the steps */
 };
 
 static inline void outbox_clear(struct outbox *o) {
@@ -211,7 +219,7 @@ static inline void outbox_clear(struct outbox *o) {
 }
 void outbox_free(struct outbox *o);
 void outbox_grow(struct outbox *o) __attribute__((cold));
-static inline struct effect *outbox_add(struct outbox *o, uint8_t kind) { /* zeroed but for kind */
+static inline struct effect *outbox_add(struct outbox *o, uint8_t kind) { /* zeroed except for kind */
     if (__builtin_expect(o->count == o->capacity, 0)) outbox_grow(o);
     struct effect *e = &o->effects[o->count++];
     *e = (struct effect){.kind = kind};
@@ -230,18 +238,18 @@ static inline void outbox_apply(struct outbox *o, uint64_t first, uint64_t last)
 HOT uint8_t *outbox_persist(struct outbox *o, size_t size, uint64_t index, uint64_t term);
 void outbox_note(struct outbox *o, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,
                  uint64_t link, uint64_t value);
-/* Notes a message that no honest peer sends, or, with NULL, a record that is none; why: qrt_drop. */
+/* Notes that a malformed message was rejected, or with NULL a malformed record. why: qrt_drop. */
 void outbox_reject(struct outbox *o, const struct message *m, uint8_t why) __attribute__((cold));
-/* Rejects the message if that is so, and returns whether it is: what follows is for sound ones. */
+/* Rejects the message if `so` is true. Returns `so`. */
 static inline bool outbox_rejects(struct outbox *o, const struct message *m, uint8_t why, bool so) {
     if (__builtin_expect(so, 0)) outbox_reject(o, m, why);
     return so;
 }
 HOT void outbox_reply(struct outbox *o, uint64_t token, qrt_status status, uint16_t leader);
-/* The same, with what was decided: where (term, index: ballot and instance, as the protocol counts) and what. */
+/* Like outbox_reply, with the decided value and its position (term and index, or ballot and instance). */
 void outbox_answer(struct outbox *o, uint64_t token, qrt_status status, uint16_t leader, uint64_t term, uint64_t index,
                    struct bytes decided);
-/* arena: of the outbox, or of where the effect is held. */
+/* arena: the arena of the outbox, or of the queue that holds the effect. */
 static inline uint8_t *effect_bytes(const struct effect *e, uint8_t *arena) {
     return __builtin_expect(e->blob && e->kind == FX_SEND, 0) ? e->blob->data + OUTBOX_ROOM : arena + e->offset;
 }
@@ -252,80 +260,82 @@ struct protocol_config {
     uint16_t node, group;
     const uint16_t *members; /* ascending node ids of the initial configuration */
     uint16_t member_count;
-    uint16_t spares; /* the last so many of them take part only once they are added */
-    /* The members are those places (protocol/places.h), and whoever is removed may have a successor in his. */
+    uint16_t spares; /* this many members at the end of the list take part only once they are added */
+    /* The members are places (protocol/places.h): a new node may take the place of a removed node. */
     bool succession;
-    /* The members are nodes 1 to 64 in any order. One that was removed may be added again, and starts without its data then.
+    /* The members are nodes 1 to 64 in any order. A removed node may be added again, and then starts without its data.
      * The ids of the protocol's timers are 1 to 15. */
     bool returns;
-    bool second;         /* another member should be the first leader: it stands for the first election later */
+    bool second;         /* another member should be the first leader, so this node delays its first election */
     uint64_t seed;       /* the protocol derives its stream: random_stream(seed, node, RANDOM_PROTOCOL) */
     const void *options; /* the protocol's own options struct, validated */
-    uint64_t bugs;       /* bit set of switched-on mistakes, by position in the protocol's list */
-    struct acts *acts;   /* numbers what they do (protocol/acts.h); NULL: nobody does */
-    bool bursts; /* the runtime hands over all that has arrived before a timer that is due at once: gathering pays */
-    struct draws *draws;              /* decides the outcomes of draws (protocol/untimed.h); NULL: chance does */
+    uint64_t bugs;       /* bit set of enabled bugs, by position in the protocol's list */
+    struct acts *acts;   /* numbers the bugs' acts (protocol/acts.h); NULL: they are not numbered */
+    /* The runtime delivers all pending input before it fires a timer with delay 0, so batching is worthwhile. */
+    bool bursts;
+    struct draws *draws;              /* decides the outcomes of draws (protocol/untimed.h); NULL: they are random */
     const struct quorum_rule *quorum; /* of these members; copied; NULL: majority */
     const void *context;              /* a user's own code: protocol_user.class */
 };
 
 struct protocol_status {       /* cheap to read after every step; what conditions and clients look at */
     uint8_t role;              /* qrt_role */
-    bool changing;             /* it leads, and has committed nothing yet, or changes the cluster itself */
+    bool changing;             /* a leader that has committed nothing yet, or is changing the cluster */
     uint16_t leader;           /* 0 unknown */
-    uint16_t voters;           /* how many there are where members have changed; 0: they have not */
-    uint64_t voting, learning; /* then: who, bit i - 1: node i */
+    uint16_t voters;           /* the number of voters if the membership has changed, else 0 */
+    uint64_t voting, learning; /* if it has changed: voters and learners; bit i - 1 is node i */
     uint64_t term, first, last, commit, applied;
-    uint64_t saved; /* its newest durable checkpoint goes up to there; 0: it has none */
-    bool saving;    /* one that people or its clock asked for is not durable yet */
+    uint64_t saved; /* the index of the newest durable checkpoint; 0: no checkpoint */
+    bool saving;    /* a requested or periodic checkpoint is not durable yet */
 };
 
-/* What a message proves that its sender has written down: it was in that term, and its log up to index had that prefix hash.
- * index 0: the term alone. */
+/* What a message proves about its sender's durable state: the sender was in `term`, and its log up to `index` had the
+ * prefix hash `hash`. With index 0, only the term is proved. */
 struct proof {
     uint64_t term, index, hash;
 };
 
-/* The store holds less than this member has told others: nothing, or a part. how: qrt_start. */
+/* Whether the store has lost some or all of what this member told other nodes. how: qrt_start. */
 static inline bool start_forgot(uint8_t how) {
     return how == QRT_START_WIPED || how == QRT_START_DAMAGED;
 }
 
-/* What must hold for the protocol to keep its promises, as data. */
+/* The assumptions under which the protocol's guarantees hold, as data. */
 struct fault_model {
     bool synchrony; /* needs a bound on delays and clock rates for safety */
     bool tolerates_loss, tolerates_reorder, tolerates_duplicates, tolerates_corruption;
     bool tolerates_partition;
     bool tolerates_pause, tolerates_skew;
     bool crash_recovers; /* a crashed node may come back with its disk */
-    bool crash_wipes;    /* and a minority without it, one catch-up at a time */
+    bool crash_wipes;    /* a minority may come back without its disk, one catch-up at a time */
     bool loses_unsynced; /* unsynced writes may be lost at a crash */
-    double drift_ppm;    /* where leases are used: clocks' rates differ by no more; 0: it has none */
+    double drift_ppm;    /* the most that clock rates may differ for leases to be safe; 0: no leases */
     const char *crashes; /* how many may be down for progress: "(n-1)/2" */
-    const char *liars;   /* how many may lie: "0" */
+    const char *liars;   /* how many may be Byzantine: "0" */
     const char *assumes; /* one sentence for people */
-    /* With synchrony: what a message, with the write that it causes, may take, ns; and the options with which a busy machine,
-     * which holds nodes up, keeps that bound (ends with a NULL name; NULL: none are needed). */
+    /* With synchrony: `bound` returns the longest time in ns that a message and the write that it causes may take.
+     * `busy` lists the options with which the bound also holds on an overloaded host (ends with a NULL name; NULL if no
+     * options are needed). */
     int64_t (*bound)(const void *options);
     const qrt_option *busy;
 };
 
-struct bug { /* one switchable published mistake */
+struct bug { /* a published mistake that can be switched on */
     const char *name, *mistake, *property, *source;
-    bool changes; /* it shows only while members come and go: campaigns draw that */
+    bool changes; /* it shows only during membership changes, so campaigns draw such changes */
     bool caches;  /* it is one of CACHE_BUGS (protocol/caches.h): campaigns draw a lease */
 };
 
 typedef void inspect_fn(void *context, const char *name, const char *value);
 
-struct word { /* what a picture says of an event of that kind and detail */
+struct word { /* the label in pictures for an event of this kind and detail */
     uint8_t kind, detail;
     const char *says; /* "votes yes" */
-    bool of_peer;     /* its name follows: "removes n3" */
-    bool bad;         /* something is amiss */
+    bool of_peer;     /* the peer's name follows: "removes n3" */
+    bool bad;         /* the event signals a problem */
 };
 
-/* Its entry in such a list; NULL: there is none. */
+/* Finds the label for a kind and detail. Returns NULL if the list has no such label. */
 static inline const struct word *word_of(const struct word *words, uint8_t kind, uint8_t detail) {
     while (words && words->kind && (words->kind != kind || words->detail != detail)) words++;
     return words && words->kind ? words : NULL;
@@ -334,74 +344,83 @@ static inline const struct word *word_of(const struct word *words, uint8_t kind,
 struct draw;
 struct draw_wishes;
 
-/* A protocol is a struct protocol, last in this file. First come its optional parts, each with when a protocol needs it. In all of
- * them, what is left out stays 0 or NULL. */
+/* A protocol is a struct protocol, which is declared last in this file. Its optional parts come first, each with a
+ * comment on when it is needed. Unused fields stay 0 or NULL. */
 
-/* Needed when it decides by quorums, to which the option `quorum` applies, or when some members have another part than the rest. */
+/* Needed when the protocol decides by quorums, to which the option `quorum` applies, or when some members have a
+ * special role. */
 struct protocol_members {
     bool vote;             /* it decides by quorums */
-    unsigned quorum_needs; /* enum quorum_need: what its safety needs of them, beside that reads meet writes */
-    /* How many of the members decide, the last ones: the nodes of its quorums. NULL: all. */
+    unsigned quorum_needs; /* enum quorum_need: the overlaps that safety needs, besides that of reads with writes */
+    /* The number of voters. The voters are the last members of the list. NULL: all members vote. */
     uint16_t (*voters)(const void *options, uint16_t members);
-    /* The last so many members look after the others: they hold no data, and no drawn fault hits them. */
+    /* This many members at the end of the list supervise the others. They hold no data, and random faults spare
+     * them. */
     uint16_t overseers;
 };
 
-/* Needed when what was agreed upon can be read by its index: commands that a machine applies in that order, or decided values. */
+/* Needed when what was agreed upon can be read by its index: commands that a machine applies in that order, or decided
+ * values. */
 struct protocol_log {
-    /* The committed or uncommitted entry at index; false when it is not in the log. Points into the state. Never NULL. */
+    /* The committed or uncommitted entry at index; false when it is not in the log. Points into the state. Never
+     * NULL. */
     bool (*entry)(const void *state, uint64_t index, struct entry *entry);
-    bool saves; /* it takes checkpoints of its machine, also when people want one */
-    /* All its checkers, instead of judged_by, where the options decide what the log promises: "linearizability" among them where that
-     * is promised. NULL: histories are judged whenever there is a machine. */
+    bool saves; /* it takes checkpoints of its machine, also on request */
+    /* Returns the checkers, in place of judged_by, if the guarantees depend on the options. The list includes
+     * "linearizability" if that is guaranteed. NULL: histories are checked whenever there is a machine. */
     const char *(*judged_as)(const void *options);
-    const char *store; /* of values: the protocol that runs a machine by the same rules; refusals name it */
+    const char *store; /* with `values`: the related protocol that runs a machine; error messages name it */
 };
 
-/* Needed when other nodes than the leader answer reads, or the leader or clients do so alone while they have a lease. */
+/* Needed when nodes other than the leader serve reads, or when the leader or clients serve reads under a lease. */
 struct protocol_reads {
     bool anywhere; /* followers answer linearizable reads too: READ_ANYWHERE */
     bool apart;    /* writes go to the leader, reads to another node, which refusals name */
-    /* Clients may keep what they read (protocol/caches.h). That needs a leader that appends each proposal at once, commits an entry
-     * of its own before it answers reads, and has each read confirmed by a quorum; and fault_model.drift_ppm. */
+    /* Clients may cache reads (protocol/caches.h). The leader must append each proposal at once, commit an entry of its
+     * own before it serves reads, and confirm each read with a quorum. fault_model.drift_ppm must be set. */
     bool caches;
-    /* How long its leader may answer alone, ns: READ_LEASED; 0: not at all. NULL: it never does. */
+    /* Returns the length of the leader's lease in ns (READ_LEASED), or 0 for no lease. NULL: the protocol has no
+     * leases. */
     int64_t (*lease)(const void *options);
 };
 
-/* Needed when clusters run for long on hosts that people look after: disks fill, members change, data folders are mixed up. Without
- * it the protocol runs everywhere all the same, with the members that it began with. */
+/* Needed for long-running deployments, where disks fill, members change and data folders get mixed up. Without it the
+ * protocol still runs in every runtime, with its initial members. */
 struct protocol_deployment {
-    const char *agreed; /* options that decide an outcome: all members need the same; by name, separated by spaces */
-    /* Whether a message would make its receiver write what it need not: values of clients, snapshots. A node whose disk is full
-     * drops it unread, as if the network had. Votes and the like it must take. NULL: no message would, or none may be lost. */
+    const char *agreed; /* options that must be equal on all members; names, separated by spaces */
+    /* Whether a message would make its receiver write optional data, such as client values or snapshots. A node with a
+     * full disk drops such a message, as if the network had lost it. It must still accept votes and the like. NULL: no
+     * message would, or no message may be lost. */
     bool (*grows)(const struct message *m);
-    /* Why a node does not take such a change (enum change) now; QRT_OK: it does, as EVENT_CHANGE. NULL: none ever does. */
+    /* Returns why the node refuses this change (enum change) now, or QRT_OK if it accepts the change as an
+     * EVENT_CHANGE. NULL: the protocol accepts no changes. */
     qrt_status (*refuses)(const void *state, const struct wish *w, struct error *e);
-    bool successors; /* it knows protocol_config.succession, without which nodes by hand cannot change their members */
-    /* What a message proves, seen from its receiver after the step that it caused; false: nothing. So others know better than a member
-     * whose folder was exchanged for an older one. NULL: its members cannot tell. */
+    bool successors; /* it supports protocol_config.succession, which deployed nodes need for membership changes */
+    /* What a message proves about its sender. Called on the receiver, after the step for that message. Returns false if
+     * the message proves nothing. This lets peers detect a member whose folder was replaced by an older copy. NULL: the
+     * protocol cannot detect that. */
     bool (*proves)(const void *state, const struct message *m, struct proof *p);
-    /* Writes a record that ends a member's catching up: nobody is left who has more, and people know that. False: its log has a hole.
-     * The state is good for nothing then. NULL: its members cannot. */
+    /* Writes a record that forces the end of a member's recovery, when an operator knows that no other member has more
+     * data. Returns false if the log has a gap. The state must not be used afterwards. NULL: not supported. */
     bool (*pardon)(void *state, struct outbox *out);
 };
 
-/* Needed when campaigns are to vary its options, to meet certain events, or to find published mistakes. Without it they draw faults
- * and clients only. */
+/* Needed when campaigns are to vary its options, to cover certain events, or to find published mistakes. Without it
+ * they draw faults and clients only. */
 struct protocol_campaign {
-    const char *sometimes; /* what must be met at least once: names of campaign/coverage.h, separated by spaces */
-    /* What is drawn of its options, and wished for after everything else (protocol/draw.h). */
+    /* Events that must occur at least once: names from campaign/coverage.h, separated by spaces. */
+    const char *sometimes;
+    /* `draw` draws the options. `finish` runs after all other draws and requests fault conditions (protocol/draw.h). */
     void (*draw)(struct draw *d);
     void (*finish)(struct draw *d, struct draw_wishes *w);
     const struct bug *bugs; /* published mistakes that may be switched on; ends with a NULL name */
-    bool laggards_lead;     /* a node may lead although its log lags behind: plans with changes of members try that */
+    bool laggards_lead;     /* a node may lead although its log lags behind; plans with membership changes test that */
 };
 
-/* Needed when diagrams are to have words for its states, or to tell elections from work. */
+/* Needed for diagrams to label the protocol's states, or to tell election messages from other messages. */
 struct protocol_pictures {
     const struct word *words; /* ends with kind 0 */
-    const char *elections;    /* which of its messages are about who leads, by name. NULL: none, or all that it has */
+    const char *elections;    /* the names of its election messages; NULL if no message or every message is one */
     bool ballots;             /* its terms are ballots, or may be */
 };
 
@@ -421,18 +440,19 @@ static inline uint16_t node_list_last(struct node_list list) {
     return list.count ? list.ids[list.count - 1] : 0;
 }
 
-/* Needed when its nodes run code of a user's own, which came at run time. */
+/* Needed when the nodes run user code that is loaded at run time. */
 struct protocol_user {
     const void *class;                                   /* handed to create, as protocol_config.context */
     bool (*save)(const void *state, struct buffer *out); /* the whole state as plain data, appended; false: it cannot */
-    /* Bit i: its nodes execute command i of a register (machine/command.h). Each comes as a proposal of the kind ENTRY_COMMAND. */
+    /* Bit i: its nodes execute command i of a register (machine/command.h). Each comes as a proposal of the kind
+     * ENTRY_COMMAND. */
     uint32_t operations;
-    struct node_list byzantine; /* nodes that no verdict is about */
+    struct node_list byzantine; /* Byzantine nodes, which checkers do not judge */
 };
 
 struct protocol {
     const char *name, *summary;
-    /* The checkers whose properties it always promises, by name, separated by spaces. NULL: all look. */
+    /* The checkers whose properties it always promises, by name, separated by spaces. NULL: all checkers run. */
     const char *judged_by;
     bool leaderless; /* every member takes proposals, and there may be no leader at all */
     bool values;     /* it decides values and runs no machine: clients propose, and are told what was decided */
@@ -474,7 +494,7 @@ static inline bool protocol_votes(const struct protocol *p) {
 static inline uint16_t protocol_overseers(const struct protocol *p) {
     return p->members ? p->members->overseers : 0;
 }
-/* The code of a user's own that its nodes run; NULL: none. */
+/* The user code that the protocol's nodes run, or NULL. */
 static inline const void *protocol_class(const struct protocol *p) {
     return p->user ? p->user->class : NULL;
 }
@@ -484,7 +504,7 @@ static inline uint32_t protocol_operations(const struct protocol *p) {
 static inline struct node_list protocol_byzantine(const struct protocol *p) {
     return p->user ? p->user->byzantine : (struct node_list){0};
 }
-/* Whether people may have its leader or its members changed. */
+/* Whether an operator can change its leader or its members. */
 static inline bool protocol_changes(const struct protocol *p) {
     return p->deployment && p->deployment->refuses;
 }
@@ -498,9 +518,9 @@ static inline const char *protocol_judged_by(const struct protocol *p, const voi
 
 /* All protocols of this build, in the order in which they are listed; NULL past the end. */
 const struct protocol *protocol_at(size_t i);
-/* NULL when there is none of that name. */
+/* Returns NULL if no protocol has that name. */
 const struct protocol *protocol_find(const char *name);
-/* The same, and why: the error names the nearest known one. */
+/* Like protocol_find, but also sets an error that suggests the closest known name. */
 const struct protocol *protocol_named(const char *name, struct error *e);
-/* The bit of that bug (protocol_config.bugs); "": none. */
+/* Finds the bit of the named bug in protocol_config.bugs. The name "" means no bug. */
 qrt_status protocol_bug(const struct protocol *p, const char *name, uint64_t *bit, struct error *e);

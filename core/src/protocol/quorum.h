@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The least number of members any two sets of which share one: floor(n/2) + 1. */
+/* The smallest size at which any two sets of members overlap: floor(n/2) + 1. */
 static inline size_t quorum_majority(size_t members) {
     return members / 2 + 1;
 }
@@ -16,8 +16,8 @@ uint64_t quorum_reached(const uint64_t *values, size_t n, size_t k);
 enum quorum_result {
     QUORUM_PENDING = 0,
     QUORUM_WON = 1,
-    QUORUM_LOST = 2, /* those who have not answered could not turn it any more */
+    QUORUM_LOST = 2, /* the outstanding answers cannot change the result */
 };
 
-/* How a vote stands with so many grants and refusals among n members. */
+/* The result of a vote among `members` voters, given the numbers of grants and refusals. */
 enum quorum_result quorum_vote(size_t granted, size_t refused, size_t members);

@@ -26,7 +26,7 @@ static void weights_sort(const struct quorum_rule *rule, uint32_t sorted[QUORUM_
     }
 }
 
-/* Reads a decimal number of at most `high` and moves on; false when there is none. */
+/* Reads a decimal number of at most `high` and advances the text. Returns false if there is no such number. */
 static bool number_read(const char **text, uint32_t low, uint32_t high, uint32_t *out) {
     if (**text < '0' || **text > '9') return false;
     char *end;
@@ -108,7 +108,7 @@ static qrt_status parse_counted(struct quorum_rule *rule, enum quorum_kind kind,
     return QRT_OK;
 }
 
-/* The text behind "name:", or NULL when the rule has another name. */
+/* The text after "name:", or NULL when the rule has another name. */
 static const char *rule_arguments(const char *text, const char *name) {
     size_t length = strlen(name);
     return !strncmp(text, name, length) && text[length] == ':' ? text + length + 1 : NULL;
@@ -147,7 +147,7 @@ qrt_status quorum_rule_validate(const struct quorum_rule *rule, unsigned needs, 
         return error_set(e, QRT_EINVAL,
                          "two read quorums of a grid are two rows and do not overlap, but here two elections must "
                          "share a voter; use a grid of one row, or another rule");
-    if (rule->kind != QUORUM_FLEXIBLE) return QRT_OK; /* all others meet themselves */
+    if (rule->kind != QUORUM_FLEXIBLE) return QRT_OK; /* under the other rules, quorums of the same phase overlap */
     static const struct {
         unsigned need;
         enum quorum_phase phase;
@@ -221,8 +221,8 @@ enum quorum_result quorum_rule_vote(const struct quorum_rule *rule, enum quorum_
     return quorum_rule_met(rule, phase, possible) ? QUORUM_PENDING : QUORUM_LOST;
 }
 
-/* Adversaries take the heaviest. Two quorums share at least weight 2T - W; liars that weigh less cannot be
- * all of what is shared. */
+/* In the worst case, faults hit the heaviest nodes. Two quorums share a weight of at least 2T - W (T: threshold, W:
+ * total weight). If the Byzantine nodes weigh less, the overlap includes an honest node. */
 static struct quorum_report report_weighted(const struct quorum_rule *rule) {
     uint32_t sorted[QUORUM_NODES_MAX], total = weight_total(rule), shared = 2 * rule->threshold - total;
     weights_sort(rule, sorted);
@@ -237,8 +237,8 @@ static struct quorum_report report_weighted(const struct quorum_rule *rule) {
     return report;
 }
 
-/* A node down in each row breaks all rows, one in each column all columns. A row meets a row and a column in
- * one node only (unless it is the whole grid), and that one may lie. */
+/* One crash in each row breaks all rows, and one in each column breaks all columns. A read quorum may overlap a write
+ * quorum in only one node (unless it is the whole grid), and that node may be Byzantine. */
 static struct quorum_report report_grid(const struct quorum_rule *rule) {
     uint16_t shorter = rule->rows < rule->columns ? rule->rows : rule->columns;
     return (struct quorum_report){.read = rule->columns,

@@ -1,4 +1,4 @@
-/* Quorum rules: which sets of nodes may decide, and what such a system of sets stands.
+/* Quorum rules: which sets of nodes may decide, and how many faults such a quorum system tolerates.
  *
  *   majority        floor(n/2) + 1
  *   two-thirds      floor((2n-1)/3) + 1 = ceil(2n/3), the least Byzantine quorum (so: "byzantine")
@@ -8,9 +8,9 @@
  *   grid:2x3        nodes in rows: a whole row to read, a whole row and a whole column to write (Cheung and
  *                   others 1992)
  *
- * Whatever the rule, a read quorum meets every write quorum; what else must meet is the protocol's to say
- * (enum quorum_need). A set of nodes is a bit set: node number i of the configuration, from 0, is bit i % 64
- * of word i / 64. */
+ * Under every rule, each read quorum overlaps each write quorum. A protocol may require more overlaps (enum
+ * quorum_need). A set of nodes is a bit set: node number i of the configuration, from 0, is bit i % 64 of word i /
+ * 64. */
 #pragma once
 
 #include <stdbool.h>
@@ -33,8 +33,8 @@ enum quorum_kind {
 
 enum quorum_phase { QUORUM_READ = 0, QUORUM_WRITE = 1 };
 
-/* What must meet beyond read with write. One vote a term elects one leader only if elections share a voter;
- * writes without a leader are ordered only if two of them share a node. */
+/* Overlaps that a protocol may need besides that of reads with writes. One vote per term gives one leader per term only
+ * if any two election quorums overlap. Leaderless writes are ordered only if any two write quorums overlap. */
 enum quorum_need { QUORUM_READS_MEET = 1, QUORUM_WRITES_MEET = 2 };
 
 struct quorum_rule {
@@ -46,31 +46,31 @@ struct quorum_rule {
     uint32_t weights[QUORUM_NODES_MAX];
 };
 
-/* Reads a rule for n nodes; refused, with the reason, when a read quorum could miss a write quorum. */
+/* Parses a rule for n nodes. Fails, with the reason, if a read quorum could miss a write quorum. */
 qrt_status quorum_rule_parse(const char *text, uint32_t nodes, struct quorum_rule *rule, struct error *e);
-/* Refuses, with the reason, a rule whose quorums need not meet where the protocol must have it (enum
- * quorum_need). */
+/* Fails, with the reason, if the rule does not guarantee the overlaps in `needs` (enum quorum_need). */
 qrt_status quorum_rule_validate(const struct quorum_rule *rule, unsigned needs, struct error *e);
-/* A copy of the rule that was given; NULL: a majority of so many nodes. */
+/* Returns a copy of `given`, or the majority rule for `nodes` nodes if `given` is NULL. */
 struct quorum_rule quorum_rule_or_majority(const struct quorum_rule *given, uint32_t nodes);
 /* Does this set of nodes hold a quorum? */
 bool quorum_rule_met(const struct quorum_rule *rule, enum quorum_phase phase, const uint64_t members[QUORUM_WORDS]);
 
-/* Whether they hold a quorum to write; of any rule, as checkers take it. */
+/* Whether the members hold a write quorum. The rule is untyped, so that checkers can use this as a callback. */
 bool quorum_rule_writes(const void *rule, const uint64_t members[QUORUM_WORDS]);
-/* The largest number that a quorum has reached, given the number that each node has: a commit index for match indices. */
+/* The largest number that a quorum has reached, given the number that each node has: a commit index for match
+ * indices. */
 HOT uint64_t quorum_rule_reached(const struct quorum_rule *rule, enum quorum_phase phase, const uint64_t *values);
-/* How a vote stands, given who granted and who refused. */
+/* The result of a vote, given the nodes that granted and the nodes that refused. */
 enum quorum_result quorum_rule_vote(const struct quorum_rule *rule, enum quorum_phase phase,
                                     const uint64_t granted[QUORUM_WORDS], const uint64_t refused[QUORUM_WORDS]);
 
-/* What a rule stands, whichever nodes it hits. With that many crashed the others still hold a quorum of each
- * phase. With that many liars every two quorums that must meet share an honest node, and the honest hold a
- * quorum: a system of dissemination quorums (Malkhi and Reiter 1998). */
+/* The faults that a rule tolerates, whichever nodes they hit. With `crashes` nodes down, the others still hold a quorum
+ * of each phase. With `liars` Byzantine nodes, any two quorums that must overlap share an honest node, and the honest
+ * nodes hold a quorum: a dissemination quorum system (Malkhi and Reiter 1998). */
 struct quorum_report {
     uint16_t read, write; /* nodes in the smallest quorum */
     uint16_t crashes, liars;
 };
 struct quorum_report quorum_rule_report(const struct quorum_rule *rule);
-/* A sentence for people: "any 3 of 5 nodes: stands 2 crashes and 0 liars". */
+/* Describes the rule in one sentence: its quorums, and how many crashes and Byzantine nodes it tolerates. */
 void quorum_rule_describe(const struct quorum_rule *rule, char *text, size_t size);

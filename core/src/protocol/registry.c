@@ -1,4 +1,4 @@
-/* The protocols of this build, as protocol/list.h has them. The first is meant where nobody names one. */
+/* The protocols of this build, in the order of protocol/list.h. The first is the default. */
 #include <string.h>
 
 #include "protocol/protocol.h"

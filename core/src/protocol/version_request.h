@@ -1,4 +1,5 @@
-/* What clients ask of a versioned store (protocol.versioned). A request travels as an opaque proposal, without a session:
+/* Client requests to a versioned store (protocol.versioned). A request travels as an opaque proposal, without a
+ * session:
  *
  *   u8 VERSION_REQUEST_MARK | u8 operation | key | value | context as text        each string: u32 size, bytes
  *
@@ -8,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/memory.h"
 
-#define VERSION_REQUEST_MARK 0xf5 /* begins no command, and no UTF-8 */
+#define VERSION_REQUEST_MARK 0xf5 /* no command and no UTF-8 text begins with this byte */
 #define VERSION_KEY_MAX 1024u
 #define VERSION_VALUE_MAX (32u * 1024u)
 #define VERSION_CONTEXT_MAX (64u * 1024u)
@@ -31,7 +32,7 @@ static inline void version_request_write(const struct version_request *r, struct
     write_bytes(&w, r->context);
 }
 
-/* False: the bytes are something else. */
+/* Returns false if the bytes are not a valid request. */
 static inline bool version_request_read(struct bytes data, struct version_request *r) {
     struct reader in = reader_of(data);
     bool marked = read_u8(&in) == VERSION_REQUEST_MARK;
