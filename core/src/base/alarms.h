@@ -1,6 +1,6 @@
-/* Timers over an event heap (heap.h). Each has one slot for ever, and at most one entry in the heap that counts. Set later than
- * its entry, only `due` moves: the entry, when it comes, is put back. So the commonest case, an election timer pushed on by
- * every append, never touches the heap. */
+/* Timers over an event heap (heap.h). Each timer has a fixed slot, and at most one valid entry in the heap. Postponing
+ * a timer only changes `due`, and its entry is queued again when it is popped. So the most common case, an election
+ * timer that every append postpones, never touches the heap. */
 #pragma once
 
 #include "base/heap.h"
@@ -8,11 +8,11 @@
 #define ALARM_NEVER INT64_MAX
 
 struct alarm {
-    uint16_t group; /* what its owner knows it by: group and id */
+    uint16_t group; /* the owner identifies it by group and id */
     uint32_t id, slot;
     int64_t due;    /* ALARM_NEVER: not set */
-    int64_t queued; /* time of the entry that counts; ALARM_NEVER: none */
-    uint64_t order; /* and the rest of its key */
+    int64_t queued; /* time of its valid heap entry; ALARM_NEVER: no entry */
+    uint64_t order; /* the rest of that entry's key */
 };
 
 struct alarms { /* of one owner */
@@ -22,7 +22,8 @@ struct alarms { /* of one owner */
 
 #define ALARMS_MANY 128
 
-/* Among many, most were added in the order of their ids: the search begins at the place `id`, and goes down. */
+/* A search for large tables. Most alarms were added in the order of their ids, so it begins at index `id` and goes
+ * down. */
 struct alarm *alarms_search(const struct alarms *t, uint16_t group, uint32_t id);
 
 static inline struct alarm *alarms_find(const struct alarms *t, uint16_t group, uint32_t id) {
@@ -33,10 +34,10 @@ static inline struct alarm *alarms_find(const struct alarms *t, uint16_t group, 
 }
 
 struct alarm *alarms_add(struct alarms *t, uint16_t group, uint32_t id, uint32_t slot);
-/* Where the heap has entries of these alarms alone, and their slots are their places: the next that is due, and when it was; NULL:
- * none is. */
+/* Takes the next alarm that is due and sets *due, or returns NULL. The heap must hold only entries of these alarms, and
+ * each alarm's slot must be its index. */
 struct alarm *alarms_take(struct alarms *t, struct heap *h, int64_t now, int64_t *due);
-void alarms_unset(struct alarms *t); /* none of them rings until it is set again */
+void alarms_unset(struct alarms *t); /* no alarm fires until it is set again */
 void alarms_clone(struct alarms *to, const struct alarms *from);
 void alarms_free(struct alarms *t);
 
@@ -51,7 +52,8 @@ static inline void alarm_set(struct heap *h, struct alarm *a, int64_t due) {
     if (due < a->queued) alarm_queue(h, a);
 }
 
-/* An entry of its slot has come: is it due, or was the entry an old one, or the alarm put off? */
+/* Call when an entry of the alarm's slot is popped. Returns false if the entry is stale, or the alarm was cleared or
+ * postponed. */
 static inline bool alarm_rings(struct heap *h, struct alarm *a, uint64_t order, int64_t now) {
     if (a->order != order || a->queued == ALARM_NEVER) return false;
     a->queued = ALARM_NEVER;

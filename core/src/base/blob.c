@@ -29,8 +29,8 @@ struct blob *blob_take(struct buffer *b) {
     return taken;
 }
 
-/* Released, so that what was written before stands before what another thread's blob_unref does, whatever carries the reference
- * there: of a library that is not built with ThreadSanitizer it sees nothing. */
+/* Uses release order, so that earlier writes happen before another thread's blob_unref, however the reference gets
+ * there. ThreadSanitizer cannot see synchronisation in a library that was built without it. */
 struct blob *blob_ref(struct blob *b) {
     if (b) __atomic_add_fetch(&b->references, 1, __ATOMIC_RELEASE);
     return b;

@@ -13,9 +13,10 @@ struct blob {
 };
 
 struct blob *blob_new(struct bytes content); /* copies; one reference, the caller's */
-/* Of so many bytes, still to be written, and with no hash: for who alone has the reference to it. */
+/* An uninitialised blob without a hash, which the holder of its only reference fills. */
 struct blob *blob_room(uint32_t size);
-/* Without a copy: of what was appended behind a first buffer_extend(b, sizeof(struct blob)). Takes the buffer, which is then empty. */
+/* Turns a buffer into a blob without copying. The content must follow an initial buffer_extend(b, sizeof(struct blob)).
+ * Leaves the buffer empty. */
 struct blob *blob_take(struct buffer *b);
 struct blob *blob_ref(struct blob *b); /* NULL is allowed */
 void blob_unref(struct blob **b);      /* NULL inside is allowed; nulls the pointer */

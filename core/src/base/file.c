@@ -55,7 +55,8 @@ qrt_status file_check(const char *path, uint64_t most, struct error *e) {
     return access(path, R_OK) ? unreadable(path, e) : QRT_OK;
 }
 
-/* A file may grow while it is read, and those of /proc have no size: so what counts is what comes. */
+/* Reads until the end of the file, whatever its reported size: a file may grow while it is read, and files in /proc
+ * have no size. */
 static qrt_status take_all(int fd, const char *path, uint64_t most, struct buffer *out, struct error *e) {
     size_t before = out->size;
     for (ssize_t n = 1; n;) {
@@ -111,7 +112,7 @@ bool folder_sync(const char *path) {
 bool folder_create(const char *path) {
     if (mkdir(path, 0700)) return errno == EEXIST;
     char *parent = mem_format("%s/..", path);
-    bool synced = folder_sync(parent) || errno == EACCES; /* one that may not be read */
+    bool synced = folder_sync(parent) || errno == EACCES; /* the parent may be unreadable */
     int number = errno;
     free(parent);
     errno = number;

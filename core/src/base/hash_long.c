@@ -11,6 +11,6 @@ uint64_t hash_long_avx2(const void *data, size_t size, uint64_t seed) {
 
 #else
 
-typedef int hash_long_is_hash_bytes; /* a translation unit is not empty */
+typedef int hash_long_is_hash_bytes; /* a translation unit must not be empty */
 
 #endif

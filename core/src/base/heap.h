@@ -30,7 +30,7 @@ void heap_init(struct heap *h);
 void heap_free(struct heap *h);
 void heap_clone(struct heap *to, const struct heap *from);
 void heap_reserve(struct heap *h, size_t capacity);
-void heap_remove(struct heap *h, size_t at); /* the key at that place */
+void heap_remove(struct heap *h, size_t at); /* removes the key at that index */
 
 static inline uint32_t heap_slot(struct heap_key k) {
     return (uint32_t)(k.order & HEAP_SLOT_MAX);
@@ -54,7 +54,7 @@ static inline void heap_push(struct heap *h, int64_t time, uint32_t slot) {
     h->keys[i] = key;
 }
 
-/* Puts a key in the place of the least one. */
+/* Replaces the least key. */
 static inline void heap_sink(struct heap *h, struct heap_key key) {
     struct heap_key *keys = h->keys;
     size_t count = h->count, i = 0;
@@ -78,7 +78,7 @@ static inline struct heap_key heap_pop(struct heap *h) {
     return least;
 }
 
-/* The same as heap_pop, and heap_push after it, for less. */
+/* Like heap_pop followed by heap_push, but faster. */
 static inline void heap_replace(struct heap *h, int64_t time, uint32_t slot) {
     heap_sink(h, (struct heap_key){time, h->sequence++ << HEAP_SLOT_BITS | slot});
 }

@@ -1,4 +1,4 @@
-/* Bytes as hexadecimal digits, for texts that hold no others. */
+/* Bytes as hexadecimal digits, for text formats that cannot hold arbitrary bytes. */
 #pragma once
 
 #include <stdbool.h>
@@ -7,5 +7,5 @@
 #include "base/memory.h"
 
 void text_print_hex(struct buffer *out, struct bytes text);
-/* Decodes digits to the end of out; false when they are none. */
+/* Decodes the digits and appends the bytes to out. Returns false if they are not valid hexadecimal. */
 bool text_parse_hex(struct bytes digits, struct buffer *out);

@@ -38,7 +38,7 @@ void interrupt_watch(void) {
     pthread_mutex_unlock(&mutex);
 }
 
-/* A handler that has put another one in its place (Lua's does) has its way. */
+/* If another handler has replaced ours (Lua's does), it stays installed. */
 void interrupt_leave(void) {
     struct sigaction now;
     pthread_mutex_lock(&mutex);

@@ -1,10 +1,10 @@
-/* Ctrl-C in the middle of a long piece of work that has no slices: a measurement. The signal goes on to whoever handled it
- * before (Python's and Lua's handlers only note it, and act once the call has returned); here it is seen as well, and the work
- * is cut short. Where nobody handles it, or it is ignored, nothing is changed. */
+/* Lets Ctrl-C cut short a long call that does not return in slices, such as a measurement. The signal is recorded here
+ * and passed on to the previous handler. (Python's and Lua's handlers only note it, and act once the call has
+ * returned.) If the signal has no handler or is ignored, nothing changes. */
 #pragma once
 
 #include <stdbool.h>
 
-void interrupt_watch(void); /* several threads may, each until its interrupt_leave */
+void interrupt_watch(void); /* several threads may watch, each until its interrupt_leave */
 void interrupt_leave(void);
-bool interrupt_seen(void); /* since the first of those that watch now began; one load of memory */
+bool interrupt_seen(void); /* since the first current watcher began; costs one memory load */

@@ -5,7 +5,7 @@
 
 struct page {
     uint64_t forgotten[LEDGER_PAGE / 64];
-    uint32_t left; /* that were added and are not forgotten, and that are still to come */
+    uint32_t left; /* records that are not forgotten, including those not yet added */
     _Alignas(16) uint8_t records[];
 };
 

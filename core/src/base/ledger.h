@@ -1,5 +1,6 @@
-/* Records that are numbered from 1 on, asked for by number, and forgotten one by one. They lie in pages; one of which all are
- * forgotten is freed, so a ledger takes what its living records take, however many there were. */
+/* Records that are numbered from 1, looked up by number, and forgotten one by one. They are stored in pages, and a page
+ * is freed when all its records are forgotten. So memory use depends on the live records, not on how many there have
+ * been. */
 #pragma once
 
 #include <stdint.h>
@@ -9,16 +10,17 @@
 #define LEDGER_PAGE 256u
 
 struct ledger {
-    size_t record; /* bytes of one; the rest is zero at first */
-    void **pages;  /* NULL: all of it is forgotten */
+    size_t record; /* bytes per record; the other fields start at zero */
+    void **pages;  /* a NULL page: all its records are forgotten */
     size_t count, capacity;
-    uint64_t last; /* number of the newest; 0: there was none */
+    uint64_t last; /* number of the newest record; 0: no record yet */
 };
 
 uint64_t ledger_add(struct ledger *l, const void *record); /* its number */
-void *ledger_at(const struct ledger *l, uint64_t number);  /* until the next ledger_forget; NULL: none, or forgotten */
-void ledger_forget(struct ledger *l, uint64_t number);     /* what the record owns is its owner's to free before */
-/* For loops over the living: the next number, past whole pages that are forgotten. */
+/* Valid until the next ledger_forget; NULL: unknown or forgotten. */
+void *ledger_at(const struct ledger *l, uint64_t number);
+void ledger_forget(struct ledger *l, uint64_t number); /* the caller first frees what the record owns */
+/* For loops over live records: the next number, skipping pages that are wholly forgotten. */
 uint64_t ledger_next(const struct ledger *l, uint64_t number);
 void ledger_clone(struct ledger *to, const struct ledger *from);
 void ledger_free(struct ledger *l);

@@ -1,4 +1,4 @@
-/* Where things stand in somebody's array, found by their hashes. Nothing is ever taken out. Zero-initialise, then use:
+/* A hash index into an array that the caller owns. Items are never removed. Zero-initialise, then use:
  *
  *   for (struct probe p = lookup_probe(&l, hash); lookup_next(&p);)
  *       if (items[p.place] is the one) return &items[p.place];
@@ -10,11 +10,11 @@
 #include <stdint.h>
 
 struct lookup {
-    uint64_t *slots; /* open addressing, at most half full: a half of the hash, and the place + 1; 0: free */
+    uint64_t *slots; /* open addressing, at most half full: 32 bits of the hash, and the place + 1; 0: free */
     size_t size, count;
 };
 
-struct probe { /* of all that may have a hash */
+struct probe { /* iterates over the items that may have a given hash */
     const struct lookup *lookup;
     size_t at;
     uint32_t hash, place;
@@ -29,7 +29,7 @@ static inline struct probe lookup_probe(const struct lookup *l, uint64_t hash) {
     return (struct probe){.lookup = l, .at = half, .hash = half};
 }
 
-/* False: there is nothing else. */
+/* Returns false if there are no more candidates. */
 static inline bool lookup_next(struct probe *p) {
     const struct lookup *l = p->lookup;
     uint64_t slot;

@@ -1,5 +1,5 @@
-/* See mapping.h. The handler walks the list of mappings while other threads change it: so what was in it once stays in it, and is
- * used again. */
+/* See mapping.h. The signal handler walks the list of mappings while other threads change it. So list nodes are never
+ * removed, only reused. */
 #include "base/mapping.h"
 
 #include <errno.h>
@@ -19,13 +19,13 @@ struct mapping {
     struct mapping *next;
 };
 
-static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* of who opens and closes */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* serialises open and close */
 static _Atomic(struct mapping *) all;
 static unsigned open_count;
 static struct sigaction before;
 static size_t page_size;
 
-/* Calls of the system alone, as in a handler must be. */
+/* Runs in a signal handler, so it may only make system calls. */
 static bool replace(struct mapping *m, size_t offset) {
     void *place = atomic_load(&m->bytes) + offset;
     void *fresh = mmap(NULL, page_size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
@@ -52,8 +52,8 @@ static void on_bus(int number, siginfo_t *info, void *context) {
         before.sa_sigaction(number, info, context);
     } else if (before.sa_handler != SIG_DFL && before.sa_handler != SIG_IGN) {
         before.sa_handler(number);
-    } else if (before.sa_handler == SIG_DFL ||
-               info->si_code > 0) { /* as if we were not here: the store, or the signal, again */
+    } else if (before.sa_handler == SIG_DFL || info->si_code > 0) {
+        /* Restore the previous disposition. The store then faults again, or the signal is raised again. */
         sigaction(SIGBUS, &before, NULL);
         if (info->si_code <= 0) raise(number);
     }
@@ -67,7 +67,7 @@ static void watch(void) {
     sigaction(SIGBUS, &ours, &before);
 }
 
-/* A handler that somebody has put in the place of ours has its way. */
+/* If another handler has replaced ours, it stays installed. */
 static void unwatch(void) {
     struct sigaction now;
     if (--open_count || sigaction(SIGBUS, NULL, &now)) return;

@@ -1,10 +1,10 @@
-/* Files that are written through memory, on disks that fill and fail, where other programs may cut them short.
+/* Memory-mapped files that survive a full or failing disk, and truncation by another program.
  *
- * A store into such a page is answered with SIGBUS, which ends the process. A file that has all its blocks is no protection: file
- * systems that copy on write (btrfs, ZFS, XFS behind a `cp`) need a new one for each page that is written again. So while a
- * mapping is open, that signal is looked at. A page of a mapping that cannot be stored to becomes memory that holds what the file
- * has there; the process goes on, what it stores there stays in memory alone, and mapping_failed says so. Any other SIGBUS goes on
- * to whoever handled it before. */
+ * A store into an affected page raises SIGBUS, which normally ends the process. Preallocating the file does not help:
+ * copy-on-write file systems (btrfs, ZFS, XFS after a `cp`) need a new block for each page that is rewritten. So SIGBUS
+ * is handled while a mapping is open. A page that cannot be stored to is replaced by anonymous memory with the file's
+ * content. The process continues, its stores to that page stay in memory, and mapping_failed reports this. Any other
+ * SIGBUS goes to the previous handler. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,10 +13,10 @@
 
 struct mapping;
 
-/* The first `size` bytes of the file, to read and write; NULL and errno when there is no memory for it. fd stays the caller's, and
- * open as long as the mapping is. */
+/* The first `size` bytes of the file, to read and write; NULL and errno when there is no memory for it. The caller
+ * still owns fd, and must keep it open as long as the mapping. */
 struct mapping *mapping_open(int fd, size_t size);
 void mapping_close(struct mapping **m); /* NULL inside is allowed */
 uint8_t *mapping_bytes(const struct mapping *m);
-/* Something was stored that the file has not got. */
+/* Whether a store did not reach the file. */
 bool mapping_failed(const struct mapping *m);

@@ -13,8 +13,8 @@ void *mem_resize(void *p, size_t size);           /* NULL p allocates */
 void *mem_aligned(size_t alignment, size_t size); /* uninitialised; size is a multiple of alignment */
 void *mem_copy(const void *p, size_t size);       /* a fresh copy; NULL p with size 0 is allowed */
 char *mem_string(const char *s);                  /* a fresh copy of s */
-/* For arrays that may become large and mostly do not: zeroed, and taken from the system where it is written to. NULL: there is no
- * room for so much. */
+/* For arrays that may become large but rarely do: zeroed memory whose pages are allocated on first write. Returns NULL
+ * if that much cannot be reserved. */
 void *mem_reserve(size_t size);
 void mem_return(void *p, size_t size); /* NULL is allowed */
 /* snprintf for layers that have no stdio; always terminated, cut at size. Returns the length that it wrote. */
@@ -27,7 +27,7 @@ void *mem_grow_more(void *p, size_t *capacity, size_t need, size_t element_size)
 static inline void *mem_grow(void *p, size_t *capacity, size_t need, size_t element_size) {
     return __builtin_expect(need <= *capacity, 1) ? p : mem_grow_more(p, capacity, need, element_size);
 }
-/* The same for a table that is filled in place: it has `need` elements then, and those that are new are zeroed. */
+/* The same for a table that is filled by index: extends it to `need` elements, and zeroes the new ones. */
 void *mem_reach_more(void *p, size_t *count, size_t *capacity, size_t need, size_t element_size) __attribute__((cold));
 static inline void *mem_reach(void *p, size_t *count, size_t *capacity, size_t need, size_t element_size) {
     return __builtin_expect(need <= *count, 1) ? p : mem_reach_more(p, count, capacity, need, element_size);
@@ -54,7 +54,7 @@ static inline __attribute__((always_inline)) uint8_t *buffer_extend(struct buffe
 void buffer_printf(struct buffer *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* With the fewest digits, six at least, that read back to the same number. */
 void buffer_real(struct buffer *b, double x);
-/* As in an address: characters that are neither safe there nor in `also` become %XX. */
+/* URL encoding: characters that are neither safe in a URL nor in `also` become %XX. */
 void buffer_encoded(struct buffer *b, const void *data, size_t size, const char *also);
 char *buffer_text(struct buffer *b);                  /* NUL-terminates (size unchanged) and returns data */
 struct buffer buffer_copy(const struct buffer *from); /* with memory of its own */

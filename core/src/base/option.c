@@ -23,7 +23,7 @@ static const struct unit duration_units[] = {
 static const struct unit size_units[] = {
     {"B", 1, 1}, {"KiB", 1024, 1}, {"MiB", 1048576, 1}, {"GiB", 1073741824.0, 1}, {0}};
 
-/* Reads a finite number and, behind it, one of the units (or none); false when the text is anything else. */
+/* Reads a finite number, optionally followed by one of the units. Returns false for any other text. */
 static bool parse_number(const char *text, const struct unit *units, double *out) {
     char *end;
     double v = text_real(text, &end);
@@ -39,7 +39,8 @@ static bool parse_number(const char *text, const struct unit *units, double *out
     return true;
 }
 
-/* Of what a double cannot say to the nanosecond, the whole units apart: a time since 1970 would lose the last hundred. */
+/* Converts a time to ns. If a double cannot hold the result exactly, the whole units are converted separately.
+ * Otherwise a time since 1970 would lose about a hundred ns. */
 static int64_t time_in(double time, int64_t unit) {
     double scale = (double)unit / 1e9, exact = 9007199254740992.0, size = time < 0 ? -time : time;
     int64_t whole, ns, sum;
@@ -96,9 +97,10 @@ static qrt_status refuse_type(const struct option_spec *s, const char *text, str
     return error_set(e, QRT_ETYPE, "option '%s' takes %s %s%s, not '%s'", s->name, article, type, hint, text);
 }
 
-/* Nobody waits a thousand times longer than is usual; who writes 1000 means milliseconds. */
-#define FAR_ABOVE 200     /* times the default, */
-#define FAR_ABOVE_NONE 10 /* or seconds, where that is 0 */
+/* A duration without a unit that is far above the default is probably a mistake: a user who writes 1000 means
+ * milliseconds. */
+#define FAR_ABOVE 200     /* times the default */
+#define FAR_ABOVE_NONE 10 /* seconds, if the default is 0 */
 
 static void warn_of_duration(const struct option_spec *s, const char *text, double seconds) {
     char *end;
@@ -174,7 +176,7 @@ static qrt_status set_value(const struct option_spec *s, void *options, const ch
     return error_set(e, QRT_EINTERNAL, "option '%s' has no type", s->name);
 }
 
-/* Copies the lower end of a range, and gives the upper one; NULL: the text is no range. */
+/* Copies the lower end of a range and returns the upper end. Returns NULL if the text is not a range. */
 static const char *split_range(const char *text, char low[64]) {
     const char *dots = strstr(text, "..");
     if (!dots || dots - text >= 64) return NULL;
@@ -225,7 +227,7 @@ static size_t edit_distance(const char *a, const char *b) {
 
 const char *option_nearest(const char *name, const char *const *known, size_t count) {
     const char *nearest = NULL;
-    size_t least = strlen(name) / 2 + 2; /* further than half of it is no slip of the finger */
+    size_t least = strlen(name) / 2 + 2; /* a distance above half its length is not a typo */
     for (size_t i = 0; i < count; i++) {
         size_t d = edit_distance(name, known[i]);
         if (d < least) {
@@ -340,7 +342,8 @@ bool option_at_default(const struct option_spec *s, const void *options) {
     return !memcmp(place, &standard, size);
 }
 
-/* One need: "record=last", or "capture". A detector that is written as JSON is a mixture. */
+/* Whether one requirement is met, such as "record=last" or "capture". A detector that is written as JSON counts as a
+ * mixture. */
 static bool is_met(const struct option_spec *s, const void *options, const char *values) {
     struct buffer now = {0};
     if (!*values) return !option_at_default(s, options);
@@ -351,7 +354,7 @@ static bool is_met(const struct option_spec *s, const void *options, const char 
     return met;
 }
 
-/* The first need of an option that is not met, in `need`; false: none. */
+/* Finds an option's first unmet requirement and copies it to `need`. Returns false if all are met. */
 static bool lacks(const struct option_table *tables, void *const *options, size_t count, const char *needs,
                   char need[128]) {
     for (; needs && *needs; needs += strspn(needs, " ")) {

@@ -30,10 +30,11 @@ struct option_spec {
     const char *standard; /* the default, as text */
     const char *choices;  /* OPTION_CHOICE: "a|b|c" */
     const char *help;     /* one line */
-    /* Other options without which it has no effect: "record=last", "detector=phi|mixture", "capture" (at any value but its default);
-     * several are separated by spaces. NULL: it has one by itself. */
+    /* Other options without which it has no effect: "record=last", "detector=phi|mixture", "capture" (at any value but
+     * its default); several are separated by spaces. NULL: it has one by itself. */
     const char *needs;
-    /* A duration that may be given as a range, "150ms..155ms": the duration of the same table that takes the range's width. */
+    /* For a duration that may be given as a range, "150ms..155ms": the option of the same table that receives the
+     * range's width. */
     const char *spread;
 };
 
@@ -49,7 +50,7 @@ void option_defaults(const struct option_table *table, void *options);
  * nearest known option; QRT_ETYPE and QRT_ERANGE say what was expected. */
 qrt_status option_set(const struct option_table *tables, void *const *options, size_t count, const char *name,
                       const char *text, struct error *e);
-/* Defaults, and then what is given, in its order, of one table; the first that is refused ends it. */
+/* Sets one table's defaults, and then the given options in order. Stops at the first error. */
 qrt_status option_read(const struct option_table *table, void *options, const qrt_option *given, size_t count,
                        struct error *e);
 bool option_at_default(const struct option_spec *spec, const void *options);
@@ -57,23 +58,26 @@ enum option_use {
     OPTION_USUAL = 0,
     OPTION_USED = 1,
     OPTION_IDLE = 2
-}; /* at its default; else with an effect, or without */
-/* Whether the option of that name was changed, and has an effect beside the others; why: what it lacks, where it has none. */
+}; /* at its default; changed and effective; changed without effect */
+/* Whether the named option was changed, and whether it has an effect given the other options. If it has no effect,
+ * `why` says what it needs. */
 enum option_use option_used(const struct option_table *tables, void *const *options, size_t count, const char *name,
                             struct error *why);
-/* Leaves a warning (base/status.h) where an option was changed that has no effect beside the others. */
+/* Sets a warning (base/status.h) if a changed option has no effect given the other options. */
 void option_warning(const struct option_table *tables, void *const *options, size_t count);
 /* The value of one option as text, in the form that option_set reads back to the same value. */
 void option_print(const struct option_spec *spec, const void *options, struct buffer *out);
-/* Times in a unit of OPTION_DURATION as nanoseconds, whole ones exactly; QRT_EINVAL names the first that is no finite number. */
+/* Times in a unit of OPTION_DURATION as nanoseconds, whole ones exactly; QRT_EINVAL names the first that is no finite
+ * number. */
 qrt_status option_times(const double *times, size_t count, const char *unit, int64_t *ns, struct error *e);
 /* Parses one value of a type; for plan fields and the like. */
 qrt_status option_parse_duration(const char *text, int64_t *ns, struct error *e);
-/* The same of a duration or a range of them: its lower end. */
+/* The same for a duration or a range of durations. Gives the lower end of a range. */
 qrt_status option_parse_least(const char *text, int64_t *ns, struct error *e);
 /* The known name nearest to `name` by edit distance (case folded), or NULL when nothing is near. */
 const char *option_nearest(const char *name, const char *const *known, size_t count);
-/* For the end of a sentence: "; did you mean 'delay'?", or `otherwise` when nothing is near. Until the thread asks again. */
+/* For the end of a sentence: "; did you mean 'delay'?", or `otherwise` when nothing is near. Valid until this thread's
+ * next call. */
 const char *option_hint(const char *name, const char *const *known, size_t count, const char *otherwise);
 /* The tables as JSON: [{"section","name","type","unit","low","high","default","choices","needs","help"}, ...]. */
 void option_json(const struct option_table *tables, size_t count, struct buffer *out);

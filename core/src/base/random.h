@@ -1,6 +1,6 @@
-/* Random streams and keyed draws. Everything random in a run comes from its one seed: a stream for every
- * (node, purpose), and for a fault's verdict on a message a keyed function of (seed, link, sequence), which is
- * no position in a stream, so that removing one fault leaves all others as they were.
+/* Random streams and keyed draws. Everything random in a run comes from its one seed: there is a stream for every
+ * (node, purpose). Whether a fault hits a message is a keyed function of (seed, link, sequence). It consumes no stream,
+ * so removing one fault leaves all others unchanged.
  *
  * Streams are xoshiro256** (Blackman and Vigna 2018), seeded through splitmix64 (Steele, Lea, Flood 2014). */
 #pragma once

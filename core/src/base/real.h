@@ -1,8 +1,8 @@
-/* Deterministic real functions. Whatever reaches an event of a trace (a drawn delay, a detector's opinion) is
- * computed from IEEE add, subtract, multiply, divide and square root alone, with contraction off, so that it
- * has the same bits on every machine; libm promises no such thing. The algorithms are the classical argument
- * reductions with minimax polynomials of Sun's fdlibm (e_log.c, e_exp.c), written anew. Errors are below one
- * unit in the last place for log and exp; real_pow(x, y) = exp(y log x) loses a few. */
+/* Deterministic real functions. Whatever reaches an event of a trace (a drawn delay, a detector's opinion) is computed
+ * from IEEE add, subtract, multiply, divide and square root alone, with contraction off, so that it has the same bits
+ * on every machine; libm promises no such thing. The algorithms are the classical argument reductions with minimax
+ * polynomials of Sun's fdlibm (e_log.c, e_exp.c), reimplemented here. Errors are below one unit in the last place for
+ * log and exp; real_pow(x, y) = exp(y log x) loses a few. */
 #pragma once
 
 #include <stdint.h>

@@ -25,8 +25,8 @@ struct rolling rolling_known(uint64_t hash, uint64_t length) {
     return (struct rolling){hash, power_of(length), length};
 }
 
-/* Of a length that is a multiple of four: every fourth byte by itself, since a multiplication that waits for the one before it is
- * slow. */
+/* Hashes a text whose length is a multiple of four in four independent lanes, because a chain of dependent
+ * multiplications is slow. */
 static uint64_t hash_lanes(const uint8_t *text, uint32_t size) {
     uint64_t lanes[4] = {0}, step = power_of(4), hash = 0;
     for (uint32_t i = 0; i < size; i += 4)

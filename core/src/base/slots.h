@@ -20,7 +20,7 @@ static inline void slot_set_add(struct slot_set *s, uint16_t slot) {
 static inline bool slot_set_has(const struct slot_set *s, uint16_t slot) {
     return s->bits[slot / 64] >> slot % 64 & 1;
 }
-/* KEY_SLOTS: it is empty. */
+/* Returns KEY_SLOTS if the set is empty. */
 static inline uint16_t slot_set_first(const struct slot_set *s) {
     for (int i = 0; i < KEY_SLOTS / 64; i++)
         if (s->bits[i]) return (uint16_t)(64 * i + __builtin_ctzll(s->bits[i]));

@@ -67,7 +67,7 @@ const char *version_text(void) {
     return DOTTED(QRT_VERSION_MAJOR, QRT_VERSION_MINOR, QRT_VERSION_PATCH);
 }
 
-static _Thread_local struct error warning; /* its status says whether there is one */
+static _Thread_local struct error warning; /* its status says whether a warning is set */
 
 void warning_set(const char *format, ...) {
     va_list args;

@@ -13,7 +13,7 @@ struct error {
     char text[ERROR_TEXT_MAX];
 };
 
-/* Without an error. The text is not wiped: half a kilobyte is too much for what nearly always goes well. */
+/* Resets e to QRT_OK. The text is not zeroed, because half a kilobyte is too costly on the success path. */
 static inline void error_clear(struct error *e) {
     e->status = QRT_OK;
     e->text[0] = 0;
@@ -22,11 +22,13 @@ static inline void error_clear(struct error *e) {
 qrt_status error_set(struct error *e, qrt_status status, const char *format, ...)
     __attribute__((cold, format(printf, 3, 4)));
 
-/* "0.1.0": of this library. */
+/* The library's version, such as "0.1.0". */
 const char *version_text(void);
-/* What a call took that its caller may not have meant; the next one of this thread takes its place. */
+/* Sets a warning about input that was accepted but may be a mistake. It replaces this thread's previous warning. */
 void warning_set(const char *format, ...) __attribute__((format(printf, 1, 2)));
-const char *warning_take(void); /* and forgets it; NULL: there is none. Until the thread's next call of either */
+/* Returns and clears the warning, or returns NULL. The text is valid until this thread's next call of either
+ * function. */
+const char *warning_take(void);
 
 /* "no-leader" for QRT_ENOLEADER; "unknown-status" for a code that does not exist. */
 const char *status_name(qrt_status status);

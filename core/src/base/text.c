@@ -1,5 +1,5 @@
-/* See text.h. The thread that asks has the "C" locale for the length of one call; other threads, and what runs before and
- * after, keep theirs. */
+/* See text.h. The thread that asks has the "C" locale for the length of one call; other threads, and what runs before
+ * and after, keep theirs. */
 #include "base/text.h"
 
 #include <jansson.h>
@@ -35,7 +35,7 @@ double text_real(const char *text, char **end) {
 struct json_t *text_to_json(const void *text, size_t size, size_t flags, struct json_error_t *e) {
     struct buffer room = {0};
     struct bytes utf8 = bytes_of((const uint8_t *)(text ? text : ""), size);
-    unicode_decode(utf8, &room, &utf8, NULL); /* what cannot be is no JSON either, and the reader says where */
+    unicode_decode(utf8, &room, &utf8, NULL); /* undecodable text is not JSON either, and the parser says where */
     void *before = text_enter();
     json_t *value = json_loadb((const char *)utf8.data, utf8.size, flags, e);
     text_leave(before);

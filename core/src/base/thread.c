@@ -3,10 +3,11 @@
 #include <string.h>
 #include <time.h>
 
-#define LOOK_AGAIN_NS 10000000 /* for a mutex that nobody may tell of */
+#define LOOK_AGAIN_NS 10000000 /* the retry interval for a mutex whose wake-up may be lost */
 
 void signals_hold(sigset_t *before) {
-    static const int own[] = {SIGBUS, SIGSEGV, SIGFPE, SIGILL, SIGABRT}; /* of its faults: held, they end it unheard */
+    /* Blocked fault signals would kill without a report. */
+    static const int own[] = {SIGBUS, SIGSEGV, SIGFPE, SIGILL, SIGABRT};
     sigset_t all;
     sigfillset(&all);
     for (size_t i = 0; i < sizeof own / sizeof *own; i++) sigdelset(&all, own[i]);
@@ -48,8 +49,8 @@ void thread_mutex(pthread_mutex_t *m, bool shared) {
     pthread_mutexattr_destroy(&attributes);
 }
 
-/* A process may die when it has let go and not yet woken who waits, or when it was woken itself. If somebody else takes the mutex before
- * the kernel sees to that, nobody wakes the others any more. So they look again by themselves. */
+/* A process may die after unlocking but before waking a waiter, or just after being woken itself. If another process
+ * takes the mutex before the kernel cleans up, the remaining waiters are never woken. So waiters retry periodically. */
 int robust_wait(pthread_mutex_t *m) {
     struct timespec until;
     int status;

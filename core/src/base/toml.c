@@ -1,4 +1,5 @@
-/* See toml.h. A line holds one thing, so the reader goes line by line: a comment, a table's head, or a key and its value. */
+/* See toml.h. A line holds one thing, so the reader goes line by line: a comment, a table's head, or a key and its
+ * value. */
 #include "base/toml.h"
 
 #include <stdlib.h>
@@ -9,7 +10,7 @@ struct toml {
     unsigned line;
     char table[TOML_NAME_MAX], key[TOML_NAME_MAX];
     struct buffer text;
-    struct buffer names; /* every table and key so far: "table\0" or "table\0key\0", each behind its u32 size */
+    struct buffer names; /* every table and key so far: "table\0" or "table\0key\0", each after its u32 size */
     unsigned count;
     struct error *e;
 };
@@ -48,7 +49,7 @@ static bool is_bare(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_digit(c) || c == '_' || c == '-';
 }
 
-/* A bare name, dotted where it is a table's; behind what out holds. */
+/* Reads a bare name into out. dotted: it is a table's name, which may contain dots. */
 static qrt_status read_name(struct toml *t, char *out, bool dotted) {
     size_t size = 0;
     bool open = true; /* a name must follow */
@@ -63,7 +64,7 @@ static qrt_status read_name(struct toml *t, char *out, bool dotted) {
     return fail(t, "expected a name of letters, digits, _ and -; quoted names are not supported");
 }
 
-/* A table (key NULL) or a key that was not there before. */
+/* Records a table (key NULL) or a key. Fails if it was seen before. */
 static qrt_status note_name(struct toml *t, const char *key) {
     struct buffer *b = &t->names;
     uint32_t size = (uint32_t)(strlen(t->table) + 1 + (key ? strlen(key) + 1 : 0));
@@ -216,7 +217,7 @@ static qrt_status read_pair(struct toml *t, uint8_t *type) {
     return note_name(t, t->key);
 }
 
-/* Characters that no TOML text may hold, and UTF-8 that is none. */
+/* Rejects characters that TOML forbids, and invalid UTF-8. */
 static qrt_status check_line(struct toml *t) {
     const uint8_t *at = (const uint8_t *)t->at, *end = (const uint8_t *)t->end;
     while (at < end) {

@@ -86,7 +86,7 @@ qrt_status unicode_decode(struct bytes file, struct buffer *room, struct bytes *
 
 /* --- Shown ------------------------------------------------------------------------------------------------- */
 
-/* What a terminal, or the reader's eye, would obey instead of showing it. */
+/* Whether the character would control a terminal or the text's direction, instead of being shown. */
 static bool is_control(uint32_t c) {
     return c < 0x20 || (c >= 0x7f && c < 0xa0) || (c >= 0x200e && c <= 0x200f) || (c >= 0x2028 && c <= 0x202e) ||
            (c >= 0x2066 && c <= 0x2069) || c == 0x061c || c == 0xfeff || (c & 0xfffe) == 0xfffe;
@@ -142,7 +142,7 @@ void unicode_show_lines(struct buffer *out, struct bytes text) {
     }
 }
 
-/* Takes out what is left of characters that were cut: the beginnings of some, in a text that has whole ones before. */
+/* Removes the leading bytes of truncated characters, if a complete multi-byte character comes before them. */
 static void drop_beginnings(char *text) {
     size_t left = strlen(text), length;
     char *to = text;
@@ -163,7 +163,7 @@ static void drop_beginnings(char *text) {
 void unicode_clean(char *text, size_t size) {
     size_t length = strlen(text), at = 0;
     while (at < length && text[at] >= ' ' && text[at] < 0x7f) at++;
-    if (at == length) return; /* as nearly always */
+    if (at == length) return; /* the common case */
     struct buffer out = {0};
     if (length + 1 == size) unicode_trim(text);
     drop_beginnings(text);
