@@ -1,9 +1,9 @@
-/* Checkpoint files: one each, written to a temporary name, synced, renamed, the folder synced.
+/* Checkpoint files. Each is written under a temporary name, synced and renamed, and then the folder is synced.
  *
- *   checkpoint-<group>-<index>-l    this node's log leads up to it: the one before and the log say the same
- *   checkpoint-<group>-<index>-s    it stands alone (it came from a peer): nothing here can take its place
+ *   checkpoint-<group>-<index>-l   made from this node's log: the previous checkpoint and the log can replace it
+ *   checkpoint-<group>-<index>-s   stand-alone (it came from a peer): nothing on this disk can replace it
  *
- * The kind is part of the name because the question arises when the content is damaged. */
+ * The kind is part of the name because it must be known even when the content is damaged. */
 #pragma once
 
 #include "store/record.h"
@@ -36,13 +36,13 @@ void checkpoint_front(struct buffer *front, struct store_identity id, const stru
 qrt_status checkpoint_read(struct disk *disk, struct store_identity id, const struct checkpoint_file *f,
                            struct checkpoint_loaded *loaded, struct error *e);
 void checkpoint_drop(struct checkpoint_loaded *loaded);
-/* What it holds, as long as that is kept. */
+/* A view of a loaded checkpoint, valid until that is dropped. */
 static inline struct store_checkpoint checkpoint_content(const struct checkpoint_loaded *l) {
     return (struct store_checkpoint){l->group, l->index, l->term, bytes_of(l->meta.data, l->meta.size), l->blob, false};
 }
-/* Only whether it is sound, and its `commit`, which is untouched unless it is. */
+/* Only checks that the file is sound, and sets *commit if it is. */
 qrt_status checkpoint_check(struct disk *disk, struct store_identity id, const struct checkpoint_file *f,
                             uint64_t *commit, struct error *e);
-/* The same as checkpoint_read of a copy of the file, whoever's it was. */
+/* Like checkpoint_read, for a copy of the file in memory. It may be from any node, whose identity is returned in id. */
 qrt_status checkpoint_copied(struct bytes file, const struct checkpoint_file *f, struct store_identity *id,
                              struct checkpoint_loaded *loaded, struct error *e);

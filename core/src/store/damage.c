@@ -1,4 +1,4 @@
-/* Damage on purpose: bits of the log flip in a sector that a sync had made durable, as a drive's do. */
+/* Injected damage: flips bits in a synced sector of the log, as a failing drive does. */
 #include <string.h>
 
 #include "store/disk.h"
@@ -6,7 +6,7 @@
 
 enum { FLIPS_MAX = 8 };
 
-struct survey { /* of the log's files; with `wanted` counted down, of where that sector stands */
+struct survey { /* counts the log's sectors, or finds the sector with the number `wanted` */
     struct disk *disk;
     struct buffer names, file;
     uint64_t sectors, wanted;

@@ -1,6 +1,5 @@
-/* The small disk interface under the store: files by name in one folder, append or overwrite at an offset,
- * sync. Two implementations under the same store code: POSIX (disk_posix.c, behind disk_held.c)
- * and simulated (disk_sim.c).
+/* The small disk interface under the store: files by name in one folder, append or overwrite at an offset, sync. Two
+ * implementations under the same store code: POSIX (disk_posix.c, wrapped by disk_held.c) and simulated (disk_sim.c).
  *
  * All calls are synchronous in effect; what a simulated disk takes in time is returned as a latency in ns,
  * which the runtime turns into a delayed completion. What is written is durable only after sync of that file
@@ -20,16 +19,17 @@ struct disk {
     uint32_t segment; /* preallocated size of a log file */
 };
 
-/* Whether the file that was asked for by `prepare` finds room. */
+/* Whether there is space for the file that `prepare` requested. */
 enum disk_room { DISK_ROOM_UNKNOWN, DISK_ROOM_THERE, DISK_ROOM_NONE };
 enum { DISK_PARTS = 2 };
 
 struct disk_file {           /* a whole new file */
-    const char *made, *name; /* made: what it is called until it is whole and synced */
-    const char *gone;        /* a file that is removed behind it; NULL: none */
-    /* On the thread, once, whatever happens: the content, which stays as it is until save_end. False: there is none (ECHILD). */
+    const char *made, *name; /* made: its temporary name until it is complete and synced */
+    const char *gone;        /* a file to remove afterwards, or NULL */
+    /* Called exactly once on the thread, even after a failure. Provides the content, which must stay unchanged until
+     * save_end. Returns false if there is no content (ECHILD). */
     bool (*fill)(void *context, struct bytes parts[DISK_PARTS]);
-    /* On the thread: it is written, or this has failed. */
+    /* Called on the thread when the file is written, or the write has failed. */
     void (*ended)(void *context);
     void *context;
 };
@@ -48,28 +48,29 @@ typedef void disk_list_fn(void *context, const char *name, uint64_t size);
 struct disk_class {
     /* In name order. */
     qrt_status (*list)(struct disk *d, disk_list_fn *each, void *context, struct error *e);
-    /* Or truncates. */
+    /* Creates the file, or truncates it if it exists. */
     qrt_status (*create)(struct disk *d, const char *name, uint64_t preallocate, struct error *e);
-    /* Begins to make that file on a thread of the disk's own, and returns. The next create of this name and length takes it
-     * over, and waits where it is not yet whole; until then nothing but remove may be done with it. One at a time: a second
-     * one is passed over. What goes wrong is left to create. NULL: this disk has no such thread. */
+    /* Starts to create the file on a background thread, and returns. The next `create` with this name and length takes
+     * the file over, and waits if it is not complete. Until then, only `remove` may touch it. One file at a time: a
+     * second request is ignored. Errors are reported by `create`. NULL: this disk has no such thread. */
     void (*prepare)(struct disk *d, const char *name, uint64_t preallocate);
-    /* What became of it so far. THERE: its blocks are taken, and create cannot lack them. NONE: it came to nothing for lack of
-     * room, and may be asked for again. NULL: nobody knows before create. */
+    /* The state of a prepared file. THERE: its blocks are allocated, so `create` cannot run out of space. NONE: it
+     * failed for lack of space, and may be requested again. NULL: the result is unknown until `create`. */
     enum disk_room (*room)(struct disk *d, const char *name, uint64_t preallocate);
-    /* Takes blocks for the first `size` bytes of a file whose length stays, so that no write into them meets a full disk:
-     * QRT_EFULL is said here, where nothing has begun yet. NULL: the disk is never full. */
+    /* Allocates blocks for the first `size` bytes of a file without changing its length, so that writes there cannot
+     * hit a full disk. QRT_EFULL is reported here, before anything is written. NULL: the disk is never full. */
     qrt_status (*reserve)(struct disk *d, const char *name, uint64_t size, struct error *e);
-    /* A fault: from now on the disk has no room for what `prepare`, `create` with a length and `reserve` ask for, although
-     * it may have; false: again what it has. What was taken stays taken. NULL: it cannot be told so. */
+    /* Injects a fault: while `full` is true, `prepare`, `create` with a length, and `reserve` find no space, whatever
+     * the real disk has. Allocated blocks stay allocated. NULL: not supported. */
     void (*fill)(struct disk *d, bool full);
-    /* Begins to write a whole new file on a thread of the disk's own, durable with its name, and returns. Names live for the
-     * call. One at a time. An error: nothing is begun or called. NULL: this disk has no such thread. */
+    /* Starts to write a whole new file durably, name included, on a background thread, and returns. The names need to
+     * live only for the call. One file at a time. On an error, nothing is started and no callback is called. NULL: this
+     * disk has no such thread. */
     qrt_status (*save)(struct disk *d, const struct disk_file *file, struct error *e);
-    /* It is written, or this has failed: save_end will not wait. */
+    /* Whether the write has finished or failed, so that save_end will not wait. */
     bool (*saved)(struct disk *d);
-    /* Waits for the end, and says how it went; the file that had the name is as it was unless this is QRT_OK or a sync failed.
-     * Not wanted: it ends soon, with the file as it was or with the new one. */
+    /* Waits for the write and returns its result. An old file of that name is unchanged, unless the result is QRT_OK or
+     * a sync failed. If `wanted` is false, the write ends early and leaves either the old file or the new one. */
     qrt_status (*save_end)(struct disk *d, bool wanted, struct error *e);
     /* The whole file. */
     qrt_status (*read)(struct disk *d, const char *name, struct buffer *out, struct error *e);
@@ -78,10 +79,11 @@ struct disk_class {
     qrt_status (*rename)(struct disk *d, const char *from, const char *to, struct error *e);
     qrt_status (*remove)(struct disk *d, const char *name, struct error *e);
     qrt_status (*sync_folder)(struct disk *d, struct error *e);
-    /* From now on the files of these names stay, whoever else removes them or puts others in their place: every call,
-     * and a sync of its own file, writes them again, and appends their names to `told`. Not while one is saved. NULL: nobody else can. */
+    /* Protects the named files from being removed or replaced by other programs. Every later call, and a sync of such a
+     * file, restores the affected files and appends their names to `told`. Must not be called during a save. NULL: no
+     * other program can touch the files. */
     qrt_status (*keep)(struct disk *d, const struct buffer *names, struct buffer *told, struct error *e);
-    /* What a crash of its node leaves, by its fate. NULL: a disk that stands below another. */
+    /* Applies a node's crash to the disk, according to `fate`. NULL for a disk that another disk wraps. */
     void (*crash)(struct disk *d, qrt_disk_fate fate);
     struct disk *(*clone)(const struct disk *d); /* simulated only: else the member is NULL */
     void (*free)(struct disk *d);
@@ -90,17 +92,18 @@ struct disk_class {
 /* Creates the folder with mode 0700 where it is missing; takes an exclusive lock on it. */
 struct disk *disk_posix_new(const char *folder, struct error *e);
 
-/* Takes `below`, and gives it no write before a sync: whoever is killed loses what it had not synced. seed: of damage. */
+/* Wraps and takes ownership of `below`. Holds writes back until a sync, so that a killed node loses its unsynced
+ * writes. seed: for injected damage. */
 struct disk *disk_held_new(struct disk *below, uint64_t seed);
 
 struct disk_sim_options {
     int64_t write_ns, sync_ns, jitter_ns; /* mean latencies of the profile; jitter uniform in [0, jitter) */
 };
 struct disk *disk_sim_new(const struct disk_sim_options *options, uint64_t seed, uint64_t node);
-/* What the operations since the last call took. */
+/* The latency of the operations since the last call. */
 int64_t disk_sim_latency(struct disk *d);
 void disk_sim_crash(struct disk *d, qrt_disk_fate fate); /* random choices from the disk's own stream */
-/* Flips bits of one sector of the log that holds something. For disks that are synced, and whose node is down. */
+/* Flips bits in one non-blank sector of the log. The disk must be synced, and its node down. */
 void disk_damage(struct disk *d, struct random *random);
 uint64_t disk_sim_fingerprint(const struct disk *d);
 /* Power fails after that many more operations: they and all later ones give QRT_EIO until disk_sim_crash.

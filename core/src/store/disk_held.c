@@ -1,9 +1,9 @@
 /* A disk that keeps what is written in its own memory until a sync, and only then gives it to the disk below.
  *
- * For live nodes. A killed process leaves its written pages to the kernel, so on a plain folder a kill
- * would lose nothing that was written, and no missing sync would ever be found. Here it loses what a power failure would:
- * everything since the last sync; and of a sync under way any first part. Every other operation gives the held writes to
- * the disk below first, in their order, as a kernel may at any time. */
+ * For live nodes. A killed process leaves its written pages to the kernel, so on a plain folder a kill would lose
+ * nothing that was written, and no missing sync would ever be found. Here it loses what a power failure would:
+ * everything since the last sync; and of a sync under way any first part. Every other operation gives the held writes
+ * to the disk below first, in their order, as a kernel may at any time. */
 #include <stdlib.h>
 
 #include "base/check.h"
@@ -36,7 +36,7 @@ static void forget(struct held *h) {
     h->count = 0;
 }
 
-/* What is above a write that fails is lost, as the store stops then. */
+/* Passes the held writes to the disk below. Writes after a failed one are dropped, because the store stops then. */
 static qrt_status give(struct held *h, struct error *e) {
     qrt_status status = QRT_OK;
     for (size_t i = 0; i < h->count && !status; i++) {
@@ -59,7 +59,7 @@ static qrt_status held_create(struct disk *d, const char *name, uint64_t preallo
     return status ? status : h->below->class->create(h->below, name, preallocate, e);
 }
 
-/* Nothing that is held belongs to it. */
+/* No held write belongs to the prepared file. */
 static void held_prepare(struct disk *d, const char *name, uint64_t preallocate) {
     struct held *h = held_of(d);
     h->below->class->prepare(h->below, name, preallocate);
@@ -70,7 +70,7 @@ static enum disk_room held_room(struct disk *d, const char *name, uint64_t preal
     return h->below->class->room(h->below, name, preallocate);
 }
 
-/* The file's own writes change nothing of what it needs. */
+/* The file's held writes do not change how much space it needs. */
 static qrt_status held_reserve(struct disk *d, const char *name, uint64_t size, struct error *e) {
     struct held *h = held_of(d);
     return h->below->class->reserve(h->below, name, size, e);
@@ -81,7 +81,8 @@ static void held_fill(struct disk *d, bool full) {
     h->below->class->fill(h->below, full);
 }
 
-/* Nor does any of this: what its thread has not synced, a kill leaves under a name that is removed at opening. */
+/* A save bypasses the held writes. A kill leaves its unsynced data under a temporary name, which is removed at
+ * opening. */
 static qrt_status held_save(struct disk *d, const struct disk_file *file, struct error *e) {
     struct held *h = held_of(d);
     return h->below->class->save(h->below, file, e);
@@ -153,7 +154,7 @@ static void remove_all(struct disk *d) {
     buffer_free(&names);
 }
 
-/* What is held is lost in any case. */
+/* Held writes are lost with every fate. */
 static void held_crash(struct disk *d, qrt_disk_fate fate) {
     struct held *h = held_of(d);
     forget(h);
@@ -161,7 +162,7 @@ static void held_crash(struct disk *d, qrt_disk_fate fate) {
     if (fate == QRT_DISK_DAMAGED) disk_damage(d, &h->random);
 }
 
-/* As a crash would. */
+/* Drops the held writes, as a crash would. */
 static void held_free(struct disk *d) {
     struct held *h = held_of(d);
     forget(h);
@@ -188,7 +189,7 @@ static const struct disk_class held_class = {
     .sync_folder = held_sync_folder,
     .keep = held_keep,
     .crash = held_crash,
-    .clone = NULL, /* what is below has none */
+    .clone = NULL, /* the disk below cannot be cloned */
     .free = held_free,
 };
 

@@ -1,16 +1,15 @@
 /* The POSIX disk: the files of one folder, reached through its descriptor, under an exclusive lock.
  *
- * Preallocation writes zeros (zeros.h), at once or ahead of time on a thread that touches nothing else of the disk. So does the
- * thread that writes a new file (new_file.h).
+ * Preallocation writes zeros (zeros.h), at once or ahead of time on a thread that touches nothing else of the disk. So
+ * does the thread that writes a new file (new_file.h).
  *
- * A failed sync is never retried. After it the kernel may have dropped the dirty pages and marked them clean,
- * so that a second fdatasync would succeed without having written them ("fsyncgate", 2018); from then on
- * every operation that changes anything is refused. Nor does whoever opens the folder next believe such pages:
- * the kernel is told to forget what is clean before a file is read, so that what is read is what the drive has.
+ * A failed sync is never retried. After it the kernel may have dropped the dirty pages and marked them clean, so that a
+ * second fdatasync would succeed without having written them ("fsyncgate", 2018); from then on every operation that
+ * changes anything is refused. The next process that opens the folder does not trust such pages either: the kernel is
+ * told to drop a file's clean pages before it is read, so that the data comes from the drive.
  *
- * No room is told before anything is half done: by prepare, by create with a length, and by reserve. A write into blocks that
- * were taken meets a full disk only where the file system copies on write.
- */
+ * Lack of space is reported before anything is half written: by prepare, by create with a length, and by reserve. A
+ * write into blocks that were taken meets a full disk only where the file system copies on write. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -55,8 +54,8 @@ struct posix {
     struct zeros ahead;
     struct new_file new;
     struct restorable kept;
-    bool keeps;         /* what others remove is written again */
-    struct buffer told; /* names of what was, by a sync */
+    bool keeps;         /* files that other programs remove are restored */
+    struct buffer told; /* names of the files that a sync has restored */
 };
 
 static struct posix *posix_of(struct disk *d) {
@@ -93,7 +92,7 @@ static void handle_forget(struct posix *p, const char *name) {
         if (strcmp(p->handles[i].name, name) == 0) handle_close(&p->handles[i]);
 }
 
-/* By ourselves: what was kept of that name is not to come back. */
+/* The store itself removes or replaces this name, so the old file must not be restored. */
 static void name_changes(struct posix *p, const char *name) {
     handle_forget(p, name);
     restorable_forget(&p->kept, name);
@@ -111,7 +110,7 @@ static int handle_keep(struct posix *p, const char *name, int fd) {
 
 /* ---- the lock ---------------------------------------------------------------------------- */
 
-/* Closing alone would leave the lock to whatever this process has forked. */
+/* Unlocks explicitly. After only a close, forked children would still hold the lock. */
 static void unlock(int fd) {
     if (fd < 0) return;
     flock(fd, LOCK_UN);
@@ -125,8 +124,9 @@ static qrt_status lock_taken(const struct posix *p, struct error *e) {
         p->path);
 }
 
-/* The folder itself is locked: a file that says "lock" has been taken for a stale one, and removed, while its node ran. The file is
- * locked as well, for the release that looks at nothing else, and for file systems that lock no folders. */
+/* The folder itself is locked, because users have taken a file named "lock" for stale and removed it while its node
+ * ran. The file is locked too, for the release that checks only the file, and for file systems that cannot lock
+ * folders. */
 static qrt_status posix_lock(struct posix *p, struct error *e) {
     if (flock(p->folder, LOCK_EX | LOCK_NB) && errno == EWOULDBLOCK) return lock_taken(p, e);
     p->lock = file_open_in(p->folder, LOCK_NAME, O_RDWR | O_CREAT);
@@ -135,9 +135,10 @@ static qrt_status posix_lock(struct posix *p, struct error *e) {
     return errno == EWOULDBLOCK ? lock_taken(p, e) : posix_fail(p, "locking", LOCK_NAME, errno, e);
 }
 
-/* ---- what others remove ------------------------------------------------------------------ */
+/* ---- files that other programs remove ---------------------------------------------------- */
 
-/* The folder itself may have gone, with all that was in it. If another process has the next one, nothing of ours may come into that. */
+/* Recreates the folder if it was removed with all its files. If another process has locked the new folder, we must not
+ * write into it. */
 static bool folder_there(struct posix *p) {
     struct stat about;
     if (fstat(p->folder, &about) || about.st_nlink) return true;
@@ -146,7 +147,7 @@ static bool folder_there(struct posix *p) {
     if (slash && *p->path) (void)!mkdir(p->path, 0700);
     if (slash) *slash = '/';
     int new = mkdir(p->path, 0700) && errno != EEXIST ? -1 : file_open_in(AT_FDCWD, p->path, O_RDONLY | O_DIRECTORY);
-    bool there = new >= 0 && dup3(new, p->folder, O_CLOEXEC) >= 0; /* a thread may be at work in it */
+    bool there = new >= 0 && dup3(new, p->folder, O_CLOEXEC) >= 0; /* a background thread may be using it */
     if (new >= 0) close(new);
     if (!there) return false;
     unlock(p->lock);
@@ -156,7 +157,7 @@ static bool folder_there(struct posix *p) {
     return !status;
 }
 
-/* All that is kept. 0, or errno. */
+/* Restores all protected files. Returns 0, or errno. */
 static int posix_restore_deleted(struct posix *p) {
     size_t first = p->told.size;
     int number = restorable_restore(&p->kept, p->folder, &p->told);
@@ -170,7 +171,7 @@ static int handle_get(struct posix *p, const char *name) {
     for (int i = 0; i < HANDLES; i++)
         if (strcmp(p->handles[i].name, name) == 0) return p->handles[i].fd;
     if (p->keeps && !folder_there(p)) return -1;
-    if (p->keeps) posix_restore_deleted(p); /* or it would be what others have put there */
+    if (p->keeps) posix_restore_deleted(p); /* else we could open a file that replaced ours */
     int fd = file_open_in(p->folder, name, O_RDWR);
     return fd < 0 ? fd : handle_keep(p, name, fd);
 }
@@ -212,7 +213,7 @@ static qrt_status posix_list(struct disk *d, disk_list_fn *each, void *context, 
     return QRT_OK;
 }
 
-/* The file as prepared, or -1. One of another length is made anew. */
+/* Opens the prepared file, or returns -1. A prepared file of another length is abandoned. */
 static int posix_prepared(struct posix *p, const char *name, uint64_t preallocate) {
     if (!zeros_under_way(&p->ahead, name)) return -1;
     if (p->ahead.size == preallocate && zeros_take(&p->ahead)) return file_open_in(p->folder, name, O_RDWR);
@@ -233,7 +234,7 @@ static qrt_status posix_create(struct disk *d, const char *name, uint64_t preall
     if (p->full) return posix_fail(p, "preallocating", name, ENOSPC, e);
     if (zeros_write(fd, preallocate)) return QRT_OK;
     int number = errno;
-    if (ftruncate(fd, 0)) number = errno; /* what it took of the last room is given back */
+    if (ftruncate(fd, 0)) number = errno; /* frees the blocks that it got */
     return posix_fail(p, "preallocating", name, number, e);
 }
 
@@ -260,7 +261,7 @@ static enum disk_room posix_room(struct disk *d, const char *name, uint64_t prea
     return DISK_ROOM_NONE;
 }
 
-/* Blocks behind the end of the file; zeros where the file system knows of no such thing. */
+/* Allocates blocks beyond the end of the file. Writes zeros if the file system does not support that. */
 static bool take_blocks(int fd, uint64_t size) {
     struct stat about;
     int failed;
@@ -323,7 +324,7 @@ static qrt_status posix_save_end(struct disk *d, bool wanted, struct error *e) {
     return n->failed ? posix_fail(p, n->failed, n->made, n->number, e) : QRT_OK;
 }
 
-/* ---- operations, on ---- */
+/* ---- operations, continued ---- */
 
 static qrt_status posix_read(struct disk *d, const char *name, struct buffer *out, struct error *e) {
     struct posix *p = posix_of(d);
@@ -331,7 +332,7 @@ static qrt_status posix_read(struct disk *d, const char *name, struct buffer *ou
     int fd = file_open_in(p->folder, name, O_RDONLY);
     if (fd < 0) return posix_fail(p, "opening", name, errno, e);
     qrt_status status = QRT_OK;
-    posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* a file system without pages has nothing to forget */
+    posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); /* drops cached pages, if the file system has any */
     if (fstat(fd, &about)) {
         status = posix_fail(p, "reading", name, errno, e);
     } else if (!S_ISREG(about.st_mode) || about.st_size > POSIX_FILE_MAX) {
@@ -364,7 +365,7 @@ static qrt_status gone_for_good(const struct posix *p, const char *name, struct 
                      name, strerror(errno));
 }
 
-/* Who goes on in a file that nobody finds any more has made nothing durable. */
+/* A sync of a deleted file makes nothing durable, so the file is restored. */
 static qrt_status posix_find(struct posix *p, const char *name, int fd, struct error *e) {
     if (!p->keeps || !file_was_deleted(p->folder, name, fd)) return QRT_OK;
     int new = folder_there(p) ? file_restore(p->folder, name, fd) : -1;
@@ -459,7 +460,7 @@ static const struct disk_class posix_class = {
     .remove = posix_remove,
     .sync_folder = posix_sync_folder,
     .keep = posix_keep,
-    .clone = NULL, /* there is one folder */
+    .clone = NULL, /* a real folder cannot be cloned */
     .free = posix_free,
 };
 

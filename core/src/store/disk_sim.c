@@ -1,8 +1,8 @@
 /* The simulated disk: files in memory, with the exact state that a power cut would leave.
  *
- * A file is an array of references to 4 KiB pages, so that a clone copies pointers and the two sides part
- * page by page as they write; a page that was never written is NULL and reads as zeros, so that preallocation
- * costs nothing. What may be lost at a crash is kept as undo records:
+ * A file is an array of references to 4 KiB pages, so that a clone copies pointers and pages are copied on write; a
+ * page that was never written is NULL and reads as zeros, so that preallocation costs nothing. What may be lost at a
+ * crash is kept as undo records:
  *
  *   unsynced sector   -> its old 512 bytes, in the order of the first writes since the last sync
  *   unsynced name     -> the folder operation (create, rename, remove) with the file that it displaced
@@ -14,8 +14,7 @@
  * Invariants
  *  1. files are in ascending order of name, whatever was done in which order.
  *  2. bit s of dirty[p] is set if and only if the file's undo records hold sector s of page p.
- *  3. a page with more than one reference is never written.
- */
+ *  3. a page with more than one reference is never written. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -47,7 +46,7 @@ struct undo {
 struct file {
     char name[NAME_MAX_SIZE];
     uint64_t size, synced_size;
-    uint64_t reserved; /* bytes from its beginning that it may have although the disk is full */
+    uint64_t reserved; /* bytes from its start that can be written even on a full disk */
     struct page **pages;
     uint8_t *dirty;
     size_t page_count;
@@ -74,7 +73,8 @@ struct sim {
     uint64_t aside; /* room for a file of that length that was asked for by prepare */
     struct file **files;
     size_t file_count, file_capacity;
-    size_t recent[2]; /* where the latest two files were found: a store writes a log and its record by turns */
+    /* The positions of the last two files found: a store alternates between a log file and its directory. */
+    size_t recent[2];
     struct folder_op *ops;
     size_t op_count, op_capacity;
 };
@@ -94,7 +94,7 @@ static void page_unref(struct page *p) {
     if (p && __atomic_sub_fetch(&p->references, 1, __ATOMIC_ACQ_REL) == 0) free(p);
 }
 
-/* The page to write into: made when there was none, parted from its clones when it is shared. */
+/* Returns the page for writing. Allocates it if it is missing, and copies it if it is shared. */
 static struct page *page_own(struct file *f, size_t i) {
     struct page *p = f->pages[i];
     if (!p) {
@@ -225,7 +225,7 @@ static size_t folder_place(struct sim *s, const char *name, bool *found) {
     return low;
 }
 
-/* Takes the file out of the folder; NULL when there is none of that name. */
+/* Takes the file out of the folder. Returns NULL if no file has that name. */
 static struct file *folder_take(struct sim *s, const char *name) {
     bool found;
     size_t i = folder_place(s, name, &found);
@@ -481,7 +481,7 @@ void disk_sim_crash(struct disk *d, qrt_disk_fate fate) {
         while (s->file_count) file_free(s->files[--s->file_count]);
     folder_forget(s);
     if (fate == QRT_DISK_DAMAGED) disk_damage(d, &s->random);
-    for (size_t i = 0; i < s->file_count; i++) file_sync(s->files[i]); /* what is there now is what there is */
+    for (size_t i = 0; i < s->file_count; i++) file_sync(s->files[i]); /* whatever survived is now durable */
 }
 
 void disk_sim_fail_after(struct disk *d, uint64_t operations) {

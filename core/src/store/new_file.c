@@ -25,7 +25,7 @@ static bool synced(struct new_file *n, int fd, int (*sync)(int)) {
     return failed(n, "syncing");
 }
 
-/* One part behind `at` bytes of the file. *pieces counts on over the parts. */
+/* Writes one part at offset `at`. *pieces keeps counting across the parts. */
 static bool write_part(struct new_file *n, int fd, struct bytes part, uint64_t at, uint64_t *pieces) {
     for (uint32_t done = 0; done < part.size; done += PIECE) {
         uint32_t size = part.size - done < PIECE ? part.size - done : PIECE;
@@ -37,7 +37,7 @@ static bool write_part(struct new_file *n, int fd, struct bytes part, uint64_t a
     return true;
 }
 
-/* All that it needs, before anything of it is written, so that a full disk is met here. */
+/* Allocates the whole file before any write, so that a full disk is detected here. */
 static bool take_room(struct new_file *n, int fd) {
     off_t size = 0;
     for (int i = 0; i < DISK_PARTS; i++) size += n->parts[i].size;
@@ -59,7 +59,8 @@ static bool make_named(struct new_file *n) {
     int fd = file_open_in(n->folder, n->made, O_WRONLY | O_CREAT | O_TRUNC);
     if (fd < 0) return failed(n, "creating");
     bool ok = take_room(n, fd) && write_parts(n, fd);
-    /* Its pages are wanted by nobody, and would take long to give up when the file goes: whoever syncs meanwhile waits for that. */
+    /* The file's cached pages are not needed. Dropping them only when the file is removed would take long, and delay
+     * concurrent syncs. */
     if (ok) posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     close(fd);
     if (ok && renameat(n->folder, n->made, n->folder, n->name)) ok = failed(n, "renaming");

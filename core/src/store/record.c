@@ -14,8 +14,7 @@ uint64_t store_seed(struct store_identity id) {
     return hash_fold(hash_fold(0x71756f72756d6c6fu, id.cluster_id), id.node);
 }
 
-/* Seeds are folded in behind the hash: XXH3 would derive a secret of its own from a seed for every long
- * input. */
+/* Seeds are folded in after hashing: XXH3 would derive a secret of its own from a seed for every long input. */
 static uint64_t seeded_hash(const void *data, size_t size, uint64_t seed) {
     return hash_fold(hash_bytes(data, size, 0), seed);
 }
@@ -85,7 +84,7 @@ const char *record_fault_text(enum record_fault fault) {
     return "it is damaged";
 }
 
-/* Products that do not wait for each other: a group commit seals hundreds of entries. */
+/* Uses independent multiplications for speed, because a group commit seals hundreds of entries. */
 static uint64_t entry_check(const struct entry_id *entry, uint64_t seed, uint64_t file, uint32_t slot) {
     uint64_t a = (entry->index + seed) * 0x9e3779b97f4a7c15u, b = (entry->term + slot) * 0xc2b2ae3d27d4eb4fu;
     uint64_t c = ((uint64_t)entry->length << 32 | entry->sector) * 0x165667b19e3779f9u;

@@ -12,8 +12,8 @@
  * written), stale (sound, but of an older commit), sound, or rotten. A crash leaves blank and stale sectors;
  * rot leaves rotten ones.
  *
- * Records. A 40-byte header (struct record_header) and the payload. Cluster and node stand in the file's head
- * and enter every checksum. Each check covers the one before: a chain over the whole log.
+ * Records. A 40-byte header (struct record_header) and the payload. Cluster and node are in the file's head and enter
+ * every checksum. Each check covers the one before: a chain over the whole log.
  *
  * Directory entries. (index, term, length, group, place) of every durable record, in a file of their own.
  *
@@ -40,7 +40,7 @@ struct sector {
 static inline bool sector_blank(const uint8_t *sector) {
     return sector[0] == 0 && memcmp(sector, sector + 1, SECTOR_SIZE - 1) == 0;
 }
-uint64_t store_seed(struct store_identity id); /* what every checksum of a store begins with */
+uint64_t store_seed(struct store_identity id); /* the seed of all checksums of a store */
 /* Fills in the head of a sector whose data is in place. */
 void sector_seal(uint8_t *sector, struct sector head, uint64_t seed, uint32_t place);
 /* head is filled in when the sector is sound. */
@@ -79,11 +79,11 @@ bool entry_sound(const struct entry_id *entry, uint64_t seed, uint64_t file, uin
 /* Begins a head of SECTOR_SIZE zeroed bytes; the caller writes its fields; then it is sealed. */
 struct writer head_begin(uint8_t *head, const char magic[8], struct store_identity id);
 void head_seal(uint8_t *head);
-/* Where the fields begin, after magic, check, version and identity were found right; else says in e what is
- * wrong with the file `name`. */
+/* Checks a head's magic, checksum, version and identity, and sets `fields` to the fields after them. Otherwise says in
+ * e what is wrong with the file `name`. */
 qrt_status head_open(struct reader *fields, struct bytes file, const char magic[8], struct store_identity id,
                      const char *name, struct error *e);
-/* The same of whoever's file, and says whose. */
+/* The same for a file of any node. Returns its identity in id. */
 qrt_status head_whose(struct reader *fields, struct bytes file, const char magic[8], struct store_identity *id,
                       const char *name, struct error *e);
 

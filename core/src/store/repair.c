@@ -1,26 +1,26 @@
 /* Repairing a damaged store as far as one node can: it keeps what is sound, and says what it lost.
  *
- * The rest comes from the peers, through the protocol, which starts with QRT_START_DAMAGED and takes no part before it has
- * caught up (Alagappan et al., Protocol-Aware Recovery for Consensus-Based Storage, FAST 2018: who repairs without asking
- * the protocol loses data). So only a node that has peers, and whose protocol stands a lost disk, may be repaired;
- * node/opening.c decides that.
+ * The rest comes from the peers, through the protocol, which starts with QRT_START_DAMAGED and takes no part before it
+ * has caught up (Alagappan et al., Protocol-Aware Recovery for Consensus-Based Storage, FAST 2018: a repair that
+ * bypasses the protocol loses data). So only a node that has peers, and whose protocol tolerates a lost disk, may be
+ * repaired; node/opening.c decides that.
  *
- * The sound part is one that the store once was: the commits before the damage, and every sound checkpoint. Where a
- * checkpoint covers the damage, or one that the log goes on from is damaged itself, the log goes as a whole.
+ * The sound part is an earlier state of the store: the commits before the damage, and every sound checkpoint. Where a
+ * checkpoint covers the damage, or one that the log goes on from is damaged itself, the whole log is set aside.
  *
  * Steps, each durable before the next begins
  *  1. The root says ROOT_DAMAGED, which commit the log will go on with, and what was lost.
- *  2. Spare files go, whose stale commits may have higher numbers than the new ones; directories whose log file is missing; and
- *     what an earlier repair set aside.
+ *  2. Spare files are removed, because their stale commits may have higher numbers than the new ones. So are
+ *     directories whose log file is missing, and the files that an earlier repair set aside.
  *  3. The damaged file is copied to damaged-<number>, and a file of its sound commits alone takes its name.
- *  4. The files behind it, in ascending order, and damaged checkpoints become damaged-<number>, damaged-checkpoint-...; with a
- *     log file its directory goes.
+ *  4. The files after it, in ascending order, and damaged checkpoints become damaged-<number>, damaged-checkpoint-...;
+ *     the directories of these log files are removed.
  *  5. Where no log file is left, a new one begins.
  *
- * Why no crash in between goes unnoticed: until step 3 (or the first file of step 4) the folder holds all that it held. From
- * then on no opening finds a commit behind the one in the root but those of a log that is whole, because a file is missing
- * or ends before the next one begins; and up to that commit the root marks the store as damaged. This holds too where the
- * damage was one of reading, and is not there the next time. */
+ * Why no crash in between goes unnoticed: until step 3 (or the first file of step 4) the folder holds all that it held.
+ * From then on an opening finds commits after the one in the root only if the log is whole again, because until then a
+ * file is missing or ends before the next one begins. Up to that commit, the root marks the store as damaged. This
+ * holds too if the damage was a transient read error. */
 #include "store/repair.h"
 
 #include <stdio.h>
@@ -30,13 +30,13 @@
 #define ASIDE "damaged-"
 
 struct cut {
-    size_t first;          /* the first file that the damage is in, by its place among the numbers */
-    uint32_t at;           /* where the sound commits in it end; 0: it goes as a whole */
+    size_t first;          /* the first damaged file, as an index into the numbers */
+    uint32_t at;           /* where its sound commits end; 0: the whole file is set aside */
     uint64_t commit;       /* the first one that is not sound */
     uint64_t covered;      /* the last commit that a sound checkpoint covers; 0: none */
     uint64_t newest;       /* the number of the last log file that is there */
     uint64_t lost[2];      /* the least and the highest index of the lost records; 0: not known */
-    bool goes_on;          /* an earlier repair did not come to its end */
+    bool goes_on;          /* an earlier repair was interrupted */
     struct buffer aside;   /* names that an earlier repair set aside, each with its zero byte */
     struct buffer gone;    /* likewise, of spare files, and of directories whose log file has gone */
     uint64_t number_above; /* above the numbers of all log files, set aside or not */
@@ -50,7 +50,8 @@ static size_t place_of(const struct repair *r, uint64_t number) {
     return i;
 }
 
-/* A file whose head is damaged is found before the one before it was read to its end: that one is looked at then. */
+/* The scan finds a damaged head before it has read the previous file to its end. So it is repeated for the files before
+ * the damaged one. */
 static qrt_status sound_part(const struct repair *r, struct cut *cut, struct error *e) {
     qrt_status status;
     cut->first = r->count;
@@ -79,7 +80,7 @@ static qrt_status covered_part(const struct repair *r, struct cut *cut, struct e
     return QRT_OK;
 }
 
-/* The directories tell which records the files held, as far as they are there themselves. */
+/* Finds the indexes of the lost records in the directories that still exist. */
 static void lost_records(const struct repair *r, struct cut *cut) {
     for (size_t i = cut->first; i < r->count; i++)
         wal_ids_span(r->disk, r->id, r->numbers[i], i == cut->first ? cut->at / SECTOR_SIZE : 0, cut->lost);
@@ -125,7 +126,7 @@ static void root_text(const struct repair *r, const struct cut *cut, char text[S
     if (size > STORE_DAMAGE_MAX - 100) size = STORE_DAMAGE_MAX - 100;
     unsigned long long first = cut->lost[0], last = cut->lost[1];
     if (cut->goes_on)
-        memcpy(text, r->root.text, STORE_DAMAGE_MAX); /* what it was at first */
+        memcpy(text, r->root.text, STORE_DAMAGE_MAX); /* keep the first description */
     else if (!last)
         snprintf(text, STORE_DAMAGE_MAX, "%.*s; the lost data is fetched from the peers", size, r->why);
     else if (first == last)
@@ -164,7 +165,8 @@ static qrt_status file_make(const struct repair *r, const char *name, struct byt
     return status ? status : disk->sync(r->disk, name, e);
 }
 
-/* Its directory goes with what is cut off, or entries of lost records would stand for new ones; opening makes it again. */
+/* Cuts a log file to its sound commits. Its directory is removed, or entries of lost records would be taken for new
+ * records. Opening creates the directory again. */
 static qrt_status file_shorten(const struct repair *r, uint64_t number, uint32_t at, struct error *e) {
     const struct disk_class *disk = r->disk->class;
     char name[WAL_NAME_SIZE], ids[WAL_NAME_SIZE], aside[WAL_NAME_SIZE];
@@ -188,7 +190,7 @@ static qrt_status set_aside(const struct repair *r, const char *name, const char
     return status ? status : r->disk->class->sync_folder(r->disk, e);
 }
 
-/* A directory that stayed without its file would tell the next opening that this is missing. */
+/* Removes the directory too. Otherwise the next opening would report the log file as missing. */
 static qrt_status file_aside(const struct repair *r, uint64_t number, struct error *e) {
     char name[WAL_NAME_SIZE], ids[WAL_NAME_SIZE], aside[WAL_NAME_SIZE];
     wal_file_name(name, "wal-", number);

@@ -1,4 +1,4 @@
-/* A damaged store goes on with the part of it that is sound, marked as damaged; see repair.c. */
+/* Repair lets a damaged store continue with its sound part, marked as damaged; see repair.c. */
 #pragma once
 
 #include "store/checkpoint.h"
@@ -12,11 +12,10 @@ struct repair {
     size_t count;
     const struct checkpoint_file *checkpoints;
     size_t checkpoint_count;
-    bool whole; /* the log cannot be used at all: a checkpoint that it goes on from is damaged, or files before it are
-                        missing */
-    const char *why; /* what the opening found */
+    bool whole;      /* the whole log is unusable: its base checkpoint is damaged, or earlier files are missing */
+    const char *why; /* the damage that opening found */
 };
 
-/* Makes the folder one that can be opened again, and its root say ROOT_DAMAGED before anything else changes. Done again it
- * goes on where a crash left it. */
+/* Makes the folder openable again. Before any other change, it marks the root as ROOT_DAMAGED. After a crash, another
+ * call continues the repair. */
 qrt_status store_repair(const struct repair *r, struct error *e);

@@ -1,6 +1,6 @@
-/* Files that stay, whoever removes them while their node runs: a cleaner of old files, or a hand in the wrong terminal. What has lost
- * its name stays as long as it is open, so it is written again from there. So it is where somebody has put another file in its
- * place, which the node would find at its next start, and write nothing into until then. */
+/* Restores files that are deleted while their node runs, for example by a cleanup job or an operator's mistake. A
+ * deleted file exists as long as it is open, so it is copied back from its descriptor. The same is done if another file
+ * has replaced it. Otherwise the node would keep writing to the old file, and find the other one at its next start. */
 #pragma once
 
 #include "base/bytes.h"
@@ -8,20 +8,22 @@
 
 #define RESTORE_TEMPORARY "kept.new"
 
-struct restorable { /* all zero: none */
+struct restorable { /* all zero: no files */
     struct restorable_file *files;
     size_t count, capacity;
 };
 
-/* From now on that file too, if it is there and there are not too many. */
+/* Protects this file too, if it exists and the limit on files is not reached. */
 void restorable_add(struct restorable *k, int folder, const char *name);
-/* It is not as it was any more, by right. */
+/* Stops protecting a file, because the store itself removes or replaces it. */
 void restorable_forget(struct restorable *k, const char *name);
-/* Writes those again that are gone, and appends their names to `told`, each with its zero byte. 0, or errno of one that cannot be. */
+/* Restores the deleted files, and appends their NUL-terminated names to `told`. Returns 0, or the errno of a file that
+ * cannot be restored. */
 int restorable_restore(struct restorable *k, int folder, struct buffer *told);
 void restorable_free(struct restorable *k);
 
-/* The folder has no such file, or another one than fd's. */
+/* Whether the name is missing from the folder, or refers to a different file than fd. */
 bool file_was_deleted(int folder, const char *name, int fd);
-/* Writes what fd has under that name, durably. A descriptor of the new file, to read and write; -1 and errno. */
+/* Durably writes the content of fd under that name. Returns a read-write descriptor of the new file, or -1 with
+ * errno. */
 int file_restore(int folder, const char *name, int fd);

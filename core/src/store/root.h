@@ -1,4 +1,5 @@
-/* The root file: what a data folder is (whose, by its head) and how its store began. One sector, replaced as a whole. */
+/* The root file says which cluster and node own a data folder (in its head) and how the store began. It is one sector,
+ * replaced as a whole. */
 #pragma once
 
 #include "store/record.h"
@@ -10,8 +11,8 @@ enum root_begin { ROOT_FORMATTED = 1, ROOT_WIPED = 2, ROOT_DAMAGED = 3 }; /* on 
 
 struct root {
     enum root_begin begin;
-    /* ROOT_DAMAGED: the commit that the log goes on with behind what was lost; the last commit that a sound checkpoint
-     * covered then (0: there was none); and what was lost, for people. */
+    /* With ROOT_DAMAGED: the commit with which the log continues after the loss, the last commit that a sound
+     * checkpoint covered then (0: no checkpoint), and a description of the loss. */
     uint64_t commit, covered;
     char text[STORE_DAMAGE_MAX];
 };
@@ -19,5 +20,5 @@ struct root {
 /* Durable when it returns; a crash in the middle leaves the root that was there. */
 qrt_status root_write(struct disk *disk, struct store_identity id, const struct root *root, struct error *e);
 qrt_status root_read(struct disk *disk, struct store_identity id, struct root *root, struct error *e);
-/* Whose store it is, as its sound root says. */
+/* Reads the store's identity from its root, which must be sound. */
 qrt_status root_whose(struct disk *disk, struct store_identity *id, struct error *e);

@@ -9,13 +9,13 @@
  *   damaged-...         set aside by the last repair (repair.c), for people
  *
  * Invariants
- *  1. The root is made last: a folder without one was never a store, unless somebody removed it.
- *  2. Before a log file goes, two checkpoints of each group in it supersede its records (or one that stands
- *     alone), so that one damaged checkpoint costs nothing.
- *  3. After a failed write or sync nothing more is written. That a checkpoint finds no room is no failure: its room is taken
- *     before anything of it is written.
- *  4. A group is deleted by a tombstone: a checkpoint of index 0. The group's records and checkpoints up to its commit do not count,
- *     whether or not they are removed yet. The tombstone stays. */
+ *  1. The root is made last: a folder without one was never a store, unless the root was removed from outside.
+ *  2. Before a log file goes, two checkpoints of each group in it supersede its records (one is enough if it is
+ *     stand-alone), so that one damaged checkpoint costs nothing.
+ *  3. After a failed write or sync nothing more is written. A checkpoint that finds no space is not a failure: its
+ *     space is allocated before anything of it is written.
+ *  4. A group is deleted by a tombstone: a checkpoint of index 0. The group's records and checkpoints up to its commit
+ *     do not count, whether or not they are removed yet. The tombstone stays. */
 #include "store/store.h"
 
 #include <stdio.h>
@@ -34,7 +34,7 @@ enum { REPAIRS_MAX = 8 }; /* each sets something aside: a log file and what foll
 
 struct saving { /* a checkpoint that the disk's thread writes */
     bool under_way, goes;
-    struct checkpoint_file gone; /* where it goes: one that the thread removes behind it */
+    struct checkpoint_file gone; /* if `goes`: an old checkpoint that the thread removes afterwards */
     struct store_identity id;
     struct store_checkpoint checkpoint; /* the store's own reference to its blob; its meta is below */
     uint64_t commit;
@@ -81,7 +81,7 @@ struct folder {
     size_t ids_count, ids_capacity;
     bool root;
     bool leftovers[LEFTOVERS];
-    bool ours, scanned; /* how far the opening came: it is this node's; the log was read */
+    bool ours, scanned; /* the progress of opening: the folder is this node's; the log was read */
 };
 
 static const char *const leftover_names[LEFTOVERS] = {ROOT_TEMPORARY, WAL_TEMPORARY, CHECKPOINT_TEMPORARY,
@@ -117,7 +117,7 @@ static bool folder_has_log(const struct folder *f, uint64_t number) {
     return false;
 }
 
-/* What crashes left behind: unfinished files, and directories whose log file never came or has gone. */
+/* Removes the leftovers of crashes: unfinished files, and directories whose log file never came or has gone. */
 static qrt_status leftovers_remove(struct store *s, const struct folder *f, struct error *e) {
     qrt_status status = QRT_OK;
     for (int i = 0; i < LEFTOVERS && !status; i++)
@@ -166,8 +166,8 @@ static qrt_status tombstones_load(struct store *s, struct error *e) {
     return status;
 }
 
-/* Loads the newest sound checkpoint of the group whose files are [first, end). A damaged one is passed over
- * only if an older one and the log, or the log alone, say the same. */
+/* Loads the newest sound checkpoint of the group whose files are [first, end). A damaged one is passed over only if an
+ * older one and the log, or the log alone, can replace it. */
 static qrt_status group_load(struct store *s, size_t first, size_t end, struct error *e) {
     struct error why = {0}, newest = {0};
     for (size_t i = end; i-- > first;) {
@@ -192,7 +192,8 @@ static void older_note(struct store *s, struct checkpoint_file *f) {
     if (!f->commit && !f->damaged) f->damaged = checkpoint_check(s->disk, s->id, f, &f->commit, NULL) != QRT_OK;
 }
 
-/* Log files go only when a checkpoint covers them, so what is left begins no later than behind one. */
+/* Log files are removed only when a checkpoint covers them, so there must be no gap between a checkpoint and the oldest
+ * file. */
 static qrt_status log_reaches_back(const struct store *s, struct error *e) {
     const struct wal_file *oldest = &s->wal.files[0];
     uint64_t covered = 0;
@@ -200,7 +201,7 @@ static qrt_status log_reaches_back(const struct store *s, struct error *e) {
     for (size_t i = 0; i < s->loaded_count; i++)
         if (s->loaded[i].commit > covered) covered = s->loaded[i].commit;
     if (s->loaded_count && oldest->first <= covered + 1) return QRT_OK;
-    /* A repair began it behind what was lost, on what was then the newest checkpoint. */
+    /* A repair restarted the log after the lost part, based on what was then the newest checkpoint. */
     if (s->root.begin == ROOT_DAMAGED && oldest->first == s->root.commit && covered >= s->root.covered) return QRT_OK;
     return error_set(e, QRT_ECORRUPT,
                      "the log files before wal-%016llx are missing, and no checkpoint covers them; " STORE_ADVICE,
@@ -220,7 +221,7 @@ static qrt_status checkpoints_load(struct store *s, struct error *e) {
 
 /* ---- opening ----------------------------------------------------------------------------- */
 
-/* Whose a folder is whose root does not say so any more: the heads of its other files do. */
+/* Identifies a folder without a usable root by the heads of its other files. */
 static bool folder_is_ours(const struct store *s, const struct folder *f) {
     struct error e = {0};
     bool any = false;
@@ -244,8 +245,9 @@ static bool folder_is_ours(const struct store *s, const struct folder *f) {
     return any && !e.status;
 }
 
-/* A directory names synced records of its log file. So where that is not there, and none behind it is either, the end of the log is
- * missing, which nothing else tells. (An older file that was given up leaves its directory too, if a crash comes between.) */
+/* A directory lists synced records of its log file. If that file and all later ones are missing, the end of the log is
+ * lost, and nothing else would reveal that. (An older file that was retired may also leave its directory, after a
+ * crash.) */
 static qrt_status log_has_its_end(const struct store *s, const struct folder *f, struct error *e) {
     for (size_t i = 0; i < f->ids_count; i++) {
         uint64_t span[2] = {0};
@@ -257,7 +259,8 @@ static qrt_status log_has_its_end(const struct store *s, const struct folder *f,
     return QRT_OK;
 }
 
-/* Without a root: nothing yet, or the first log file of a start that did not come to its end. */
+/* A folder without a root counts as empty if it has no files, or only the first log file of an interrupted first
+ * start. */
 static qrt_status folder_empty(struct store *s, struct folder *f, bool *empty, struct error *e) {
     *empty = f->count == 0 && s->checkpoint_count == 0;
     if (*empty) return QRT_OK;
@@ -322,7 +325,8 @@ static void folder_free(struct folder *f) {
     free(f->ids);
 }
 
-/* Nothing behind the damage is durable yet, so the protocol's own mark is not. */
+/* Whether the store must still report the damage: no record after it is durable, so the protocol's own mark is not
+ * durable either. */
 static bool store_marked(const struct store *s) {
     return s->root.begin == ROOT_DAMAGED && s->wal.commit <= s->root.commit;
 }
@@ -334,14 +338,14 @@ qrt_status store_open(struct store **out, struct disk *disk, struct store_identi
     *wiped = false;
     qrt_status status = disk->class->list(disk, folder_see, &f, e);
     if (!status) status = store_enter(s, &f, format, wiped, e);
-    if (!status) *wiped = *wiped || store_marked(s); /* who does not ask is told the more careful thing */
+    if (!status) *wiped = *wiped || store_marked(s); /* this caller cannot be told "damaged"; "wiped" is safe */
     folder_free(&f);
     if (status) store_free(&s);
     *out = s;
     return status;
 }
 
-/* One try; what is damaged is repaired for the next one. *again: it was. */
+/* One attempt to open. Damage is repaired for the next attempt, and *again is then true. */
 static qrt_status store_try(struct store *s, bool *wiped, bool *again, struct error *e) {
     struct folder f = {.s = s};
     struct error why = {0};
@@ -398,7 +402,7 @@ static void records_visit(const struct store *s, uint16_t group, const struct st
     }
 }
 
-/* The least group above `above` that has a checkpoint or a record; false when there is none. */
+/* The least group above `above` that has a checkpoint or a record; false if there is no such group. */
 static bool group_next(const struct store *s, int32_t above, int32_t *group) {
     int32_t least = INT32_MAX;
     for (size_t i = 0; i < s->loaded_count; i++)
@@ -463,7 +467,7 @@ bool store_stopped(const struct store *s) {
     return s->failed.status != QRT_OK;
 }
 
-/* The error is kept for later calls even where the caller wants none. */
+/* The error is kept for later calls even if e is NULL. */
 static qrt_status store_run(struct store *s, qrt_status (*step)(struct wal *, struct error *), struct error *e) {
     struct error own;
     if (!s->disk) {
@@ -527,8 +531,7 @@ static bool checkpoint_last_of_group(const struct store *s, size_t i) {
     return i + 1 == s->checkpoint_count || s->checkpoints[i + 1].group != s->checkpoints[i].group;
 }
 
-/* Removes log files that the checkpoint before a group's newest supersedes, or the newest where it stands
- * alone. */
+/* Removes log files that the checkpoint before a group's newest supersedes, or the newest if it is stand-alone. */
 static qrt_status log_trim(struct store *s, struct error *e) {
     struct wal_floor *floors = mem_alloc(s->checkpoint_count * sizeof *floors);
     size_t count = 0;
@@ -563,14 +566,15 @@ static qrt_status checkpoints_trim(struct store *s, uint16_t group, struct error
     return status;
 }
 
-/* The log says what it would have said, and none of it goes before two checkpoints are there (invariant 2). */
+/* Skipping is safe: the log holds the same information, and is trimmed only once two checkpoints cover it (invariant
+ * 2). */
 static qrt_status checkpoint_skip(struct store *s, struct error *e) {
     s->skipped++;
     qrt_status status = s->disk->class->remove(s->disk, CHECKPOINT_TEMPORARY, e);
     return status == QRT_ENOTFOUND ? QRT_OK : status;
 }
 
-/* What has become of a checkpoint: behind a durable one goes what it supersedes. */
+/* Handles the result of writing a checkpoint. Once it is durable, removes what it supersedes. */
 static qrt_status checkpoint_done(struct store *s, const struct store_checkpoint *c, uint64_t commit,
                                   qrt_status written, struct error *e) {
     if (written == QRT_EFULL && (c->from_log || c->optional)) return checkpoint_skip(s, e);
@@ -585,7 +589,7 @@ static qrt_status checkpoint_save(struct store *s, const struct store_checkpoint
     return checkpoint_done(s, c, commit, checkpoint_write(s->disk, s->id, c, commit, e), e);
 }
 
-/* What a checkpoint follows from is durable before it is begun. */
+/* The records that a checkpoint is based on must be durable before it is written. */
 static qrt_status save_prepare(struct store *s, struct error *e) {
     qrt_status status = store_save_end(s, NULL, e);
     return status ? status : store_flush(s, e);
@@ -639,7 +643,8 @@ static void saving_ended(void *saving) {
     if (saver->ended) saver->ended(saver->context);
 }
 
-/* The one that is left over once c, the newest of its group, is there: a large file that takes long to remove. */
+/* Finds the old checkpoint that c, the newest of its group, makes superfluous. The thread removes it, because removing
+ * a large file is slow. */
 static void saving_supersede(struct saving *w, const struct store *s, const struct store_checkpoint *c) {
     size_t kept = 1;
     for (size_t i = s->checkpoint_count; i-- > 0 && !w->goes;) {
@@ -697,7 +702,7 @@ qrt_status store_save_begin(struct store *s, const struct store_checkpoint *c, c
         if (w->under_way) return QRT_OK;
         status = checkpoint_done(s, c, w->commit, status, e);
     }
-    saving_take(w); /* as it was promised */
+    saving_take(w); /* `take` must be called exactly once */
     if (blob && !status) *blob = blob_ref(w->checkpoint.blob);
     saving_clear(w);
     return status && !store_stopped(s) ? store_fail(s, status, e) : status;
@@ -711,7 +716,7 @@ bool store_saved(const struct store *s) {
     return s->saving.under_way && s->disk->class->saved(s->disk);
 }
 
-/* The disk's thread has removed it. */
+/* Drops a checkpoint from the list after the disk's thread has removed its file. */
 static void checkpoint_forget(struct store *s, const struct checkpoint_file *gone) {
     bool present;
     size_t i = checkpoint_place(s, gone->group, gone->index, &present);
@@ -732,14 +737,14 @@ qrt_status store_save_end(struct store *s, struct blob **blob, struct error *e) 
     return status && !store_stopped(s) ? store_fail(s, status, e) : status;
 }
 
-/* It is left to the next opening to find what it has come to. */
+/* Abandons a save in progress. The next opening finds out whether it completed. */
 static void saving_abandon(struct store *s) {
     struct error ignored;
     if (s->saving.under_way) s->disk->class->save_end(s->disk, false, &ignored);
     saving_clear(&s->saving);
 }
 
-/* ---- life -------------------------------------------------------------------------------- */
+/* ---- lifecycle --------------------------------------------------------------------------- */
 
 struct store *store_memory_new(void) {
     return mem_zero(1, sizeof(struct store));
@@ -772,7 +777,7 @@ uint64_t store_skipped(const struct store *s) {
     return s->skipped;
 }
 
-/* The end of the log first: where it has very many files, not all are kept. */
+/* Lists the newest log files first, because only a limited number of files can be protected. */
 qrt_status store_keep(struct store *s, struct buffer *told, struct error *e) {
     struct buffer names = {0};
     char name[CHECKPOINT_NAME_SIZE];

@@ -85,9 +85,9 @@ static qrt_status ids_new(struct wal *w, uint64_t number, uint64_t spare, struct
     return status == QRT_ENOTFOUND ? w->disk->class->create(w->disk, name, 0, e) : status;
 }
 
-/* Makes the file that the next commit begins, from a spare one where it can: writing over blocks that hold
- * something is what preallocation pays for, and a spare has paid already. Its old sectors are stale by their
- * commit numbers. */
+/* Creates the file for the next commit, from a spare file if possible. Preallocation exists to make commits overwrite
+ * written blocks, and a spare's blocks are already written. Its old sectors are recognised as stale by their commit
+ * numbers. */
 static qrt_status file_new(struct wal *w, uint64_t number, size_t commit_bytes, struct error *e) {
     const struct disk_class *disk = w->disk->class;
     char made[WAL_NAME_SIZE] = WAL_TEMPORARY, name[WAL_NAME_SIZE];
@@ -101,7 +101,7 @@ static qrt_status file_new(struct wal *w, uint64_t number, size_t commit_bytes, 
         wal_file_name(made, "spare-", spare);
     else if (!status)
         status = disk->create(w->disk, made, size, e);
-    w->ahead = w->ahead && recycles; /* else it was taken, or made anew */
+    w->ahead = w->ahead && recycles; /* else the prepared file was used or replaced */
     if (!status) status = head_write(w, made, number, size, e);
     if (!status) status = disk->rename(w->disk, made, name, e);
     if (!status) status = disk->sync_folder(w->disk, e);
@@ -158,7 +158,7 @@ void wal_append(struct wal *w, const struct store_record *r) {
 
 /* ---- committing -------------------------------------------------------------------------- */
 
-/* Blanks the padding and seals every sector for where it will stand. */
+/* Blanks the padding and seals every sector for its position in the file. */
 static struct bytes pending_seal(struct wal *w) {
     size_t used = (size_t)w->sectors * SECTOR_SIZE, size = wal_round(w, used);
     size_t end = used - SECTOR_DATA + w->within;
@@ -172,14 +172,14 @@ static struct bytes pending_seal(struct wal *w) {
 
 static qrt_status wal_roll(struct wal *w, size_t bytes, struct error *e) {
     uint64_t chain = w->chain;
-    w->chain = w->pending_chain; /* it went on while the records were gathered; the head wants it as it was before */
+    w->chain = w->pending_chain; /* the head needs the chain from before the gathered records */
     qrt_status status = file_new(w, w->files[w->file_count - 1].number + 1, bytes, e);
     w->chain = chain;
     return status;
 }
 
-/* The megabytes of a new file are written while commits go on, and not when one of them has no room any more. Where there is
- * no room for it, the log is full; it is asked for again by wal_look. */
+/* Prepares the next file while commits continue, so that no commit waits for its megabytes to be written. If there is
+ * no space for it, the log is full, and wal_look tries again. */
 static void file_ahead(struct wal *w) {
     const struct disk_class *disk = w->disk->class;
     const struct wal_file *last = &w->files[w->file_count - 1];
@@ -331,7 +331,7 @@ void wal_names(const struct wal *w, struct buffer *names) {
     for (size_t i = 0; i < w->spare_count; i++) add_names(names, "spare-", "idle-", w->spares[i]);
 }
 
-/* ---- life -------------------------------------------------------------------------------- */
+/* ---- lifecycle --------------------------------------------------------------------------- */
 
 void wal_init(struct wal *w, struct disk *disk, struct store_identity id) {
     *w = (struct wal){.disk = disk, .id = id, .seed = store_seed(id), .commit = 1};

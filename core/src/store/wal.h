@@ -3,34 +3,33 @@
  *   wal-<number>    | head, one block | commit | commit | ... blank or stale ... |      preallocated
  *   ids-<number>    | entry | entry | ...                                     its directory, appended to
  *
- * A commit is one write, at a multiple of the disk's block, and one sync. Behind the sync its records'
- * identities are written to the directory, which is never synced: the kernel writes it in its own time, and
- * the hot path has no second sync. So an entry in the directory proves that its commit was synced, and a
- * record's identity outlives the rot of its header. What a power cut took from the last file's directory is
- * written again at opening.
+ * A commit is one write, at a multiple of the disk's block, and one sync. After the sync its records' identities are
+ * written to the directory, which is never synced: the kernel writes it in its own time, and the hot path has no second
+ * sync. So an entry in the directory proves that its commit was synced, and a record's identity outlives the rot of its
+ * header. What a power cut took from the last file's directory is written again at opening.
  *
  * Invariants
  *  1. A log file carries its name only after its head and its preallocated length were synced.
  *  2. Commits are numbered without gaps through all files; records are chained through all files.
  *  3. A file receives its first commit only after every commit of the file before it was synced.
- *  4. Behind the last commit there is no sector of the next one: what a crash left of it is blanked and
- *     synced before the log is appended to.
+ *  4. After the last commit there is no sector of the next one: what a crash left of it is blanked and synced before
+ *     the log is appended to.
  *
- * Room. A log file's blocks are taken when it is made, so the rest of the last one, and spare ones, can be written when the
- * disk is full: they are the reserve. The next file is asked for when a quarter of the last one is used (file_ahead); while it
- * finds no room the log is `full`, with three quarters of a file as reserve, and whoever appends is to keep to what must be
- * written. A directory's blocks are taken piece by piece; an entry that finds no room is left out, and written at the next
- * opening. It is lost proof only: of a synced commit that the drive then loses, without a trace, before the next one is
- * written.
+ * Room. A log file's blocks are taken when it is made, so the rest of the last one, and spare ones, can be written when
+ * the disk is full: they are the reserve. The next file is asked for when a quarter of the last one is used
+ * (file_ahead); while it finds no room the log is `full`, with three quarters of a file as reserve, and callers must
+ * append only essential records. A directory's blocks are taken piece by piece; an entry that finds no room is left
+ * out, and written at the next opening. Only evidence is lost by that. It matters if the drive loses that synced commit
+ * without a trace before the next commit is written.
  *
- * What can be told when the last commit in the log is not whole (scan_tail decides):
+ * How an incomplete last commit is classified (scan_tail decides):
  *   its directory entry is there, or a later commit     it was synced: damage, reported
  *   a rotten sector within it                           no crash makes that: damage, reported
  *   every missing sector blank or stale, no entry       a torn write, never synced: removed
- * The last row holds if rot never turns a whole sector back into exactly what it was before. A drive that
- * lies about a sync, loses that very write and then loses power before the directory entry is out cannot be
- * told from a torn write by any log on one disk; that fault is left to the replication protocol. Damage
- * anywhere before the last commit is never taken for an end: what follows proves it. */
+ * The last row holds if rot never turns a whole sector back into exactly what it was before. A drive that falsely
+ * reports a sync, loses that very write and then loses power before the directory entry is out cannot be told from a
+ * torn write by any log on one disk; that fault is left to the replication protocol. Damage anywhere before the last
+ * commit is never taken for an end: the later commits prove that it is damage. */
 #pragma once
 
 #include "store/record.h"
@@ -45,7 +44,7 @@ struct wal_reach { /* the highest index of a group's records in a file */
 };
 
 struct wal_file {
-    uint64_t number, first, last; /* commits; last = first - 1: none */
+    uint64_t number, first, last; /* commit numbers; last = first - 1: the file has no commit */
     uint32_t size;
     struct wal_reach *reach;
     size_t reach_count, reach_capacity;
@@ -63,7 +62,7 @@ struct wal_ids {
     size_t count, capacity;
 };
 
-/* A checkpoint supersedes the group's records up to index that stand in commits up to commit. */
+/* A checkpoint supersedes the group's records up to index that are in commits up to commit. */
 struct wal_floor {
     uint64_t index, commit;
     uint16_t group;
@@ -79,9 +78,9 @@ struct wal {
     uint64_t spares[WAL_SPARES]; /* numbers of superseded files, kept to be written over */
     size_t spare_count;
     bool ahead;                                        /* the disk was asked to prepare the next file */
-    bool full;                                         /* it has no room for it, and there is no spare */
-    bool filled;                                       /* a fault: the disk is to be full */
-    uint64_t ids_room;                                 /* bytes of the last file's directory that have room */
+    bool full;                                         /* there is no space for the next file, and no spare file */
+    bool filled;                                       /* an injected fault makes the disk full */
+    uint64_t ids_room;                                 /* allocated bytes of the last file's directory */
     char name[WAL_NAME_SIZE], ids_name[WAL_NAME_SIZE]; /* of the last file and its directory */
     uint32_t at;                                       /* where the next commit goes */
     uint32_t slot;                                     /* entries in its directory */
@@ -100,7 +99,8 @@ struct wal {
     struct buffer found_bytes;
     uint32_t torn_from, torn_to; /* to be blanked by wal_settle; bytes of the last file */
     bool unlisted, no_ids;       /* the last file's directory lacks entries, or is not there at all */
-    /* Of a scan that found damage: the file, and where in it the sound commits end; 0: nothing of it can be kept. */
+    /* After a scan that found damage: the file's number, and the offset where its sound commits end (0: nothing of it
+     * can be kept). */
     uint64_t damaged;
     uint32_t damaged_at;
 };
@@ -110,7 +110,7 @@ void wal_free(struct wal *w);
 void wal_clone(struct wal *to, const struct wal *from, struct disk *disk);
 uint64_t wal_fingerprint(const struct wal *w);
 
-void wal_forget(struct wal *w);                                          /* what the scan found was handed out */
+void wal_forget(struct wal *w); /* frees the scanned records once they were handed out */
 bool wal_number(const char *name, const char *prefix, uint64_t *number); /* "wal-" and 16 hexadecimal digits */
 void wal_spare(struct wal *w, uint64_t number, uint64_t size);           /* a spare file was seen */
 /* The first file of a log that begins with the commit w->commit: number 1 in a new store. */
@@ -120,8 +120,8 @@ qrt_status wal_create(struct wal *w, uint64_t number, struct error *e);
 qrt_status wal_scan(struct wal *w, const uint64_t *numbers, size_t count, struct error *e);
 qrt_status wal_settle(struct wal *w,
                       struct error *e); /* after a scan: makes invariant 4 true, syncs, ready to append */
-/* Widens span, the least and the highest index (0, 0: none), by the records that the directory of that number names from that
- * sector on. True: there are some, so the log file of that number held them, synced. */
+/* Widens span (the lowest and highest index; 0, 0 if empty) by the records that directory `number` lists from `sector`
+ * on. Returns true if there are any, which proves that the log file of that number held them, synced. */
 bool wal_ids_span(struct disk *disk, struct store_identity id, uint64_t number, uint32_t sector, uint64_t span[2]);
 
 void wal_append(struct wal *w, const struct store_record *r);
@@ -130,16 +130,17 @@ static inline bool wal_dirty(const struct wal *w) {
 }
 qrt_status wal_write(struct wal *w, struct error *e); /* one commit, unsynced; syncs the one before if need be */
 qrt_status wal_sync(struct wal *w, struct error *e);
-void wal_look(struct wal *w);              /* whether there is room again, if it is full */
+void wal_look(struct wal *w);              /* if the log is full, checks for free space again */
 void wal_fill(struct wal *w, bool full);   /* a fault: see disk_class.fill */
-uint64_t wal_reserve(const struct wal *w); /* bytes that commits may take without room on the disk */
-/* Room for the directory's first `end` bytes; false: there is none. */
+uint64_t wal_reserve(const struct wal *w); /* bytes that commits can still use on a full disk */
+/* Allocates the first `end` bytes of the directory. Returns false if there is no space. */
 bool wal_ids_room(struct wal *w, uint64_t end, qrt_status *status, struct error *e);
 /* Appends the names of its files, the last one first, each with its zero byte. */
 void wal_names(const struct wal *w, struct buffer *names);
 /* Removes the oldest files while every record in them is superseded. */
 qrt_status wal_trim(struct wal *w, const struct wal_floor *floors, size_t count, struct error *e);
-/* After that: a group that keeps the oldest file, where most of a long log is older than the commit `covered`. 0: there is none. */
+/* Call after wal_trim. Returns a group that pins the oldest file, if the log is long and mostly older than commit
+ * `covered`. Otherwise returns 0. */
 uint16_t wal_laggard(const struct wal *w, const struct wal_floor *floors, size_t count, uint64_t covered);
 
 /* For wal.c and wal_scan.c. */

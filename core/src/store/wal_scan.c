@@ -8,7 +8,7 @@ struct scan { /* of one log file */
     struct wal *w;
     struct bytes file, ids;
     char name[WAL_NAME_SIZE];
-    uint64_t number, next_first; /* next_first: the commit that the file after it begins with; 0: there is none */
+    uint64_t number, next_first; /* next_first: the first commit of the next file; 0: this is the last file */
     uint32_t at;                 /* the offset of the commit being looked at */
 };
 
@@ -115,10 +115,10 @@ static qrt_status commit_decode(const struct scan *s, uint32_t sectors, struct b
 
 /* ---- the end of the log ------------------------------------------------------------------ */
 
-struct tail {        /* what stands behind the last whole commit, in sectors */
-    uint32_t end;    /* where the broken commit ends, as far as its sectors tell; else one behind its beginning */
+struct tail {        /* what follows the last whole commit, in sectors */
+    uint32_t end;    /* where the broken commit ends, if its sectors tell; else its first sector + 1 */
     uint32_t rotten; /* the first rotten sector; UINT32_MAX: none */
-    uint32_t dirty;  /* one behind the last sector that is to be blanked; 0: none */
+    uint32_t dirty;  /* one past the last sector to be blanked; 0: nothing to blank */
     bool later;      /* there is a sector of a later commit */
 };
 
@@ -156,7 +156,7 @@ static bool tail_listed(const struct scan *s) {
     return false;
 }
 
-/* Decides what a log whose next commit is not whole has suffered; see the table in wal.h. */
+/* Decides whether an incomplete commit is a torn write or damage; see the table in wal.h. */
 static qrt_status scan_tail(const struct scan *s, struct error *e) {
     if (s->next_first == s->w->commit) return QRT_OK;
     uint32_t first = s->at / SECTOR_SIZE;
@@ -326,8 +326,8 @@ static qrt_status torn_blank(struct wal *w, struct error *e) {
     return status;
 }
 
-/* What was read may stand in the kernel's memory only, so it is synced before anybody builds on it. Stale
- * sectors within a torn commit are blanked with it, which changes nothing. */
+/* The scanned data may be only in the page cache, so it is synced before the node relies on it. Stale sectors within a
+ * torn commit are blanked with it, which changes nothing. */
 qrt_status wal_settle(struct wal *w, struct error *e) {
     const struct disk_class *disk = w->disk->class;
     qrt_status status = torn_blank(w, e);

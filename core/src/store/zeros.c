@@ -41,7 +41,7 @@ static bool write_and_sync(struct zeros *z) {
     return ok && fdatasync(z->fd) == 0;
 }
 
-/* What came to nothing gives its blocks back: the disk may be full. */
+/* A failed or abandoned file frees its blocks, because the disk may be full. */
 static void *make(void *self) {
     struct zeros *z = self;
     z->whole = write_and_sync(z);
