@@ -19,7 +19,7 @@ static int64_t median_gap(const int64_t *times, size_t count) {
     return median;
 }
 
-/* Numbers that a sender without any would have given. */
+/* Infers sequence numbers for heartbeats that have no numbers. */
 static double *number(const int64_t *times, size_t count, double interval) {
     double *numbers = mem_zero(count, sizeof *numbers);
     for (size_t i = 1; i < count; i++)
@@ -27,7 +27,8 @@ static double *number(const int64_t *times, size_t count, double interval) {
     return numbers;
 }
 
-/* A line through (number, time), by least squares: its slope is the interval, what lies beside it the delays' variance. */
+/* A line through (number, time), by least squares: its slope is the interval, and its residuals give the variance of
+ * the delays. */
 static void fit(const int64_t *times, const double *numbers, size_t count, struct nfd_network *out) {
     double n = (double)count, mean_x = 0, mean_y = 0, xx = 0, xy = 0, yy = 0, low = numbers[0], high = numbers[0];
     for (size_t i = 0; i < count; i++) {
@@ -70,7 +71,8 @@ qrt_status nfd_network_measure(const int64_t *times, const double *numbers, size
 
 /* ---- the heartbeats ---- */
 
-/* Their f: mistakes are at least this far apart when a heartbeat leaves each interval, and the last one in `wait` counts. */
+/* The paper's function f: a lower bound on the mean time between mistakes, for this heartbeat interval and waiting
+ * time. */
 static double recurrence_of(const struct nfd_network *n, double wait, double interval, double enough) {
     double time = interval;
     for (int j = 1; j * interval < wait && time < enough; j++) {
@@ -82,7 +84,7 @@ static double recurrence_of(const struct nfd_network *n, double wait, double int
     return time;
 }
 
-/* The longest interval up to `most` whose mistakes are far enough apart; 0: there is none. */
+/* The longest interval up to `most` whose mistakes are far enough apart; 0 if there is no such interval. */
 static double longest(const struct nfd_network *n, double wait, double most, double enough) {
     double good = most, bad = most;
     while (recurrence_of(n, wait, good, enough) < enough) {
@@ -117,8 +119,8 @@ qrt_status nfd_configure(const struct nfd_network *n, const struct nfd_wanted *w
     qrt_status status = check_wanted(n, w, e);
     if (status) return status;
     double wait = w->detection - n->delay_mean;
-    double in_time =
-        (1 - n->loss) * wait * wait / (n->delay_variance + wait * wait); /* the next heartbeat, at least so often */
+    /* A lower bound on the chance that the next heartbeat is in time. */
+    double in_time = (1 - n->loss) * wait * wait / (n->delay_variance + wait * wait);
     double most = in_time * w->duration < wait ? in_time * w->duration : wait;
     double interval = most * HEARTBEATS_MAX < wait ? 0 : longest(n, wait, most, w->recurrence);
     if (interval <= 0)

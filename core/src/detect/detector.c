@@ -12,7 +12,7 @@ static int64_t time_after(int64_t time, double ahead) {
     return __builtin_add_overflow(time, delta, &sum) ? DETECTOR_NEVER : sum;
 }
 
-#define WARNING_ARRIVALS 10 /* with fewer nobody can tell */
+#define WARNING_ARRIVALS 10 /* fewer arrivals are not conclusive */
 
 static bool kind_sampled(enum detector_kind kind) {
     return kind == DETECTOR_THRESHOLD || kind == DETECTOR_MIXTURE;
@@ -64,9 +64,10 @@ static int64_t floor_ratio(int64_t a, int64_t b) { /* b > 0 */
     return a / b - (a % b < 0);
 }
 
-/* The number of a heartbeat that came without one, by its time, so that others may be lost and hosts may sleep: the one that is due
- * nearest to it. nfd-s knows the sender's clock, by which heartbeat i left at origin + i interval; what came up to an eighth of an
- * interval earlier left by a clock that is a little ahead. */
+/* Infers the number of an unnumbered heartbeat from its arrival time, so that lost heartbeats and suspended hosts are
+ * tolerated. It is the heartbeat that is due nearest to that time. nfd-s knows the sender's clock, by which heartbeat i
+ * left at origin + i interval. An arrival up to an eighth of an interval before that is put down to a sender's clock
+ * that is slightly ahead. */
 static int64_t number_by_time(const struct detector *d, int64_t time) {
     int64_t interval = d->options.interval_ns, late;
     if (d->kind == DETECTOR_NFD_S) {
@@ -80,7 +81,7 @@ static int64_t number_by_time(const struct detector *d, int64_t time) {
     return d->sequence + 1 + (skipped > -1 ? skipped : -1); /* -1: the one before was late, and taken for this one */
 }
 
-/* The sequence number of an arrival; fails when it is none. */
+/* The sequence number of an arrival. Fails if the value is not a valid number. */
 static qrt_status number_of(const struct detector *d, int64_t time, double value, int64_t *number, struct error *e) {
     if (value != value) {
         *number = number_by_time(d, time);
@@ -106,10 +107,11 @@ static void observe_nfd_s(struct detector *d, int64_t number) {
     d->deadline = time_after(freshness, (double)d->options.shift_ns);
 }
 
-/* A sender that stood still (its host slept) goes on with the next number, all later ones are as late, and a window of a thousand
- * would take a thousand of them to say so. So two in a row that are as late, or early, as each other, and more so than the margin
- * and the spread of all before them explain, begin a new schedule. Those that a network held up came together: each is an interval
- * less late than the one before. */
+/* Detects a shift of the sender's schedule. A sender whose host was suspended continues with the next number, so all
+ * later heartbeats are equally late, and a window of 1000 would need 1000 of them to adapt. So a new schedule begins
+ * when two heartbeats in a row are equally late (or early), by more than the margin and the earlier spread explain.
+ * Heartbeats that the network held up do not qualify: they arrive together, each one interval less late than the
+ * previous one. */
 static bool schedule_moved(const struct detector *d, int64_t offset) {
     struct window before = d->window;
     if (before.count < 2) return false;
@@ -193,7 +195,7 @@ static qrt_status observe_answer(struct detector *d, int64_t time) {
     return QRT_OK;
 }
 
-/* By kind; time has been found not to run backwards. */
+/* Dispatches by kind. The caller has checked that time does not run backwards. */
 static inline qrt_status observe_dispatch(struct detector *d, int64_t time, double value, struct error *e) {
     switch (d->kind) {
     case DETECTOR_TIMEOUT: observe_timeout(d, time); return QRT_OK;

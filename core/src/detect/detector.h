@@ -12,11 +12,11 @@
  *   threshold        samples             sample / limit          at alpha x parameter + beta; hysteresis
  *   mixture          vectors             failure probability     at a probability
  *
- * What watches arrivals has a deadline: the first nanosecond at which it suspects if nothing more comes. So a
- * protocol sets one timer, and a meter finds every change of opinion exactly, without sampling.
+ * A detector that watches arrivals has a deadline: the first nanosecond at which it suspects if nothing more comes. So
+ * a protocol sets one timer, and a meter finds every change of opinion exactly, without sampling.
  *
- * Before its first arrival a detector has no opinion (suspicion 0). A watcher that wants a peer that was
- * never heard suspected, observes once when it begins to watch. */
+ * Before its first arrival a detector has no opinion (suspicion 0). To suspect a peer that is never heard, observe one
+ * arrival when you begin to watch it. */
 #pragma once
 
 #include <stdbool.h>
@@ -91,8 +91,9 @@ qrt_status detector_new(enum detector_kind kind, const struct detector_options *
 void detector_free(struct detector **d);
 struct detector *detector_clone(const struct detector *d);
 
-/* An arrival at `time`, which never runs backwards. `value` is a numbered kind's sequence number (NaN: that
- * of the heartbeat that is due nearest to this time), a threshold's sample, and is not read by the others. Refused input changes nothing. */
+/* An arrival at `time`, which never runs backwards. `value` is a numbered kind's sequence number (NaN: that of the
+ * heartbeat that is due nearest to this time), a threshold's sample, and is not read by the others. Refused input
+ * changes nothing. */
 qrt_status detector_observe(struct detector *d, int64_t time, double value, struct error *e);
 /* A vector sample for the kind mixture. */
 qrt_status detector_observe_vector(struct detector *d, int64_t time, const double *sample, size_t size,
@@ -102,13 +103,14 @@ qrt_status detector_ping(struct detector *d, int64_t time, struct error *e);
 /* Changes the parameter of a threshold (a number of nodes, a load). */
 qrt_status detector_set_parameter(struct detector *d, double parameter, struct error *e);
 
-/* Pure: what it thinks at `now`, which should not be before the last observation (reads as that, if it is). */
+/* The suspicion at `now`. Changes nothing. A time before the last observation is treated as the time of that
+ * observation. */
 double detector_suspicion(const struct detector *d, int64_t now);
 static inline bool detector_suspected(const struct detector *d, int64_t now) {
     return d->raised || now >= d->deadline;
 }
-/* As detector_suspected, but phi-exponential excuses its peer for as long again after polls that came later
- * than the local pause: then it was this node that stood still. */
+/* Like detector_suspected, but phi-exponential allows for local pauses. If two polls are further apart than the local
+ * pause, this node was stalled, and the peer is not suspected for the length of one more local pause. */
 bool detector_poll(struct detector *d, int64_t now);
 
 /* Arrays at once. values may be NULL. suspicions and suspected (either may be NULL) receive the opinion at
@@ -116,8 +118,8 @@ bool detector_poll(struct detector *d, int64_t now);
  * observations before *done were taken. */
 qrt_status detector_observe_many(struct detector *d, const int64_t *times, const double *values, size_t count,
                                  double *suspicions, uint8_t *suspected, size_t *done, struct error *e);
-/* Leaves a warning (base/status.h) where most of so many arrivals, over that span, came too late for this detector: thousands of
- * mistakes are rather a wrong unit, or interval. */
+/* Sets a warning (base/status.h) if most of the arrivals over `span` were late for this detector. So many mistakes
+ * suggest a wrong unit or interval. */
 void detector_warning(const struct detector *d, uint64_t arrivals, uint64_t late, int64_t span);
 void detector_evaluate_many(const struct detector *d, const int64_t *times, size_t count, double *suspicions,
                             uint8_t *suspected);

@@ -1,4 +1,4 @@
-/* A detector's options, birth, copies, fingerprint and saved form. */
+/* A detector's options, creation, copies, fingerprint and saved form. */
 #include <stddef.h>
 #include <stdlib.h>
 
@@ -108,7 +108,7 @@ static struct detector *detector_blank(enum detector_kind kind, const struct det
     return d;
 }
 
-/* phi seeds its window with two samples; options that a table cannot judge alone. */
+/* Checks the options that the table cannot check alone. For example, phi seeds its window with two samples. */
 static qrt_status options_validate(enum detector_kind kind, const struct detector_options *options, struct error *e) {
     if (kind == DETECTOR_PHI && options->window < 2)
         return error_set(e, QRT_ERANGE, "a phi detector needs a window of at least 2 intervals, not %lld",
@@ -148,7 +148,7 @@ struct detector *detector_clone(const struct detector *d) {
     return copy;
 }
 
-/* A time as its distance from now; the two ends of time stay themselves. */
+/* A time as its distance from now; INT64_MAX and INT64_MIN are kept as they are. */
 static uint64_t distance(int64_t time, int64_t now) {
     return time == INT64_MAX || time == INT64_MIN ? (uint64_t)time : (uint64_t)time - (uint64_t)now;
 }
@@ -224,7 +224,7 @@ static bool options_sound(enum detector_kind kind, const struct detector_options
     return options_validate(kind, options, NULL) == QRT_OK;
 }
 
-/* Numbered kinds compute with it from the first arrival on. */
+/* Checks `base`, which numbered kinds compute with from the first arrival on. */
 static bool base_sound(const struct saved *s) {
     if (!detector_numbered((enum detector_kind)s->kind) || !s->started) return s->base == DETECTOR_NEVER;
     return s->base >= 2 * DETECTOR_TIME_MIN && s->base <= DETECTOR_TIME_MAX;

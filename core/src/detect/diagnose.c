@@ -4,25 +4,25 @@
 
 #include "base/memory.h"
 
-#define CHANCE 1e-3               /* less likely than this, silence is no run of lost messages */
+#define CHANCE 1e-3               /* a silence less likely than this is not a run of random losses */
 #define WINDOW 64                 /* heartbeats that `lost` counts in */
-#define LOST_LEAST 8              /* of these: fewer are nothing to speak of */
-#define GAPS_LEAST 3              /* or it was one outage, which is over */
-#define SKEW_NS INT64_C(10000000) /* clocks that are kept in step are closer */
+#define LOST_LEAST 8              /* fewer losses in the window are ignored */
+#define GAPS_LEAST 3              /* fewer gaps mean a single outage, which is over */
+#define SKEW_NS INT64_C(10000000) /* synchronised clocks differ by less */
 
-struct ward { /* what is being judged */
+struct ward { /* the input of a diagnosis */
     const struct node_report *reports;
     uint16_t nodes;
     int64_t interval;
     node_set there, living, skewed;
 };
 
-struct laying { /* troubled links, and to whom they are laid */
+struct laying { /* troubled links, and the causes that they are attributed to */
     const struct ward *w;
     uint8_t what;
-    node_set among;                    /* who is looked at */
-    node_set from[DIAGNOSE_NODES + 1]; /* [i]: whose messages to i are in trouble */
-    node_set left[DIAGNOSE_NODES + 1]; /* the same, not yet laid to anybody */
+    node_set among;                    /* the nodes that are considered */
+    node_set from[DIAGNOSE_NODES + 1]; /* [i]: the senders whose messages to i are in trouble */
+    node_set left[DIAGNOSE_NODES + 1]; /* the same, not yet attributed */
     struct finding *out;
     size_t count, max;
 };
@@ -42,7 +42,7 @@ static int size_of(node_set s) {
 
 /* ---- what a report says ---- */
 
-/* Suspected, and not just unlucky: so many in a row would not be lost at the rate of before. */
+/* Whether the peer is suspected, and its silence is too long to be explained by the earlier loss rate. */
 static bool is_silent(const struct ward *w, uint16_t i, uint16_t peer) {
     const struct hearing *h = &w->reports[i].of[peer];
     double chance = 1, rate = (h->lost + 1.0) / (WINDOW + 2);
@@ -55,7 +55,8 @@ static bool is_losing(const struct ward *w, uint16_t i, uint16_t peer) {
     return h->lost >= LOST_LEAST + w->reports[peer].of[peer].lost && h->gaps >= GAPS_LEAST;
 }
 
-/* What delays all that a peer sends by less than an interval may be its timer, which rings when it can. */
+/* The delay that is common to all of a peer's heartbeats. If it is below about one interval, it may come from the
+ * peer's own late timer. */
 static int64_t own_lateness(const struct ward *w, uint16_t peer) {
     int64_t least = INT64_MAX;
     for (uint16_t i = 1; i <= w->nodes; i++)
@@ -68,9 +69,10 @@ static bool is_late(const struct ward *w, uint16_t i, uint16_t peer) {
     return (w->reports[i].of[peer].late_us - own_lateness(w, peer)) * 1000 > w->interval / 2;
 }
 
-/* ---- who is dead ---- */
+/* ---- dead nodes ---- */
 
-/* Whom nobody hears who hears anybody. Where all who report hear nobody, it is whoever does not report. */
+/* A node is dead if no judge hears it. The judges are the nodes that hear at least one peer. If no node hears any peer,
+ * the nodes that did not report are dead. */
 static node_set find_dead(const struct ward *w) {
     node_set judges = 0, dead = 0;
     for (uint16_t i = 1; i <= w->nodes; i++)
@@ -90,7 +92,7 @@ static node_set find_dead(const struct ward *w) {
     return dead;
 }
 
-/* ---- to whom troubled links are laid ---- */
+/* ---- attributing troubled links ---- */
 
 static void lay(struct laying *l, uint16_t node, node_set from, node_set to) {
     for (uint16_t i = 1; i <= l->w->nodes; i++)
@@ -104,7 +106,7 @@ static void lay(struct laying *l, uint16_t node, node_set from, node_set to) {
     if (l->count < l->max) l->out[l->count++] = (struct finding){l->what, node, from, to, false, ""};
 }
 
-/* Who has trouble with whatever it is sent. */
+/* Blames nodes that have trouble on all incoming links. */
 static void lay_to_receivers(struct laying *l) {
     for (uint16_t i = 1; i <= l->w->nodes; i++) {
         node_set others = l->among & ~one(i);
@@ -113,7 +115,7 @@ static void lay_to_receivers(struct laying *l) {
     }
 }
 
-/* Of that peer's messages, where the trouble is not yet laid to anybody. */
+/* The receivers of this peer's troubled links that are not yet attributed. */
 static node_set receivers(const struct laying *l, uint16_t peer) {
     node_set to = 0;
     for (uint16_t i = 1; i <= l->w->nodes; i++)
@@ -121,7 +123,7 @@ static node_set receivers(const struct laying *l, uint16_t peer) {
     return to;
 }
 
-/* Who has trouble with whatever it sends. */
+/* Blames nodes that have trouble on all outgoing links. */
 static void lay_to_senders(struct laying *l) {
     for (uint16_t peer = 1; peer <= l->w->nodes; peer++) {
         node_set others = l->among & l->w->there & ~one(peer), troubled = 0;
@@ -131,7 +133,7 @@ static void lay_to_senders(struct laying *l) {
     }
 }
 
-/* Those whose messages are in trouble on the way to the same nodes stand together. */
+/* Blames the remaining links. Senders with the same troubled receivers form one finding. */
 static void lay_to_links(struct laying *l) {
     for (uint16_t peer = 1; peer <= l->w->nodes; peer++) {
         node_set to = receivers(l, peer), from = 0;
@@ -142,7 +144,7 @@ static void lay_to_links(struct laying *l) {
     }
 }
 
-/* The shorter explanation of two. */
+/* Tries receivers first and senders first, and keeps the explanation with fewer findings. */
 static void lay_all(struct laying *l) {
     struct laying other = *l;
     struct finding found[DIAGNOSE_NODES];
@@ -166,7 +168,7 @@ static bool is_troubled(const struct ward *w, uint8_t what, uint16_t i, uint16_t
     return !silent && (what == TROUBLE_SLOW ? is_late(w, i, peer) : is_losing(w, i, peer));
 }
 
-/* A clock that drifts makes messages seem late: of those whose clocks are wrong nothing is said about that. */
+/* A drifting clock makes messages seem late, so nodes with skewed clocks are not reported as slow. */
 static size_t find_troubled(const struct ward *w, uint8_t what, struct finding *out, size_t max) {
     struct laying l = {.w = w, .what = what, .among = w->living, .out = out, .max = max};
     if (what == TROUBLE_SLOW) l.among &= ~w->skewed;
@@ -181,7 +183,7 @@ static size_t find_troubled(const struct ward *w, uint8_t what, struct finding *
 
 /* ---- clocks ---- */
 
-/* The middle one; of an even number the clock of whoever asked is one more. */
+/* The median clock. If the number of reports is even, the requester's clock is counted too. */
 static int64_t middle_clock(const struct ward *w) {
     int64_t clocks[DIAGNOSE_NODES + 1];
     size_t count = 0;
@@ -300,7 +302,7 @@ size_t diagnose(const struct node_report *reports, uint16_t nodes, int64_t inter
         bool skewed = w.there & one(i) && (ahead > SKEW_NS || ahead < -SKEW_NS);
         if (skewed) w.skewed |= one(i);
         if (count < max && dead & one(i)) out[count++] = (struct finding){.what = TROUBLE_DEAD, .node = i};
-        if (dead & one(i)) continue; /* whatever it says, nobody would hear it */
+        if (dead & one(i)) continue; /* no peer hears it, so its other symptoms do not matter */
         w.living |= one(i);
         if (count < max && w.there & one(i) && reports[i].full)
             out[count++] = (struct finding){.what = TROUBLE_FULL, .node = i};

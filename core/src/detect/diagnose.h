@@ -1,9 +1,9 @@
-/* Diagnosis: from what nodes observe of each other, and of themselves, to what is wrong. It knows no cluster, no plan of faults
- * and no clock: the same reports give the same findings.
+/* Diagnosis: from what nodes observe of each other, and of themselves, to what is wrong. It knows no cluster, no plan
+ * of faults and no clock: the same reports give the same findings.
  *
- * A node that nobody hears is dead, or cut off from everybody: no report could tell the two apart, so they are one finding. What
- * remains is laid to as few culprits as explain it: a node that hears nobody, a node whose messages all come late, groups that
- * do not hear each other, single links, each with its direction. */
+ * A node that no peer hears is dead or fully partitioned. No report could tell the two apart, so they are one finding.
+ * The remaining symptoms are attributed to as few causes as possible: a node that hears no peer, a node whose messages
+ * all come late, groups that do not hear each other, single links, each with its direction. */
 #pragma once
 
 #include <stdbool.h>
@@ -19,22 +19,22 @@ typedef unsigned __int128 node_set; /* bit id - 1 */
 
 struct hearing {     /* what a node knows of a peer by its heartbeats */
     bool suspected;  /* its detector's opinion */
-    bool failing;    /* the same, of what the peer says of its machine */
-    uint8_t silent;  /* heartbeats that are due since the last one came, 255: or more */
-    uint8_t lost;    /* of the 64 before that one */
-    uint8_t gaps;    /* in how many places */
-    int32_t late_us; /* how much later the latest came than the earliest ever, as a median */
+    bool failing;    /* its opinion of the peer's health metrics */
+    uint8_t silent;  /* heartbeats missed since the last one arrived; saturates at 255 */
+    uint8_t lost;    /* heartbeats lost among the 64 before that one */
+    uint8_t gaps;    /* the number of gaps that these losses form */
+    int32_t late_us; /* the median delay of recent heartbeats, above the smallest delay ever seen */
 };
 
 struct node_report {
-    bool there;                            /* false: it gave none */
+    bool there;                            /* false: the node gave no report */
     bool full;                             /* its disk has no room */
-    int64_t clock_ns;                      /* its wall clock before that of whoever asked */
-    struct vitals sample;                  /* what it says of its machine */
-    struct hearing of[DIAGNOSE_NODES + 1]; /* of itself: lost, those that it did not send, as its timer rang late */
+    int64_t clock_ns;                      /* how far its wall clock is ahead of the requester's */
+    struct vitals sample;                  /* its host's health metrics */
+    struct hearing of[DIAGNOSE_NODES + 1]; /* in its own entry, `lost` counts heartbeats that a late timer skipped */
 };
 
-/* Their names are part of what the ABI says. */
+/* Their names are part of the ABI. */
 enum trouble {
     TROUBLE_DEAD = 1,
     TROUBLE_CUT = 2,
@@ -42,15 +42,15 @@ enum trouble {
     TROUBLE_LOSING = 4,
     TROUBLE_FULL = 5,
     TROUBLE_SKEWED = 6,
-    TROUBLE_FAILING = 7, /* it is heard, and says that its machine is in a bad way */
+    TROUBLE_FAILING = 7, /* it is heard, but reports bad health metrics */
 };
 const char *trouble_name(uint8_t what);
 
 struct finding {
     uint8_t what;      /* enum trouble */
-    uint16_t node;     /* whose fault it is; 0: that of the links */
-    node_set from, to; /* of what is cut, slow or losing: whose messages to whom */
-    bool both;         /* and those the other way */
+    uint16_t node;     /* the faulty node; 0: the links are at fault */
+    node_set from, to; /* cut, slow or losing: the senders and the receivers */
+    bool both;         /* the opposite direction is affected too */
     char text[DIAGNOSE_TEXT];
 };
 

@@ -29,7 +29,7 @@ static bool read_number(const char *text, enum metric m, double *out) {
 /* "beta", "alpha*load" or "beta+alpha*load". */
 static bool read_limit(char *text, enum metric m, struct limit *l) {
     char *star = strstr(text, "*load"), *plus = strchr(text, '+');
-    double most = m == METRIC_PROCESSOR || m == METRIC_MEMORY ? 1 : 1e12; /* more than all of it is never taken */
+    double most = m == METRIC_PROCESSOR || m == METRIC_MEMORY ? 1 : 1e12; /* a share cannot exceed 1 */
     if (!star) return read_number(text, m, &l->beta) && l->beta > 0 && l->beta <= most;
     if (star[5]) return false;
     *star = 0;
@@ -71,7 +71,8 @@ qrt_status health_limits(struct health_config *c, const char *text, struct error
                  : error_set(e, QRT_EINVAL, "detector_limits names no metric: write processor=0.9, for example");
 }
 
-/* A node that is well; one without processor, one without memory, one whose disk is slow. Queues say nothing here. */
+/* The default mixture: a healthy node, and one each that lacks processor time, lacks memory, or has a slow disk. The
+ * queue length has no influence. */
 static const char standard[] =
     "{\"weights\": [0.97, 0.01, 0.01, 0.01],"
     " \"means\": [[0.2, 0.25, 2, 0.002], [0.95, 0.25, 2, 0.002], [0.2, 0.95, 2, 0.002], [0.2, 0.25, 2, 0.25]],"
@@ -112,7 +113,7 @@ static struct detector *mixture_new_over(const struct health_config *c, const ui
     return d;
 }
 
-/* By the metrics that are known, of those that the mixture is over. */
+/* Judges by those of the mixture's metrics that are known. */
 static void observe_mixture(struct health *h, const struct health_config *c, int64_t time, const struct vitals *s) {
     double sample[METRICS];
     uint32_t kept[METRICS], count = 0;

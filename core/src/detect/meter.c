@@ -10,7 +10,7 @@ static int64_t earlier(int64_t a, int64_t b) {
     return a < b ? a : b;
 }
 
-/* Time goes on to `time` under the present opinion; at the crash a standing mistake becomes right. */
+/* Advances to `time` under the current opinion. From the crash on, a suspicion is no longer a mistake. */
 static void meter_advance(struct meter *m, int64_t time) {
     int64_t alive_until = earlier(time, m->crash), alive_from = earlier(m->now, m->crash);
     if (m->suspected) m->suspected_ns += alive_until - alive_from;

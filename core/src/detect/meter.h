@@ -1,5 +1,5 @@
-/* The quality of service of a failure detector (Chen, Toueg and Aguilera 2002), for any detector over any
- * trace, so that all of them stand in one table:
+/* The quality of service of a failure detector (Chen, Toueg and Aguilera 2002), for any detector over any trace, so
+ * that they can be compared in one table:
  *   T_D  from the crash to the beginning of the suspicion that stays
  *   T_MR from one mistake to the next     T_M  how long a mistake lasts
  *   P_A  share of the time before the crash in which the peer was rightly trusted
@@ -12,7 +12,7 @@
 
 struct meter {
     bool begun, suspected, crashed;
-    int64_t begin, now, crash; /* crash: DETECTOR_NEVER, none */
+    int64_t begin, now, crash; /* crash: DETECTOR_NEVER if the peer does not crash */
     int64_t since;             /* when the present suspicion began */
     int64_t first, last;       /* beginnings of the first and the last mistake */
     int64_t suspected_ns;      /* of all mistakes, up to now or the crash */
@@ -39,7 +39,7 @@ struct meter_quality meter_read(struct meter *m, int64_t end);
  * meter. The meter must have begun. */
 qrt_status meter_run(struct meter *m, struct detector *d, const int64_t *times, const double *values, size_t count,
                      struct error *e);
-/* What the detector comes to think between its last arrival and `end`. */
+/* Feeds the meter the detector's changes of opinion between its last arrival and `end`. */
 qrt_status meter_finish(struct meter *m, struct detector *d, int64_t end, struct error *e);
 
 /* Their theorem 5: what NFD-S attains with losses and exponentially distributed delays. Seconds. */

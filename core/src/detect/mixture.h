@@ -50,7 +50,7 @@ qrt_status mixture_set(struct mixture *m, const double *weights, const double *m
 qrt_status mixture_train(struct mixture *m, const double *samples, size_t count, const struct mixture_fit *fit,
                          struct error *e);
 
-/* The log-density of each sample; scores may be written over nothing else. */
+/* The log-density of each sample. `scores` must not overlap the other arguments. */
 qrt_status mixture_score(const struct mixture *m, const double *samples, size_t count, double *scores, struct error *e);
 /* Labels a component; then the probability of failure of each sample. */
 qrt_status mixture_label(struct mixture *m, uint32_t component, bool failed, struct error *e);
@@ -60,10 +60,12 @@ qrt_status mixture_label_by(struct mixture *m, const double *samples, const uint
 qrt_status mixture_failure(const struct mixture *m, const double *samples, size_t count, double *probabilities,
                            struct error *e);
 
-/* {"weights": [..], "means": [[..], ..], "covariances": [..], "failed": [false, ..]}, which mixture_parse reads back. */
+/* {"weights": [..], "means": [[..], ..], "covariances": [..], "failed": [false, ..]}, which mixture_parse reads
+ * back. */
 void mixture_print(const struct mixture *m, struct buffer *out);
 qrt_status mixture_parse(struct bytes json, struct mixture **out, struct error *e);
-/* Over `count` of its dimensions alone, in that order: what is known of a sample that lacks the others. */
+/* The marginal mixture over the `count` dimensions in `kept`, in that order, for samples that lack the other
+ * dimensions. */
 qrt_status mixture_marginal(const struct mixture *m, const uint32_t *kept, uint32_t count, struct mixture **out,
                             struct error *e);
 

@@ -86,7 +86,7 @@ qrt_status mixture_parse(struct bytes json, struct mixture **out, struct error *
     return status;
 }
 
-/* What is known of a Gaussian when some of its dimensions are: their means, and their part of the covariance. */
+/* The marginal of a Gaussian has the means of the kept dimensions, and their part of the covariance. */
 qrt_status mixture_marginal(const struct mixture *m, const uint32_t *kept, uint32_t count, struct mixture **out,
                             struct error *e) {
     qrt_status status = mixture_new(m->components, count, m->diagonal, out, e);

@@ -102,7 +102,7 @@ static void start_by_clusters(const struct data *data, uint64_t seed, double *re
     free(owner);
 }
 
-/* The mean log-likelihood; responsibilities by the way. */
+/* Returns the mean log-likelihood, and also computes the responsibilities. */
 static double expectation(const struct mixture *m, const struct data *data, double *responsibilities) {
     double total = 0;
     for (size_t i = 0; i < data->count; i++) {
@@ -135,7 +135,7 @@ static void covariance_of(const struct mixture *m, const struct data *data, uint
     }
 }
 
-/* scikit-learn adds 10 epsilons to a component's mass, so that none divides by zero; so it is here. */
+/* Like scikit-learn, adds 10 epsilons to each component's mass to avoid a division by zero. */
 static qrt_status maximisation(struct mixture *m, const struct data *data, const double *responsibilities,
                                double regularisation, struct error *e) {
     uint32_t d = data->d;

@@ -8,8 +8,8 @@ static inline double logit(double y) {
     return y * (1.5976 + 0.070566 * y * y);
 }
 
-/* log(1 + z) for z in [0, 1]: 2 artanh(z / (2 + z)), whose series in squares of at most 1/9 ends below the
- * last bit here. No branch depends on z: at an arrival nobody can predict on which side of the mean it is. */
+/* log(1 + z) for z in [0, 1]: 2 artanh(z / (2 + z)), whose series in squares of at most 1/9 ends below the last bit
+ * here. No branch depends on z: the processor cannot predict on which side of the mean an arrival falls. */
 static inline double log1p_unit(double z) {
     static const double series[] = {1.0 / 31, 1.0 / 29, 1.0 / 27, 1.0 / 25, 1.0 / 23, 1.0 / 21, 1.0 / 19, 1.0 / 17,
                                     1.0 / 15, 1.0 / 13, 1.0 / 11, 1.0 / 9,  1.0 / 7,  1.0 / 5,  1.0 / 3,  1.0};

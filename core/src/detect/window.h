@@ -1,7 +1,7 @@
-/* A sliding window over integer samples whose mean and variance are exact: the sums are integers of 128 bits,
- * so that adding and removing a sample leaves no rounding behind, however long a detector runs, and a window
- * has the same bits on every machine. Samples of at most WINDOW_SAMPLE_MAX (39 hours in nanoseconds) and at
- * most WINDOW_MAX of them keep count * squares and sum * sum below 2^127. */
+/* A sliding window over integer samples whose mean and variance are exact: the sums are integers of 128 bits, so that
+ * adding and removing a sample causes no rounding error, however long a detector runs, and a window has the same bits
+ * on every machine. Samples of at most WINDOW_SAMPLE_MAX (39 hours in nanoseconds) and at most WINDOW_MAX of them keep
+ * count * squares and sum * sum below 2^127. */
 #pragma once
 
 #include <stdint.h>
