@@ -1,12 +1,13 @@
-/* The fault engine. It holds every directive of its plans as an item, a heap of moments (a directive
- * begins, repeats or ends), and the list of what stands. From what stands it derives, at every change, the
- * tables that a message asks.
+/* The fault engine. It holds every directive of its plans as an item, a heap of moments (a directive begins, repeats or
+ * ends), and the list of active conditions (`standing`). After every change, it derives from that list the tables that
+ * are consulted for each message.
  *
- * 1. A verdict is a keyed function of (seed, directive id, link, sequence): no other directive, message or call changes it.
- *    What is drawn at a firing is keyed by (seed, id, number of the firing).
- * 2. Moments come in the order (time, id, number, end after begin, node), which is total: the heap's shape is nothing.
- * 3. The derived tables (cuts, links, clocks, calm) depend on `standing` alone; faults_refresh makes them anew.
- * 4. An item lives as long as a moment or a standing condition refers to it; so a long script's verbs do not pile up. */
+ * 1. A verdict is a keyed function of (seed, directive id, link, sequence): no other directive, message or call changes
+ *    it. What is drawn at a firing is keyed by (seed, id, number of the firing).
+ * 2. Moments come in the order (time, id, number, end after begin, node). The order is total, so the heap's shape does
+ *    not matter.
+ * 3. The derived tables (cuts, links, clocks, calm) depend on `standing` alone; faults_refresh rebuilds them.
+ * 4. An item lives as long as a moment or an active condition refers to it, so a long script's verbs do not pile up. */
 #include "fault/faults.h"
 
 #include <stdlib.h>
@@ -19,7 +20,7 @@
 #define APPLIED_ID 0x80000000u /* ids of a script's own verbs; a plan's stay below */
 #define NO_ITEM UINT32_MAX
 #define STEP_NS 100000                /* that a node's step takes where a hog leaves it half of the processor */
-#define SEED_SALT 0x6661756c74732121u /* no other keyed draw of the run's seed meets ours */
+#define SEED_SALT 0x6661756c74732121u /* keeps our keyed draws apart from others of the same seed */
 
 /* What the keyed bits of one firing or verdict are used for. */
 enum draw {
@@ -44,19 +45,19 @@ struct moment {
     uint32_t id, number, item;
     uint16_t node; /* an end that concerns this node alone; 0: what the directive says */
     bool ends;
-    bool worst; /* of a strain: the node dies of it, or this is undone */
+    bool worst; /* the peak of a strain: the node is stopped, or that stop is undone */
 };
 
-struct condition { /* one that stands */
+struct condition { /* an active condition */
     uint32_t item, number;
     int64_t since;
     bool open;       /* has no end of its own */
-    uint16_t leader; /* FAULT_SOLO: whom the runtime named */
+    uint16_t leader; /* FAULT_SOLO: the node that the runtime named */
     uint64_t random;
     uint64_t freed[SIM_NODE_WORDS]; /* fills and strains: the nodes that were freed of it since */
 };
 
-struct link {     /* a link condition as a message asks it */
+struct link {     /* a link condition, in the form that is consulted for each message */
     uint64_t key; /* directive id in the upper half */
     struct distribution delay;
     double probability;
@@ -67,10 +68,10 @@ struct link {     /* a link condition as a message asks it */
 };
 
 struct strain {
-    int64_t since, within; /* within 0: there is none */
+    int64_t since, within; /* within 0: no strain */
 };
 
-struct node_faults {               /* what the standing conditions do to one node */
+struct node_faults {               /* what the active conditions do to one node */
     uint64_t cuts[SIM_NODE_WORDS]; /* a bit for each node (id - 1) that it cannot reach */
     int64_t offset, slowness;
     double drift;
@@ -90,7 +91,7 @@ struct faults {
     uint32_t free_item, applied_count;
     struct moment *moments; /* a binary heap */
     size_t moment_count, moment_capacity;
-    uint32_t (*held)[2];        /* [0..nodes]: ends to come of crashes and pauses that hold that node */
+    uint32_t (*held)[2];        /* [0..nodes]: how many timed crashes and pauses hold that node */
     struct condition *standing; /* in the order in which they began */
     size_t standing_count, standing_capacity;
 };
@@ -127,19 +128,19 @@ static void item_release(struct faults *f, uint32_t i) {
     f->free_item = i;
 }
 
-/* NO_ITEM: it is no more. */
+/* Returns NO_ITEM if the item has been released. */
 static uint32_t item_of(const struct faults *f, const struct fault_action *a) {
     const struct item *it = a->item < f->item_count ? &f->items[a->item] : NULL;
     return it && it->references && it->d.id == a->directive.id ? a->item : NO_ITEM;
 }
 
-/* What a strain does to its node in the end. */
+/* The moment's verb. At its peak, a hog pauses its node, and other strains crash it. */
 static uint8_t verb_of(const struct faults *f, const struct moment *m) {
     uint8_t verb = f->items[m->item].d.verb;
     return !m->worst ? verb : verb == FAULT_HOG ? FAULT_PAUSE : FAULT_CRASH;
 }
 
-/* How many ends to come hold the node that this one does; NULL: it holds none that is known. */
+/* The counter in `held` for the node whose crash or pause this moment ends. NULL for any other moment. */
 static uint32_t *holds(struct faults *f, const struct moment *m) {
     const struct directive *d = &f->items[m->item].d;
     uint16_t node = m->node ? m->node : d->target == FAULT_NODE ? d->node : 0;
@@ -185,9 +186,9 @@ static struct moment moment_pop(struct faults *f) {
     return least;
 }
 
-/* Who and where: targets and shapes. */
+/* Targets and shapes. */
 
-/* Of nodes, and of single messages: the runtime carries it out. */
+/* Whether the runtime carries out the verb, as for verbs on nodes and on single messages. */
 static bool is_node_verb(uint8_t verb) {
     return fault_moves(verb) || fault_orders(verb) || (verb >= FAULT_CRASH && verb <= FAULT_RESUME) ||
            (verb >= FAULT_TRANSFER && verb <= FAULT_REMOVE) || verb == FAULT_CHECKPOINT || verb == FAULT_MOVE;
@@ -213,7 +214,7 @@ static uint16_t shuffled_nodes(uint16_t *ids, uint16_t nodes, uint64_t random) {
     return nodes;
 }
 
-/* How many of those that suit it a target takes, at most. */
+/* The most eligible nodes that a target takes. */
 static uint16_t target_count(uint8_t target, uint16_t nodes) {
     if (target == FAULT_MAJORITY) return (uint16_t)(nodes / 2 + 1);
     return (uint16_t)(target == FAULT_MINORITY ? (nodes - 1) / 2 : 1);
@@ -244,8 +245,8 @@ static void cut_one(struct faults *f, uint16_t from, uint16_t to) {
     f->of[from].cuts[(to - 1) / 64] |= (uint64_t)1 << ((to - 1) % 64);
 }
 
-/* Nodes of different groups, and a node in no group from all others; the bridge (0: none) is cut from
- * nobody. */
+/* Cuts the links between different groups, and isolates nodes without a group. The bridge (0: no bridge) keeps all its
+ * links. */
 static void cut_groups(struct faults *f, const uint8_t *group_of, bool one_way, uint16_t bridge) {
     for (uint16_t from = 1; from <= f->nodes; from++)
         for (uint16_t to = 1; to <= f->nodes; to++) {
@@ -256,9 +257,9 @@ static void cut_groups(struct faults *f, const uint8_t *group_of, bool one_way, 
         }
 }
 
-/* The nodes stand on a shuffled ring, and each keeps its links to the nearest k on either side, the fewest
- * that make a majority with itself; of three, where that would be all, one link is cut. One way, each
- * hears exactly a majority: the window of m = n/2 + 1 nodes around it (Jepsen's majorities ring). */
+/* The nodes are placed on a shuffled ring, and each keeps its links to the nearest k on either side, the fewest that
+ * make a majority with itself; of three, where that would be all, one link is cut. One way, each hears exactly a
+ * majority: the window of m = n/2 + 1 nodes around it (Jepsen's majorities ring). */
 static void cut_ring(struct faults *f, uint64_t random, bool one_way) {
     uint16_t ids[SIM_NODES_MAX], n = shuffled_nodes(ids, f->nodes, random);
     unsigned m = n / 2u + 1, before = one_way ? (m - 1) / 2 : m / 2, after = m / 2;
@@ -287,7 +288,7 @@ static void cut_link(struct faults *f, const struct directive *d) {
         }
 }
 
-/* Shapes that cut off whom the runtime names: whoever leads, or stands for election, when it fires. */
+/* Whether the shape isolates a node that the runtime names when the directive fires: the leader or a candidate. */
 static bool names_node(const struct directive *d) {
     return d->shape == FAULT_SOLO || d->shape == FAULT_RUNNER;
 }
@@ -317,9 +318,9 @@ static void cut_partition(struct faults *f, const struct directive *d, const str
         cut_shape(f, d, c->random, c->leader);
 }
 
-/* What stands, and the tables made from it. */
+/* Active conditions, and the tables derived from them. */
 
-/* Every message of the link meets it. */
+/* Whether the verb hits every message of the link. */
 static bool is_certain(uint8_t verb) {
     return verb == FAULT_DELAY || verb == FAULT_BANDWIDTH;
 }
@@ -428,7 +429,7 @@ static void heal(struct faults *f) {
     faults_refresh(f);
 }
 
-/* What has begun keeps its end. */
+/* Cancels all future beginnings. Directives that have begun keep their ends. */
 static void cancel(struct faults *f) {
     size_t count = f->moment_count;
     f->moment_count = 0;
@@ -440,7 +441,7 @@ static void cancel(struct faults *f) {
     }
 }
 
-/* For these nodes, whatever fill (or strain) hit them: others that it hit keep it. */
+/* Frees these nodes from every fill (or strain). Other nodes that the same fault hit keep it. */
 static void free_nodes(struct faults *f, const struct directive *d, uint64_t random) {
     uint16_t who[SIM_NODES_MAX], count = fault_targets(d, random, f->nodes, 0, NULL, who);
     for (size_t i = f->standing_count; i-- > 0;) {
@@ -458,7 +459,7 @@ static struct condition *standing_find(struct faults *f, uint32_t item, uint32_t
     return NULL;
 }
 
-/* Whatever kills a process gives its memory back. */
+/* A crash frees the process's memory, so it ends the node's leaks. */
 static void end_leaks(struct faults *f, uint16_t node) {
     if (node > f->nodes || !f->of[node].strains[0].within) return;
     for (size_t i = 0; i < f->standing_count; i++)
@@ -468,7 +469,7 @@ static void end_leaks(struct faults *f, uint16_t node) {
 
 /* Moments become actions. */
 
-/* The time before that firing, where it is drawn. Constant ones begin with a random part, or all would fail at once. */
+/* The random gap before that firing. A constant gap starts with a random fraction, or all nodes would fail at once. */
 static int64_t gap_before(const struct faults *f, const struct directive *d, uint32_t number) {
     uint64_t bits = draw_bits(random_keyed(f->seed, d->id, number), DRAW_GAP, 0);
     bool part = !number && d->gap.kind == DIST_CONSTANT;
@@ -761,7 +762,7 @@ int64_t faults_strain(const struct faults *f, uint8_t verb, uint16_t node, int64
     return (int64_t)((__int128)(now - s->since) * FAULT_WHOLE / s->within);
 }
 
-/* A step waits as it does for a server that is busy for so much of its time. */
+/* Models queueing: a step waits as it would for a server with this utilisation. */
 static int64_t hogged(const struct faults *f, uint16_t node, int64_t now) {
     int64_t taken = faults_strain(f, FAULT_HOG, node, now);
     return taken * STEP_NS / (FAULT_WHOLE - taken + FAULT_WHOLE / 1000);
@@ -771,7 +772,7 @@ int64_t faults_slowness(const struct faults *f, uint16_t node, int64_t now) {
     return node <= f->nodes ? f->of[node].slowness + hogged(f, node, now) : 0;
 }
 
-/* What stands, for people. */
+/* Active conditions, for reports. */
 
 static bool concerns(const struct faults *f, const struct condition *c, uint16_t node) {
     const struct directive *d = &f->items[c->item].d;
@@ -788,7 +789,7 @@ static bool concerns(const struct faults *f, const struct condition *c, uint16_t
     return count != 0;
 }
 
-/* Of the skews, and slownesses, of a node the latest holds, which may be none. */
+/* Whether the condition still has an effect. Only a node's latest skew or slowness applies, and it may be zero. */
 static bool holds_still(const struct faults *f, size_t at, uint16_t node) {
     const struct directive *d = &f->items[f->standing[at].item].d;
     if (d->verb != FAULT_SKEW && d->verb != FAULT_SLOW) return true;

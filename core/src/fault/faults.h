@@ -1,26 +1,25 @@
-/* The fault engine: plan + seed -> verdicts. Every runtime asks it the same questions. It holds the
- * standing conditions (partitions, link conditions, skews) and tells the runtime which node directives are
- * due. Cloneable.
+/* The fault engine: plan + seed -> verdicts. Every runtime asks it the same questions. It holds the active conditions
+ * (partitions, link conditions, skews) and tells the runtime which node directives are due. Cloneable.
  *
- * A runtime's part, at faults_next and after every faults_add: take what is due, trace a QRT_KIND_FAULT, and carry it out
- * unless it is applied (runtime/director.h).
+ * A runtime's part, at faults_next and after every faults_add: take what is due, trace a QRT_KIND_FAULT, and carry it
+ * out unless it is applied (runtime/director.h).
  *
- * How conditions compose: a link is open only when no standing partition cuts it; link conditions of
- * different directives act independently; of the skews (and slownesses) of a node the latest that stands
- * holds. A directive that fires again replaces its earlier self, and a condition without an end replaces
- * an earlier one without an end of the same verb and selectors, so that a script's loss of 0 ends its loss
- * of 0.1. Of a cut and a reconnection of one link the later holds. A node stays down (paused) until the last crash (pause) with an end that hit it has ended. */
+ * How conditions compose: a link is open only when no active partition cuts it; link conditions of different directives
+ * act independently; of the skews (and slownesses) of a node the latest active one applies. A directive that fires
+ * again replaces its earlier self, and a condition without an end replaces an earlier one without an end of the same
+ * verb and selectors, so that a script's loss of 0 ends its loss of 0.1. Of a cut and a reconnection of one link the
+ * later holds. A node stays down (paused) until the last crash (pause) with an end that hit it has ended. */
 #pragma once
 
 #include "fault/plan.h"
 
 struct faults;
 
-/* One thing to do to nodes now; partition, link and clock directives are carried out inside the engine,
- * and are reported with applied = true so that the runtime can trace them. */
+/* An action on nodes that is due now; partition, link and clock directives are carried out inside the engine, and are
+ * reported with applied = true so that the runtime can trace them. */
 struct fault_action {
-    /* Its verb may be the undoing one: RESTART for the end of a crash, RESUME, HEAL. Then it keeps the id and
-     * the number of the firing, and names one node that faults_hit told of. */
+    /* Its verb may be the undoing one: RESTART for the end of a crash, RESUME, HEAL. Then it keeps the id and the
+     * number of the firing, and names one node that was reported to faults_hit. */
     struct directive directive;
     uint64_t random; /* keyed bits for resolving targets: (seed, directive id, firing) */
     uint32_t number; /* firing */
@@ -28,13 +27,13 @@ struct fault_action {
     uint32_t item; /* the engine's own */
 };
 
-struct fault_fate { /* of one message, from (seed, link, sequence) alone and what stands now */
+struct fault_fate { /* of one message; depends only on (seed, link, sequence) and the active conditions */
     uint8_t drop;   /* qrt_drop; 0: delivered */
     bool duplicate, corrupt, reorder;
     uint32_t corrupt_bit; /* of the frame, already below its size */
-    uint64_t lie;         /* what wire_lie draws from; 0: the message is true */
+    uint64_t lie;         /* the random bits for wire_lie; 0: the message is not falsified */
     int64_t extra_ns;     /* added delay */
-    int64_t wire_ns;      /* how long the link is taken by it alone; 0: no time */
+    int64_t wire_ns;      /* how long the message occupies the link; 0: no time */
     int64_t duplicate_ns; /* the copy's own extra delay */
 };
 
@@ -51,41 +50,42 @@ uint64_t faults_fingerprint(const struct faults *f);
 void faults_add(struct faults *f, const struct plan *plan, int64_t now);
 /* When the next directive begins, repeats or ends; INT64_MAX: never. */
 int64_t faults_next(const struct faults *f);
-/* Takes the next action due at or before now, in (time, id) order; false when there is none. */
+/* Takes the next action due at or before now, in (time, id) order; false if nothing is due. */
 bool faults_take(struct faults *f, int64_t now, struct fault_action *action);
-/* Whom a directive hits, in that order; returns how many. leader 0: nobody leads. suits[id] (NULL: all do): a node that is
- * named, or leads, is hit in any case; all others are taken from those that suit it. out has room for `nodes`. */
+/* Writes the nodes that a directive hits to `out`, in order, and returns how many. leader 0: there is no leader.
+ * suits[id] says which nodes are eligible (NULL: all). A named node or the leader is hit even if it is not eligible.
+ * out has room for `nodes`. */
 uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
                        uint16_t *out);
-/* The runtime carried a node action out on this node (or it was down, or paused, already). The end of a
- * crash or pause that has one comes as one action for each node told here; for a directive by node id it
- * comes in any case. */
+/* Reports that the runtime carried out an action on this node, or that the node was already down or paused. If the
+ * crash or pause has an end, that end comes as one action for each reported node. For a directive that names node ids,
+ * it comes even without a report. */
 void faults_hit(struct faults *f, const struct fault_action *action, uint16_t node);
 
-/* Fast, one load: true when nothing stands on any link and no node is slow, so that neither faults_message
- * nor faults_slowness need be asked. */
+/* Fast, one load: true when no link has an active condition and no node is slow, so that neither faults_message nor
+ * faults_slowness need be asked. */
 bool faults_calm(const struct faults *f);
 bool faults_cut(const struct faults *f, uint16_t from, uint16_t to);
-/* from and to are node ids; clients (ids from QRT_CLIENT on) are hit by link verbs that name them or say
- * "any", but stand in no partition. */
+/* from and to are node ids; clients (ids from QRT_CLIENT on) are hit by link verbs that name them or say "any", but not
+ * by partitions. */
 void faults_message(const struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,
                     struct fault_fate *fate);
 int64_t faults_offset(const struct faults *f, uint16_t node);                /* wall clock offset, ns */
 double faults_drift(const struct faults *f, uint16_t node);                  /* ppm */
 int64_t faults_slowness(const struct faults *f, uint16_t node, int64_t now); /* ns a step */
-/* How far a leak, hog or wear of that node has come: 0, none, to FAULT_WHOLE. */
+/* The progress of a leak, hog or wear on that node, from 0 to FAULT_WHOLE. */
 int64_t faults_strain(const struct faults *f, uint8_t verb, uint16_t node, int64_t now);
 bool faults_full(const struct faults *f, uint16_t node); /* its disk has no room */
-struct fault_standing {                                  /* one that people may have forgotten */
+struct fault_standing {                                  /* an active fault, which the user may have forgotten */
     const struct directive *directive;                   /* until the engine changes */
-    int64_t since, end;                                  /* end INT64_MAX: it stands until it is undone */
+    int64_t since, end;                                  /* end INT64_MAX: active until it is undone */
 };
-/* What stands and concerns that node, from *at (0 at first) on; false: there is no more. */
+/* Iterates over the active faults that concern the node. *at starts at 0. Returns false at the end. */
 bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct fault_standing *out);
-/* When the crash or pause of that node ends; INT64_MAX: when it is undone. */
+/* When the crash or pause of that node ends; INT64_MAX: only when it is undone. */
 int64_t faults_release(struct faults *f, uint8_t verb, uint16_t node);
-bool faults_coming(const struct faults *f);       /* some are yet to begin, or to begin again */
-bool faults_steps_coming(const struct faults *f); /* the same of the steps of an order (fault_orders) */
+bool faults_coming(const struct faults *f);       /* some directives have yet to begin or repeat */
+bool faults_steps_coming(const struct faults *f); /* the same for the steps of an order (fault_orders) */
 /* Resolves a partition shape into cuts: leader 0 unknown, then nothing is cut. Called by the runtime for
  * actions whose shape wants the leader (they come with applied = false); harmless for others. */
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);

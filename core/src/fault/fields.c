@@ -16,9 +16,9 @@
 #include "base/unicode.h"
 #include "fault/time.h"
 
-#define SHAPE_MIN 0.1 /* of Weibull: below, its mean leaves all bounds */
+#define SHAPE_MIN 0.1 /* of Weibull: below this, its mean explodes */
 #define SHAPE_MAX 1000
-#define DEVIATION_MAX 10                    /* of the logarithm of a lognormal: likewise above */
+#define DEVIATION_MAX 10                    /* of the logarithm of a lognormal: above this, its mean explodes */
 #define DECIMAL_EXACT_NS ((int64_t)1 << 50) /* below, seconds with nine decimals in a double round back exactly */
 
 qrt_status refuse(const struct reading *r, qrt_status status, const char *format, ...) {
@@ -147,7 +147,7 @@ static const char *const distribution_words[] = {"constant", "uniform", "normal"
                                                  "pareto",   "weibull", "lognormal"}; /* kind - 1 */
 #define DISTRIBUTIONS (sizeof distribution_words / sizeof *distribution_words)
 
-/* By a factor, and not by a second time. */
+/* Whether the second parameter is a shape factor, not a time. */
 static bool has_shape(uint8_t kind) {
     return kind >= DIST_PARETO;
 }
@@ -206,7 +206,8 @@ static qrt_status read_node(const struct field *f, const struct reading *r, cons
     if (json_is_integer(value)) return d->target = FAULT_NODE, read_id(r, f->name, value, &d->node);
     if (!json_is_string(value) || !f->choices) return refuse_value(r, QRT_ETYPE, f->name, wanted, value);
     const char *word = json_string_value(value);
-    bool passing = !strcmp(word, "leader") || !strcmp(word, "follower"); /* others are when the fault ends */
+    /* These roles may have moved when the fault ends. */
+    bool passing = !strcmp(word, "leader") || !strcmp(word, "follower");
     if (passing && !word_place(f->choices, word, &d->target))
         return refuse_value(r, QRT_ERANGE, f->name, wanted, value);
     return read_choice(f, r, value, &d->target);
@@ -226,7 +227,7 @@ static qrt_status read_group(const struct reading *r, const char *name, const js
     return QRT_OK;
 }
 
-/* An empty group is none: a script often has one, as what is left of the others. */
+/* Empty groups are skipped. Scripts often produce one, as the remainder of the other groups. */
 static qrt_status read_groups(const struct field *f, const struct reading *r, const json_t *value,
                               struct directive *d) {
     if (json_is_string(value)) {
@@ -279,7 +280,7 @@ static qrt_status read_text(const struct field *f, const struct reading *r, cons
     return QRT_OK;
 }
 
-/* A time alone is constant, or of a spread the most. */
+/* A plain time is a constant delay, or the maximum for a FIELD_SPREAD. */
 static qrt_status read_delay(const struct field *f, const struct reading *r, const json_t *value,
                              struct distribution *d) {
     if (json_is_object(value) && f->type != FIELD_SPAN) return read_distribution(r, f->name, value, f->low, f->high, d);
@@ -397,7 +398,7 @@ static void print_delay(struct buffer *out, enum field_type type, const struct d
         print_distribution(out, d);
 }
 
-/* Without spaces, so that a reader may drop all of a plan's (cluster/json/play_url.c). */
+/* Escapes spaces, so that all spaces can be stripped from a plan's text (cluster/json/play_url.c). */
 static void print_text(struct buffer *out, const char *text) {
     buffer_printf(out, "\"");
     for (const uint8_t *c = (const uint8_t *)text; *c; c++)
@@ -405,7 +406,7 @@ static void print_text(struct buffer *out, const char *text) {
     buffer_printf(out, "\"");
 }
 
-/* Whether the directive says more with it than without. */
+/* Whether the field has a value that is worth printing. */
 static bool field_says(const struct field *f, const struct directive *d) {
     const void *place = (const char *)d + f->offset;
     switch (f->type) {

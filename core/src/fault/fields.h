@@ -10,7 +10,7 @@
 
 struct reading {
     struct error *e;
-    size_t number; /* of the directive, from 1; 0: it stands alone */
+    size_t number; /* of the directive, from 1; 0: a single directive */
     uint16_t nodes;
     const struct plan_names *names; /* NULL: nodes are numbered from 1 on */
     const char *subject;            /* what is read; NULL: a directive */
@@ -41,4 +41,4 @@ void print_distribution(struct buffer *out, const struct distribution *d);
 
 qrt_status field_read(const struct field *f, const struct reading *r, const json_t *value, struct directive *d);
 void field_print(const struct field *f, const struct directive *d,
-                 struct buffer *out); /* nothing where that is read back */
+                 struct buffer *out); /* prints nothing for a field that is not set */

@@ -1,17 +1,19 @@
-/* A plan of faults is data: directives, each with a time, a verb and its targets. It is saved as JSON,
- * drawn from a seed, shrunk directive by directive, and means the same in every runtime.
+/* A plan of faults is data: directives, each with a time, a verb and its targets. It is saved as JSON, drawn from a
+ * seed, shrunk directive by directive, and means the same in every runtime.
  *
- * JSON: {"directives": [{"at": 1.5, "do": "crash", "node": "leader", "effect": 2}, ...]}, or the list alone
- *   when   "at": s          once, at that time of the run
- *          "after": s       once, that long after the directive before it in the list began (the first: 0)
- *          "every": s       again and again, from "start" (default: every) until "until" (default: for ever)
- *          "every": {"exponential": s}   the same after times that the run's seed draws, from the end of one firing to the
- *                           next; "for" may be drawn then too. The distributions are those of "delay"
- *          "during": [s, s] from the first to the second: what stands ends then, and what was done to nodes
- *                           is undone (a crash by a restart, a pause by a resume)
- *          "for": s         beside at, after or every: each firing ends after that long, likewise
- *   do     a verb, with fields of its own: fault/verbs.c has all, docs/guides/plans.md an example of each
- *   id     a number, unique in the plan (default: the next): the key of the directive's random choices
+ * JSON: {"directives": [{"at": 1.5, "do": "crash", "node": "leader", "effect": 2}, ...]}, or the list alone.
+ *
+ *   "at": s                       once, at that time of the run
+ *   "after": s                    once, that long after the previous directive in the list began (the first: after 0)
+ *   "every": s                    repeatedly, from "start" (default: every) until "until" (default: forever)
+ *   "every": {"exponential": s}   the same with random gaps, drawn from the run's seed, from the end of one firing to
+ *                                 the next. "for" may then be random too. The distributions are those of "delay"
+ *   "during": [s, s]              from the first time to the second. Conditions end then, and what was done to nodes is
+ *                                 undone (a crash by a restart, a pause by a resume)
+ *   "for": s                      with at, after or every: each firing ends in the same way after that long
+ *   "do": verb                    with fields of its own: fault/verbs.c has all, docs/guides/plans.md an example of each
+ *   "id": n                       unique in the plan (default: the next): the key of the directive's random choices
+ *
  * Times are seconds, or text with a unit ("150ms"). */
 #pragma once
 
@@ -47,29 +49,29 @@ enum fault_verb {
     FAULT_CORRUPT = 11,   /* from, to, probability: one bit of the frame flips */
     FAULT_SKEW = 12,      /* node, offset_ns of its wall clock, drift_ppm of both clocks */
     FAULT_SLOW = 13,      /* node: every step of it is delayed by delay.a */
-    FAULT_LIE = 14,       /* from, to, probability: one field of the message is false, under a sound seal; nodes only */
+    FAULT_LIE = 14,       /* from, to, probability: one field is falsified, with a valid checksum; nodes only */
     FAULT_BANDWIDTH = 15, /* from, to, rate: messages leave one after the other, each as long as its bytes take */
     FAULT_FILL = 16, /* node: its disk is full, until it is freed or the directive ends; not by a heal or a restart */
     FAULT_FREE = 17, /* node: ends every fill of it */
-    /* No faults, but what people do to a cluster that runs. */
-    FAULT_TRANSFER = 18, /* node: it shall lead; 0: whoever can first */
+    /* Operator actions on a running cluster. They are not faults. */
+    FAULT_TRANSFER = 18, /* node: the new leader; 0: the first node that qualifies */
     FAULT_ADD = 19,
     FAULT_PROMOTE = 20, /* node, or those of group 1 */
     FAULT_REMOVE = 21,  /* the same */
-    /* What grows, and kills the node `delay` after it began. Restarts cure a leak alone. */
+    /* Strains: faults that grow, and stop the node `delay` after they began. A restart cures only a leak. */
     FAULT_LEAK = 22,
     FAULT_HOG = 23,
     FAULT_WEAR = 24,
-    FAULT_RELIEVE = 25,    /* node: ends the three */
+    FAULT_RELIEVE = 25,    /* node: ends its leaks, hogs and wear */
     FAULT_CHECKPOINT = 26, /* node: no fault; it saves what it has applied */
-    FAULT_CANCEL = 27,     /* whatever is yet to begin, or to begin again, does not */
+    FAULT_CANCEL = 27,     /* cancels all directives that have yet to begin or repeat */
     FAULT_CUT = 28,        /* from, to, one_way: of nodes */
-    FAULT_RECONNECT = 29,  /* the same: whatever cut these links before, it does no more */
+    FAULT_RECONNECT = 29,  /* the same: reopens these links, whatever cut them */
     FAULT_LOSE = 30,       /* message */
     FAULT_POSTPONE = 31,   /* message, delay.a */
     FAULT_MOVE = 32,       /* slot, shard: no fault; data goes to another group */
     /* An order of events, step by step: runtime/sim/order.c. */
-    FAULT_HOLD = 33,    /* messages and timers wait for the next three, until a heal */
+    FAULT_HOLD = 33,    /* until a heal, messages and timers wait for the next three verbs */
     FAULT_DELIVER = 34, /* message, copy */
     FAULT_EXPIRE = 35,  /* node, timer */
     FAULT_PROPOSE = 36, /* node, value; those of group 1 vote no */
@@ -88,10 +90,10 @@ static inline bool fault_strains(uint8_t verb) {
 
 enum fault_timing { FAULT_AT = 1, FAULT_AFTER = 2, FAULT_EVERY = 3, FAULT_DURING = 4 };
 
-/* Who a node directive hits; resolved by the runtime when it fires. */
+/* Which nodes a directive hits. The runtime resolves it when the directive fires. */
 enum fault_target {
     FAULT_NODE = 1,     /* by id */
-    FAULT_LEADER = 2,   /* whoever leads (the highest term, if several); nobody: skipped */
+    FAULT_LEADER = 2,   /* the leader (of the highest term, if several); skipped without a leader */
     FAULT_FOLLOWER = 3, /* a random up node that does not lead */
     FAULT_RANDOM = 4,   /* a random node */
     FAULT_ALL = 5,
@@ -104,14 +106,14 @@ enum fault_shape {
     FAULT_GROUPS = 0, /* group_of says it */
     FAULT_HALVES = 1, /* a random split; of an odd number, either part may be the first */
     FAULT_ONE = 2,    /* one node (`node`, or a random one) alone */
-    FAULT_SOLO = 3,   /* "leader": whoever leads, alone; nobody: skipped */
-    FAULT_RING = 4,   /* everyone sees a majority, no two the same one */
+    FAULT_SOLO = 3,   /* "leader": the leader alone; skipped without a leader */
+    FAULT_RING = 4,   /* every node sees a majority, and no two see the same one */
     FAULT_BRIDGE = 5, /* two halves, joined by one node (`node`, or a random one) only */
-    FAULT_RUNNER = 6, /* "candidate": whoever stands for election, alone; nobody: skipped */
+    FAULT_RUNNER = 6, /* "candidate": a candidate alone; skipped without a candidate */
 };
 
-/* A delay: constant a; uniform [a, b]; normal mean a, deviation b, cut at 0; exponential mean a; Pareto with
- * scale a and shape `shape` (heavy tail; cut at 100 a); Weibull likewise; lognormal with median a, whose logarithm deviates by
+/* A delay: constant a; uniform [a, b]; normal mean a, deviation b, cut at 0; exponential mean a; Pareto with scale a
+ * and shape `shape` (heavy tail; cut at 100 a); Weibull likewise; lognormal with median a, whose logarithm deviates by
  * `shape`. All from given random bits, deterministic. */
 enum distribution_kind {
     DIST_CONSTANT = 1,
@@ -140,7 +142,7 @@ struct directive {
     uint16_t from, to; /* link verbs: 0 any */
     int32_t effect;    /* FAULT_CRASH: -1 at once */
     uint8_t group_count;
-    uint8_t group_of[SIM_NODES_MAX + 1]; /* by node id: 1.. group_count, 0 in none (cut from all) */
+    uint8_t group_of[SIM_NODES_MAX + 1]; /* by node id: 1..group_count; 0: in no group, cut from all */
     int64_t at, until, period;           /* ns; until: end of EVERY (INT64_MAX: never) or of DURING */
     int64_t hold;                        /* ns; "for": a firing of AT, AFTER or EVERY is undone after it; 0: never */
     double probability;
@@ -151,10 +153,10 @@ struct directive {
     uint64_t message; /* its id; 0: none */
     int64_t slot, shard, timer;
     int32_t draw; /* the outcomes of the step's random draws (protocol/untimed.h); -1: chance decides */
-    bool copy;    /* of the message stays under way */
+    bool copy;    /* a copy of the message stays in flight */
     char value[FAULT_VALUE_MAX + 1];
-    /* FAULT_EVERY whose times are drawn (kind 0: they are not): from the end of a firing to the next, and how long it lasts
-     * (kind 0: hold). `at` is from when on the first is waited for, `period` 0. */
+    /* For a FAULT_EVERY with random times. gap: from the end of one firing to the next (kind 0: not random). length:
+     * how long a firing lasts (kind 0: `hold` applies). The first gap starts at `at`, and `period` is 0. */
     struct distribution gap, length;
 };
 
@@ -176,13 +178,14 @@ void plan_add(struct plan *p, const struct directive *d); /* gives it the next f
 static inline bool disk_forgets(uint8_t fate) {           /* its member must catch up before it votes; qrt_disk_fate */
     return fate == QRT_DISK_WIPED || fate == QRT_DISK_DAMAGED;
 }
-bool directive_is_drawn(const struct directive *d); /* whom it hits is drawn among the nodes */
+bool directive_is_drawn(const struct directive *d); /* its targets are chosen at random */
 void plan_absolute(struct plan *p);                 /* turns every FAULT_AFTER into the FAULT_AT that it means */
 /* Errors name line and column, or the directive and field, and the nearest known word. nodes 0: not known
  * yet. On an error the plan is empty. A directive alone needs no time: it means now. */
 qrt_status plan_parse(struct plan *p, struct bytes json, uint16_t nodes, struct error *e);
 qrt_status directive_parse(struct directive *d, struct bytes json, uint16_t nodes, struct error *e);
-/* The same where a node may have another number than its place, up to `last`. place: of that number; 0: there is none. */
+/* The same for clusters whose node ids, up to `last`, may differ from their places. `place` returns an id's place, or 0
+ * if it has no place. */
 struct plan_names {
     uint16_t last;
     uint16_t (*place)(void *context, uint16_t node);
@@ -196,16 +199,15 @@ qrt_status directive_parse_named(struct directive *d, struct bytes json, uint16_
 void plan_print(const struct plan *p, struct buffer *out);
 void directive_print(const struct directive *d, struct buffer *out); /* what it does, without when */
 const char *fault_verb_name(uint8_t verb);
-/* The verb that undoes it: RESTART, RESUME, or HEAL for what stands; 0 for verbs that are themselves an
- * undoing. */
+/* The verb that undoes it: RESTART, RESUME, or HEAL for conditions; 0 for verbs that are themselves an undoing. */
 uint8_t fault_verb_undo(uint8_t verb);
 
-/* Failures at random, as directives: {"of": "nodes" (the default), "links" or "disks", "nodes": how many, "mttf": s, "mttr": s,
- * "distribution": "exponential" (the default), "fixed", "weibull", "lognormal", or {"weibull": shape}, {"lognormal": deviation},
- * "repair": the same for repairs alone, "start": s, "until": s}. Each fails and is repaired by itself, at times that the seed
- * of the run draws. What makes no sense is refused with the reason. */
+/* Failures at random, as directives: {"of": "nodes" (the default), "links" or "disks", "nodes": how many, "mttf": s,
+ * "mttr": s, "distribution": "exponential" (the default), "fixed", "weibull", "lognormal", or {"weibull": shape},
+ * {"lognormal": deviation}, "repair": the same for repairs alone, "start": s, "until": s}. Each fails and is repaired
+ * independently, at times that the seed of the run draws. Invalid input is refused with the reason. */
 qrt_status plan_random(struct plan *p, struct bytes json, struct error *e);
-/* Ends what would fail at random for ever: by then each has failed some ten times in the mean. */
+/* Gives an end to random failures that would repeat forever: after about ten failures of each, on average. */
 void plan_end_random(struct plan *p);
 
 enum plan_story {
@@ -224,12 +226,12 @@ struct plan_profile {
     bool wipes, loses_unsynced, effects; /* effects: crashes between effects */
     bool damages;                        /* half of the wipes are damage of the log instead */
     bool unguarded;                      /* wipes may hit more than a minority */
-    /* In a synchronous model: crashes only, of at most `lanes` nodes at a time, each of which counts until it has been back
-     * for settle_ns. 0: whatever the motifs draw. */
+    /* For a synchronous model: only crashes, of at most `lanes` nodes at a time. A node counts as crashed until it has
+     * been back for settle_ns. 0: no such restriction. */
     uint16_t lanes;
     int64_t settle_ns;
     uint8_t story;  /* enum plan_story: what the plan begins with, as often as there is room for it */
-    uint32_t joins; /* so many times all nodes stop while one that was missed is taken in again */
+    uint32_t joins; /* how often all nodes crash while a restarted node is rejoining */
 };
 /* The last directives of a drawn plan are a heal, a resume of all and a restart of all at end_ns, whatever
  * the mask. */

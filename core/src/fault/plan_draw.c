@@ -134,7 +134,7 @@ static void draw_crash_many(struct drawing *w) {
     put(w, crash_drawn(w, target, 2, 25));
 }
 
-/* Down, up, and down again before it has found its feet. */
+/* A node crashes, restarts, and crashes again before it has recovered. */
 static void draw_crash_twice(struct drawing *w) {
     int64_t at = draw_moment(w), outage = draw_length(w, 1, 8), gap = draw_length(w, 1, 6);
     int64_t outage_second = draw_length(w, 1, 20);
@@ -154,7 +154,7 @@ static void draw_crash_leaders(struct drawing *w) {
     put(w, repeated(d, period, random_between(w->random, 2, 6)));
 }
 
-/* Nodes blink: they are back before anybody has missed them, without what was not yet synced. */
+/* Nodes crash and restart before the others notice, and lose their unsynced writes. */
 static void draw_blink(struct drawing *w) {
     static const uint8_t targets[] = {FAULT_RANDOM, FAULT_RANDOM, FAULT_MAJORITY, FAULT_ALL};
     int64_t at = draw_moment(w);
@@ -165,8 +165,8 @@ static void draw_blink(struct drawing *w) {
     put(w, repeated(d, period, random_between(w->random, 4, 16)));
 }
 
-/* The leader dies, and while the others elect the next one, voters die in the middle of the step in which they vote, and
- * come back while the same candidates still ask. */
+/* The leader dies, and while the others elect the next one, voters die in the middle of the step in which they vote,
+ * and come back while the same candidates still ask. */
 static void draw_crash_voters(struct drawing *w) {
     struct directive leader = crash_drawn(w, FAULT_LEADER, 20, 50);
     int64_t rounds = random_between(w->random, 1, 4), at = leader.at;
@@ -180,7 +180,7 @@ static void draw_crash_voters(struct drawing *w) {
     }
 }
 
-/* Messages take about as long as elections do: several candidates stand in one term, and meet their voters twice. */
+/* Messages take about as long as elections do: several candidates campaign in one term, and ask their voters twice. */
 static void draw_contest(struct drawing *w) {
     struct directive d = directive_drawn(w, FAULT_DELAY, 40, 120);
     d.delay.kind = DIST_UNIFORM;
@@ -208,7 +208,7 @@ static void draw_rival_logs(struct drawing *w) {
     put(w, repeated(crash, beat > crash.hold ? beat : crash.hold + w->quantum, firings));
 }
 
-/* Stories: what a plan may begin with (plan_profile.story). They name their cast, and their times are hundredths of
+/* Stories: what a plan may begin with (plan_profile.story). They name specific nodes, and their times are in percent of
  * the time scale from the story's beginning. */
 
 static int64_t story_time(const struct drawing *w, int64_t hundredths) {
@@ -237,9 +237,10 @@ static struct directive story_cut(uint16_t node, uint8_t shape, bool one_way, in
     return d;
 }
 
-/* Two candidates of one term meet the same voter, and neither hears of the other: the voter, who joins two halves, is
- * down while both stand; what it misses meanwhile may leave its log behind theirs. It comes back, and may die again
- * behind its first vote, before that is synced, and be back while the other candidate still asks. Returns its end. */
+/* Two candidates of one term ask the same voter, and neither hears the other. The voter is the bridge between two
+ * halves. It is down while both become candidates, so its log may lag theirs. It restarts, may crash again after its
+ * first vote but before the sync, and is back while the other candidate still asks. Returns the time at which the story
+ * ends. */
 static int64_t tell_torn_vote(struct drawing *w, int64_t at) {
     uint16_t voter = draw_node(w);
     int64_t cut = at + story_draw(w, 20, 200), back = cut + story_draw(w, 140, 230);
@@ -262,10 +263,10 @@ static void silence_others(struct drawing *w, uint16_t first, uint16_t second, i
         if (node != first && node != second) put(w, story_crash(w, node, at, end));
 }
 
-/* Ongaro's figure 3.7. All others are silent until `first` stands, so it leads; it is cut off with entries that nobody
- * else has. `second` is elected, but nothing that it says as leader gets out. `first` is elected again and spreads its
- * old entries; before it has spread one of its new term it falls silent, and `second` is elected once more. Messages
- * take a fifth of an election timeout, so that each of these moments is wide. Returns its end. */
+/* Ongaro's figure 3.7. All others are silent until `first` campaigns, so it leads. It is then cut off with entries that
+ * no other node has. `second` is elected, but nothing that it says as leader gets out. `first` is elected again and
+ * spreads its old entries; before it has spread one of its new term it falls silent, and `second` is elected once more.
+ * Messages take a fifth of an election timeout, so that each of these moments is wide. Returns its end. */
 static int64_t tell_figure_eight(struct drawing *w, int64_t at) {
     uint16_t first = draw_node(w), second = (uint16_t)(first % w->profile->nodes + 1);
     int64_t cut = at + story_draw(w, 320, 400), voters = cut + story_draw(w, 200, 230);
@@ -292,8 +293,8 @@ static void draw_stories(struct drawing *w) {
     while (w->left && at < last) at = p->story == STORY_FIGURE_EIGHT ? tell_figure_eight(w, at) : tell_torn_vote(w, at);
 }
 
-/* A node that was missed comes back, and while the others take it in, all stop at once. They come back one after the other, so
- * that each finds others who know as little of it as it does. */
+/* A crashed node restarts, and all nodes crash while it is rejoining. They restart one by one, so each finds peers that
+ * know as little about the rejoining node as it does. */
 static void draw_stop_in_join(struct drawing *w) {
     uint16_t joiner = draw_node(w);
     int64_t at = draw_moment(w), back = at + draw_length(w, 12, 40), stop = back + story_draw(w, 1, 100);
@@ -377,7 +378,7 @@ static void draw_bandwidth(struct drawing *w) {
     put(w, d);
 }
 
-/* A node that tells all others, or one of them, what is false. */
+/* A Byzantine node, which sends falsified messages. */
 static void draw_lie(struct drawing *w) {
     struct directive d = directive_drawn(w, FAULT_LIE, 20, 150);
     d.from = draw_node(w);
@@ -439,8 +440,8 @@ static void draw_slow(struct drawing *w) {
 
 /* In a synchronous model. */
 
-/* One after the other, each back for a while before the next goes down; half of them in the middle of a step, which is in the
- * middle of a broadcast. */
+/* One lane: nodes crash one after the other, each back for a while before the next goes down. Half of the crashes are
+ * in the middle of a step, and so in the middle of a broadcast. */
 static void draw_lane(struct drawing *w, uint32_t room) {
     const struct plan_profile *p = w->profile;
     int64_t at = p->start_ns + draw_length(w, 0, 20);

@@ -1,5 +1,5 @@
-/* Plans as JSON. When a directive happens is read and written here, what happens by the tables of fault/verbs.c; a plan that is
- * printed, read and printed again is the same text. */
+/* Plans as JSON. When a directive happens is read and written here, what happens by the tables of fault/verbs.c; a plan
+ * that is printed, read and printed again is the same text. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +11,7 @@
 #include "fault/plan.h"
 #include "fault/verbs.h"
 
-#define ID_MAX 0x7fffffff /* above are the ids that the engine gives */
+#define ID_MAX 0x7fffffff /* higher ids are assigned by the engine */
 #define NAMES_MAX 64      /* of verbs, and of the fields of one */
 
 /* When. */
@@ -69,7 +69,7 @@ static qrt_status read_for(const struct reading *r, const json_t *value, struct 
     return read_time(r, "for", value, 1, FAULT_TIME_MAX_NS, &d->hold);
 }
 
-/* In the order in which they are read: what others lean on comes first. */
+/* In the order in which they are read: a field comes before those that depend on it. */
 static const struct {
     const char *name;
     bool ends; /* only of what can be undone */
@@ -116,7 +116,7 @@ static qrt_status read_verb(const struct reading *r, const json_t *object, const
     return refuse_word(r, "verb", json_string_value(value), known, count);
 }
 
-/* The values that a call gave without names ("given"), under the names that they have by their places. */
+/* Gives the positional arguments of a call ("given") their field names. */
 static qrt_status name_given(const struct reading *r, json_t *object, const struct verb *verb) {
     json_t *given = json_object_get(object, "given"), *value;
     size_t i;
@@ -168,7 +168,8 @@ static qrt_status refuse_missing(const struct reading *r, const struct verb *ver
                   node ? "; `leader` has no value while there is no leader" : "");
 }
 
-/* What is null is not given. But a node that is, as the leader while nobody leads, must not turn into a default. */
+/* A null field counts as not given. But a null node, such as the leader while there is no leader, is an error: it must
+ * not turn into a default. */
 static qrt_status drop_nulls(const struct reading *r, json_t *object, const struct verb *verb) {
     for (const struct takes *t = verb->takes; t < verb->takes + VERB_TAKES_MAX && t->field; t++)
         if (!t->by_name && !strcmp(t->field->name, "node") && json_is_null(json_object_get(object, "node")))
@@ -180,7 +181,7 @@ static qrt_status drop_nulls(const struct reading *r, json_t *object, const stru
     return QRT_OK;
 }
 
-/* Each field that is required is there, or one that stands for it, and never both. */
+/* Checks that each required field or its alternative is given, but not both. */
 static qrt_status check_given(const struct reading *r, const json_t *object, const struct verb *verb) {
     const struct takes *end = verb->takes + VERB_TAKES_MAX;
     for (const struct takes *t = verb->takes; t < end && t->field; t++) {
@@ -199,7 +200,7 @@ static qrt_status check_given(const struct reading *r, const json_t *object, con
     return QRT_OK;
 }
 
-/* What holds where nothing is given first, and over it what is given. */
+/* Reads the defaults first, and then the given values over them. */
 static qrt_status read_fields(const struct reading *r, const json_t *object, const struct verb *verb,
                               struct directive *d) {
     qrt_status status = QRT_OK;
@@ -271,7 +272,7 @@ static qrt_status check_ids(const struct plan *p, struct error *e) {
     return status;
 }
 
-/* The list of directives of a plan, which may also stand alone. */
+/* Finds a plan's list of directives. The list may also be given without the enclosing object. */
 static qrt_status plan_list(json_t *root, json_t **list, struct error *e) {
     *list = json_is_object(root) ? json_object_get(root, "directives") : root;
     const char *name;

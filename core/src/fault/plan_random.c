@@ -1,8 +1,8 @@
 /* Failures at random: from mean times to failure and to repair to directives whose times the run's seed draws.
  *
- * A distribution is chosen by its mean, since that is what availability depends on: mttf / (mttf + mttr), whatever the shape
- * (the renewal theorem). Times between failures of clusters' nodes are modelled well by a Weibull distribution whose rate falls
- * (a shape below 1), and times to repair by a lognormal one (Schroeder and Gibson 2006). */
+ * A distribution is chosen by its mean, since that is what availability depends on: mttf / (mttf + mttr), whatever the
+ * shape (the renewal theorem). Times between failures of clusters' nodes are modelled well by a Weibull distribution
+ * whose rate falls (a shape below 1), and times to repair by a lognormal one (Schroeder and Gibson 2006). */
 #include <jansson.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@
 #define MEAN_MIN_NS 1000000 /* shorter than what a node needs to notice anything */
 #define WEIBULL_SHAPE 0.7
 #define LOGNORMAL_DEVIATION 1.0
-#define ROUNDS 10 /* of failing and being repaired, until what has no end is ended */
+#define ROUNDS 10 /* failure and repair cycles, after which plan_end_random ends them */
 
 enum parts { PARTS_NODES = 0, PARTS_LINKS = 1, PARTS_DISKS = 2 };
 static const char *const parts_words[] = {"nodes", "links", "disks"};
@@ -59,12 +59,12 @@ static qrt_status read_mean(json_t *root, const char *name, const char *says, in
                      name, says, (double)*ns / 1e9, why);
 }
 
-/* The distribution of that mean: a word, or {"weibull": shape}; exponential where nobody says. */
+/* The distribution of that mean: a word, or {"weibull": shape}; exponential by default. */
 static qrt_status read_shape(const json_t *value, const char *name, int64_t mean, struct distribution *d,
                              struct error *e) {
     const char *word = value ? json_string_value(value) : "exponential";
     size_t index;
-    double shape = -1; /* none was given */
+    double shape = -1; /* no shape was given */
     if (json_object_size(value) == 1) {
         word = json_object_iter_key(json_object_iter((json_t *)(uintptr_t)value));
         const json_t *given = json_object_get(value, word);

@@ -9,8 +9,8 @@
  *   AGAIN     REDUCE by single directives, when SIMPLIFY found something
  *   DONE
  *
- * Every accepted step removes a directive or takes a rule's way, and every rule ends (a length halves down
- * to a floor, other fields change once), so shrinking does. */
+ * Every accepted step removes a directive or applies a rule, and every rule ends (a length halves down to a floor,
+ * other fields change once), so shrinking terminates. */
 #include "fault/shrink.h"
 
 #include <stdlib.h>
@@ -36,7 +36,7 @@ struct shrink {
 /* Rules: each makes a directive plainer, or says that it cannot. */
 
 static bool rule_once(struct directive *d) {
-    if (d->timing != FAULT_EVERY || d->gap.kind) return false; /* when a drawn one began only the seed knows */
+    if (d->timing != FAULT_EVERY || d->gap.kind) return false; /* only the seed determines when a random firing began */
     d->timing = FAULT_AT;
     d->until = d->period = 0;
     return true;

@@ -3,8 +3,8 @@
  *     struct shrink *s = shrink_new(&plan);
  *     while (shrink_next(s, &candidate)) shrink_report(s, run_fails(&candidate));
  *
- * The last candidate that failed is the smallest; where none did, the plan itself.
- * Directives keep their ids, so that what is left makes the same random choices as before. */
+ * The last candidate that failed is the smallest; if no candidate failed, the original plan is. Directives keep their
+ * ids, so that what is left makes the same random choices as before. */
 #pragma once
 
 #include "fault/plan.h"

@@ -5,5 +5,5 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Seconds, or text with a unit ("150ms"); false: it is neither. What no int64_t holds is its end. */
+/* Parses seconds, or text with a unit ("150ms"). Returns false for anything else. Values beyond int64_t saturate. */
 bool fault_time(const json_t *value, int64_t *ns);

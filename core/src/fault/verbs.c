@@ -216,7 +216,7 @@ uint8_t fault_verb_undo(uint8_t code) {
     return v ? v->undo : 0;
 }
 
-/* As of options: their names, and "a|b|c". */
+/* Types and choices are described as for options: by type name, and as "a|b|c". */
 
 static const struct {
     const char *name, *unit;

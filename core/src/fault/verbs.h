@@ -1,5 +1,5 @@
-/* The verbs of plans and their fields, each a row of a table. Plans are read and written by these tables, and the front ends
- * make a cluster's methods of them (qrt_verbs): what is added here works in all of them. */
+/* The verbs of plans and their fields, each a row of a table. Plans are read and written by these tables, and the front
+ * ends make a cluster's methods of them (qrt_verbs): what is added here works in all of them. */
 #pragma once
 
 #include <jansson.h>
@@ -9,7 +9,8 @@
 
 #include "fault/plan.h"
 
-/* How a value is read and written (fault/fields.c), and what is at the field's offset in the directive. */
+/* How a value is read and written (fault/fields.c), and the type at the field's offset in the directive. "none" means
+ * that the offset is unused, and the value goes to the named members. */
 enum field_type {
     FIELD_NODE = 1, /* none: `node` and `target`; a node's number, or one of the choices */
     FIELD_NODES,    /* none: `node`, or group 1; a node's number, or a list of them */
@@ -19,15 +20,15 @@ enum field_type {
     FIELD_GROUPS,   /* none: `group_of`, or `shape` */
     FIELD_CHOICE,   /* uint8_t; the first of the choices is `low` */
     FIELD_DELAY,    /* struct distribution; a time, or how it is drawn */
-    FIELD_SPREAD,   /* struct distribution; the same, and a time alone is the most */
+    FIELD_SPREAD,   /* struct distribution; the same, but a plain time is the maximum */
     FIELD_SPAN,     /* struct distribution; a time alone */
     FIELD_TIME,     /* int64_t, ns */
     FIELD_REAL,     /* double */
     FIELD_WHOLE,    /* int32_t; less than 0 is not written */
     FIELD_COUNT,    /* int64_t */
-    FIELD_SLOT,     /* int64_t; its number, or a key that it has */
+    FIELD_SLOT,     /* int64_t; a slot's number, or a key in that slot */
     FIELD_FLAG,     /* bool */
-    FIELD_MESSAGE,  /* uint64_t; its id, or that as lines of the trace have it: "#10000000005" */
+    FIELD_MESSAGE,  /* uint64_t; a message id, also in the form of the trace: "#10000000005" */
     FIELD_TEXT,     /* char[high + 1] */
     FIELD_SET,      /* none: group 1; a list of nodes */
 };
@@ -37,18 +38,18 @@ struct field {
     enum field_type type;
     size_t offset;
     int64_t low, high;
-    const char *const *choices; /* and a NULL behind them; NULL: none */
+    const char *const *choices; /* ends with NULL; NULL: no choices */
     const char *unit;           /* NULL: that of its type */
-    bool unwritten;             /* it says in another way what other fields say */
+    bool unwritten;             /* an alternative spelling of other fields, which is never written */
     const char *help;
 };
 
 /* A field as one verb takes it. */
 struct takes {
     const struct field *field; /* NULL: the end */
-    const char *standard;      /* what holds where it is not given, as JSON; NULL: nothing */
+    const char *standard;      /* the default, as JSON; NULL: no default */
     bool required, by_name;
-    const struct field *instead; /* that this may stand for, though it is required */
+    const struct field *instead; /* a required field that this one may replace */
 };
 
 #define VERB_TAKES_MAX 8
@@ -57,17 +58,17 @@ struct verb {
     uint8_t code, undo; /* enum fault_verb; undo: what ends it; 0: nothing, so it has neither "for" nor "during" */
     uint8_t shape;      /* enum fault_shape, that it implies */
     const char *word;   /* in a plan */
-    const char
-        *method; /* what a cluster calls it, and a plan may, too; NULL: a call of its own that waits for the outcome */
+    /* The name of the cluster's method, which plans may use too. NULL: it has a separate call that waits for the
+     * outcome. */
+    const char *method;
     const char *help;
     struct takes takes[VERB_TAKES_MAX]; /* in the order of the method's arguments */
 };
 
-const struct verb *verb_at(size_t number);       /* from 0; NULL behind the last */
+const struct verb *verb_at(size_t number);       /* from 0; NULL past the end */
 const struct verb *verb_of(uint8_t code);        /* the first that does it; NULL: none */
 const struct verb *verb_named(const char *word); /* or by its method; NULL: none */
-const struct field *
-verb_field(size_t number); /* from 0, in the order in which they are written; NULL behind the last */
+const struct field *verb_field(size_t number);   /* from 0, in the order in which they are written; NULL past the end */
 /* How a verb takes a field; NULL: not at all. */
 const struct takes *verb_takes(const struct verb *v, const struct field *f);
 
