@@ -1,4 +1,5 @@
-/* See hashes.h. Of the variants of FNV with 64 bits both libraries keep the lower 32, which depend on nothing above them. */
+/* See hashes.h. Of the variants of FNV with 64 bits both libraries keep the lower 32, which depend on nothing above
+ * them. */
 #include "placement/hashes.h"
 
 #include "base/check.h"
@@ -31,7 +32,7 @@ static void fold_add(struct fold *f, uint32_t unit) {
     case KEY_HASH_OWN:
     case KEY_HASH_MD5: break;
     }
-    CHECK(false); /* these are no folds over units */
+    CHECK(false); /* these hashes are not folds over units */
 }
 
 static const uint32_t beginnings[] = {
@@ -48,7 +49,7 @@ static uint32_t fold_end(const struct fold *f) {
     return value + (value << 15);
 }
 
-/* Its units of 16 bits; what is no UTF-8 goes as it is. */
+/* Folds a character as UTF-16 units. A byte that is not valid UTF-8 is folded unchanged. */
 static void fold_character(struct fold *f, const uint8_t *p, size_t length) {
     static const uint8_t marks[] = {0, 0, 0xc0, 0xe0, 0xf0};
     uint32_t character = length > 1 ? p[0] ^ marks[length] : p[0];
@@ -61,7 +62,7 @@ uint32_t key_hash(enum key_hash hash, struct bytes text, bool utf16) {
     struct fold f = {hash, beginnings[hash]};
     const uint8_t *p = text.data;
     for (size_t at = 0, length = 1; at < text.size; at += length) {
-        if (utf16 && hash != KEY_HASH_CRC) { /* which Java too takes of the bytes */
+        if (utf16 && hash != KEY_HASH_CRC) { /* Java too computes the CRC over bytes */
             length = unicode_length(p + at, text.size - at);
             if (!length) length = 1;
             fold_character(&f, p + at, length);

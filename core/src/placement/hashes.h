@@ -17,6 +17,6 @@ enum key_hash {
 };
 #define KEY_HASHES "dialect|md5|one-at-a-time|crc|fnv1-32|fnv1a-32|fnv1-64|fnv1a-64|java"
 
-/* utf16: over the text's units as Java's strings have them; else over its bytes, whose type is signed in libmemcached on x86. Not
- * for KEY_HASH_OWN and KEY_HASH_MD5. */
+/* utf16: over the text's units as Java's strings have them; else over its bytes, whose type is signed in libmemcached
+ * on x86. Not for KEY_HASH_OWN and KEY_HASH_MD5. */
 uint32_t key_hash(enum key_hash hash, struct bytes text, bool utf16);

@@ -1,5 +1,5 @@
-/* What is asked of a whole ring: who holds the replicas of a key, how even the shares are, what moves between
- * two rings. */
+/* Queries on a whole ring: which nodes hold a key's replicas, how even the shares are, and what moves between two
+ * rings. */
 #include <stdlib.h>
 
 #include "base/check.h"

@@ -1,11 +1,14 @@
-/* Where the nodes and the keys of each dialect stand. The dialects that others invented follow their code to
- * the last float:
- *   libketama     floor(share * 40 * servers) digests of "host:port-i", each giving four little-endian words
- *   libmemcached  the same number by way of 160 / 4, and the default port 11211 is left off the name
- *   spymemcached  as libmemcached, the port always written; 40 digests a node when the weights are even
- *   libmemcached-ketama, libmemcached-unweighted  one hash of each of a hundred such names
- *   nginx         CRC32 of host, a zero byte, port and the point before (4 bytes, little-endian; zeros before the first)
- * Another hash is of the keys; where nodes have no weights these clients place them by it too. A position of 32 bits stands in the upper half of the 64. */
+/* The positions of nodes and keys in each dialect. Dialects of other projects follow their code exactly, floating-point
+ * rounding included:
+ *   libketama      floor(share * 40 * servers) digests of "host:port-i", each giving four little-endian words
+ *   libmemcached   the same number by way of 160 / 4, and the default port 11211 is left off the name
+ *   spymemcached   as libmemcached, the port always written; 40 digests a node when the weights are even
+ *   nginx          CRC32 of host, a zero byte, port and the point before (4 bytes, little-endian; zeros before the
+ *                  first)
+ * libmemcached-ketama and libmemcached-unweighted take one hash of each of 100 names like those of libmemcached.
+ *
+ * The option `hash` applies to keys. If nodes have no weights, these clients place the nodes by it too. A 32-bit
+ * position is stored in the upper half of the 64 bits. */
 #include <nettle/md5.h>
 #include <nettle/version.h>
 #include <stdio.h>
@@ -58,7 +61,7 @@ enum key_hash ring_hash_used(const struct ring_options *o) {
     return o->dialect == RING_LIBMEMCACHED_KETAMA ? KEY_HASH_ONE_AT_A_TIME : KEY_HASH_MD5;
 }
 
-/* Where the ketamas see a text. */
+/* The position of a text in the ketama dialects. */
 static uint64_t ketama_hash(const struct ring *r, struct bytes text) {
     uint8_t digest[MD5_DIGEST_SIZE];
     enum key_hash hash = ring_hash_used(&r->options);
@@ -67,7 +70,7 @@ static uint64_t ketama_hash(const struct ring *r, struct bytes text) {
     return digest_word(digest, 0);
 }
 
-/* Digests of a node in the weighted ketamas; the floats are theirs. */
+/* Digests of a node in the weighted ketamas; the float arithmetic matches those libraries. */
 static size_t ketama_digests(int32_t dialect, double weight, double total, uint32_t nodes) {
     if (dialect == RING_SPYMEMCACHED && weight * (double)nodes == total) return 40; /* even weights: no floats */
     float share = (float)weight / (float)total;
@@ -134,7 +137,7 @@ static uint32_t crc_add(uint32_t crc, struct bytes text) {
     return text.size ? (uint32_t)crc32(crc, text.data, text.size) : crc;
 }
 
-/* As ngx_http_upstream_hash_module.c: the port is the digits after the last colon; unix:/path has none. */
+/* As ngx_http_upstream_hash_module.c: the port is the digits after the last colon; unix:/path has no port. */
 static void append_nginx(struct ring *r, uint32_t slot, size_t count) {
     const char *name = r->nodes[slot].name, *colon = strrchr(name, ':');
     struct bytes host = bytes_text(name), port = {0};

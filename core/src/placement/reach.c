@@ -1,4 +1,4 @@
-/* How far it is from a key to each node: for people who want to see why a key is where it is. */
+/* The distance from a key to each node, to show users why a key is where it is. */
 #include <stdlib.h>
 
 #include "base/memory.h"

@@ -25,7 +25,7 @@ static const struct option_spec ring_specs[] = {
 /* clang-format on */
 const struct option_table ring_option_table = {"ring", ring_specs};
 
-/* bug="ring-order-dependent": a point overwrites the one that stood at its position (pekko#3279). */
+/* bug="ring-order-dependent": a point overwrites the one that was at its position (pekko#3279). */
 static bool bug_overwrites(const struct ring *r) {
     return r->options.bug == 1;
 }
@@ -74,7 +74,7 @@ static struct bytes node_name(const struct ring *r, uint32_t slot) {
     return bytes_text(r->nodes[slot].name);
 }
 
-/* The place of a name in by_name, or where it would stand. */
+/* The place of a name in by_name, or where it would be inserted. */
 static uint32_t name_place(const struct ring *r, struct bytes name) {
     uint32_t low = 0, high = r->node_count;
     while (low < high) {
@@ -127,7 +127,7 @@ static void points_merge(struct ring *r, size_t middle) {
     free(added);
 }
 
-/* The mistake: what stood at the position of a point from `middle` on is gone. */
+/* The bug: removes the old points that share a position with a point from `middle` on. */
 static void points_overwrite(struct ring *r, size_t middle) {
     size_t kept = 0;
     for (size_t i = 0; i < middle; i++) {
@@ -156,8 +156,7 @@ static void bounds_clockwise(struct ring *r) {
     }
 }
 
-/* A cell ends half way to the next point; the last cell's end may lie behind zero, and is then the first
- * bound. */
+/* A cell ends half way to the next point; the last cell's end may wrap past zero, and is then the first bound. */
 static void bounds_nearest(struct ring *r) {
     uint32_t n = r->cell_count;
     uint64_t from_last = r->winners[0].position - r->winners[n - 1].position;
@@ -221,7 +220,7 @@ static double weight_total(const struct ring *r) {
     return total;
 }
 
-/* The points of one node, behind those of the others; with the mistake, in place of what stands where they come. */
+/* Appends the points of one node. With the bug, they replace existing points at the same positions. */
 static void points_of_node(struct ring *r, uint32_t slot, double total) {
     size_t middle = r->point_count;
     ring_append_points(r, slot, total);
@@ -230,7 +229,7 @@ static void points_of_node(struct ring *r, uint32_t slot, double total) {
     points_overwrite(r, middle);
 }
 
-/* All points anew, each node's beside the others'. */
+/* Recomputes the points of all nodes. */
 static void points_renew(struct ring *r) {
     double total = weight_total(r);
     r->point_count = 0;
@@ -239,7 +238,7 @@ static void points_renew(struct ring *r) {
     if (!bug_overwrites(r)) points_sort(r, 0, r->point_count);
 }
 
-/* Drops the points of who left; then their slots may be given away. */
+/* Drops the points of removed nodes. Their slots may then be reused. */
 static void points_purge(struct ring *r) {
     size_t kept = 0, sorted = 0;
     for (size_t i = 0; r->left && i < r->point_count; i++) {
@@ -352,7 +351,7 @@ static void node_forget(struct ring *r, uint32_t slot) {
     if (slot < r->slot_hint) r->slot_hint = slot;
 }
 
-/* The points of who joined. The mistake depends on the order in which they come. */
+/* Adds the points of new nodes. With the bug, the result depends on their order. */
 static void points_add(struct ring *r, const uint32_t *joined, size_t count) {
     for (size_t i = 0; i < count && !ring_weights_relative(r); i++) {
         points_of_node(r, joined[i], 0);

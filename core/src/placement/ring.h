@@ -1,8 +1,7 @@
 /* Placement on a circle: consistent hashing with virtual nodes (Karger and others, STOC 1997).
  *
- * A hash divided by its maximum is a position on the unit circle; here positions are 64-bit integers, the
- * numerators, so that comparing them is exact. A node stands at several points (virtual nodes). A key belongs
- * to
+ * A hash divided by its maximum is a position on the unit circle; here positions are 64-bit integers, the numerators,
+ * so that comparing them is exact. A node has several points (virtual nodes). A key belongs to
  *   clockwise  the first point at or after its position, around the circle (the default);
  *   nearest    the point at the least circular distance; of two equally near, the one ahead.
  *
@@ -32,7 +31,8 @@
 #include "base/status.h"
 #include "placement/hashes.h"
 
-/* Whose points and key hash; by position in RING_DIALECTS. Node names of the ketamas carry their port. */
+/* Whose algorithm places the points and hashes the keys; by position in RING_DIALECTS. In the ketama dialects, node
+ * names include the port. */
 enum ring_dialect {
     RING_XXH3 = 0,                /* XXH3 of the name, seeded with the point's number; 160 points */
     RING_MD5_INDEX = 1,           /* MD5 of the name followed by the number; 100 points */
@@ -98,7 +98,7 @@ struct ring {
     uint32_t placed_nodes, placed_zones; /* that own a cell; a node without a zone is a zone of its own */
     /* Between ring_put or ring_drop and ring_settle: */
     bool unsettled;
-    size_t sorted;      /* points that are in order; behind them are those of who joined */
+    size_t sorted;      /* the number of sorted points; those of new nodes follow */
     uint32_t left;      /* nodes that left, whose points are still there */
     uint32_t slot_hint; /* no slot before it is free */
 };
@@ -111,11 +111,12 @@ struct ring_member { /* one node to add */
 qrt_status ring_init(struct ring *r, const struct ring_options *options, struct error *e);
 void ring_free(struct ring *r);
 void ring_clone(struct ring *to, const struct ring *from);
-/* Adds all of them or, when one is refused, none. An empty zone means a zone of the node's own. */
+/* Adds all members or, if one is refused, changes nothing. An empty zone gives the node a zone of its own. */
 qrt_status ring_add_many(struct ring *r, const struct ring_member *members, size_t count, struct error *e);
 qrt_status ring_remove(struct ring *r, struct bytes name, struct error *e);
-/* The same for rings that are built node by node: what they cost does not depend on how many there are. Only names, weights and
- * slots may be asked for until ring_settle puts the points in order; that costs nothing where nothing has changed. */
+/* The same for rings that are built node by node, at a cost that does not depend on the ring's size. Only names,
+ * weights and slots may be queried until ring_settle sorts the points. ring_settle costs nothing if nothing has
+ * changed. */
 qrt_status ring_put(struct ring *r, const struct ring_member *members, size_t count, struct error *e);
 qrt_status ring_drop(struct ring *r, struct bytes name, struct error *e);
 void ring_settle(struct ring *r);
@@ -131,7 +132,7 @@ uint64_t ring_hash_number(const struct ring *r, uint64_t key);
 /* The cell of a position; the ring must have a node. */
 static inline uint32_t ring_cell(const struct ring *r, uint64_t position) {
     uint32_t i = r->index[position >> r->shift];
-    i += r->bounds[i] < position; /* without a branch: which of the first two it is, nobody can predict */
+    i += r->bounds[i] < position; /* branch-free, because this comparison is unpredictable */
     while (__builtin_expect(r->bounds[i] < position, 0)) i++;
     return i;
 }
@@ -156,13 +157,14 @@ struct ring_balance {
 /* Exact: from the cells' lengths, not from sampled keys. shares (by slot; 0 for a free one) may be NULL. */
 qrt_status ring_measure(const struct ring *r, double *shares, struct ring_balance *balance, struct error *e);
 
-struct ring_reach { /* of a node, its point that a key comes to first */
+struct ring_reach { /* a node's point that is nearest to a key, by the ring's rule */
     uint64_t distance, position;
     uint32_t node;
     bool behind;  /* nearest: the key has passed it */
     size_t order; /* among all points, from 1 */
 };
-/* One for each node that has points, the key's own first; out has room for slot_count. How many. */
+/* Writes one for each node that has points, the key's owner first, and returns how many. out has room for
+ * slot_count. */
 size_t ring_reaches(const struct ring *r, uint64_t position, struct ring_reach *out);
 
 struct ring_move {
