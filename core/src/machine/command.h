@@ -14,7 +14,7 @@
 #define COMMAND_KEY_MAX 1024u                                             /* bytes */
 #define COMMAND_VALUE_MAX (256u * 1024u)                                  /* bytes: the stated largest value */
 #define COMMAND_SIZE_MAX (13u + COMMAND_KEY_MAX + 2u * COMMAND_VALUE_MAX) /* bytes, encoded */
-#define COMMAND_SCAN_MAX (512u * 1024u) /* bytes a scan answers at most: go on after its last key */
+#define COMMAND_SCAN_MAX (512u * 1024u) /* the most bytes that a scan returns; continue after its last key */
 
 /* Crosses wire and disk. What comes after the arrow is the answer's bytes; a status beside QRT_OK is named.
  *   get      key -> value; QRT_ENOTFOUND
@@ -28,9 +28,9 @@
  *   read     register, counter -> value; QRT_ENOTFOUND from a register never written
  *   write    register: value
  *   add      counter: value = decimal delta -> new value; QRT_ERANGE beyond 64 bits, unchanged
- *   acquire  lock: key = name, value = owner -> fencing token as decimal text; QRT_ECAS: held, be it by the
- *            same -> owner
- *   propose  no machine's: a client proposes value, and is told what was decided
+ *   acquire  lock: key = name, value = owner -> fencing token as decimal text; QRT_ECAS: held, even by the same owner
+ *            -> owner
+ *   propose  not for machines: a client proposes value, and is told what was decided
  *   release  lock: key = name, value = owner; QRT_ECAS: held by another -> owner; QRT_ENOTFOUND: free */
 enum command_operation {
     COMMAND_GET = 1,

@@ -1,6 +1,6 @@
-/* The key-value store: get, put, delete, append, cas and scan over an ordered copy-on-write tree, so that a
- * clone costs one reference and the fingerprint none. Values are at most COMMAND_VALUE_MAX bytes; an append
- * that would go beyond is refused and changes nothing.
+/* The key-value store: get, put, delete, append, cas and scan over an ordered copy-on-write tree, so that a clone costs
+ * one reference and the fingerprint is free. Values are at most COMMAND_VALUE_MAX bytes; an append that would go beyond
+ * is refused and changes nothing.
  *
  * And the register: read, write, cas. It is a store of one pair, under the empty key. */
 #include <stdlib.h>

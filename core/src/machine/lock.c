@@ -1,6 +1,6 @@
-/* Locks with fencing tokens: acquire, release. Every acquisition, of whatever name, gets a token greater than
- * all before it in the machine's life, so that a resource can refuse a holder whose time has passed
- * (Kleppmann 2016). A lock is not reentrant: a held lock's acquisition answers its owner, also to that one.
+/* Locks with fencing tokens: acquire, release. Every acquisition, of whatever name, gets a token greater than all
+ * before it in the machine's life, so that a resource can refuse a holder whose time has passed (Kleppmann 2016). A
+ * lock is not reentrant: acquiring a held lock fails and returns its owner, even if the owner asks.
  *
  * A held lock is a pair of a tree: its name, and u64 token followed by the owner. Released locks leave it. */
 #include <stdlib.h>
@@ -79,7 +79,7 @@ static qrt_status locks_apply(void *state, uint64_t index, struct bytes command,
     return c.operation == COMMAND_RELEASE ? locks_release(state, &c, reply) : QRT_EINVAL;
 }
 
-/* Whoever wants to know a lock's holder asks for it: there is nothing to read. */
+/* Locks have no reads. A client learns a lock's holder by trying to acquire it. */
 static qrt_status locks_query(const void *state, struct bytes command, struct buffer *reply, struct error *e) {
     (void)state;
     (void)command;

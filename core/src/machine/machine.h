@@ -1,8 +1,8 @@
 /* Replicated state machines: deterministic, cloned and fingerprinted like everything in a node.
  *
- * A command is bytes (machine/command.h has the codec of the built-in ones); apply answers with bytes. Bytes that
- * are no command are answered with status QRT_EINVAL and change nothing. A user's own machine, in Python or Lua,
- * stands behind the same table. */
+ * A command is bytes (machine/command.h has the codec of the built-in ones); apply answers with bytes. Bytes that are
+ * no command are answered with status QRT_EINVAL and change nothing. A user's own machine, in Python or Lua, implements
+ * the same table. */
 #pragma once
 
 #include <stdbool.h>
@@ -22,7 +22,7 @@ struct machine_class {
     void (*destroy)(void *state);
     void *(*clone)(const void *state); /* copy-on-write where the state can be large */
     uint64_t (*fingerprint)(const void *state);
-    uint64_t (*weight)(const void *state); /* bytes that a fingerprint reads, about; NULL: it is at hand */
+    uint64_t (*weight)(const void *state); /* about how many bytes a fingerprint reads; NULL: it is kept up to date */
     /* Applies the command of log index `index`; the answer is appended to `reply`. The status is part of the
      * answer (QRT_OK, QRT_ECAS, QRT_ENOTFOUND, QRT_EINVAL, QRT_ETOOLARGE); QRT_ESCRIPT means that the user's
      * code raised: the node crashes, error says how. */
@@ -32,15 +32,18 @@ struct machine_class {
     qrt_status (*snapshot)(const void *state, struct buffer *out, struct error *e);
     /* Replaces the state; bytes come from a peer or a disk: QRT_ECORRUPT leaves the state as it was. */
     qrt_status (*restore)(void *state, struct bytes snapshot, struct error *e);
-    /* A clone may be written (snapshot), which never fails, and destroyed on another thread while the state goes on. */
+    /* A clone may be snapshotted and destroyed on another thread while the original is in use. That snapshot never
+     * fails. */
     bool clones_apart;
-    /* Of a user's own machine: something that may be written and destroyed so, and nothing else. It may fail now or there. */
+    /* For a user's machine: returns an image that can only be snapshotted and destroyed, on another thread. Either this
+     * call or that snapshot may fail. */
     void *(*image)(const void *state, struct error *e);
-    /* Turns the state of the machine's earlier version `from` ("bank 1") into its own. NULL: it knows no earlier one. */
+    /* Turns the state of the machine's earlier version `from` ("bank 1") into its own. NULL: it knows no earlier
+     * one. */
     qrt_status (*migrate)(void *state, const char *from, struct error *e);
     void *context;
-    /* Its keys with their values, which may be put, taken away and put into a machine of another group; *counter: where it counts what it
-     * gives out, if it does. NULL: it has no keys. */
+    /* Returns the machine's key-value pairs, which the caller may change, or move to a machine of another group.
+     * *counter: set to the machine's token counter, if it has one. NULL: the machine has no keys. */
     struct tree *(*pairs)(void *state, uint64_t **counter);
 };
 

@@ -6,7 +6,7 @@
  *
  * Invariants
  *  1. Slots 0 .. count-1 are in use, each reachable from the table by its id; count <= limit.
- *  2. From oldest to newest every slot stands once in the list; using a session moves it to the newest end.
+ *  2. From oldest to newest every slot appears once in the list; using a session moves it to the newest end.
  *  3. Everything is a function of the applied log: no clock, address or order of the table reaches a verdict.
  *
  * Replies of up to REPLY_INLINE bytes live in the slot, longer ones in a blob that clones share; so a clone
@@ -254,8 +254,9 @@ void sessions_set_limit(struct sessions *s, uint32_t limit) {
 
 /* ---- snapshots: u32 count, then from oldest to newest id, sequence, status, reply ----
  *
- * Where the log has changed the limit, the count has its highest bit set, and the limit follows it. A version that does not know this
- * takes the count for too high, and refuses the snapshot instead of going on with another limit than the others. */
+ * Where the log has changed the limit, the count has its highest bit set, and the limit follows it. A version that does
+ * not know this takes the count for too high, and refuses the snapshot instead of going on with a different limit than
+ * its peers. */
 
 #define HAS_LIMIT (UINT32_C(1) << 31)
 

@@ -5,7 +5,8 @@
  * last sequence number and its cached reply. When the table is full the session used least recently (in log
  * order) is dropped; a command of a session that is not there answers QRT_ESESSION and is not applied.
  *
- * How many there may be decides answers, so it changes by an entry of the log (ENTRY_SESSIONS), at one place for all nodes. */
+ * The limit on sessions affects replies, so it is changed by a log entry (ENTRY_SESSIONS), at the same index on all
+ * nodes. */
 #pragma once
 
 #include "base/memory.h"

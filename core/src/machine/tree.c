@@ -122,7 +122,7 @@ static struct tree_node *node_copy(struct tree_node *n) {
     return copy;
 }
 
-/* Makes the node in this place the tree's own; the place itself must be. */
+/* Makes the node in this place unshared, by copying it if needed. The place itself must be unshared. */
 static inline struct tree_node *node_own(struct tree_node **place) {
     if (!reference_is_sole(&(*place)->references)) *place = node_copy(*place);
     return *place;
@@ -299,7 +299,7 @@ uint32_t tree_append(struct tree *t, struct bytes key, struct bytes tail) {
     return size;
 }
 
-/* Puts the next greater pair into a node with two children and returns the place where that one stood. */
+/* Puts the next greater pair into a node with two children and returns the place where that pair was. */
 static struct tree_node **successor_move(struct tree_node **place, struct path *path) {
     struct tree_node *n = *place;
     path->places[path->depth++] = place;
@@ -341,7 +341,7 @@ void tree_seek(const struct tree *t, struct bytes lower, struct tree_cursor *cur
     const struct tree_node *n = t->root;
     cursor->depth = 0;
     while (n) {
-        bool before = node_order(n, lower, prefix) > 0; /* the node stands before the bound */
+        bool before = node_order(n, lower, prefix) > 0; /* the node is before the bound */
         if (!before) cursor->stack[cursor->depth++] = n;
         n = before ? n->right : n->left;
     }
