@@ -1,7 +1,7 @@
-/* Choosing events: one sweep backward from the event to be explained. A node is on stage from its latest
- * event that is in the causal past (Lamport 1978) of that event. Of a node on stage every telling event is
- * taken, and of the steps that led to a telling event also the input: a message, whose sender then comes on
- * stage with its send. Steps that changed nothing (most heartbeats) thereby drop out by themselves. */
+/* Choosing events: one sweep backward from the event to be explained. A node is "on stage" from its latest event in the
+ * causal past (Lamport 1978) of that event. For a node on stage, the sweep takes every significant event (is_telling),
+ * and the input of the step that caused it. If that input is a message, its sender comes on stage with the send. Steps
+ * that changed nothing, such as most heartbeats, are left out as a result. */
 #include "trace/explain.h"
 
 #include <stdlib.h>
@@ -9,7 +9,7 @@
 #include "base/memory.h"
 
 #define SWEEP_MAX ((uint64_t)1 << 20) /* events looked at: a fraction of a second */
-#define OPENING_MAX 16                /* places kept for how the nodes stood when the story begins */
+#define OPENING_MAX 16                /* places reserved for the nodes' states at the beginning */
 
 struct sweep {
     const qrt_event *bad;
@@ -19,7 +19,7 @@ struct sweep {
     uint64_t *links; /* messages that were received and whose sends are still to come */
     size_t link_count;
     uint8_t *on_stage, *telling; /* by node */
-    uint8_t *appended;           /* by node: this step's last append is taken, which stands for those before it */
+    uint8_t *appended;           /* by node: this step's last append is taken, and represents the earlier ones */
     uint8_t *introduced;         /* by node: its latest start, crash or role is taken */
 };
 
@@ -33,7 +33,7 @@ static bool is_input(const qrt_event *e) {
     return kind_in(e->kind, KIND(RECEIVE) | KIND(TIMER) | KIND(PROPOSE) | KIND(STORED) | KIND(START));
 }
 
-/* What speaks of the same index, or of who voted and led in the same term, whatever led to what. */
+/* Whether the event is about the same index, or is a vote or a new leader in the same term, regardless of causality. */
 static bool is_related(const qrt_event *e, const qrt_event *bad) {
     if (e->group != bad->group) return false;
     if (bad->index && e->index == bad->index &&
@@ -77,8 +77,7 @@ static void sweep_node(struct sweep *s, const qrt_event *e, uint64_t number) {
 }
 
 static void sweep_event(struct sweep *s, const qrt_event *e, uint64_t number) {
-    if (kind_in(e->kind,
-                KIND(CRASH) | KIND(PAUSE) | KIND(RESUME))) { /* whoever it hit: the reader asks where a node went */
+    if (kind_in(e->kind, KIND(CRASH) | KIND(PAUSE) | KIND(RESUME))) { /* on any node, to explain its absence */
         sweep_take(s, number);
         s->introduced[e->node] |= e->kind == QRT_KIND_CRASH;
     } else if (e->kind == QRT_KIND_SEND && link_take(s, e->link)) {
@@ -88,11 +87,11 @@ static void sweep_event(struct sweep *s, const qrt_event *e, uint64_t number) {
         sweep_node(s, e, number);
     } else if (s->related < s->max / 3 && is_related(e, s->bad) && sweep_take(s, number)) {
         s->related++;
-        s->on_stage[e->node] = s->telling[e->node] = true; /* how it came to that is part of the story */
+        s->on_stage[e->node] = s->telling[e->node] = true; /* its causes belong to the explanation too */
     }
 }
 
-/* The story is told; what is still wanted is how each of its nodes came to be what it was. */
+/* After the main sweep: takes the event that shows each node's state at the beginning. */
 static void sweep_opening(struct sweep *s, const qrt_event *e, uint64_t number) {
     if (!s->on_stage[e->node] || s->introduced[e->node] || !is_opening(e)) return;
     sweep_take(s, number);

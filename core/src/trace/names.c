@@ -52,7 +52,7 @@ size_t trace_print_index(char *out, size_t size, uint64_t index) {
     return text_format(out, size, "n%" PRIu64 ":%" PRIu64, node, index & ((UINT64_C(1) << TRANSACTION_BITS) - 1));
 }
 
-/* Only where the number says it: of a transaction, or of a view's changes. */
+/* Names a state if its number is unambiguous: transaction states and view changes. */
 static const char *state_name(uint8_t state) {
     static const char *const transaction[] = {"",        "begun",   "prepared",     "committed",
                                               "aborted", "blocked", "precommitted", "terminating"};

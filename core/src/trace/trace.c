@@ -41,7 +41,7 @@ void trace_clone(struct trace *to, const struct trace *from) {
 
 static void forget_oldest(struct trace *t) {
     size_t blocks = (size_t)(t->keep / TRACE_BLOCK + 1);
-    if (t->kept_count <= blocks + blocks / 8) return; /* now and then, so that it costs next to nothing a block */
+    if (t->kept_count <= blocks + blocks / 8) return; /* in batches, so that the cost per block is small */
     size_t drop = t->kept_count - blocks;
     for (size_t i = 0; i < drop; i++) block_release(t->kept[i]);
     memmove(t->kept, t->kept + drop, blocks * sizeof *t->kept);

@@ -46,7 +46,7 @@ struct trace {
     uint64_t keep;             /* how many events to keep; 0 none, UINT64_MAX all */
     struct trace_block **kept; /* full blocks, oldest first */
     size_t kept_count, kept_capacity;
-    bool passing; /* its sink is all that it is for: nothing is hashed, nothing is kept */
+    bool passing; /* events only go to the sink: nothing is hashed or kept */
     struct trace_sink sink;
 };
 
@@ -56,7 +56,8 @@ void trace_clone(struct trace *to, const struct trace *from); /* the sink is not
 HOT void trace_block_full(struct trace *t);
 /* The hash over everything up to now; 0 where events only pass. */
 uint64_t trace_hash(const struct trace *t);
-/* What the hash was after `count` events, where all are kept. so: of the last call, which asked for no more; {0}: there was none. */
+/* The hash after `count` events; all events must be kept. so: the state from the previous call, whose count was not
+ * higher, or {0} for the first call. */
 struct trace_so_far {
     uint64_t count, hash;
 };
@@ -66,7 +67,7 @@ uint64_t trace_first(const struct trace *t);
 /* The event of that number, NULL when it is not kept. */
 const qrt_event *trace_at(const struct trace *t, uint64_t number);
 
-/* The record of the next event, to be written in place, every field of it, and then told of by trace_filled. */
+/* Returns the record of the next event. Write every field in place, then call trace_filled. */
 static inline qrt_event *trace_next(struct trace *t) {
     return &t->block->events[t->count % TRACE_BLOCK];
 }
@@ -74,7 +75,7 @@ static inline void trace_filled(struct trace *t, const qrt_event *e) {
     if (t->sink.kinds >> e->kind & 1) t->sink.event(t->sink.context, e, t->count);
     if (__builtin_expect(++t->count % TRACE_BLOCK == 0, 0)) trace_block_full(t);
 }
-/* Whether events of that kind become part of anything. What is only for an event that nobody hears need not be computed. */
+/* Whether events of that kind are hashed or seen by the sink. If not, the caller need not compute them. */
 static inline bool trace_hears(const struct trace *t, uint8_t kind) {
     return !t->passing || t->sink.kinds >> kind & 1;
 }
@@ -92,8 +93,8 @@ const char *trace_drop_name(uint8_t why);   /* of a qrt_drop; "" for another num
 const char *trace_repair_name(uint8_t act); /* the same of a qrt_repair */
 /* "n3"; of a client "c5". */
 void trace_print_node(char *out, size_t size, uint16_t node);
-/* A term, which is a ballot's round and node where there are ballots ("3.n2"); an index, or a transaction's node and number
- * ("n2:7"). Both return the length. */
+/* A term, which is a ballot's round and node where there are ballots ("3.n2"); an index, or a transaction's node and
+ * number ("n2:7"). Both return the length. */
 size_t trace_print_term(char *out, size_t size, uint64_t term, bool ballots);
 size_t trace_print_index(char *out, size_t size, uint64_t index);
 /* One line: "1.204567  n3  append  t2 i17 ...". Returns the length that it wrote (cut at size). */
