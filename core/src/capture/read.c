@@ -107,7 +107,7 @@ static void read_records(struct capture_reader *r, struct capture_segment *s, co
             return;
         }
         struct bytes body = bytes_of(s->bytes + at + sizeof h, h.size - sizeof h);
-        if (h.kind == CAPTURE_ENDED) { /* its own words, which are checked */
+        if (h.kind == CAPTURE_ENDED) { /* it has the reason, covered by its checksum */
             char text[CAPTURE_WHY_MAX + 32];
             snprintf(text, sizeof text, "the capture stopped here: %.*s",
                      (int)(body.size < CAPTURE_WHY_MAX ? body.size : CAPTURE_WHY_MAX), (const char *)body.data);
@@ -118,7 +118,7 @@ static void read_records(struct capture_reader *r, struct capture_segment *s, co
         add(r, s, (struct capture_record){.kind = h.kind, .flags = h.flags, .progress = progress, .body = body});
         at += capture_room(body.size);
     }
-    /* A kill in the middle of a record leaves its body behind a size of 0, and `used` before it: that is no gap. */
+    /* A kill in the middle of a record leaves its body after a size of 0, and `used` before it: that is no gap. */
     if (at < head->used) add_gap(r, s, head->number, "it ends before the position in its header", at);
 }
 
@@ -148,7 +148,7 @@ static void load_next(struct capture_reader *r) {
     struct buffer bytes = {0};
     uint32_t number = r->numbers[r->segment_at++];
     capture_path(path, r->folder, r->node, number);
-    read_file(path, &bytes, NULL); /* what cannot be read is shorter than its head */
+    read_file(path, &bytes, NULL); /* an unreadable file is reported as shorter than its head */
     capture_load(r, number, &bytes);
 }
 

@@ -1,12 +1,12 @@
-/* A node's capture, read back: its records in order, across segments, each verified. What is not sound is a gap: the rest of
- * its segment is left out, with a sentence that says which file, where and why. Bytes may be anything.
+/* A node's capture, read back: its records in order, across segments, each verified. What is not sound is a gap: the
+ * rest of its segment is left out, with a sentence that says which file, where and why. Bytes may be anything.
  *
  * A record points into its segment, which stays in memory until every record of it was taken. */
 #pragma once
 
 #include "capture/write.h"
 
-#define CAPTURE_NONE 0     /* a kind of what was taken out of its order */
+#define CAPTURE_NONE 0     /* the kind of a record that was consumed out of order */
 #define CAPTURE_GAP 0xffff /* a kind that no file has: here something is missing; body: why, as text */
 
 struct capture_segment; /* one file's bytes */
@@ -31,11 +31,11 @@ struct capture_reader {
     char version[32]; /* of the library that wrote it */
 };
 
-/* What stands in capture.json, into `about`. */
+/* Reads capture.json into `about`. */
 qrt_status capture_about(const char *folder, struct buffer *about, struct error *e);
 void capture_reader_open(struct capture_reader *r, const char *folder, uint16_t node, uint64_t identity);
 void capture_reader_close(struct capture_reader *r);
-/* The record `ahead` places from here (0: the next), or NULL behind the last one. */
+/* The record `ahead` places from here (0: the next), or NULL past the end. */
 const struct capture_record *capture_peek(struct capture_reader *r, size_t ahead);
 void capture_take(struct capture_reader *r);               /* the next one is done with */
 void capture_drop(struct capture_reader *r, size_t ahead); /* that one has been dealt with */

@@ -15,8 +15,8 @@
 #include "base/mapping.h"
 #include "base/order.h"
 
-#define ROOM_STEP (64u << 10) /* for what a step meets before its outcome */
-#define ROOM_END 512u         /* for the outcome, and the word that the capture ends here */
+#define ROOM_STEP (64u << 10) /* for the events that a step records before its outcome */
+#define ROOM_END 512u         /* for the outcome, and the record that ends the capture */
 #define INPUT_FIXED 40u       /* time, mono, wall, number, group */
 #define ABOUT_MAX 65536
 #define BODY_LONG 240 /* from here on a hash is by vectors */
@@ -38,7 +38,7 @@ struct capture {
     uint64_t events;             /* hash of the step's events */
     uint64_t armed;
     uint64_t written, lost;
-    struct trace_sink behind; /* of a trace that is tapped */
+    struct trace_sink behind; /* the previous sink of the tapped trace */
     char why[CAPTURE_WHY_MAX];
 };
 
@@ -55,7 +55,7 @@ uint64_t capture_seed(const struct capture_head *head) {
 uint64_t capture_check(uint64_t seed, uint64_t offset, const struct capture_record_head *r, const void *body) {
     seed = hash_fold(seed, offset << 32 | r->size);
     seed = hash_fold(seed, (uint64_t)r->kind << 8 | r->flags);
-    size_t size = r->size - sizeof *r; /* the seed is folded in behind: a seed of its own costs a long hash a secret */
+    size_t size = r->size - sizeof *r; /* the seed is folded in afterwards: a seeded long hash must derive a secret */
     return hash_fold(size > BODY_LONG ? hash_long(body, size, 0) : hash_bytes(body, size, 0), seed);
 }
 
@@ -127,7 +127,7 @@ static struct capture_head *head_of(const struct capture *c) {
     return (struct capture_head *)(void *)c->map;
 }
 
-/* Gives back what was not needed. A file that somebody has cut short stays so. */
+/* Closes the segment and frees its unused space. A file that another program has truncated is left as it is. */
 static void segment_close(struct capture *c) {
     if (!c->map) return;
     struct stat about;
@@ -139,7 +139,7 @@ static void segment_close(struct capture *c) {
     c->fd = -1;
 }
 
-/* The last word, in the room that is kept for it. */
+/* Writes the final record, in the space that is reserved for it. */
 static void write_end(struct capture *c) {
     struct capture_record_head r = {.kind = CAPTURE_ENDED};
     size_t size = strlen(c->why);
@@ -165,8 +165,8 @@ static void stop_by(struct capture *c, const char *what) {
     stop(c, why);
 }
 
-/* Pages are written before they are touched: one that a fault finds missing costs the kernel three times as much. Where it
- * fails the fault does it. */
+/* Writes pages before they are touched, because a page fault on a missing page costs the kernel three times as much. If
+ * the write fails, the page fault does the work. */
 static void pages_ready(struct capture *c, size_t end) {
     static uint8_t zeros[READY_STEP];
     while (c->ready < end) {
@@ -196,7 +196,7 @@ static void head_write(struct capture *c) {
     c->used = head->used = CAPTURE_HEAD;
 }
 
-/* The disk gives all of it now or never, where it can (see base/mapping.h). */
+/* Allocates the whole segment at once, if the file system can (see base/mapping.h). */
 static bool segment_open(struct capture *c, size_t need) {
     char path[CAPTURE_PATH_MAX];
     size_t size = (CAPTURE_HEAD + need + ROOM_END + CAPTURE_SEGMENT - 1) / CAPTURE_SEGMENT * CAPTURE_SEGMENT;
@@ -293,7 +293,7 @@ const char *capture_why(const struct capture *c) {
 
 /* ---- records ---- */
 
-/* Place for a body; `spare`: room that must be left behind it. NULL: there is none. */
+/* Returns space for a body, with `spare` bytes left after it, or NULL if it does not fit. */
 static uint8_t *record_place(struct capture *c, size_t body, size_t spare) {
     if (!c->map || body > CAPTURE_RECORD_MAX || c->used + capture_room(body) + spare > c->size) return NULL;
     if (__builtin_expect(c->used + capture_room(body) > c->ready, 0)) pages_ready(c, c->used + capture_room(body));
@@ -344,7 +344,8 @@ static void progress_begin(struct capture *c) {
     c->events = 0;
 }
 
-/* What hosts emit by themselves, so that a replay does. A message is dropped by the host only where its disk is full. */
+/* Whether the host itself emits this event, so that a replay emits it too. A host drops a message only if its disk is
+ * full. */
 static bool of_host(const struct capture *c, const qrt_event *e) {
     if (e->node != c->node) return false;
     if (e->kind == QRT_KIND_DROP) return e->detail == QRT_DROP_DISK;
@@ -385,7 +386,7 @@ static void put_times(struct writer *w, int64_t time, int64_t mono, int64_t wall
     write_i64(w, wall);
 }
 
-/* Where an armed crash has changed, the inputs from here on die otherwise. */
+/* Records a change of the armed crash, which applies to the inputs that follow. */
 static void note_arming(struct capture *c, uint64_t armed) {
     if (__builtin_expect(armed == c->armed, 1)) return;
     uint8_t *at = record_begin(c, sizeof armed);
@@ -413,7 +414,7 @@ void capture_start(struct capture *c, uint8_t how, const struct capture_start *s
     c->armed = s->armed;
     capture_record_done(c, CAPTURE_START, (uint8_t)(how | (c->begun ? 0 : CAPTURE_NEW_HOST)), 72);
     c->begun = true;
-    c->inside = true; /* what it emits while it recovers is the replay's as well */
+    c->inside = true; /* the replay also emits the events of recovery */
 }
 
 void capture_checkpoint(struct capture *c, const struct store_checkpoint *s) {
@@ -481,9 +482,9 @@ void capture_stop(struct capture *c) {
     if (record_begin(c, 0)) capture_record_done(c, CAPTURE_STOP, 0, 0);
 }
 
-/* ---- of the dead ---- */
+/* ---- after a kill ---- */
 
-/* Behind the last record: `used` may be one behind, if the kill came between the two. */
+/* Finds the end of the last record. `used` may lag by one record, if the kill came before it was updated. */
 static size_t end_of(const uint8_t *map, size_t size, uint64_t seed, size_t used) {
     struct capture_record_head r;
     if (used < CAPTURE_HEAD || used > size) return 0;
