@@ -11,7 +11,7 @@
  *   "during": [s, s]              from the first time to the second. Conditions end then, and what was done to nodes is
  *                                 undone (a crash by a restart, a pause by a resume)
  *   "for": s                      with at, after or every: each firing ends in the same way after that long
- *   "do": verb                    with fields of its own: fault/verbs.c has all, docs/guides/plans.md an example of each
+ *   "do": verb                    with its own fields: see fault/verbs.c, and the examples in docs/guides/plans.md
  *   "id": n                       unique in the plan (default: the next): the key of the directive's random choices
  *
  * Times are seconds, or text with a unit ("150ms"). */

@@ -1,4 +1,5 @@
-/* The tables, and what reads them without a plan. A new verb is a row of `verbs`, and its effect: docs/internals/extend.md. */
+/* The tables of verbs and fields, and lookups in them. A new verb needs a row in `verbs` and code for its effect: see
+ * docs/internals/extend.md. */
 #include "fault/verbs.h"
 
 #include <string.h>

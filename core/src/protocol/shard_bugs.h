@@ -1,5 +1,5 @@
-/* Mistakes that can be switched on in a cluster with shards. They are in how slots move and how transactions end, so
- * they are the same for every protocol. Their bits (protocol_config.bugs) come after those of any protocol's own. */
+/* Mistakes that can be switched on in a cluster with shards. They affect how slots move and how transactions end, so
+ * they are the same for every protocol. Their bits (protocol_config.bugs) come after every protocol's own bits. */
 #pragma once
 
 #include "protocol/acts.h"

@@ -1,18 +1,18 @@
-/* Raft: a leader hands on to another member (Ongaro 2014, 3.10).
+/* Raft: leadership transfer (Ongaro 2014, 3.10).
  *
- *   the leader       takes no proposals until a member that answers now has its whole log; without one it leads on
- *                    after an election timeout. Then it tells everybody who is to follow it, and leads no more
- *   the successor    stands at once, and asks nobody first whether it could win
- *   the others       keep to the old leader no longer (4.2.3), so that they vote for the successor
+ *   the leader      refuses proposals until a reachable member has its whole log. Then it steps down and tells all
+ *                   members the successor. If no member qualifies within an election timeout, it continues to lead
+ *   the successor   starts an election at once, without a pre-vote
+ *   the others      drop their stickiness to the old leader (4.2.3), so that they vote for the successor
  *
- * A late order to stand deposes nobody. In the dissertation the leader leads until it is deposed; if it gives up
- * waiting and leads on, an order that is still on its way deposes a leader that works. Here whoever gives the order has
- * stepped down before. An order of term t makes its receiver stand for t + 1 and no more, and who is elected behind it
- * has a term of t + 1 at least.
+ * A late hand_over message deposes no leader. In the dissertation, the leader leads until it is deposed. If it gives up
+ * waiting and continues to lead, a message that is still in flight then deposes a working leader. Here the sender has
+ * already stepped down. A message of term t makes its receiver campaign only for term t + 1, and any leader that is
+ * elected after the message has a term of at least t + 1.
  *
- * Releases before this one do not know the message. If the successor is of one, nobody stands until somebody misses a
- * leader, as after a crash; others of one keep to the old leader for an election timeout, while the successor goes on
- * asking. */
+ * Earlier releases do not know the message. If the successor runs such a release, the election begins only after a
+ * timeout, as after a crash. Other members on such a release stay sticky for an election timeout, while the successor
+ * keeps asking for their votes. */
 #include "protocol/raft/raft.h"
 
 qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e) {
@@ -37,7 +37,7 @@ void raft_hand_on(struct raft *r, uint16_t node) {
     r->yields = true;
     r->successor = node;
     outbox_timer(r->out, RAFT_TIMER_HAND_OVER, r->options.election_timeout);
-    raft_begin_round(r); /* who answers this one is there now */
+    raft_begin_round(r); /* a member that answers this round is reachable now */
     r->yields_round = r->round;
 }
 
@@ -46,7 +46,7 @@ static void hand_over(struct raft *r, uint16_t to) {
     m.as.hand_over.term = r->term;
     m.as.hand_over.to = to;
     become_follower(r, r->term, 0);
-    for (uint16_t i = 0; i < r->members.count; i++) /* all that it says was durable when it was elected */
+    for (uint16_t i = 0; i < r->members.count; i++) /* its term has been durable since its election */
         if (i != r->member_index && (!r->members.returns || set_has(&r->heard, i)))
             outbox_send(r->out, r->members.ids[i], &m, FX_BEFORE_DURABLE, r->term, r->log.last);
 }
