@@ -10,15 +10,15 @@
 #define GAPS_LEAST 3              /* fewer gaps mean a single outage, which is over */
 #define SKEW_NS INT64_C(10000000) /* synchronised clocks differ by less */
 
-struct ward { /* the input of a diagnosis */
+struct evidence { /* the input of a diagnosis */
     const struct node_report *reports;
     uint16_t nodes;
     int64_t interval;
     node_set there, living, skewed;
 };
 
-struct laying { /* troubled links, and the causes that they are attributed to */
-    const struct ward *w;
+struct blame { /* troubled links, and the causes that they are attributed to */
+    const struct evidence *w;
     uint8_t what;
     node_set among;                    /* the nodes that are considered */
     node_set from[DIAGNOSE_NODES + 1]; /* [i]: the senders whose messages to i are in trouble */
@@ -43,21 +43,21 @@ static int size_of(node_set s) {
 /* ---- what a report says ---- */
 
 /* Whether the peer is suspected, and its silence is too long to be explained by the earlier loss rate. */
-static bool is_silent(const struct ward *w, uint16_t i, uint16_t peer) {
+static bool is_silent(const struct evidence *w, uint16_t i, uint16_t peer) {
     const struct hearing *h = &w->reports[i].of[peer];
     double chance = 1, rate = (h->lost + 1.0) / (WINDOW + 2);
     for (uint8_t k = 0; k < h->silent && chance >= CHANCE; k++) chance *= rate;
     return h->suspected && chance < CHANCE;
 }
 
-static bool is_losing(const struct ward *w, uint16_t i, uint16_t peer) {
+static bool is_losing(const struct evidence *w, uint16_t i, uint16_t peer) {
     const struct hearing *h = &w->reports[i].of[peer];
     return h->lost >= LOST_LEAST + w->reports[peer].of[peer].lost && h->gaps >= GAPS_LEAST;
 }
 
 /* The delay that is common to all of a peer's heartbeats. If it is below about one interval, it may come from the
  * peer's own late timer. */
-static int64_t own_lateness(const struct ward *w, uint16_t peer) {
+static int64_t own_lateness(const struct evidence *w, uint16_t peer) {
     int64_t least = INT64_MAX;
     for (uint16_t i = 1; i <= w->nodes; i++)
         if (i != peer && w->there & w->living & one(i) && w->reports[i].of[peer].late_us < least)
@@ -65,7 +65,7 @@ static int64_t own_lateness(const struct ward *w, uint16_t peer) {
     return least * 1000 < w->interval + w->interval / 4 ? least : 0;
 }
 
-static bool is_late(const struct ward *w, uint16_t i, uint16_t peer) {
+static bool is_late(const struct evidence *w, uint16_t i, uint16_t peer) {
     return (w->reports[i].of[peer].late_us - own_lateness(w, peer)) * 1000 > w->interval / 2;
 }
 
@@ -73,7 +73,7 @@ static bool is_late(const struct ward *w, uint16_t i, uint16_t peer) {
 
 /* A node is dead if no judge hears it. The judges are the nodes that hear at least one peer. If no node hears any peer,
  * the nodes that did not report are dead. */
-static node_set find_dead(const struct ward *w) {
+static node_set find_dead(const struct evidence *w) {
     node_set judges = 0, dead = 0;
     for (uint16_t i = 1; i <= w->nodes; i++)
         for (uint16_t peer = 1; peer <= w->nodes; peer++)
@@ -94,7 +94,7 @@ static node_set find_dead(const struct ward *w) {
 
 /* ---- attributing troubled links ---- */
 
-static void lay(struct laying *l, uint16_t node, node_set from, node_set to) {
+static void add_finding(struct blame *l, uint16_t node, node_set from, node_set to) {
     for (uint16_t i = 1; i <= l->w->nodes; i++)
         if (to & one(i)) l->left[i] &= ~from;
     for (size_t i = 0; i < l->count; i++) {
@@ -107,16 +107,16 @@ static void lay(struct laying *l, uint16_t node, node_set from, node_set to) {
 }
 
 /* Blames nodes that have trouble on all incoming links. */
-static void lay_to_receivers(struct laying *l) {
+static void blame_receivers(struct blame *l) {
     for (uint16_t i = 1; i <= l->w->nodes; i++) {
         node_set others = l->among & ~one(i);
         if (l->w->there & l->among & one(i) && l->from[i] == others && size_of(l->left[i]) >= 2)
-            lay(l, i, others, one(i));
+            add_finding(l, i, others, one(i));
     }
 }
 
 /* The receivers of this peer's troubled links that are not yet attributed. */
-static node_set receivers(const struct laying *l, uint16_t peer) {
+static node_set receivers(const struct blame *l, uint16_t peer) {
     node_set to = 0;
     for (uint16_t i = 1; i <= l->w->nodes; i++)
         if (l->left[i] & one(peer)) to |= one(i);
@@ -124,67 +124,67 @@ static node_set receivers(const struct laying *l, uint16_t peer) {
 }
 
 /* Blames nodes that have trouble on all outgoing links. */
-static void lay_to_senders(struct laying *l) {
+static void blame_senders(struct blame *l) {
     for (uint16_t peer = 1; peer <= l->w->nodes; peer++) {
         node_set others = l->among & l->w->there & ~one(peer), troubled = 0;
         for (uint16_t i = 1; i <= l->w->nodes; i++)
             if (l->from[i] & one(peer)) troubled |= one(i);
-        if (troubled == others && size_of(receivers(l, peer)) >= 2) lay(l, peer, one(peer), others);
+        if (troubled == others && size_of(receivers(l, peer)) >= 2) add_finding(l, peer, one(peer), others);
     }
 }
 
 /* Blames the remaining links. Senders with the same troubled receivers form one finding. */
-static void lay_to_links(struct laying *l) {
+static void blame_links(struct blame *l) {
     for (uint16_t peer = 1; peer <= l->w->nodes; peer++) {
         node_set to = receivers(l, peer), from = 0;
         if (!to) continue;
         for (uint16_t other = peer; other <= l->w->nodes; other++)
             if (receivers(l, other) == to) from |= one(other);
-        lay(l, 0, from, to);
+        add_finding(l, 0, from, to);
     }
 }
 
 /* Tries receivers first and senders first, and keeps the explanation with fewer findings. */
-static void lay_all(struct laying *l) {
-    struct laying other = *l;
+static void blame_all(struct blame *l) {
+    struct blame other = *l;
     struct finding found[DIAGNOSE_NODES];
     other.out = found;
     other.count = 0;
     if (other.max > DIAGNOSE_NODES) other.max = DIAGNOSE_NODES;
-    lay_to_receivers(l);
-    lay_to_senders(l);
-    lay_to_links(l);
-    lay_to_senders(&other);
-    lay_to_receivers(&other);
-    lay_to_links(&other);
+    blame_receivers(l);
+    blame_senders(l);
+    blame_links(l);
+    blame_senders(&other);
+    blame_receivers(&other);
+    blame_links(&other);
     if (other.count >= l->count) return;
     memcpy(l->out, found, other.count * sizeof *found);
     l->count = other.count;
 }
 
-static bool is_troubled(const struct ward *w, uint8_t what, uint16_t i, uint16_t peer) {
+static bool is_troubled(const struct evidence *w, uint8_t what, uint16_t i, uint16_t peer) {
     bool silent = is_silent(w, i, peer);
     if (what == TROUBLE_CUT) return silent;
     return !silent && (what == TROUBLE_SLOW ? is_late(w, i, peer) : is_losing(w, i, peer));
 }
 
 /* A drifting clock makes messages seem late, so nodes with skewed clocks are not reported as slow. */
-static size_t find_troubled(const struct ward *w, uint8_t what, struct finding *out, size_t max) {
-    struct laying l = {.w = w, .what = what, .among = w->living, .out = out, .max = max};
+static size_t find_troubled(const struct evidence *w, uint8_t what, struct finding *out, size_t max) {
+    struct blame l = {.w = w, .what = what, .among = w->living, .out = out, .max = max};
     if (what == TROUBLE_SLOW) l.among &= ~w->skewed;
     for (uint16_t i = 1; i <= w->nodes; i++)
         for (uint16_t peer = 1; peer <= w->nodes; peer++)
             if (i != peer && w->there & l.among & one(i) && l.among & one(peer) && is_troubled(w, what, i, peer))
                 l.from[i] |= one(peer);
     memcpy(l.left, l.from, sizeof l.left);
-    lay_all(&l);
+    blame_all(&l);
     return l.count;
 }
 
 /* ---- clocks ---- */
 
 /* The median clock. If the number of reports is even, the requester's clock is counted too. */
-static int64_t middle_clock(const struct ward *w) {
+static int64_t middle_clock(const struct evidence *w) {
     int64_t clocks[DIAGNOSE_NODES + 1];
     size_t count = 0;
     for (uint16_t i = 0; i <= w->nodes; i++) {
@@ -199,7 +199,7 @@ static int64_t middle_clock(const struct ward *w) {
 
 /* ---- machines ---- */
 
-static bool is_failing(const struct ward *w, uint16_t node) {
+static bool is_failing(const struct evidence *w, uint16_t node) {
     for (uint16_t i = 1; i <= w->nodes; i++)
         if (i != node && w->there & one(i) && w->reports[i].of[node].failing) return true;
     return false;
@@ -230,7 +230,7 @@ static void say_nodes(node_set nodes, char *out, size_t size) {
 }
 
 /* How late messages come, or how many are missing, as a mean over the links of a finding. */
-static double amount(const struct ward *w, const struct finding *f) {
+static double amount(const struct evidence *w, const struct finding *f) {
     double sum = 0, count = 0;
     for (uint16_t i = 1; i <= w->nodes; i++)
         for (uint16_t peer = 1; peer <= w->nodes; peer++) {
@@ -242,7 +242,7 @@ static double amount(const struct ward *w, const struct finding *f) {
     return count > 0 ? sum / count : 0;
 }
 
-static void say_links(const struct ward *w, struct finding *f) {
+static void say_links(const struct evidence *w, struct finding *f) {
     char from[200], to[200], what[80], *out = f->text;
     bool single = size_of(f->from) == 1 && size_of(f->to) == 1, slow = f->what == TROUBLE_SLOW;
     size_t size = sizeof f->text;
@@ -269,7 +269,7 @@ static void say_links(const struct ward *w, struct finding *f) {
         text_format(out, size, "%s are cut off from %s: no message arrives either way", from, to);
 }
 
-static void say(const struct ward *w, struct finding *f) {
+static void say(const struct evidence *w, struct finding *f) {
     char others[300];
     int64_t clock = f->what == TROUBLE_SKEWED ? w->reports[f->node].clock_ns - middle_clock(w) : 0;
     say_nodes(w->there & w->living & ~one(f->node ? f->node : 1), others, sizeof others);
@@ -291,7 +291,7 @@ static void say(const struct ward *w, struct finding *f) {
 
 size_t diagnose(const struct node_report *reports, uint16_t nodes, int64_t interval_ns, struct finding *out,
                 size_t max) {
-    struct ward w = {.reports = reports, .nodes = nodes, .interval = interval_ns};
+    struct evidence w = {.reports = reports, .nodes = nodes, .interval = interval_ns};
     size_t count = 0;
     for (uint16_t i = 1; i <= nodes; i++)
         if (reports[i].there) w.there |= one(i);

@@ -790,7 +790,7 @@ static bool concerns(const struct faults *f, const struct condition *c, uint16_t
 }
 
 /* Whether the condition still has an effect. Only a node's latest skew or slowness applies, and it may be zero. */
-static bool holds_still(const struct faults *f, size_t at, uint16_t node) {
+static bool is_in_effect(const struct faults *f, size_t at, uint16_t node) {
     const struct directive *d = &f->items[f->standing[at].item].d;
     if (d->verb != FAULT_SKEW && d->verb != FAULT_SLOW) return true;
     if (d->verb == FAULT_SKEW ? !d->offset_ns && !(d->drift_ppm < 0) && !(d->drift_ppm > 0) : !d->delay.a) return false;
@@ -802,7 +802,7 @@ static bool holds_still(const struct faults *f, size_t at, uint16_t node) {
 bool faults_standing(const struct faults *f, uint16_t node, size_t *at, struct fault_standing *out) {
     for (; *at < f->standing_count; ++*at) {
         const struct condition *c = &f->standing[*at];
-        if (!concerns(f, c, node) || !holds_still(f, *at, node)) continue;
+        if (!concerns(f, c, node) || !is_in_effect(f, *at, node)) continue;
         *out = (struct fault_standing){&f->items[c->item].d, c->since, c->open ? INT64_MAX : f->items[c->item].end};
         ++*at;
         return true;

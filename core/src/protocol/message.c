@@ -3,12 +3,12 @@
 #include "base/hash.h"
 #include "protocol/codec.h"
 
-static uint8_t *place_behind(void *buffer, size_t size) {
+static uint8_t *place_at_end(void *buffer, size_t size) {
     return buffer_extend(buffer, size);
 }
 
 size_t wire_append(const struct message *m, struct buffer *out) {
-    return codec_place(m, place_behind, out);
+    return codec_place(m, place_at_end, out);
 }
 
 void wire_seal(uint8_t *frame, size_t size, uint64_t id, uint64_t cluster_id) {

@@ -195,13 +195,14 @@ static size_t count_voices(const struct benor *b, uint16_t *counts) {
 }
 
 /* The place of the most frequent value; the smaller bytes win a tie. Returns NOTHING if no member sent a value. */
-static uint16_t loudest(const struct benor *b, const uint16_t *counts) {
+static uint16_t most_frequent(const struct benor *b, const uint16_t *counts) {
     uint16_t best = NOTHING;
     for (uint16_t i = 0; i < b->pool_count; i++) {
         if (!counts[i]) continue;
-        bool louder = best == NOTHING || counts[i] > counts[best];
-        bool before = !louder && counts[i] == counts[best] && bytes_compare(value_at(b, i), value_at(b, best)) < 0;
-        if (louder || before) best = i;
+        bool more_frequent = best == NOTHING || counts[i] > counts[best];
+        bool before =
+            !more_frequent && counts[i] == counts[best] && bytes_compare(value_at(b, i), value_at(b, best)) < 0;
+        if (more_frequent || before) best = i;
     }
     return best;
 }
@@ -230,7 +231,7 @@ static uint16_t toss(struct benor *b) {
 }
 
 static void end_report(struct benor *b, const uint16_t *counts) {
-    uint16_t best = loudest(b, counts);
+    uint16_t best = most_frequent(b, counts);
     bool majority = best != NOTHING && 2u * counts[best] > b->base.members.count;
     b->reported = (struct member_set){0};
     for (uint16_t i = 0; i < b->pool_count; i++)
@@ -239,7 +240,7 @@ static void end_report(struct benor *b, const uint16_t *counts) {
 }
 
 static void end_suggest(struct benor *b, const uint16_t *counts) {
-    uint16_t best = loudest(b, counts);
+    uint16_t best = most_frequent(b, counts);
     size_t enough = b->base.members.count - quorum_of(b) + 1; /* f + 1 */
     if (best != NOTHING && counts[best] >= enough) {
         decide(b, b->instance, round_of(b->step), value_at(b, best), true);

@@ -33,7 +33,7 @@ static bool accept_(struct paxos *p, uint64_t instance, uint64_t ballot, struct 
 
 /* Whether the acceptor should handle the request. A request for a decided instance gets the decision instead, and a
  * ballot below the promise gets a refusal. */
-static bool heeds(struct paxos *p, const struct message *m, uint64_t instance, uint64_t ballot) {
+static bool should_answer(struct paxos *p, const struct message *m, uint64_t instance, uint64_t ballot) {
     const struct decree *i = instances_at(&p->base.instances, instance);
     if (i->decided) {
         paxos_tell(p, m->from, instance, false);
@@ -49,7 +49,7 @@ void paxos_on_prepare(struct paxos *p, const struct message *m) {
     const struct wire_paxos_prepare *q = &m->as.paxos_prepare;
     bool corrupt = !instances_fits(q->instance) || !paxos_ballot_fits(p, q->ballot);
     if (outbox_rejects(p->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (!heeds(p, m, q->instance, q->ballot)) return;
+    if (!should_answer(p, m, q->instance, q->ballot)) return;
     uint64_t accepted = instances_at(&p->base.instances, q->instance)->accepted;
     if (accepted >= q->ballot) accepted = 0;
     if (promise(p, q->instance, q->ballot)) paxos_save(p, q->instance);
@@ -68,7 +68,7 @@ void paxos_on_accept(struct paxos *p, const struct message *m) {
     bool corrupt =
         !instances_fits(q->instance) || !paxos_ballot_fits(p, q->ballot) || q->value.size > DECISION_VALUE_MAX;
     if (outbox_rejects(p->base.out, m, QRT_DROP_CORRUPT, corrupt)) return;
-    if (!heeds(p, m, q->instance, q->ballot)) return;
+    if (!should_answer(p, m, q->instance, q->ballot)) return;
     if (accept_(p, q->instance, q->ballot, q->value)) paxos_save(p, q->instance);
     struct message a = {.kind = WIRE_PAXOS_ACCEPTED,
                         .as.paxos_accepted = {.instance = q->instance, .ballot = q->ballot}};

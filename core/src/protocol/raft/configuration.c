@@ -49,7 +49,7 @@ static void choose_heard(struct raft *r) {
 }
 
 /* Gives a member index to another node, and forgets everything about the node that had it. */
-static void seat(struct raft *r, uint16_t member_index, uint16_t node) {
+static void reset_member(struct raft *r, uint16_t member_index, uint16_t node) {
     struct raft_peer *p = &r->peers[member_index];
     r->members.ids[member_index] = node;
     set_remove(&r->granted, member_index);
@@ -64,7 +64,7 @@ static void use_last(struct raft *r) {
     bool other = r->config.index != configurations_last(&r->configs)->index;
     r->config = *configurations_last(&r->configs);
     for (uint16_t i = 0; i < r->members.count; i++)
-        if (r->members.ids[i] != r->config.nodes[i]) seat(r, i, r->config.nodes[i]);
+        if (r->members.ids[i] != r->config.nodes[i]) reset_member(r, i, r->config.nodes[i]);
     r->settling = r->config.index != 0;
     r->settled_mono = 0;
     choose_heard(r);

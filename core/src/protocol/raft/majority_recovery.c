@@ -44,7 +44,7 @@ static struct raft_end end_of(const struct raft *r) {
 }
 
 /* Whether to keep waiting: this member made progress recently, or has just found a leader, or may still find one. */
-static bool is_served(struct raft *r) {
+static bool should_wait(struct raft *r) {
     struct raft_majority_recovery *u = &r->majority_recovery;
     uint64_t progress = r->commit + r->incoming.stream.size;
     bool led = u->votes && r->leader && r->now - r->contact_mono < r->options.election_timeout;
@@ -78,7 +78,7 @@ void raft_majority_recovery_ask(struct raft *r) {
     struct member_set voters = set_union(&r->config.voters, &r->config.before), others = voters;
     for (uint16_t i = 0; i < r->members.count; i++)
         if (i == r->member_index || set_has(&r->majority_recovery.asks, i)) set_remove(&others, i);
-    if (!set_has(&voters, r->member_index) || raft_met(r, QUORUM_WRITE, &others) || is_served(r)) return;
+    if (!set_has(&voters, r->member_index) || raft_met(r, QUORUM_WRITE, &others) || should_wait(r)) return;
     ask(r, &voters);
 }
 

@@ -89,7 +89,7 @@ static bool second_look_refuses(const struct two_phase *t, const struct two_phas
            two_phase_errs(t, TWO_PHASE_REFUSE_AFTER_YES);
 }
 
-static void conclude(struct two_phase *t, struct two_phase_live *x, bool commit, uint16_t txn_workload) {
+static void conclude(struct two_phase *t, struct two_phase_live *x, bool commit, uint16_t sender) {
     uint64_t id = x->id, token = x->token;
     bool forced = two_phase_acknowledged(t, commit);
     if (commit && second_look_refuses(t, x)) commit = false;
@@ -98,7 +98,7 @@ static void conclude(struct two_phase *t, struct two_phase_live *x, bool commit,
     commit_remember(&t->base, id, commit);
     commit_end(&t->base, x);
     commit_decided(&t->base, id, commit, token, 0);
-    if (forced && txn_workload == commit_manager(&t->base, id)) acknowledge(t, txn_workload, id);
+    if (forced && sender == commit_manager(&t->base, id)) acknowledge(t, sender, id);
 }
 
 /* A decision for a transaction that is not active here. Our acknowledgement was lost, or we never prepared. */
