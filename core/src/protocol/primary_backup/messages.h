@@ -12,7 +12,7 @@
     M(31, replicate_reply, REPLICATE_REPLY, "replicate reply", \
       F(uint64_t, epoch) F(uint64_t, match) F(uint64_t, hint_epoch) F(uint64_t, round) F(uint64_t, refused) \
       F(uint8_t, success)) \
-    /* pre: only asks whether the monitor would promise the epoch, like Raft's pre-vote. */ \
+    /* pre: only asks whether the monitor would promise the epoch (a pre-vote). */ \
     M(32, epoch_request, EPOCH_REQUEST, "epoch request", \
       F(uint64_t, epoch) F(uint64_t, last_index) F(uint64_t, last_epoch) F(uint8_t, pre)) \
     /* A monitor promises an epoch, and tells the latest view that it has accepted: bit s of low and high is member

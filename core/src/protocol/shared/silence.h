@@ -1,4 +1,4 @@
-/* A randomized timeout, uniform in [least, least + spread). It is drawn again for every silence, as Raft followers do
+/* A randomized timeout, uniform in [least, least + spread). It is drawn again for every silence, as followers do
  * after every heartbeat (Ongaro 2014, 3.4).
  *
  * Resetting the timeout costs two stores. The random part is drawn only once `least` has passed without a reset. The
