@@ -66,7 +66,7 @@ enum quorum_result quorum_rule_vote(const struct quorum_rule *rule, enum quorum_
 
 /* The faults that a rule tolerates, whichever nodes they hit. With `crashes` nodes down, the others still hold a quorum
  * of each phase. With `liars` Byzantine nodes, any two quorums that must overlap share an honest node, and the honest
- * nodes hold a quorum: a dissemination quorum system (Malkhi and Reiter 1998). */
+ * nodes hold a quorum: a system of dissemination quorums (Malkhi and Reiter 1998). */
 struct quorum_report {
     uint16_t read, write; /* nodes in the smallest quorum */
     uint16_t crashes, liars;
