@@ -48,7 +48,7 @@ static void clock_differ(struct agreement_clock *clock, int64_t time) {
     clock->since = time;
 }
 
-/* Back within the instant: as if it had never been otherwise. */
+/* The values agree again. A difference that began in the same instant does not count. */
 static void clock_agree(struct agreement_clock *clock, int64_t time) {
     clock->equal = true;
     if (time == clock->since) {

@@ -1,20 +1,21 @@
-/* The properties of atomic commit (Bernstein, Hadzilacos and Goodman 1987, section 7.3), judged from the votes, decisions
- * and states that the nodes have noted:
+/* The properties of atomic commit (Bernstein, Hadzilacos and Goodman 1987, section 7.3), judged from the votes,
+ * decisions and states that the nodes have noted:
  *
- *   AC1 atomicity         all that decide decide alike
- *   AC2 decision-stable   no node reverses its decision, crashes or not
+ *   AC1 atomicity         all nodes that decide reach the same decision
+ *   AC2 decision-stable   no node reverses its decision, even after a crash
  *   AC3 commit-validity   commit only if all have voted yes (or were read-only)
  *   AC4 non-triviality    without failures, and with all votes yes, the decision is commit
- *   AC5 termination       is no property of a trace that ends: a campaign heals everything and judges it as its progress
+ *   AC5 termination       cannot be judged on a finite trace: a campaign heals all faults and demands progress
  *
- * The members agree while nobody who voted yes waits for a decision that another has made, and no two have decided differently.
+ * The members agree while no node that voted yes waits for a decision that another has made, and no two have decided
+ * differently.
  *
- * Why no false alarm. Votes and decisions are noted when they leave the node, which is after the record behind them is
- * durable; so what is judged here cannot have been forgotten by a sound node, and a vote always stands before the
- * decision that rests on it. A no is never taken back: not by a second copy of the question either, because votes are
- * functions of it. AC3 counts votes only where the event that began the transaction told how many take part. For AC4 a
- * time-out is a failure too: it is judged only when from the beginning of the transaction to the abort nothing failed,
- * nothing was dropped and no timer rang anywhere. */
+ * Why there is no false alarm. Votes and decisions are noted when they leave the node, which is after their record
+ * is durable. So a correct node cannot have forgotten what is judged here, and a vote always precedes the decision
+ * that rests on it. A no is never taken back, even when the request arrives twice, because a vote is a function of
+ * the request. AC3 counts votes only if the event that began the transaction gave the number of participants. For
+ * AC4 a timeout is a failure too: an abort is judged only if, since the transaction began, nothing failed, nothing
+ * was dropped and no timer fired on any node. */
 #include "check/atomic.h"
 
 #include <inttypes.h>
@@ -38,13 +39,13 @@ static const struct property_entry properties[PROPERTIES] = {
 };
 
 struct seen {
-    uint64_t id, digest, number; /* number: of the event that began it */
-    int64_t begun;               /* -1: not seen to begin */
-    uint32_t wanted, agreed;     /* participants (0: not known); those who voted yes or read-only */
-    uint16_t refuser, first;     /* who voted no; who decided first; 0 nobody */
-    uint8_t outcome;             /* 1 commit, 2 abort */
-    bool torn, split;            /* torn: decided both ways; split: its members differ now */
-    uint32_t waiting;            /* voted yes, and have not decided */
+    uint64_t id, digest, number;   /* number: of the event that began it */
+    int64_t begun;                 /* -1: not seen to begin */
+    uint32_t participants, agreed; /* participants (0: not known); how many voted yes or read-only */
+    uint16_t refuser, first;       /* a node that voted no; the first that decided; 0: no node */
+    uint8_t outcome;               /* 1 commit, 2 abort */
+    bool torn, split;              /* torn: decided both ways; split: its members differ now */
+    uint32_t waiting;              /* nodes that voted yes and have not decided */
 };
 
 struct seen_part {
@@ -61,14 +62,14 @@ struct atomic {
     struct atomic_episode *episodes;
     size_t episode_count, episode_capacity;
     uint16_t stride;
-    uint64_t trouble; /* number of the last event that was a failure, or a time-out */
+    uint64_t last_failure; /* number of the last event that was a failure or a timeout */
     uint64_t limit;
     struct atomic_counts counts;
     struct agreement_clock clock;
 };
 
-/* One event as it is judged. */
-struct scene {
+/* The event being judged, with its context. */
+struct step {
     struct atomic *atomic;
     struct judge *judge;
     const qrt_event *event;
@@ -131,7 +132,7 @@ static void episode_end(struct atomic *a, struct seen_part *p, int64_t now) {
     a->counts.blocked--;
 }
 
-static void episode_begin(struct scene *s) {
+static void episode_begin(struct step *s) {
     struct atomic *a = s->atomic;
     const qrt_event *e = s->event;
     if (s->mine->episode != NO_EPISODE) return;
@@ -141,16 +142,16 @@ static void episode_begin(struct scene *s) {
     a->counts.blocked++;
 }
 
-static void on_begun(struct scene *s) {
+static void on_begun(struct step *s) {
     const qrt_event *e = s->event;
     s->atomic->counts.begun += s->seen->begun < 0;
     s->seen->begun = e->time;
     s->seen->number = s->judge->number;
     s->seen->digest = e->value;
-    s->seen->wanted = (uint32_t)e->term;
+    s->seen->participants = (uint32_t)e->term;
 }
 
-static void on_state(struct scene *s) {
+static void on_state(struct step *s) {
     const qrt_event *e = s->event;
     if (e->detail == QRT_TRANSACTION_BEGUN) {
         on_begun(s);
@@ -162,7 +163,7 @@ static void on_state(struct scene *s) {
         episode_end(s->atomic, s->mine, e->time);
 }
 
-/* A node that is down waits for nothing; it notes what it is still prepared for when it is back. */
+/* A crashed node is not blocked. After its restart it notes again the transactions for which it is prepared. */
 static void on_crash(struct atomic *a, const qrt_event *e) {
     for (size_t i = 0; i < a->count; i++) {
         struct seen_part *p = &a->parts[i * a->stride + e->node];
@@ -174,14 +175,14 @@ static void on_crash(struct atomic *a, const qrt_event *e) {
 
 /* ---- votes and decisions ---- */
 
-static void note_split(struct scene *s) {
+static void note_split(struct step *s) {
     struct seen *t = s->seen;
     bool split = t->outcome && (t->waiting || t->torn);
     if (split != t->split) agreement_split(&s->atomic->clock, split, s->event->time);
     t->split = split;
 }
 
-static void on_vote(struct scene *s) {
+static void on_vote(struct step *s) {
     const qrt_event *e = s->event;
     uint8_t before = s->mine->part.vote;
     bool agreed = before == QRT_VOTE_YES || before == QRT_VOTE_READ_ONLY;
@@ -198,7 +199,7 @@ static const char *did(uint8_t outcome) {
     return outcome == 1 ? "committed" : "aborted";
 }
 
-static void judge_alike(struct scene *s) {
+static void judge_same_decision(struct step *s) {
     const qrt_event *e = s->event;
     const struct seen *t = s->seen;
     if (t->outcome && t->outcome != e->detail)
@@ -213,34 +214,34 @@ static void judge_alike(struct scene *s) {
                       node_of(t->id), sequence_of(t->id), did(s->mine->part.decision));
 }
 
-static void judge_commit(struct scene *s) {
+static void judge_commit(struct step *s) {
     const struct seen *t = s->seen;
     if (t->refuser)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(VOTE), .node = t->refuser, .detail = QRT_VOTE_NO},
                       "n%u committed transaction n%u:%" PRIu64 ", but n%u had voted no", s->event->node, node_of(t->id),
                       sequence_of(t->id), t->refuser);
-    else if (t->wanted && t->agreed < t->wanted)
+    else if (t->participants && t->agreed < t->participants)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(STATE), .detail = QRT_TRANSACTION_BEGUN},
                       "n%u committed transaction n%u:%" PRIu64 " when only %u of %u participants had voted yes",
-                      s->event->node, node_of(t->id), sequence_of(t->id), t->agreed, t->wanted);
+                      s->event->node, node_of(t->id), sequence_of(t->id), t->agreed, t->participants);
 }
 
-static void judge_abort(struct scene *s) {
+static void judge_abort(struct step *s) {
     const struct seen *t = s->seen;
-    if (!t->wanted || t->refuser || t->agreed < t->wanted || s->atomic->trouble > t->number) return;
+    if (!t->participants || t->refuser || t->agreed < t->participants || s->atomic->last_failure > t->number) return;
     judge_violate(s->judge, NON_TRIVIALITY, against(KIND(VOTE), 0, 0, 0),
                   "n%u aborted transaction n%u:%" PRIu64
                   ", though all %u participants had voted yes and nothing had failed",
-                  s->event->node, node_of(t->id), sequence_of(t->id), t->wanted);
+                  s->event->node, node_of(t->id), sequence_of(t->id), t->participants);
 }
 
-static void on_decide(struct scene *s) {
+static void on_decide(struct step *s) {
     const qrt_event *e = s->event;
     struct atomic *a = s->atomic;
     if (e->detail != 1 && e->detail != 2) return;
-    judge_alike(s);
+    judge_same_decision(s);
     if (e->detail == 1)
         judge_commit(s);
     else
@@ -268,7 +269,7 @@ static void atomic_event(void *state, struct judge *j, const qrt_event *e) {
     struct atomic *a = state;
     if (__builtin_expect(j->spent, 0) || e->node == 0 || e->node >= a->stride) return;
     if (!about_transaction(e)) {
-        a->trouble = j->number;
+        a->last_failure = j->number;
         if (e->kind == QRT_KIND_CRASH) on_crash(a, e);
         return;
     }
@@ -277,7 +278,7 @@ static void atomic_event(void *state, struct judge *j, const qrt_event *e) {
         j->spent = true;
         return;
     }
-    struct scene s = {a, j, e, t, &a->parts[(size_t)(t - a->list) * a->stride + e->node]};
+    struct step s = {a, j, e, t, &a->parts[(size_t)(t - a->list) * a->stride + e->node]};
     switch (e->kind) {
     case QRT_KIND_VOTE: on_vote(&s); break;
     case QRT_KIND_DECIDE: on_decide(&s); break;
@@ -321,7 +322,7 @@ static void atomic_measure(const void *state, int64_t now, struct agreement_meas
     m->of = "decisions";
 }
 
-/* Transactions by ascending id, so that it does not matter which began first. */
+/* Saves transactions by ascending id, so that the order in which they began does not matter. */
 static void atomic_save(const void *state, struct buffer *out) {
     const struct atomic *a = state;
     for (size_t rank = 0; rank < a->count; rank++) {
@@ -330,8 +331,8 @@ static void atomic_save(const void *state, struct buffer *out) {
             size_t lower = 0;
             for (size_t k = 0; k < a->count; k++) lower += a->list[k].id < t->id;
             if (lower != rank) continue;
-            const uint64_t facts[] = {t->id, t->wanted, t->refuser != 0, t->outcome,
-                                      t->wanted && a->trouble > t->number};
+            const uint64_t facts[] = {t->id, t->participants, t->refuser != 0, t->outcome,
+                                      t->participants && a->last_failure > t->number};
             buffer_append(out, facts, sizeof facts);
             for (const struct seen_part *p = &a->parts[i * a->stride]; p < &a->parts[(i + 1) * a->stride]; p++)
                 buffer_append(out, (const uint8_t[]){p->part.vote, p->part.decision}, 2);

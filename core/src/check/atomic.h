@@ -1,13 +1,13 @@
-/* What the checker of atomic commit has seen, beside its verdicts: transactions, and who was blocked for how long. Blocking
- * is what two-phase commit does, and no violation; it is told as data. Times are ns since the run began. */
+/* Statistics of the checker of atomic commit: transactions, and which participant was blocked for how long. Blocking
+ * is normal in two-phase commit, so it is reported as data, not as a violation. Times are ns since the run began. */
 #pragma once
 
 #include "check/check.h"
 
 struct atomic_counts {
     uint64_t begun, committed, aborted;
-    uint64_t undecided; /* (transaction, node) pairs: prepared, up, and not told */
-    uint64_t blocked;   /* of these, those that have asked and found nobody who knew */
+    uint64_t undecided; /* (transaction, node) pairs: prepared, up, and without a decision */
+    uint64_t blocked;   /* of these, those that asked and found no node that knew the decision */
     size_t episodes;    /* times that a participant was blocked */
 };
 
@@ -21,11 +21,11 @@ struct atomic_part { /* one node in one transaction */
     uint8_t vote, decision, state;
 };
 
-/* False when atomic commit is not judged here; then nothing is known. */
+/* False when the checker of atomic commit is not active; then all counts are 0. */
 bool atomic_counts_of(const struct checkers *c, struct atomic_counts *counts);
-/* In order of their beginning; false past the end. */
+/* Episodes in the order in which they began; false after the last. */
 bool atomic_episode_at(const struct checkers *c, size_t i, struct atomic_episode *episode);
-/* The first transaction with these bytes (their hash) that the node has begun at `since` or later; 0 none. */
+/* The first transaction with this digest that the node began at `since` or later; 0: there is no such transaction. */
 uint64_t atomic_begun(const struct checkers *c, uint16_t node, uint64_t digest, int64_t since);
-/* False when nothing is known of it. */
+/* False when the transaction or the node is unknown. */
 bool atomic_part_of(const struct checkers *c, uint64_t transaction, uint16_t node, struct atomic_part *part);

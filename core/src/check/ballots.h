@@ -1,5 +1,6 @@
-/* The ballots of a run, as its trace tells them: for each instance, which value each ballot carried, who accepted it, and
- * when that was a quorum. Fed with events in order; the checker of consensus judges by it, and a report prints it. */
+/* The ballots of a run, read from its trace: for each instance, which value each ballot carried, which acceptors
+ * accepted it, and when they made a quorum. Events are fed in order. The checker of consensus and a report use the
+ * result. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,7 +10,7 @@
 #include "quorate.h"
 
 #define BALLOTS_NODES 129                        /* node ids below this */
-#define BALLOTS_INSTANCE_MAX (UINT64_C(1) << 24) /* beyond: not followed */
+#define BALLOTS_INSTANCE_MAX (UINT64_C(1) << 24) /* later instances are ignored */
 
 /* Whether these acceptors (bit i % 64 of word i / 64: the i-th, by id) are a quorum to decide. */
 typedef bool ballots_quorum_fn(const void *rule, const uint64_t acceptors[2]);
@@ -21,16 +22,16 @@ struct ballot {
     uint16_t group, accepted;
     bool has_value;
     bool split;    /* it carried two values */
-    uint32_t next; /* an older ballot of the same instance, as a position + 1; 0 none */
+    uint32_t next; /* an older ballot of the same instance, as position + 1; 0: the oldest */
 };
 
 struct ballots {
-    struct ballot *all; /* in the order in which they were first heard of */
+    struct ballot *all; /* in the order of their first events */
     size_t count, capacity;
     struct ballots_group {
         uint32_t *latest; /* by instance: position + 1 */
         size_t count, capacity;
-        uint64_t acceptors[3]; /* bit per node id; none: every member accepts */
+        uint64_t acceptors[3]; /* bit per node id; empty: every member is an acceptor */
         uint16_t acceptor_count;
     } * groups;
     size_t group_count, group_capacity;
@@ -43,11 +44,11 @@ struct ballots {
 void ballots_init(struct ballots *b, uint16_t member_count, ballots_quorum_fn *quorum, const void *rule);
 void ballots_free(struct ballots *b);
 void ballots_clone(struct ballots *to, const struct ballots *from);
-/* Takes QRT_KIND_BALLOT and QRT_KIND_STATE; the ballot that a BALLOT event spoke of, NULL when none is kept of it. */
+/* Takes QRT_KIND_BALLOT and QRT_KIND_STATE. Returns the event's ballot, or NULL if the event changes no ballot. */
 const struct ballot *ballots_event(struct ballots *b, const qrt_event *e);
-/* NULL: never heard of. */
+/* NULL: no event has named that ballot. */
 const struct ballot *ballots_find(const struct ballots *b, uint16_t group, uint64_t instance, uint64_t number);
-/* NULL: no. */
+/* Whether a quorum has accepted the ballot; false for NULL. */
 bool ballots_is_quorum(const struct ballots *b, uint16_t group, const struct ballot *at);
 size_t ballots_memory(const struct ballots *b);
 /* JSON; see qrt_trace_ballots. */

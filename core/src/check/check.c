@@ -1,5 +1,5 @@
-/* The registry of checkers, and the sink that feeds them. All properties of all checkers stand in one array,
- * in the order of the registry; each checker's judge points at its own part of it. */
+/* The registry of checkers, and the sink that feeds them. One array holds the properties of all checkers, in the
+ * order of the registry; each checker's judge points at its own part of it. */
 #include "check/check.h"
 
 #include <inttypes.h>
@@ -19,16 +19,16 @@ enum { CHECKERS = sizeof registry / sizeof *registry };
 _Static_assert(CHECKERS <= 8, "a byte holds the readers of an event");
 #define MEMORY_DEFAULT ((uint64_t)1 << 30)
 
-/* What is judged, and by which rule. It never changes, so clones share it, on several threads too. */
-struct terms {
+/* The configuration of the checkers. It never changes, so clones share it, also across threads. */
+struct shared {
     uint32_t references;
     struct check_config config; /* members and rule are copies */
 };
 
 struct checkers {
-    struct terms *terms;
-    struct property *properties; /* of those that judge; without a name: not judged in this run */
-    struct property *reported;   /* those with a name, as of the last question */
+    struct shared *shared;
+    struct property *properties; /* of the active checkers; one without a name is not judged in this run */
+    struct property *reported;   /* those with a name, as of the last checkers_properties */
     size_t property_count;
     struct judge judges[CHECKERS];
     void *states[CHECKERS]; /* NULL: does not judge this run */
@@ -40,7 +40,7 @@ const char *checkers_name(size_t i) {
     return i < CHECKERS ? registry[i]->name : NULL;
 }
 
-/* What happens to nodes, and what only prepares what is judged. */
+/* Events that happen to a node, or that only prepare a step that is judged. */
 #define NO_ACTS                                                                                                        \
     (KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(TIMER) | KIND(DROP) | KIND(REJECT) | KIND(FAULT) | KIND(PROPOSE) | \
      KIND(STATE) | KIND(BALLOT) | KIND(VOTE) | KIND(TERM) | KIND(MEMBERS))
@@ -52,9 +52,9 @@ uint64_t checkers_acts(const char *property) {
     return 0;
 }
 
-static struct terms *terms_new(const struct check_config *given) {
-    struct terms *t = mem_alloc(sizeof *t);
-    *t = (struct terms){1, *given};
+static struct shared *shared_new(const struct check_config *given) {
+    struct shared *t = mem_alloc(sizeof *t);
+    *t = (struct shared){1, *given};
     size_t members = (size_t)given->member_count * (given->groups ? given->groups : 1);
     t->config.members = mem_copy(given->members, members * sizeof *given->members);
     t->config.rule = mem_copy(given->rule, given->rule_size);
@@ -62,7 +62,7 @@ static struct terms *terms_new(const struct check_config *given) {
     return t;
 }
 
-static void terms_release(struct terms *t) {
+static void shared_release(struct shared *t) {
     if (__atomic_sub_fetch(&t->references, 1, __ATOMIC_ACQ_REL)) return;
     free((void *)(uintptr_t)t->config.members);
     free((void *)(uintptr_t)t->config.rule);
@@ -79,7 +79,7 @@ static void properties_list(struct checkers *c) {
         c->judges[i].properties = p;
         for (size_t k = 0; c->states[i] && k < registry[i]->property_count; k++, p++) {
             const struct property_entry *entry = &registry[i]->properties[k];
-            if (c->terms->config.fixed_members || !entry->fixed_members) p->name = entry->name;
+            if (c->shared->config.fixed_members || !entry->fixed_members) p->name = entry->name;
             p->says = entry->says;
         }
     }
@@ -87,15 +87,15 @@ static void properties_list(struct checkers *c) {
 
 struct checkers *checkers_new(const struct check_config *config) {
     struct checkers *c = mem_zero(1, sizeof *c);
-    c->terms = terms_new(config);
+    c->shared = shared_new(config);
     for (size_t i = 0; i < CHECKERS; i++)
         if (!config->judged_by || text_lists(config->judged_by, registry[i]->name))
-            c->states[i] = registry[i]->create(&c->terms->config);
+            c->states[i] = registry[i]->create(&c->shared->config);
     for (size_t i = 0; i < CHECKERS; i++)
         for (uint64_t kinds = c->states[i] ? registry[i]->kinds : 0; kinds; kinds &= kinds - 1)
             c->readers[__builtin_ctzll(kinds)] |= (uint8_t)(1u << i);
     properties_list(c);
-    uptime_init(&c->uptime, &c->terms->config);
+    uptime_init(&c->uptime, &c->shared->config);
     return c;
 }
 
@@ -106,13 +106,13 @@ void checkers_free(struct checkers *c) {
     uptime_free(&c->uptime);
     free(c->properties);
     free(c->reported);
-    terms_release(c->terms);
+    shared_release(c->shared);
     free(c);
 }
 
 struct checkers *checkers_clone(const struct checkers *from) {
     struct checkers *c = mem_copy(from, sizeof *from);
-    __atomic_add_fetch(&c->terms->references, 1, __ATOMIC_RELAXED);
+    __atomic_add_fetch(&c->shared->references, 1, __ATOMIC_RELAXED);
     c->properties = mem_copy(from->properties, (from->property_count + 1) * sizeof *from->properties);
     uptime_clone(&c->uptime, &from->uptime);
     c->reported = mem_zero(from->property_count + 1, sizeof *c->reported);
@@ -233,7 +233,7 @@ void checkers_agreement(const struct check_config *config, const struct trace *t
         const qrt_event *e = trace_at(t, i);
         if (sink.kinds >> e->kind & 1) sink.event(sink.context, e, i);
         now = e->time;
-        if (i + 1 < t->count && trace_at(t, i + 1)->time == now) continue; /* all of one instant */
+        if (i + 1 < t->count && trace_at(t, i + 1)->time == now) continue; /* measure after an instant's last event */
         checkers_measure(c, now, &m);
         if ((m.consensus_at >= 0) == same || !now) continue;
         same = !same;

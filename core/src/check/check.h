@@ -1,5 +1,5 @@
-/* Checkers are sinks of the trace, fed before any recording filter: they see events, never nodes. One
- * registry of properties serves every runtime. */
+/* Checkers are sinks of the trace, fed before any recording filter: they see events, never nodes. One registry of
+ * properties serves every runtime. */
 #pragma once
 
 #include "base/memory.h"
@@ -7,16 +7,17 @@
 #include "trace/trace.h"
 
 #define PROPERTY_TEXT_MAX 256
-#define PROPERTY_NAME_MAX 64 /* of one that a caller judges */
+#define PROPERTY_NAME_MAX 64 /* for a property that a caller defines */
 
-/* The event that a violation contradicts, as the checker knows it: the one that fits and reaches least beyond `index`. What is 0
- * may be anything; of the roles only that of a leader counts. */
+/* A pattern for the earlier event that a violation contradicts. Among the events that match, explain/ takes the one
+ * whose index exceeds `index` least. A field that is 0 matches anything; a role event matches only if its role is
+ * leader. */
 struct counterpart {
-    uint64_t kinds; /* bit k set: it may be of kind k; none: no single event is contradicted */
+    uint64_t kinds; /* bit k set: it may be of kind k; 0: no single event is contradicted */
     uint64_t term, index;
     uint16_t node, peer;
     uint8_t detail;
-    bool other; /* its value is not that of the bad event */
+    bool other; /* its value differs from that of the violating event */
 };
 
 struct property {
@@ -31,11 +32,11 @@ struct property {
 };
 
 struct check_config {
-    const uint16_t *members; /* of several groups: those of the first, then those of the second, ... */
+    const uint16_t *members; /* with several groups: those of the first, then those of the second, ... */
     uint16_t member_count;   /* of one group */
-    uint16_t groups;         /* 0: there is one, whose number is 0 */
+    uint16_t groups;         /* 0: a single group, with number 0 */
     uint64_t memory;         /* bytes; beyond it a property is unknown; 0: 1 GiB */
-    uint16_t byzantine;      /* so many members are: they note nothing */
+    uint16_t byzantine;      /* how many members are Byzantine; they emit no events */
     bool fixed_members;      /* the membership never changes, and its quorums can be counted */
     /* Whether these members (bit i % 64 of word i / 64: the i-th) hold a quorum to commit; NULL: a majority does. */
     bool (*quorum)(const void *rule, const uint64_t members[2]);
@@ -48,30 +49,34 @@ static inline const uint16_t *check_members(const struct check_config *c, uint16
     return c->members + (group && group <= c->groups ? (group - 1u) * c->member_count : 0);
 }
 
-/* Share of time in which all nodes had applied the same (PROTOCOLS: `consistency`), and from when on they
+/* The share of time in which all nodes had applied the same entries (reported as `consistency`), and since when they
  * agree. */
 struct agreement_measure {
-    const char *of;             /* whose: "logs", "decisions" */
+    const char *of;             /* what is compared: "logs", "decisions", "copies" */
     double consistent_share;    /* of the time since the start, nodes up or not: all v_i(t) equal */
     int64_t first_inconsistent; /* ns; -1: never */
     int64_t consensus_at;       /* first t from which all are equal until now; -1: not equal now */
 };
 
-/* What clients could have counted on, and what independent nodes predict. Times in ns, shares of the time since the start. */
+/* Measured availability, and what independent failures would predict. Times are in ns; shares are of the time since
+ * the start. */
 struct uptime_measure {
     double quorum; /* enough members were up */
-    double led;    /* somebody led */
+    double led;    /* a leader was up */
     double served; /* both */
     uint64_t failures;
-    int64_t mttf, mttr; /* means of what members did; -1: none failed, or came back */
-    int64_t detect;     /* mean from a failure to a detector's suspicion, or an election for who led; -1: none */
-    double predicted; /* the chance of a quorum, were each up for the same share and by itself; -1: too many members */
+    int64_t mttf, mttr; /* means over the members; -1: no member failed, or came back */
+    /* mean time from a failure until a detector suspects the node, or an election replaces it as leader; -1: no
+     * failure was detected */
+    int64_t detect;
+    /* the probability of a quorum if members failed independently, each up for the same share; -1: too many members */
+    double predicted;
 };
 
-const char *checkers_name(size_t i); /* of the registry; NULL past the end */
+const char *checkers_name(size_t i); /* the i-th checker of the registry; NULL after the last */
 
-/* The kinds of event (bit k: of kind k) by which nodes can violate that property: in a run without them it had nothing to judge.
- * 0: no checker has it. */
+/* The kinds of event (bit k: kind k) by which nodes can violate that property: a run without them gives it nothing
+ * to judge. 0: no checker has that property. */
 uint64_t checkers_acts(const char *property);
 
 struct checkers;
@@ -84,10 +89,12 @@ struct trace_sink checkers_sink(struct checkers *c);
 const struct property *checkers_properties(const struct checkers *c, size_t *count);
 bool checkers_violated(const struct checkers *c); /* cheap, as is the next */
 size_t checkers_violations(const void *checkers); /* how many properties are violated */
-/* Appends what later verdicts depend on. Equal bytes: the same events are judged alike from here on. False: a checker cannot tell. */
+/* Appends the state that later verdicts depend on: checkers with equal bytes judge all later events alike. False: a
+ * checker does not support this. */
 bool checkers_save(const struct checkers *c, struct buffer *out);
-/* False when nothing that judges here knows the replicated values. */
+/* False when no active checker knows the replicated values. */
 bool checkers_measure(const struct checkers *c, int64_t now, struct agreement_measure *m);
-/* As JSON, when all had the same and when not, of the events that the trace holds; see qrt_trace_agreement. */
+/* Writes, as JSON, the times at which the nodes began and ceased to agree, from the events that the trace holds; see
+ * qrt_trace_agreement. */
 void checkers_agreement(const struct check_config *config, const struct trace *t, struct buffer *out);
 void checkers_uptime(const struct checkers *c, int64_t now, struct uptime_measure *m);

@@ -1,7 +1,6 @@
-/* What a checker fills in: the properties that it judges, the kinds of event that it wants, and one function
- * that sees them in order. check.c lists all checkers; a later protocol adds its own there. A checker says
- * only what the events prove: where something is not known (an entry heard of by its hash alone), it is
- * silent. */
+/* The interface of a checker: the properties that it judges, the kinds of event that it wants, and one function that
+ * sees them in order. check.c lists all checkers; a new protocol adds its own there. A checker reports only what the
+ * events prove: it raises no alarm where a fact is missing, such as the history of an entry known only by its hash. */
 #pragma once
 
 #include "check/check.h"
@@ -11,15 +10,15 @@ struct judge {
     struct property *properties; /* the checker's own, in its order */
     const qrt_event *event;      /* being judged */
     uint64_t number;             /* of that event */
-    bool violated;               /* any of them */
-    bool spent;                  /* the memory budget is: what is not violated is unknown from here on */
+    bool violated;               /* at least one property is violated */
+    bool spent; /* the memory budget is spent: properties that are not violated are unknown from here on */
 };
 
-/* Records the first violation of a property, and which event the bad one contradicts, so that people see both; later ones of the
- * same property are its consequences. */
+/* Records the first violation of a property, and the earlier event that it contradicts, so that a report shows both.
+ * Later violations of the same property are ignored as its consequences. */
 void judge_violate(struct judge *j, size_t property, struct counterpart against, const char *format, ...)
     __attribute__((cold, format(printf, 4, 5)));
-/* What that node did with that index, or in that term; 0: any. */
+/* A pattern for an event of that node, term and index; 0 matches any. */
 static inline struct counterpart against(uint64_t kinds, uint16_t node, uint64_t term, uint64_t index) {
     return (struct counterpart){.kinds = kinds, .node = node, .term = term, .index = index};
 }
@@ -38,27 +37,27 @@ struct checker {
     void (*destroy)(void *state);
     void *(*clone)(const void *state);
     void (*event)(void *state, struct judge *j, const qrt_event *e);
-    /* How far the members agreed, of a checker that knows the replicated values; else NULL. */
+    /* Measures how far the members agreed. NULL in a checker that does not know the replicated values. */
     void (*measure)(const void *state, int64_t now, struct agreement_measure *m);
     void (*save)(const void *state, struct buffer *out); /* see checkers_save; may be NULL */
 };
 
-/* The state of that checker in this run; NULL: it does not judge it. */
+/* The state of that checker in this run; NULL: the checker is not active. */
 const void *checkers_state(const struct checkers *c, const struct checker *checker);
 
-/* The properties of atomic commit; what else it has seen: atomic.h. */
+/* The properties of atomic commit; atomic.h has its statistics. */
 extern const struct checker atomic_checker;
-/* Of every protocol in which a leader of a term replicates a log. */
+/* For every protocol in which the leader of a term replicates a log. */
 extern const struct checker replicated_log_checker;
 
-/* Agreement, validity, integrity of decisions, and the quorums behind them. */
+/* Agreement, validity and integrity of decisions, and the quorums that they rest on. */
 extern const struct checker consensus_checker;
 
-/* Of a store that keeps concurrent writes as siblings; what else it has seen: versioned.h. */
+/* For a store that keeps concurrent writes as siblings; versioned.h has its statistics. */
 extern const struct checker versioned_checker;
 
-/* Of every protocol in which a primary acknowledges a log. */
+/* For every protocol in which a primary acknowledges a log. */
 extern const struct checker primary_checker;
-/* What every election promises; and what only those do that may rely on a bound of delays. */
+/* One leader an epoch holds for every election; one leader at a time only for those that assume bounded delays. */
 extern const struct checker election_checker;
 extern const struct checker leaders_checker;

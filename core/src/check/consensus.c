@@ -1,18 +1,18 @@
 /* The properties of consensus on numbered instances, judged from the trace (Lamport 2001, section 2.1; Lynch 1996,
- * section 6.1): what is decided, by whom, how often, and what stands behind it.
+ * section 6.1): which node decides what, how often, and on which quorum.
  *
- *   agreement       on_decide: no two decisions of an instance differ, whoever decides, whenever, across crashes
- *   validity        on_decide: what is decided was proposed
- *   integrity       on_decide: a node decides an instance once in each of its lives, and always alike
+ *   agreement       on_decide: no two decisions of an instance differ, on any nodes, across crashes
+ *   validity        on_decide: a decided value was proposed
+ *   integrity       on_decide: a node decides an instance once in each incarnation, and always the same value
  *   ballot-quorum   on_ballot: a ballot carries one value; on_decide: a quorum of acceptors has accepted it
  *
- * Why no false alarm. A decision is noted when it leaves the node, a proposal before the step that handles it, an
- * acceptance when it is durable and before it is sent; so what a decision rests on stands before it in the trace. A node
- * that lost the record of a decision in a crash learns it again, which is a decision of its next life. Protocols that note
- * no ballots are not judged by them.
+ * Why there is no false alarm. A decision is noted when it leaves the node, a proposal before the step that handles
+ * it, an acceptance when it is durable and before it is sent. So the events that a decision rests on precede it in
+ * the trace. A node that lost the record of a decision in a crash learns it again, in its next incarnation. Ballots
+ * are judged only in protocols that note them.
  *
- * What a node knows to be decided is a value like a log: the members agree while all know the same. Termination is a matter of
- * time, and is judged by a campaign's demand for progress. */
+ * The set of a node's decisions is its replicated value: the members agree while all have the same set. Termination
+ * depends on time, so a campaign judges it, as progress. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -35,14 +35,14 @@ static const struct property_entry properties[PROPERTIES] = {
 struct decision { /* of one node */
     uint64_t value;
     uint32_t incarnation;
-    uint32_t next; /* another node's, of the same instance; position + 1, 0 none */
+    uint32_t next; /* another node's decision of the same instance, as position + 1; 0: the last */
     uint16_t node;
 };
 
-struct instance { /* the first decision of it */
+struct instance { /* with its first decision */
     uint64_t value;
-    uint16_t node;   /* 0: nobody has decided */
-    uint32_t latest; /* of the decisions; position + 1 */
+    uint16_t node;   /* 0: no node has decided */
+    uint32_t latest; /* its newest decision, as position + 1 */
 };
 
 struct group {
@@ -50,8 +50,8 @@ struct group {
     size_t instance_count, instance_capacity;
     uint64_t *proposed; /* hashes of values */
     size_t proposed_count, proposed_capacity;
-    struct lookup places; /* of these */
-    bool ballots;         /* it notes them */
+    struct lookup places; /* index of `proposed` */
+    bool ballots;         /* the protocol notes ballots */
 };
 
 struct member {
@@ -77,7 +77,7 @@ static struct group *group_of(struct consensus *c, uint16_t number) {
     return &c->groups[number];
 }
 
-static void budget(const struct consensus *c, struct judge *j) {
+static void check_memory(const struct consensus *c, struct judge *j) {
     uint64_t taken = ballots_memory(&c->ballots) + c->decision_capacity * sizeof *c->decisions;
     for (size_t i = 0; i < c->group_count; i++)
         taken += c->groups[i].instance_capacity * sizeof(struct instance) +
@@ -193,7 +193,7 @@ static void consensus_event(void *state, struct judge *j, const qrt_event *e) {
     case QRT_KIND_DECIDE: on_decide(c, j, e); break;
     default: break;
     }
-    budget(c, j);
+    check_memory(c, j);
 }
 
 /* ---- the interface ---- */

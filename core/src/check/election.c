@@ -1,12 +1,12 @@
-/* The properties of elections, judged from the trace. Two checkers: what every election promises, and what only those
- * promise that may rely on a bound of delays.
+/* The properties of elections, judged from the trace. There are two checkers: the first holds for every election,
+ * the second only for those that assume bounded delays.
  *
- *   one leader an epoch        on_decide, on_role: an epoch has one leader, whoever says so, then and later
- *   one leader at a time       on_role: while a node that is up leads, no other begins to
+ *   one leader an epoch        epochs_event: all nodes name the same leader for an epoch, at all times
+ *   one leader at a time       on_role: while a node that is up leads, no other node begins to lead
  *
- * Why no false alarm. A node that decides names the leader; a node that begins to lead names the epoch; both are the
- * protocol's own words, and an epoch's leader never changes. A leader stops leading when it takes another role, crashes
- * or starts anew; what a paused node would say is not asked, for the promise is about what it would do. */
+ * Why there is no false alarm. A node that decides names the leader, and a node that begins to lead names the epoch.
+ * The protocol itself notes both, and an epoch's leader never changes. A leader stops leading when it takes another
+ * role, crashes or restarts. A paused leader still counts, because it would act as the leader when it resumes. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,13 +16,13 @@
 
 struct epoch_leader {
     uint64_t epoch, leader;
-    uint16_t said_by;
+    uint16_t named_by;
 };
 
 struct group {
     struct epoch_leader *epochs; /* ascending */
     size_t epoch_count, epoch_capacity;
-    uint64_t *leading; /* by node: the epoch that it leads, plus 1; 0 none */
+    uint64_t *leading; /* by node: the epoch that it leads, plus 1; 0: it does not lead */
     size_t leading_count, leading_capacity;
 };
 
@@ -39,16 +39,16 @@ static struct group *group_of(struct election *c, uint16_t number) {
 
 /* ---- one leader an epoch ---- */
 
-static void say(struct election *c, struct judge *j, const qrt_event *e, uint64_t leader) {
+static void name_leader(struct election *c, struct judge *j, const qrt_event *e, uint64_t leader) {
     struct group *g = group_of(c, e->group);
     size_t i = g->epoch_count;
     while (i > 0 && g->epochs[i - 1].epoch > e->term) i--;
     const struct epoch_leader *known = i > 0 && g->epochs[i - 1].epoch == e->term ? &g->epochs[i - 1] : NULL;
     if (known) {
         if (known->leader != leader)
-            judge_violate(j, 0, against(KIND(DECIDE) | KIND(ROLE), known->said_by, e->term, 0),
+            judge_violate(j, 0, against(KIND(DECIDE) | KIND(ROLE), known->named_by, e->term, 0),
                           "n%u takes n%" PRIu64 " for the leader of epoch %" PRIu64 ", n%u took n%" PRIu64, e->node,
-                          leader, e->term, known->said_by, known->leader);
+                          leader, e->term, known->named_by, known->leader);
         return;
     }
     if ((g->epoch_count + 1) * sizeof *g->epochs > c->memory) {
@@ -64,9 +64,9 @@ static void say(struct election *c, struct judge *j, const qrt_event *e, uint64_
 static void epochs_event(void *state, struct judge *j, const qrt_event *e) {
     if (j->spent || e->node == 0 || e->node >= QRT_CLIENT) return;
     if (e->kind == QRT_KIND_DECIDE)
-        say(state, j, e, e->value);
+        name_leader(state, j, e, e->value);
     else if (e->detail == QRT_ROLE_LEADER)
-        say(state, j, e, e->node);
+        name_leader(state, j, e, e->node);
 }
 
 /* ---- one leader at a time ---- */

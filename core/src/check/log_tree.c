@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 
-/* Beyond this an index is nonsense, and a table up to it would not fit into any memory. */
+/* The chunk table for a higher index would not fit into any memory. */
 #define INDEX_MAX ((uint64_t)1 << 40)
 
 struct log_chunk {
@@ -123,7 +123,7 @@ static bool tree_reach(struct log_tree *t, uint64_t index) {
     return true;
 }
 
-/* Room for a second record of an index that has one; linked behind the first. */
+/* Adds a further record to an index that has one, linked after the first. */
 static bool tree_branch(struct log_tree *t, uint64_t index, struct log_place *place) {
     if (t->other_count >= LOG_TREE_UNKNOWN || !budget_take(t->budget, sizeof *t->others)) return false;
     t->others = mem_grow(t->others, &t->other_capacity, t->other_count + 1, sizeof *t->others);
@@ -164,7 +164,7 @@ bool log_tree_ancestor(const struct log_tree *t, struct log_place tip, uint64_t 
         *place = (struct log_place){0}; /* every log begins empty */
         return index == 0;
     }
-    bool shortcut = true; /* below a committed entry all is committed: no need to walk */
+    bool shortcut = true; /* all entries before a committed one are committed: no need to walk */
     while (tip.index > index) {
         const struct log_record *r = log_tree_at(t, tip);
         if (shortcut && r->decided) {
@@ -204,8 +204,8 @@ bool log_tree_meet(const struct log_tree *t, struct log_place a, struct log_plac
     return true;
 }
 
-/* The chunk of index 0 stays. What stood on something that is forgotten stands on nothing known: where that comes up again, it may
- * be another record of its index. */
+/* The chunk of index 0 stays. The first records that are kept lose their parents: if a forgotten entry appears
+ * again, it may get another record number. */
 bool log_tree_forget(struct log_tree *t, uint64_t end) {
     if (end < t->first + LOG_TREE_KEPT + LOG_TREE_CHUNK) return false;
     size_t kept = (size_t)((end - LOG_TREE_KEPT) / LOG_TREE_CHUNK);

@@ -1,18 +1,18 @@
 /* The tree of all logs that a run has ever seen. A prefix hash stands for an entry and everything before it,
- * so (index, hash) names one record, whose parent is the record before it; the log of a node is nothing but
- * the place of its last entry, and so is what the cluster has committed:
+ * so (index, hash) names one record, whose parent is the record before it; the log of a node is just
+ * the place of its last entry, and so is the committed log:
  *
  *     index    1      2      3      4
  *            [a]<---[b]<---[c]<---[d]     n1, n2        committed: b
  *                     ^----[x]            n3
  *
  * Truncating, overwriting, losing an unsynced tail and its reappearance after a crash only move a place.
- * Records stay, so an entry that one node lost is still known when another brings it back; but not for ever: far behind what is
- * committed they are forgotten, and heard of for the first time if they come up again. A difference there shows all the same,
- * in the hash of every entry behind it.
+ * Records stay, so an entry that one node lost is still known when another brings it back. Only records far before
+ * the commit index are forgotten, and count as new if they appear again. A difference there is still detected,
+ * because it changes the hash of every later entry.
  *
- * A record may be an orphan (its parent and term unknown) when an entry is first heard of by its hash alone;
- * it is completed as soon as an append tells more. What depends on something unknown is answered as unknown. */
+ * A record may be an orphan (its parent and term unknown) when an entry first appears by its hash alone; a later
+ * append completes it. A query that depends on an unknown record answers "unknown". */
 #pragma once
 
 #include <stdbool.h>
@@ -20,9 +20,9 @@
 #include <stdint.h>
 
 #define LOG_TREE_CHUNK 512
-#define LOG_TREE_KEPT 65536 /* indices before the end of what is committed whose records are kept */
+#define LOG_TREE_KEPT 65536 /* how many indices before the commit index keep their records */
 #define LOG_TREE_REVIVED 8
-#define LOG_TREE_UNKNOWN UINT32_MAX /* for a record: which one is not known */
+#define LOG_TREE_UNKNOWN UINT32_MAX /* a record number that is not known */
 
 struct log_record {
     uint64_t hash, term, reply; /* reply: hash of what the machine answered, once applied */
@@ -48,14 +48,14 @@ struct log_chunk;
 struct log_tree {
     struct log_chunk **chunks; /* LOG_TREE_CHUNK indices each; shared copy-on-write between clones */
     size_t chunk_count, chunk_capacity;
-    uint64_t first; /* before it all is forgotten, but for the chunks that came up again last; 0: none */
+    uint64_t first; /* earlier indices are forgotten, except in the `revived` chunks; 0: nothing is forgotten */
     size_t revived[LOG_TREE_REVIVED], revivals;
     struct log_record *others; /* second and further records of an index; [0] is not used */
     size_t other_count, other_capacity;
     struct log_budget *budget; /* borrowed */
 };
 
-/* Who led, with which log, in ascending order of terms. */
+/* A leader's term of office. `struct reigns` lists them by ascending term. */
 struct reign {
     uint64_t term;
     struct log_place tip; /* when it began */
@@ -68,7 +68,8 @@ struct reigns {
     size_t count, capacity;
 };
 
-/* NULL: nobody has led in that term, and now this one has. Else who did: valid until the next call. */
+/* Records a leader and returns NULL. If its term has a leader already, returns that one instead, valid until the
+ * next call. */
 const struct reign *reigns_begin(struct reigns *r, const struct reign *reign);
 void reigns_clone(struct reigns *to, const struct reigns *from);
 
@@ -86,19 +87,19 @@ bool log_tree_add(struct log_tree *t, uint64_t index, uint64_t hash, uint32_t pa
 bool log_tree_named(struct log_tree *t, uint64_t index, uint64_t hash, struct log_place *place);
 const struct log_record *log_tree_at(const struct log_tree *t, struct log_place place);
 struct log_record *log_tree_edit(struct log_tree *t, struct log_place place); /* for writing: unshares its chunk */
-/* The first record of an index, and its next; false when there is none. */
+/* The first record of an index, and its next; false when there is no such record. */
 bool log_tree_first(const struct log_tree *t, uint64_t index, struct log_place *place);
 bool log_tree_next(const struct log_tree *t, struct log_place *place);
 /* The record at `index` of the log that ends in `tip`; false when it is unknown or beyond the tip. Walks only
  * over what is not committed. */
 bool log_tree_ancestor(const struct log_tree *t, struct log_place tip, uint64_t index, struct log_place *place);
-/* Where that log ends without its entries from `from` on; the record may not be known. */
+/* The tip of that log after its entries from `from` on are removed; the record may be unknown. */
 struct log_place log_tree_cut(const struct log_tree *t, struct log_place tip, uint64_t from);
 /* Whether the log that ends in `tip` holds the entry at `place`. */
 enum log_holds log_tree_holds(const struct log_tree *t, struct log_place tip, struct log_place place);
 /* The last entry that two logs have in common; false when that is unknown. */
 bool log_tree_meet(const struct log_tree *t, struct log_place a, struct log_place b, struct log_place *common);
-/* Forgets what is far enough behind `end`. True when there was any: places before t->first mean nothing any more. */
+/* Forgets records far before `end`. True if it forgot any: places before t->first are then invalid. */
 bool log_tree_forget(struct log_tree *t, uint64_t end);
-/* The committed record of an index; false when none is marked. */
+/* The committed record of an index; false when no record is marked as committed. */
 bool log_tree_decided(const struct log_tree *t, uint64_t index, struct log_place *place);

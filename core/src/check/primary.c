@@ -1,18 +1,19 @@
-/* The properties of a log that a primary acknowledges, judged from the trace. A node's log is a place in the tree of all
- * logs (log_tree.h); what a primary has acknowledged is a row of places, one an index.
+/* The properties of a log that a primary acknowledges, judged from the trace. A node's log is a place in the tree of
+ * all logs (log_tree.h). The acknowledged log is an array with one place for each index.
  *
  *   one primary an epoch          on_role
  *   no acknowledged write lost    acknowledge: a primary of a later epoch acknowledges another log
- *   backups prefix                on_apply: whoever applies an entry, a primary has acknowledged it before
- *   lost window                   the same loss where it is no violation: measured, in entries and in time
+ *   backups prefix                on_apply: a node applies only entries that a primary has acknowledged before
+ *   lost window                   the same loss where it is allowed: measured, in entries and in time
  *
- * A commit of detail 1 or 3 is acknowledged by all who must have it: it must never be lost. One of detail 2 is answered
- * by the primary on its own promise (the asynchronous modes), and may be.
+ * A commit with detail 1 or 3 was acknowledged by every node that must have it, so it must never be lost. A commit
+ * with detail 2 was answered by the primary alone (the asynchronous modes), and may be lost.
  *
- * Why no false alarm. A new primary's first acknowledgement covers all that it took over, so an entry that was
- * acknowledged in an earlier epoch and does not stand in the log that is acknowledged now is lost: its primary can
- * come back only as a backup of this log. Where a log is not known (an entry heard of by its hash alone) nothing
- * is said. Acknowledged means the primary's own commit: every word of it, to a client or a backup, leaves later. */
+ * Why there is no false alarm. A new primary's first acknowledgement covers the whole log that it took over. So an
+ * entry that was acknowledged in an earlier epoch and is missing from the newly acknowledged log is lost: its
+ * primary can come back only as a backup of this log. Where a log is not known (an entry known only by its hash), no
+ * alarm is raised. Acknowledged means the primary's own commit: every message about it, to a client or a backup,
+ * leaves later. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -58,7 +59,7 @@ struct group {
     size_t ack_count, ack_capacity;
     struct reigns reigns;
     struct loss loss;
-    bool blind; /* part of an acknowledged log is not known */
+    bool incomplete; /* part of an acknowledged log is not known */
 };
 
 struct primary {
@@ -67,7 +68,7 @@ struct primary {
     struct log_budget budget;
 };
 
-struct scene { /* one event as it is judged */
+struct step { /* the event being judged, with its context */
     struct judge *judge;
     struct group *group;
     struct member *member;
@@ -88,7 +89,7 @@ static struct member *member_of(struct group *g, uint16_t node) {
     return &g->members[node];
 }
 
-static bool place_named(struct scene *s, uint64_t index, uint64_t hash, struct log_place *place) {
+static bool place_named(struct step *s, uint64_t index, uint64_t hash, struct log_place *place) {
     if (log_tree_named(&s->group->tree, index, hash, place)) return true;
     s->judge->spent = true;
     return false;
@@ -96,12 +97,12 @@ static bool place_named(struct scene *s, uint64_t index, uint64_t hash, struct l
 
 /* ---- logs ---- */
 
-static void cut(struct scene *s, uint64_t from) {
+static void cut(struct step *s, uint64_t from) {
     struct member *m = s->member;
     if (from > 0 && from <= m->tip.index) m->tip = log_tree_cut(&s->group->tree, m->tip, from);
 }
 
-static void on_append(struct scene *s) {
+static void on_append(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_tree *tree = &s->group->tree;
@@ -120,7 +121,7 @@ static void on_append(struct scene *s) {
     m->tip = place;
 }
 
-static void on_start(struct scene *s) {
+static void on_start(struct step *s) {
     const qrt_event *e = s->event;
     struct log_place tip;
     s->member->incarnation++;
@@ -131,11 +132,12 @@ static void on_start(struct scene *s) {
 
 /* ---- what was acknowledged ---- */
 
-/* An acknowledged entry is gone: `mine` tells whose it was, the epoch that has something else in its place. */
-static void lose(struct scene *s, uint64_t index, const struct acknowledged *mine, uint64_t epoch, uint16_t winner) {
+/* The acknowledged entry `mine` is lost: `winner`, the primary of `epoch`, has another entry in its place. */
+static void lose(struct step *s, uint64_t index, const struct acknowledged *mine, uint64_t epoch, uint16_t winner) {
     struct loss *l = &s->group->loss;
     if (mine->promised) {
-        bool late = mine->node == s->event->node && mine->epoch == s->event->term; /* the later primary spoke first */
+        /* the later primary committed first */
+        bool late = mine->node == s->event->node && mine->epoch == s->event->term;
         judge_violate(s->judge, NO_ACKNOWLEDGED_LOST,
                       against(KIND(COMMIT), late ? winner : mine->node, late ? epoch : mine->epoch, index),
                       "n%u acknowledged index %" PRIu64 " in epoch %" PRIu64
@@ -161,8 +163,8 @@ static void lose(struct scene *s, uint64_t index, const struct acknowledged *min
                 l->entries, l->switch_overs, l->widest_entries, (double)l->widest_ns / 1e9);
 }
 
-/* One entry of an acknowledged log. False when it was acknowledged before: then so was all below it. */
-static bool acknowledge_one(struct scene *s, struct log_place place, bool promised) {
+/* Acknowledges one entry. False when it was acknowledged before, and so were all entries before it. */
+static bool acknowledge_one(struct step *s, struct log_place place, bool promised) {
     struct group *g = s->group;
     const qrt_event *e = s->event;
     struct acknowledged *a = &g->acks[place.index - 1], old = *a;
@@ -172,7 +174,7 @@ static bool acknowledge_one(struct scene *s, struct log_place place, bool promis
         return false;
     }
     log_tree_edit(&g->tree, place)->applied = true; /* a primary has acknowledged it */
-    if (old.present && old.epoch > e->term) {       /* a later primary has spoken already */
+    if (old.present && old.epoch > e->term) {       /* a later primary has committed here already */
         lose(s, place.index, &new, old.epoch, old.node);
         return true;
     }
@@ -181,7 +183,7 @@ static bool acknowledge_one(struct scene *s, struct log_place place, bool promis
     return true;
 }
 
-static bool acks_reach(struct scene *s, uint64_t index) {
+static bool acks_reach(struct step *s, uint64_t index) {
     struct group *g = s->group;
     while (g->ack_count < index) {
         if (g->ack_count == g->ack_capacity) {
@@ -196,8 +198,8 @@ static bool acks_reach(struct scene *s, uint64_t index) {
     return true;
 }
 
-/* What earlier epochs acknowledged further on, and this primary's log does not hold. */
-static void lose_the_rest(struct scene *s, uint64_t index) {
+/* Entries after `index` that earlier epochs acknowledged are lost if this primary's log lacks them. */
+static void lose_the_rest(struct step *s, uint64_t index) {
     struct group *g = s->group;
     while (g->ack_count > index) {
         const struct acknowledged a = g->acks[g->ack_count - 1];
@@ -209,7 +211,7 @@ static void lose_the_rest(struct scene *s, uint64_t index) {
     }
 }
 
-static void acknowledge(struct scene *s, bool promised) {
+static void acknowledge(struct step *s, bool promised) {
     struct group *g = s->group;
     struct log_place at;
     if (!s->event->index || !place_named(s, s->event->index, s->event->value, &at)) return;
@@ -217,7 +219,7 @@ static void acknowledge(struct scene *s, bool promised) {
     while (at.index > 0 && acknowledge_one(s, at, promised)) {
         uint32_t parent = log_tree_at(&g->tree, at)->parent;
         if (parent == LOG_TREE_UNKNOWN) {
-            g->blind = true;
+            g->incomplete = true;
             break;
         }
         at = (struct log_place){at.index - 1, parent};
@@ -225,13 +227,13 @@ static void acknowledge(struct scene *s, bool promised) {
     lose_the_rest(s, s->event->index);
 }
 
-static void on_commit(struct scene *s) {
+static void on_commit(struct step *s) {
     if (s->event->detail) acknowledge(s, s->event->detail != 2);
 }
 
-/* ---- who applies what ---- */
+/* ---- applied entries ---- */
 
-static void on_apply(struct scene *s) {
+static void on_apply(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
@@ -239,7 +241,7 @@ static void on_apply(struct scene *s) {
         judge_violate(s->judge, BACKUPS_PREFIX, against(KIND(APPLY) | KIND(RESTORE) | KIND(START), e->node, 0, 0),
                       "n%u applied index %" PRIu64 " after index %" PRIu64, e->node, e->index, m->applied);
     m->applied = e->index;
-    if (s->group->blind) return;
+    if (s->group->incomplete) return;
     if (!log_tree_find(&s->group->tree, e->index, e->value, &place) || !log_tree_at(&s->group->tree, place)->applied)
         judge_violate(s->judge, BACKUPS_PREFIX, against(KIND(APPEND), e->node, 0, e->index),
                       "n%u applied an entry at index %" PRIu64 " that no primary acknowledged", e->node, e->index);
@@ -247,7 +249,7 @@ static void on_apply(struct scene *s) {
 
 /* ---- epochs ---- */
 
-static void on_role(struct scene *s) {
+static void on_role(struct step *s) {
     const qrt_event *e = s->event;
     const struct member *m = s->member;
     if (e->detail != QRT_ROLE_LEADER) return;
@@ -263,7 +265,7 @@ static void primary_event(void *state, struct judge *j, const qrt_event *e) {
     struct primary *c = state;
     if (__builtin_expect(j->spent, 0) || e->node == 0 || e->node >= QRT_CLIENT) return;
     struct group *g = group_of(c, e->group);
-    struct scene s = {j, g, member_of(g, e->node), e};
+    struct step s = {j, g, member_of(g, e->node), e};
     switch (e->kind) {
     case QRT_KIND_START: on_start(&s); break;
     case QRT_KIND_ROLE: on_role(&s); break;

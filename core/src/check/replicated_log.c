@@ -1,18 +1,18 @@
-/* The properties of a log that leaders replicate (Ongaro and Ousterhout 2014, figure 3), and what stands beside
- * them, judged from the trace after every event. A node's log is a place in the tree of all logs (log_tree.h), so each property
- * costs the same however long the logs are:
+/* The properties of a log that leaders replicate (Ongaro and Ousterhout 2014, figure 3), and some related ones,
+ * judged from the trace after every event. A node's log is a place in the tree of all logs (log_tree.h), so each
+ * property costs the same however long the logs are:
  *
  *   election safety         on_role: no term has two leaders
  *   leader append-only      log_truncate, log_settle: a leader's log only grows
  *   log matching            on_append: an index and a term name one entry, with one history
  *   leader completeness     on_role: the new leader holds what was committed in earlier terms;
- *                           commit_advance: what is committed late, by an old leader, the newer leaders held
+ *                           commit_advance: newer leaders hold what an old leader commits late
  *   state machine safety    commit_judge, on_apply: an index is committed, applied, answered in one way only
  *   committed never truncated   truncate_judge
- *   durability              on_start compares what came back with what on_vote and on_ack saw leave the node
+ *   durability              on_start compares the recovered state with the votes and acknowledgements sent
  *   commit in log, commit quorum, monotonic   on_commit, commit_quorum, on_term, on_restore
  *
- * Why no false alarm. Each judgement rests on facts that the paper's proof gives for every legal run:
+ * Why there is no false alarm. Each judgement rests on facts that the paper's proof gives for every legal run:
  *
  *  - Committed entries may be truncated by a node in an older term. A delayed AppendEntries of a deposed
  *    leader may remove an entry that was committed later, in a higher term, from a node that has not heard of
@@ -20,11 +20,11 @@
  *    or when its term has reached the term in which the entry was decided: its leader then holds the entry.
  *  - A vote or acknowledgement binds a node from when it leaves, not from when it is decided; the driver
  *    holds those events back as it holds the messages. An acknowledgement of an older term may leave after
- *    the log has changed for a newer leader; it speaks of a log that is no more, and binds nothing here.
+ *    the log has changed for a newer leader; it is about a log that no longer exists, and binds nothing.
  *  - What is acknowledged may be truncated for a newer leader; the promise shrinks to what remains. If a
  *    crash then loses that truncation, the node comes back with more than it promised, which is fine.
  *  - A node that forgot a promise has not yet done harm. It must not vote, acknowledge or lead until it has
- *    caught up; the first that it does is the violation. While it shows the role `recovering` its
+ *    caught up; the first such step is the violation. While it shows the role `recovering` its
  *    acknowledgements do not count, and are allowed.
  *  - A restored snapshot is in the machine before it is in the log: the log may live on until it is durable.
  *  - An entry known by its hash alone (its append was lost with the effects of an interrupted step) has no
@@ -73,18 +73,20 @@ struct member {
     struct log_place tip;      /* its log */
     struct log_place snapshot; /* restored, but the log may not have been fitted to it yet; index 0: none */
     uint64_t term, commit, applied;
-    uint64_t value;             /* prefix hash of what it has applied */
-    uint64_t led_term;          /* with role leader: the term in which it became that */
-    uint64_t vote_term;         /* the last vote that left it; 0: none that still binds */
-    uint64_t acked, acked_term; /* up to here it has told a leader, last in that term, that its log is durable */
-    uint64_t told;              /* the highest index that it ever acknowledged, whatever became of it */
-    uint64_t forgot_term, forgot_index, kept_index; /* with `forgot`: what it came back without */
+    uint64_t value;     /* prefix hash of the entries that it has applied */
+    uint64_t led_term;  /* as a leader: the term in which it was elected */
+    uint64_t vote_term; /* the last vote that it sent; 0: no vote binds it */
+    /* the index up to which it has promised a leader that its log is durable, and the term of that promise */
+    uint64_t acked, acked_term;
+    uint64_t ever_acked; /* the highest index that it ever acknowledged, even if truncated since */
+    uint64_t forgot_term, forgot_index, kept_index; /* with `forgot`: the promise that it broke by restarting */
     uint32_t incarnation;
     uint16_t vote_peer, forgot_peer;
     uint8_t role, forgot;
-    /* Who count for it, bit i - 1: node i, and a second majority; 0: those that it began with, nobody. */
+    /* The voters in its configuration (bit i - 1: node i), and the second set of a joint configuration. 0: the
+     * initial members, and no second set. */
     uint64_t voters[2];
-    bool counts; /* among the configured members, for the measure of agreement */
+    bool counts; /* it counts in the measure of agreement */
 };
 
 /* A stretch of the committed log that one node was the first to commit in one term. */
@@ -103,7 +105,7 @@ struct group {
     struct reigns reigns;
     struct decision *decisions; /* in order of the run; [0] is the empty log */
     size_t decision_count, decision_capacity;
-    bool appends; /* it keeps a log: a protocol that notes no appends is not judged by its log */
+    bool appends; /* protocols that note no appends are not judged by their logs */
     struct agreement agreement;
 };
 
@@ -115,8 +117,8 @@ struct logs {
     struct agreement_clock clock;
 };
 
-/* One event as it is judged. */
-struct scene {
+/* The event being judged, with its context. */
+struct step {
     struct logs *logs;
     struct judge *judge;
     struct group *group;
@@ -126,7 +128,7 @@ struct scene {
 
 #define COMMITS (KIND(COMMIT) | KIND(RESTORE))
 
-/* ---- groups and members: made when they are first heard of ---- */
+/* ---- groups and members: created at their first event ---- */
 
 __attribute__((noinline)) static void group_grow(const struct logs *logs, struct group *g, uint16_t node) {
     size_t known = g->member_count;
@@ -176,9 +178,9 @@ static void group_clone(struct group *g, const struct group *from, struct logs *
     g->decisions = mem_copy_array(from->decisions, from->decision_count, &g->decision_capacity, sizeof *g->decisions);
 }
 
-/* ---- small parts ---- */
+/* ---- helpers ---- */
 
-static uint64_t term_at(const struct scene *s, struct log_place place) {
+static uint64_t term_at(const struct step *s, struct log_place place) {
     return log_tree_at(&s->group->tree, place)->term;
 }
 
@@ -191,29 +193,29 @@ static const struct decision *decision_of(const struct group *g, struct log_plac
     return &g->decisions[log_tree_at(&g->tree, place)->decided - 1];
 }
 
-/* A node that has moved on to another term leads no more, even before it notes its new role. */
+/* A node that has moved on to another term no longer leads, even before it notes its new role. */
 static bool member_leads(const struct member *m) {
     return m->role == QRT_ROLE_LEADER && m->led_term == m->term;
 }
 
-static void member_value(struct scene *s, uint64_t value) {
+static void member_value(struct step *s, uint64_t value) {
     struct member *m = s->member;
     if (m->counts) agreement_change(&s->group->agreement, &s->logs->clock, m->value, value, s->event->time);
     m->value = value;
 }
 
 /* False when memory is spent. */
-static bool place_named(struct scene *s, uint64_t index, uint64_t hash, struct log_place *place) {
+static bool place_named(struct step *s, uint64_t index, uint64_t hash, struct log_place *place) {
     if (log_tree_named(&s->group->tree, index, hash, place)) return true;
     s->judge->spent = true;
     return false;
 }
 
-/* ---- a log takes another shape ---- */
+/* ---- a log is replaced ---- */
 
-/* A log takes another shape at once: what was acknowledged binds as far as both shapes agree. False when that
- * is not known, and nothing binds any more. */
-static bool log_become(struct scene *s, struct log_place tip) {
+/* Replaces a node's whole log. Its acknowledgements still bind it for the prefix that both logs share. False when
+ * that prefix is unknown; then no acknowledgement binds it any more. */
+static bool log_replace(struct step *s, struct log_place tip) {
     struct member *m = s->member;
     struct log_place common = {0};
     bool known = !m->acked || log_tree_meet(&s->group->tree, m->tip, tip, &common);
@@ -222,9 +224,9 @@ static bool log_become(struct scene *s, struct log_place tip) {
     return known;
 }
 
-/* The log has reached the snapshot that was restored. It keeps the entries behind it if it held its last
- * entry, and begins anew with it otherwise (figure 13, steps 6 and 7). */
-static void log_settle(struct scene *s) {
+/* Fits the log to the restored snapshot. A log that holds the snapshot's last entry keeps the entries after it; any
+ * other log is discarded (figure 13, steps 6 and 7). */
+static void log_settle(struct step *s) {
     struct member *m = s->member;
     struct log_place snapshot = m->snapshot;
     m->snapshot = (struct log_place){0};
@@ -235,12 +237,12 @@ static void log_settle(struct scene *s) {
         if (member_leads(m))
             judge_violate(s->judge, LEADER_APPEND_ONLY, against(KIND(ROLE), s->event->node, m->term, 0),
                           "n%u, leading term %" PRIu64 ", replaced its log by a snapshot", s->event->node, m->term);
-        log_become(s, snapshot);
+        log_replace(s, snapshot);
         break;
     }
 }
 
-/* Whether an event that speaks of the log up to `index` shows that it has been fitted to the snapshot. */
+/* Whether an event about the log up to `index` shows that the log has been fitted to the snapshot. */
 static inline bool log_reaches_snapshot(const struct member *m, uint64_t index) {
     return __builtin_expect(m->snapshot.index != 0, 0) && index >= m->snapshot.index;
 }
@@ -258,9 +260,9 @@ static uint32_t decision_extend(struct group *g, uint16_t node, uint64_t term, s
     return (uint32_t)g->decision_count;
 }
 
-/* Leaders of higher terms, elected before this decision of an older term was made, held the entry all the
- * same: the quorum that acknowledged it shares a voter with theirs. */
-static void commit_against_leaders(struct scene *s, struct log_place place, uint64_t term) {
+/* A leader of a higher term must hold the entry even if it was elected before this commit of an older term: the
+ * quorum that acknowledged the entry shares a voter with the quorum that elected the leader. */
+static void commit_against_leaders(struct step *s, struct log_place place, uint64_t term) {
     const struct group *g = s->group;
     for (size_t i = g->reigns.count; i-- > 0 && g->reigns.list[i].term > term;) {
         const struct reign *r = &g->reigns.list[i];
@@ -276,7 +278,7 @@ static void place_forget(struct log_place *p, uint64_t first) {
     if (p->index && p->index < first) p->record = LOG_TREE_UNKNOWN;
 }
 
-/* A long run: what lies far behind is not known any more. */
+/* Bounds the memory of a long run: forgets entries far before the commit index. */
 static void log_forget(struct group *g, uint64_t end) {
     if (!log_tree_forget(&g->tree, end)) return;
     for (size_t i = 0; i < g->member_count; i++) {
@@ -285,8 +287,8 @@ static void log_forget(struct group *g, uint64_t end) {
     }
 }
 
-/* The committed log grows up to `place`; it must grow out of what was committed before. */
-static void commit_advance(struct scene *s, struct log_place place, uint64_t term) {
+/* The committed log grows up to `place`; it must extend the log that was committed before. */
+static void commit_advance(struct step *s, struct log_place place, uint64_t term) {
     struct group *g = s->group;
     struct log_place before = decision_last(g)->end, at = place;
     uint16_t before_node = decision_last(g)->node;
@@ -306,9 +308,9 @@ static void commit_advance(struct scene *s, struct log_place place, uint64_t ter
     log_forget(g, place.index);
 }
 
-/* A node takes the entry at `place` for committed, by committing, applying or restoring it. The term in which
- * it was decided is at most `term`, that of the node. */
-static void commit_judge(struct scene *s, struct log_place place, uint64_t term, const char *did) {
+/* A node treats the entry at `place` as committed: it commits, applies or restores it. The term in which the entry
+ * was decided is at most `term`, the node's own. */
+static void commit_judge(struct step *s, struct log_place place, uint64_t term, const char *did) {
     struct group *g = s->group;
     if (log_tree_at(&g->tree, place)->decided) return;
     if (place.index > decision_last(g)->end.index) {
@@ -316,7 +318,7 @@ static void commit_judge(struct scene *s, struct log_place place, uint64_t term,
         return;
     }
     struct log_place other;
-    if (!log_tree_decided(&g->tree, place.index, &other)) { /* the first that is known of this index */
+    if (!log_tree_decided(&g->tree, place.index, &other)) { /* the first commit seen for this index */
         log_tree_edit(&g->tree, place)->decided = (uint32_t)g->decision_count;
         return;
     }
@@ -326,20 +328,20 @@ static void commit_judge(struct scene *s, struct log_place place, uint64_t term,
                   s->event->node, did, place.index, term_at(s, place), decision_of(g, other)->node, term_at(s, other));
 }
 
-/* Whether a node has what is committed here, as it has told; who commits has it, told or not. */
-static bool has_told(const struct scene *s, uint16_t node) {
+/* Whether a node has acknowledged the index being committed. The committing node counts without an acknowledgement. */
+static bool has_acked(const struct step *s, uint16_t node) {
     const struct group *g = s->group;
-    return node == s->event->node || (node < g->member_count && g->members[node].told >= s->event->index);
+    return node == s->event->node || (node < g->member_count && g->members[node].ever_acked >= s->event->index);
 }
 
-static bool majority_holds(const struct scene *s, uint64_t voters) {
+static bool majority_holds(const struct step *s, uint64_t voters) {
     int holders = 0;
-    for (uint16_t i = 1; i <= 64; i++) holders += (voters >> (i - 1) & 1) && has_told(s, i);
+    for (uint16_t i = 1; i <= 64; i++) holders += (voters >> (i - 1) & 1) && has_acked(s, i);
     return !voters || 2 * holders > __builtin_popcountll(voters);
 }
 
-/* The configuration that is in force for who commits, be it committed itself or not. */
-static void commit_majorities(struct scene *s) {
+/* Judges the quorum by the committing node's latest configuration, committed or not. */
+static void commit_majorities(struct step *s) {
     const uint64_t *voters = s->member->voters;
     if (majority_holds(s, voters[0]) && majority_holds(s, voters[1])) return;
     judge_violate(s->judge, COMMIT_QUORUM, (struct counterpart){0},
@@ -349,7 +351,7 @@ static void commit_majorities(struct scene *s) {
 }
 
 /* For the measure of agreement, the node that replaces a member of a shard counts in its place. */
-static void count_successor(struct scene *s, uint64_t voters) {
+static void count_successor(struct step *s, uint64_t voters) {
     struct group *g = s->group;
     struct member *old = NULL, *fresh = NULL;
     for (size_t i = 1; i < g->member_count && i <= 64; i++) {
@@ -363,16 +365,16 @@ static void count_successor(struct scene *s, uint64_t voters) {
     fresh->counts = true;
 }
 
-static void on_members(struct scene *s) {
+static void on_members(struct step *s) {
     s->member->voters[0] = s->event->link;
     s->member->voters[1] = s->event->value;
     if (s->event->group && member_leads(s->member)) count_successor(s, s->event->link);
 }
 
-/* Counts generously: every index that a member ever acknowledged, to whomever. A quorum that is too small is
- * seen here even while no election has yet gone wrong by it (and with n / 2 of an even n none ever does: the
- * two quorums still overlap). */
-static void commit_quorum(struct scene *s) {
+/* Counts generously: every index that a member ever acknowledged, to any leader. This finds a quorum that is too
+ * small before an election goes wrong because of it. (With n / 2 of an even n, no election ever does: the two
+ * quorums still overlap.) */
+static void commit_quorum(struct step *s) {
     const struct check_config *config = s->logs->config;
     unsigned holders = 0;
     if (s->member->voters[0]) {
@@ -381,7 +383,7 @@ static void commit_quorum(struct scene *s) {
     }
     uint64_t set[2] = {0};
     for (uint16_t i = 0; i < config->member_count && i < 128; i++) {
-        if (!has_told(s, s->group->configured[i])) continue;
+        if (!has_acked(s, s->group->configured[i])) continue;
         set[i / 64] |= UINT64_C(1) << i % 64;
         holders++;
     }
@@ -391,7 +393,7 @@ static void commit_quorum(struct scene *s) {
                   s->event->node, s->event->index, s->event->term, holders, config->member_count);
 }
 
-static void on_commit(struct scene *s) {
+static void on_commit(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
@@ -411,8 +413,8 @@ static void on_commit(struct scene *s) {
 
 /* ---- the log ---- */
 
-/* The entries from `from` on leave a log: is any of them committed? If so, the lowest is. */
-static void truncate_judge(struct scene *s, uint64_t from) {
+/* The entries from `from` on are truncated. If any of them is committed, the lowest is. */
+static void truncate_judge(struct step *s, uint64_t from) {
     const struct member *m = s->member;
     struct log_place lowest;
     if (from <= m->commit) {
@@ -430,7 +432,7 @@ static void truncate_judge(struct scene *s, uint64_t from) {
                   s->event->node, m->term, from, d->node, d->term);
 }
 
-static void log_truncate(struct scene *s, uint64_t from) {
+static void log_truncate(struct step *s, uint64_t from) {
     struct member *m = s->member;
     if (from == 0 || from > m->tip.index) return;
     if (member_leads(m))
@@ -443,7 +445,7 @@ static void log_truncate(struct scene *s, uint64_t from) {
 }
 
 /* Another entry of the same index and term would break log matching. */
-static void append_against_others(struct scene *s, struct log_place mine) {
+static void append_against_others(struct step *s, struct log_place mine) {
     const qrt_event *e = s->event;
     struct log_place other;
     if (!log_tree_first(&s->group->tree, e->index, &other)) return;
@@ -458,9 +460,9 @@ static void append_against_others(struct scene *s, struct log_place mine) {
     } while (log_tree_next(&s->group->tree, &other));
 }
 
-/* The entry has been in some log already: it must stand upon the same entries here; what was not known of it
- * now is. */
-static void append_known(struct scene *s, struct log_place place, uint32_t parent) {
+/* The entry has been in some log already, so it must follow the same entries here. Fills in its parent and term if
+ * they were unknown. */
+static void append_known(struct step *s, struct log_place place, uint32_t parent) {
     const struct log_record *r = log_tree_at(&s->group->tree, place);
     if (parent != LOG_TREE_UNKNOWN && r->parent != LOG_TREE_UNKNOWN && r->parent != parent)
         judge_violate(s->judge, LOG_MATCHING, against(KIND(APPEND), 0, s->event->term, s->event->index),
@@ -476,7 +478,7 @@ static void append_known(struct scene *s, struct log_place place, uint32_t paren
     append_against_others(s, place);
 }
 
-static void on_append(struct scene *s) {
+static void on_append(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_tree *tree = &s->group->tree;
@@ -500,9 +502,9 @@ static void on_append(struct scene *s) {
     m->tip = place;
 }
 
-/* A peer's snapshot replaces the machine at once, the log when it is durable; what shows that is the next
- * event that reaches it. Until then the old log goes on. */
-static void on_restore(struct scene *s) {
+/* A peer's snapshot replaces the machine at once, but the log only when the snapshot is durable. The next event that
+ * reaches the snapshot's index shows that moment. Until then the old log stays. */
+static void on_restore(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
@@ -519,7 +521,7 @@ static void on_restore(struct scene *s) {
 
 /* ---- the machine ---- */
 
-static void reply_judge(struct scene *s, struct log_place place) {
+static void reply_judge(struct step *s, struct log_place place) {
     const qrt_event *e = s->event;
     const struct log_record *r = log_tree_at(&s->group->tree, place);
     if (!r->applied) {
@@ -534,7 +536,7 @@ static void reply_judge(struct scene *s, struct log_place place) {
     }
 }
 
-static void on_apply(struct scene *s) {
+static void on_apply(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
@@ -548,7 +550,7 @@ static void on_apply(struct scene *s) {
     member_value(s, e->value);
 }
 
-static void on_checkpoint(struct scene *s) {
+static void on_checkpoint(struct step *s) {
     struct log_place place;
     if (!place_named(s, s->event->index, s->event->value, &place)) return;
     commit_judge(s, place, s->member->term, "took a snapshot up to");
@@ -556,7 +558,7 @@ static void on_checkpoint(struct scene *s) {
 
 /* ---- terms and leaders ---- */
 
-static void on_term(struct scene *s) {
+static void on_term(struct step *s) {
     const qrt_event *e = s->event;
     if (e->term < s->member->term)
         judge_violate(s->judge, MONOTONIC, against(KIND(TERM) | KIND(START), e->node, s->member->term, 0),
@@ -565,7 +567,7 @@ static void on_term(struct scene *s) {
 }
 
 /* Figure 3: the log of a new leader holds everything that was committed in earlier terms. */
-static void elect_complete(struct scene *s, struct log_place tip) {
+static void elect_complete(struct step *s, struct log_place tip) {
     const struct group *g = s->group;
     const struct decision *d = decision_last(g);
     while (d > g->decisions && d->term >= s->event->term) d--;
@@ -579,7 +581,7 @@ static void elect_complete(struct scene *s, struct log_place tip) {
                   s->event->node, s->event->term, missing, d->node, d->term);
 }
 
-static void elect(struct scene *s) {
+static void elect(struct step *s) {
     struct group *g = s->group;
     const qrt_event *e = s->event;
     const struct member *m = s->member;
@@ -596,8 +598,8 @@ static void elect(struct scene *s) {
 
 /* ---- promises ---- */
 
-/* A node that forgot a promise does something that others will count on. */
-static void promise_broken(struct scene *s, const char *did) {
+/* A node that forgot a promise does something that other nodes rely on. */
+static void promise_broken(struct step *s, const char *did) {
     const qrt_event *e = s->event;
     const struct member *m = s->member;
     if (m->forgot == FORGOT_VOTE)
@@ -613,7 +615,7 @@ static void promise_broken(struct scene *s, const char *did) {
                       e->node, did, e->term, m->kept_index, m->forgot_index);
 }
 
-static void on_role(struct scene *s) {
+static void on_role(struct step *s) {
     struct member *m = s->member;
     const qrt_event *e = s->event;
     bool led = member_leads(m) && m->led_term == e->term;
@@ -626,7 +628,7 @@ static void on_role(struct scene *s) {
     if (!led) elect(s);
 }
 
-static void on_vote(struct scene *s) {
+static void on_vote(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     if (m->forgot) promise_broken(s, "voted");
@@ -639,7 +641,7 @@ static void on_vote(struct scene *s) {
     m->vote_peer = e->peer;
 }
 
-/* The term is that of the acknowledgement that reaches furthest, which covers all before it. */
+/* Keeps the acknowledgement with the highest index, which covers all lower ones, and its term. */
 static void promise(struct member *m, uint64_t index, uint64_t term) {
     if (index > m->tip.index) index = m->tip.index;
     if (index < m->acked) return;
@@ -647,18 +649,18 @@ static void promise(struct member *m, uint64_t index, uint64_t term) {
     m->acked_term = term;
 }
 
-static void on_ack(struct scene *s) {
+static void on_ack(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     if (m->forgot && m->role != QRT_ROLE_RECOVERING) promise_broken(s, "acknowledged entries");
-    if (m->told < e->index) m->told = e->index;
-    if (e->term < m->term) return; /* it speaks of the log of an older term */
+    if (m->ever_acked < e->index) m->ever_acked = e->index;
+    if (e->term < m->term) return; /* it is about the log of an older term */
     if (log_reaches_snapshot(m, e->index)) log_settle(s);
     promise(m, e->index, e->term);
 }
 
-/* From here on the node counts again; what it promised before is void, what it has told since holds. */
-static void on_caught_up(struct scene *s) {
+/* From here on the node counts again. Its promises from before the restart are void; later ones hold. */
+static void on_caught_up(struct step *s) {
     struct member *m = s->member;
     m->forgot = FORGOT_NOTHING;
     m->vote_term = 0;
@@ -667,7 +669,7 @@ static void on_caught_up(struct scene *s) {
     promise(m, s->event->index, m->term);
 }
 
-static void start_votes(struct scene *s) {
+static void start_votes(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     if (!m->vote_term || e->term > m->vote_term || (e->term == m->vote_term && e->peer == m->vote_peer)) return;
@@ -676,13 +678,13 @@ static void start_votes(struct scene *s) {
     m->forgot_peer = m->vote_peer;
 }
 
-/* A log that is shorter, or older, than promised. Not one in which, for a leader of a later term, other
- * entries stand in the place of what was promised: that is legal, though the event that told of it may be
- * lost with an interrupted step, or the log may have been fitted to a snapshot just now. */
-static void start_log(struct scene *s, struct log_place tip) {
+/* Detects a restart with a log that is shorter, or older, than promised. A log in which a later leader's entries
+ * replace the promised ones is legal, even without an event for it: the event may be lost with an interrupted step,
+ * or the log may just have been fitted to a snapshot. */
+static void start_log(struct step *s, struct log_place tip) {
     struct member *m = s->member;
     uint64_t promised = m->acked;
-    bool known = log_become(s, tip);
+    bool known = log_replace(s, tip);
     if (m->acked == promised) return;
     if (tip.index > m->acked && s->event->term > m->acked_term) return;
     if (!known && tip.index >= promised) return;
@@ -692,7 +694,7 @@ static void start_log(struct scene *s, struct log_place tip) {
     m->kept_index = m->acked;
 }
 
-static void start_value(struct scene *s) {
+static void start_value(struct step *s) {
     const qrt_event *e = s->event;
     struct log_place place;
     if (e->link == 0)
@@ -703,7 +705,7 @@ static void start_value(struct scene *s) {
         member_value(s, log_tree_at(&s->group->tree, place)->hash);
 }
 
-static void on_start(struct scene *s) {
+static void on_start(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place tip;
@@ -738,7 +740,7 @@ static void logs_event(void *state, struct judge *j, const qrt_event *e) {
     }
     struct group *g = group_of(logs, e->group);
     group_reach(logs, g, e->node);
-    struct scene s = {logs, j, g, &g->members[e->node], e};
+    struct step s = {logs, j, g, &g->members[e->node], e};
     switch (e->kind) {
     case QRT_KIND_START: on_start(&s); break;
     case QRT_KIND_TERM: on_term(&s); break;
@@ -787,7 +789,7 @@ static void logs_measure(const void *state, int64_t now, struct agreement_measur
     m->of = "logs";
 }
 
-/* ---- what later verdicts depend on: entries by their hashes, as the numbers of records depend on the order of events ---- */
+/* ---- saving: entries are named by their hashes, because record numbers depend on the order of events ---- */
 
 static uint64_t hash_at(const struct group *g, struct log_place place) {
     return place.index && place.record != LOG_TREE_UNKNOWN ? log_tree_at(&g->tree, place)->hash : place.index;
@@ -795,7 +797,7 @@ static uint64_t hash_at(const struct group *g, struct log_place place) {
 
 static void member_save(const struct group *g, const struct member *m, struct buffer *out) {
     const uint64_t log[] = {hash_at(g, m->tip), hash_at(g, m->snapshot), m->term, m->commit, m->applied};
-    const uint64_t promises[] = {m->vote_term, m->vote_peer, m->acked, m->acked_term, m->told, m->forgot};
+    const uint64_t promises[] = {m->vote_term, m->vote_peer, m->acked, m->acked_term, m->ever_acked, m->forgot};
     const uint64_t part[] = {m->role == QRT_ROLE_LEADER ? m->led_term : 0, m->role == QRT_ROLE_RECOVERING, m->voters[0],
                              m->voters[1]};
     buffer_append(out, log, sizeof log);
@@ -803,7 +805,7 @@ static void member_save(const struct group *g, const struct member *m, struct bu
     buffer_append(out, part, sizeof part);
 }
 
-/* The records of an index, as a sum: in any order. */
+/* Sums the records of an index, so that their order does not matter. */
 static uint64_t records_sum(const struct group *g, struct log_place place) {
     uint64_t sum = 0;
     do {
@@ -831,7 +833,7 @@ static void group_save(const struct group *g, struct buffer *out) {
         buffer_append(out, &(const uint64_t){records_sum(g, place)}, 8);
 }
 
-/* Of short runs: the tree has forgotten nothing, and has no gap. */
+/* For short runs only: the tree must have forgotten nothing, and have no gap. */
 static void logs_save(const void *state, struct buffer *out) {
     const struct logs *logs = state;
     for (size_t i = 0; i < logs->group_count; i++)

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#define SUBSETS_MOST 16 /* members whose every subset is asked whether it is a quorum */
+#define SUBSETS_MOST 16 /* up to this many members, the prediction enumerates all subsets */
 
 static void reach(struct uptime *u, uint16_t node) {
     if (node <= u->nodes) return;
@@ -78,7 +78,7 @@ static void notice(struct uptime *u, struct uptime_node *n, int64_t now) {
     u->unseen_ns += now - n->fell;
 }
 
-/* Whoever stands for election has missed whoever led. */
+/* A node that starts an election has detected the failure of its group's leader. */
 static void miss_leaders(struct uptime *u, uint64_t group, int64_t now) {
     for (uint16_t i = 1; i <= u->nodes; i++)
         if (u->node[i].led & group) notice(u, &u->node[i], now);
@@ -124,7 +124,7 @@ void uptime_event(struct uptime *u, const qrt_event *e) {
     change(u, &u->node[e->node], group, e);
 }
 
-/* The chance that members who are up for a share of the time, each by itself, hold a quorum. */
+/* The probability of a quorum if each member is up for that share of the time, independently. */
 static double predicted(const struct uptime *u, double share) {
     uint16_t n = u->config->member_count;
     double total = 0;

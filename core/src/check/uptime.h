@@ -1,4 +1,5 @@
-/* For how much of the time members were up and could be used, counted from events: every run has it, whatever judges it. */
+/* The share of time in which members were up and could serve, counted from events. Every run measures it, whichever
+ * checkers are active. */
 #pragma once
 
 #include "check/check.h"
@@ -7,16 +8,16 @@
 
 struct uptime {
     const struct check_config *config;         /* members, and their quorum */
-    int64_t begin;                             /* of the first event; -1: there was none */
-    int64_t now, quorum_ns, led_ns, served_ns; /* served: led by somebody who has a quorum */
+    int64_t begin;                             /* time of the first event; -1: no event yet */
+    int64_t now, quorum_ns, led_ns, served_ns; /* served: with both a leader and a quorum */
     int64_t up_ns;                             /* of all members together */
-    int64_t down_ns, unseen_ns;                /* from failures to repairs, and until they were noticed */
+    int64_t down_ns, unseen_ns;                /* sums of the times from failure to repair, and to detection */
     uint64_t failures, repairs, noticed;
     uint16_t up, nodes; /* nodes: the highest id so far */
     bool quorum, led;   /* in every group */
     struct uptime_node {
-        int64_t fell;        /* -1: it is there, or never was */
-        uint64_t leads, led; /* bit i % 64: of group i; led: when it fell */
+        int64_t fell;        /* when it failed; -1: it is up, or never started */
+        uint64_t leads, led; /* bit i % 64: leads group i; led: the same when it failed */
         bool member, started, paused, noticed;
     } * node; /* [1..nodes] */
 };

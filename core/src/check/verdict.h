@@ -1,4 +1,4 @@
-/* What every check answers: the first of qrt_verdict. */
+/* The answer of every check: the first three values of qrt_verdict. */
 #pragma once
 
 #include "quorate.h"

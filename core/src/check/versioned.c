@@ -1,17 +1,18 @@
-/* What a versioned store promises, judged from its events (base/version_events.h). The checker joins no version vectors. It follows
- * each write: which nodes hold it, and whether a later write knew it.
+/* The properties of a versioned store, judged from its events (base/version_events.h). The checker joins no version
+ * vectors. It follows each write: which nodes hold it, and whether a later write knew it (had it in its context).
  *
- *   no-lost-write     vanish: the last node that held an acknowledged write has it no longer, and no write knew it
+ *   no-lost-write     judge_loss: the last node that held an acknowledged write drops it, and no write knew it
  *   unique-dots       on_written: an actor's counter is above all that were acknowledged
  *   no-resurrection   on_held: a node stores a write that a collected tombstone covered
- *   monotonic-reads   on_carried: an answer lacks a write of its context, or has one that a write of its context replaced
+ *   monotonic-reads   on_carried: an answer lacks a write of its context, or has one that the context replaced
  *
- * Why no false alarm. A write is noted before it is stored, so one that a crash has undone may still excuse those that it knew. Its
- * dot may then be used again: only acknowledged dots count, and a write whose node has restarted since proves nothing about a read.
- * A node that has restarted may hold all that it held, until it has said what it holds. Only the loss of a disk that held a write
- * excuses its loss; any disk that was lost after a write excuses a read. Writes of an earlier run are not judged.
+ * Why there is no false alarm. A write is noted before it is stored, so a write that a crash has undone may still
+ * excuse the loss of those that it knew. Its dot may then be used again: only acknowledged dots count, and a write
+ * whose node has restarted since proves nothing about a read. A restarted node is assumed to hold all that it held,
+ * until it has listed what it holds. A lost write is excused only by the loss of a disk that held it; a stale read
+ * is excused by any disk that was lost after the write. Writes of an earlier run are not judged.
  *
- * Convergence is a matter of time. It is measured here, and demanded by a campaign after healing. */
+ * Convergence depends on time. It is measured here, and a campaign demands it after healing. */
 #include "check/versioned.h"
 
 #include <inttypes.h>
@@ -34,7 +35,8 @@ static const struct property_entry properties[PROPERTIES] = {
     {"monotonic-reads", "a read with a context returns nothing older than that context"},
 };
 
-/* Items are found by a 64-bit name, which is their first field. They refer to each other by position + 1; 0: none. */
+/* Items are found by a 64-bit name, which is their first field. They refer to each other by position + 1; 0 is the
+ * null reference. */
 struct table {
     uint8_t *items;
     size_t count, capacity, size;
@@ -47,21 +49,22 @@ struct nodes {
 
 struct write {
     uint64_t id, key, actor, counter;
-    uint64_t request; /* once it is acknowledged; a request that was resent may have made several writes */
+    uint64_t request; /* set when it is acknowledged; a resent request may have made several writes */
     uint64_t made;    /* number of the event */
     int64_t time;
     struct nodes holders, doubted; /* doubted: they held it before their restart */
-    uint32_t next;                 /* of its key's writes that nothing has replaced */
+    uint32_t next;                 /* in its key's list of writes that are not replaced */
     uint32_t replacer;             /* the first write or deletion that knew it */
     uint16_t node;
     bool acknowledged, discarded, deletes;
-    bool disk_lost; /* of a holder */
+    bool disk_lost; /* a node that held it has lost its disk */
 };
 
 struct actor { /* of one key */
     uint64_t name;
-    uint64_t acknowledged;            /* its highest counter that was */
-    uint64_t collected, collected_at; /* a removed tombstone covered it up to here; the event */
+    uint64_t acknowledged; /* its highest acknowledged counter */
+    /* the highest counter that a removed tombstone covered; the event of the removal */
+    uint64_t collected, collected_at;
 };
 
 struct copy { /* of one key at one node */
@@ -79,8 +82,8 @@ struct key {
 
 struct node {
     uint32_t writing; /* its last write */
-    uint64_t started; /* the event */
-    uint32_t *shown;  /* by its last read */
+    uint64_t started; /* number of its last start event */
+    uint32_t *shown;  /* the writes that its last read returned */
     size_t shown_count, shown_capacity;
 };
 
@@ -88,7 +91,7 @@ struct versioned {
     const struct check_config *config;
     struct table writes, actors, copies, keys;
     struct node nodes[NODES_MAX + 1];
-    uint64_t disk_lost_at; /* the last event that said so */
+    uint64_t disk_lost_at; /* number of the last start event with a lost disk */
     uint64_t differing;
     struct agreement_clock clock;
 };
@@ -105,7 +108,7 @@ static uint32_t table_find(const struct table *t, uint64_t name) {
     return 0;
 }
 
-/* A new item is zeroed, but for its name. */
+/* Finds or adds an item. A new item is zeroed, except for its name. */
 static uint32_t table_reach(struct table *t, uint64_t name) {
     uint32_t position = table_find(t, name);
     if (position) return position;
@@ -153,7 +156,7 @@ static void violate(struct judge *j, size_t property, const struct write *w, con
                   (double)w->time / 1e9, why);
 }
 
-static void vanish(struct judge *j, const struct write *w, bool excused, const char *does) {
+static void judge_loss(struct judge *j, const struct write *w, bool excused, const char *does) {
     if (is_missing(w) && !excused)
         violate(j, NO_LOST_WRITE, w, does, ": no node has it now, and no later write knew it");
 }
@@ -211,14 +214,14 @@ static void on_write(struct versioned *c, struct judge *j, const qrt_event *e) {
     if (e->detail == VERSION_DROPPED || e->detail == VERSION_HANDED_OFF) {
         nodes_take(&w->holders, e->node);
         nodes_take(&w->doubted, e->node);
-        vanish(j, w, w->disk_lost && e->detail == VERSION_HANDED_OFF, "drops");
+        judge_loss(j, w, w->disk_lost && e->detail == VERSION_HANDED_OFF, "drops");
     }
     if (e->detail == VERSION_ACKNOWLEDGED) {
         struct actor *a = item_of(&c->actors, hash_fold(e->index, w->actor));
         if (w->counter > a->acknowledged) a->acknowledged = w->counter;
         w->acknowledged = true;
         w->request = e->link;
-        vanish(j, w, w->disk_lost, "acknowledges");
+        judge_loss(j, w, w->disk_lost, "acknowledges");
     }
     if (e->detail == VERSION_SHOWN) {
         n->shown = mem_grow(n->shown, &n->shown_capacity, n->shown_count + 1, sizeof *n->shown);
@@ -307,7 +310,7 @@ static void on_start(struct versioned *c, const struct judge *j, const qrt_event
 static void on_recovered(struct versioned *c, struct judge *j, const qrt_event *e) {
     for (uint32_t i = 1; i <= c->writes.count; i++) {
         struct write *w = item_at(&c->writes, i);
-        if (nodes_take(&w->doubted, e->node)) vanish(j, w, w->disk_lost, "has restarted without");
+        if (nodes_take(&w->doubted, e->node)) judge_loss(j, w, w->disk_lost, "has restarted without");
     }
 }
 
@@ -370,7 +373,7 @@ static void versioned_measure(const void *state, int64_t now, struct agreement_m
     m->of = "copies";
 }
 
-/* A request counts as discarded, or lost, if none of its writes is kept. */
+/* A request counts as discarded, or lost, if all of its writes are. */
 static void count_requests(const struct versioned *c, struct versioned_counts *n) {
     struct request {
         uint64_t name;

@@ -1,4 +1,4 @@
-/* What the checker of a versioned store has counted, beside its verdicts. All is as of now. */
+/* Statistics of the checker of a versioned store, as of now. */
 #pragma once
 
 #include "check/check.h"
@@ -14,5 +14,5 @@ struct versioned_counts {
     uint64_t hints, tombstones; /* copies, over all nodes */
 };
 
-/* False when no versioned store is judged here. */
+/* False when the checker of a versioned store is not active. */
 bool versioned_counts_of(const struct checkers *c, struct versioned_counts *counts);
