@@ -18,7 +18,7 @@ static void draw_bar(struct buffer *out, double x, size_t y, double width, size_
                   colours[(shard - 1) % 8]);
 }
 
-/* One row for each of `rows`, from y on. The bar of a node consists of its shards, in their colours. */
+/* Draws one bar for each of `rows`, starting at y. The bar of a node consists of its shards, in their colours. */
 static void draw_rows(struct buffer *out, const json_t *rows, const json_t *shards, size_t y) {
     size_t i, k;
     json_t *row, *part;
@@ -48,7 +48,7 @@ static void draw_rows(struct buffer *out, const json_t *rows, const json_t *shar
     }
 }
 
-/* SVG, whether the sheet is text or HTML. */
+/* Always writes SVG, whether the sheet is text or HTML. */
 void draw_balance(struct sheet *s, const json_t *r) {
     const json_t *shards = json_object_get(r, "shards"), *nodes = json_object_get(r, "nodes");
     size_t below = (json_array_size(shards) + 3) * ROW, height = below + json_array_size(nodes) * ROW;
@@ -84,7 +84,7 @@ static void write_figure(struct sheet *s, const json_t *row, const char *name) {
         sheet_cell(s, "%s", "");
 }
 
-/* The columns that are named, and then the measures. */
+/* Starts a table with the given columns, followed by one for each measure. */
 static void begin_table(struct sheet *s, const char *const *names, size_t count) {
     sheet_table(s, count + MEASURES);
     for (size_t i = 0; i < count + MEASURES; i++) sheet_cell(s, "%s", i < count ? names[i] : measures[i - count]);

@@ -5,9 +5,9 @@
 #include "report/report.h"
 #include "report/words.h"
 
-enum { LISTED = 10 }; /* seeds that are named one by one */
+enum { LISTED = 10 }; /* the most seeds that are listed one by one */
 
-/* Of a seed that failed: how, and the first assumption that its faults broke. */
+/* Writes how a seed failed, and the first assumption that its faults broke. */
 static void write_failure(struct sheet *s, const json_t *r, const char *how) {
     const json_t *broken = json_object_get(r, "assumption");
     if (json_object_size(broken))
@@ -53,6 +53,6 @@ void write_campaign(struct sheet *s, const json_t *r) {
     write_counts(s, json_object_get(r, "sometimes"), "sometimes", "seeds");
     json_array_foreach(violations, i, one) if (i < LISTED) write_violation(s, one);
     json_array_foreach(stuck, i, one) if (i < LISTED) write_failure(s, one, "makes no progress");
-    /* Last, because all else is the same in every run. */
+    /* The timing comes last, because the lines before it are the same in every run. */
     sheet_line(s, "%.3g s (%.3g million events a second)", seconds, seconds > 0 ? events / seconds / 1e6 : 0);
 }

@@ -27,11 +27,11 @@ void write_grade(struct sheet *s, const json_t *r) {
         sheet_cell(s, "%s", text_at(p, "text"));
     }
     sheet_table_end(s, true);
-    /* Last, because all else is the same in every run. */
+    /* The timing comes last, because the lines before it are the same in every run. */
     sheet_line(s, "%lld events in %s", whole_at(r, "events"), seconds_words(real_at(r, "seconds")).text);
 }
 
-/* A median with its interval, where there is one: [median, low, high]; null: it never came. */
+/* A median with its interval, if it has one: [median, low, high]. Null means that the event never happened. */
 static void median_cell(struct sheet *s, const char *name, const json_t *median) {
     struct words w[3];
     for (size_t i = 0; i < 3; i++) {
@@ -64,7 +64,7 @@ void write_sweep(struct sheet *s, const json_t *r) {
     sheet_line(s, "hash %s", text_at(r, "hash"));
 }
 
-/* The figures of a comparison: a name for people, and where each stands in a protocol's report. */
+/* The figures of a comparison: the label of each, and its place in a protocol's report. */
 static const struct {
     const char *says, *of, *name;
 } figures[] = {
@@ -95,7 +95,7 @@ static const struct {
     {"x/(x+v)", "ratios", "x/(x+v)"},
 };
 
-/* [the report of a protocol, ..]: a column each. */
+/* Takes an array of reports, one for each protocol, and writes a column for each. */
 void write_comparison(struct sheet *s, const json_t *r) {
     size_t i, k;
     json_t *one;

@@ -1,4 +1,4 @@
-/* What became of one thing that a user asked for: a proposal, an election, a transaction, a load. */
+/* The outcome of a single request: a proposal, an election, a transaction, a load. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -56,7 +56,7 @@ void write_transaction(struct sheet *s, const json_t *r) {
         seconds_words(real_at(p, "blocked")).text);
     write_ending(s, r, text_at(r, "outcome"), buffer_text(&blocked));
     sheet_line(s, "%s", text_at(r, "why"));
-    if (s->html) write_participants(s, json_object_get(r, "participants")); /* a terminal's line stays one */
+    if (s->html) write_participants(s, json_object_get(r, "participants")); /* in a terminal the report stays short */
     buffer_free(&blocked);
 }
 

@@ -23,7 +23,7 @@ static void write_table(struct sheet *s, const json_t *report) {
     sheet_table_end(s, json_array_size(header));
 }
 
-/* Reports that have their words as a field: diagnoses, explanations and the events in them, backups, ... */
+/* For reports that carry their text in a field: diagnoses, explanations and their events, backups, ... */
 static void write_text(struct sheet *s, const json_t *report) {
     sheet_line(s, "%s", text_at(report, has(report, "text") ? "text" : "says"));
 }

@@ -1,4 +1,4 @@
-/* Reports in words. A report is data, as JSON; what people read of it is made here, once for all languages, and only when it is
+/* Reports as text. A report is JSON data; its text is made here, once for all languages, and only when it is
  * printed. To add a kind, write its function and add its row in report.c. */
 #pragma once
 

@@ -70,7 +70,7 @@ void sheet_cell(struct sheet *s, const char *format, ...) {
     free(text);
 }
 
-/* A number, with a unit or without; or nothing. */
+/* Whether a cell is empty or a number, with or without a unit. */
 static bool is_figure(const char *cell) {
     if (!*cell) return true;
     char *end;
@@ -122,7 +122,7 @@ static void put_rows(struct sheet *s, const struct column *columns) {
     }
 }
 
-/* Colours that read on light and dark pages. */
+/* Colours that are legible on light and dark pages. */
 static const char *colour_of(const char *cell) {
     static const char *const colours[][2] = {
         {"ok", "#2e8b57"}, {"violated", "#c0392b"}, {"unknown", "#b7791f"}, {"leader", "#2e8b57"}, {"down", "#c0392b"}};

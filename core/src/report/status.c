@@ -1,18 +1,18 @@
-/* A cluster and its nodes as they stand. */
+/* The current status of a cluster and its nodes. */
 #include <jansson.h>
 #include <string.h>
 
 #include "report/report.h"
 #include "report/words.h"
 
-/* What a node's heartbeats say of its machine: a column each, where any node says it. */
+/* The machine's measures that heartbeats carry. Each gets a column if any node reports it. */
 static const struct {
     const char *name, *unit;
     double factor;
 } samples[] = {{"processor", " %", 100}, {"memory", " %", 100}, {"queue", "", 1}, {"disk", " ms", 1000}};
 enum { SAMPLES = sizeof samples / sizeof *samples };
 
-/* A node's processor, and its network card each way. */
+/* A node's processor, and its network card in each direction. */
 static const struct {
     const char *name, *words;
 } resources[] = {
@@ -59,7 +59,7 @@ static void write_sample(struct sheet *s, const json_t *sample) {
     }
 }
 
-/* Only where messages cost the nodes time. */
+/* Writes something only if messages cost the nodes time. */
 void write_busiest(struct sheet *s, const json_t *report) {
     const json_t *b = json_object_get(report, "busiest");
     for (size_t i = 0; i < sizeof resources / sizeof *resources; i++)
@@ -117,7 +117,7 @@ static void write_troubles(struct sheet *s, const json_t *nodes) {
         sheet_line(s, "n%lld: %s", whole_at(n, "node"), text_at(n, "warning"));
 }
 
-/* Most faults stand on all nodes alike, and are said once. */
+/* A fault that all nodes have is written once. */
 static void write_injected(struct sheet *s, const json_t *nodes) {
     size_t i, k;
     json_t *n, *other;

@@ -1,4 +1,4 @@
-/* Reading a report's data, and the words for single values. A field that is missing or null reads as 0 or "". */
+/* Reads the fields of a report, and formats single values. A field that is missing or null reads as 0 or "". */
 #pragma once
 
 #include <jansson.h>
@@ -8,9 +8,10 @@ long long whole_at(const json_t *report, const char *name);
 double real_at(const json_t *report, const char *name);
 const char *text_at(const json_t *report, const char *name);
 const char *text_of(const json_t *value);
-bool has(const json_t *report, const char *name); /* it is there, and neither null, false, 0 nor empty */
+bool has(const json_t *report, const char *name); /* present, and not null, false, 0 or empty */
 
-/* The names of an object in order, because a front end may give its fields in any. The caller frees the array; NULL ends it. */
+/* The keys of an object, sorted, because front ends give fields in any order. The array ends with NULL; the caller
+ * frees it. */
 const char **names_of(const json_t *object);
 
 struct words {
