@@ -1,4 +1,4 @@
-"""Which argument of a call that failed does not fit the annotation of its parameter, in a sentence."""
+"""After a call has failed, finds the argument that does not match its annotation, and names it in an error."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from typing import Any, NoReturn
 import quorate
 from quorate.errors import ArgumentError, RangeError, WrongTypeError
 
-_SHOWN = 60  # characters of a value in a message
+_SHOWN_MAX = 60  # characters of a value in a message
 _LIBRARIES = (str(Path(__file__).parents[1]), sysconfig.get_path("stdlib"), "<frozen")
-_WORDS: dict[Any, str] = {
+_DESCRIPTIONS: dict[Any, str] = {
     int: "a whole number",
     float: "a number",
     str: "text",
@@ -38,8 +38,8 @@ _WORDS: dict[Any, str] = {
 
 
 class _Names(dict[str, Any]):
-    """What a module's annotations name: its own globals, else what the package offers, since it may have
-    imported that for the type checker alone.
+    """The namespace of a module's annotations: its globals, then the public names of the package. The module
+    may have imported those only for type checkers.
     """
 
     def __missing__(self, name: str) -> Any:
@@ -55,15 +55,15 @@ def explain(
     named: dict[str, Any],
     error: Exception,
 ) -> NoReturn:
-    """Raises what says which argument is wrong, or the error as it is."""
+    """Raises an error that names the wrong argument. If user code caused `error`, raises it unchanged."""
     try:
         given = inspect.signature(function).bind(*args, **named).arguments
-    except TypeError:  # too many arguments, or too few: Python says that well
+    except TypeError:  # too many or too few arguments: Python's own message is clear
         raise error from None
-    for name, value, wanted in _pairs(function, given):
+    for name, value, wanted in _annotated(function, given):
         if not _fits(value, wanted):
-            raise WrongTypeError(f"{shown} takes {_words(wanted)} as {name}, not {_show(value)}") from None
-    if not _ours(error) or isinstance(error, AttributeError | LookupError | OSError):
+            raise WrongTypeError(f"{shown} takes {_describe(wanted)} as {name}, not {_show(value)}") from None
+    if not _raised_in_library(error) or isinstance(error, AttributeError | LookupError | OSError):
         raise error
     if isinstance(error, OverflowError):
         raise RangeError(f"{shown}: a number is out of range: {error}") from error
@@ -72,15 +72,15 @@ def explain(
     raise ArgumentError(f"{shown}: {error}") from error
 
 
-def _pairs(function: Callable[..., Any], given: Mapping[str, Any]) -> Iterable[tuple[str, Any, Any]]:
-    """Name, value and annotation of each argument whose annotation can be read."""
+def _annotated(function: Callable[..., Any], given: Mapping[str, Any]) -> Iterable[tuple[str, Any, Any]]:
+    """Yields name, value and annotation of each argument whose annotation can be evaluated."""
     for name, parameter in inspect.signature(function).parameters.items():
         written = parameter.annotation
         if name not in given or written is inspect.Parameter.empty:
             continue
         try:
             wanted = eval(written, {}, _Names(function.__globals__)) if isinstance(written, str) else written
-        except NameError:  # imported for the type checker alone, and not public
+        except NameError:  # a private name that is imported only for type checkers
             continue
         value = given[name]
         if parameter.kind is parameter.VAR_KEYWORD:
@@ -91,8 +91,8 @@ def _pairs(function: Callable[..., Any], given: Mapping[str, Any]) -> Iterable[t
             yield name, value, wanted
 
 
-def _ours(error: BaseException) -> bool:
-    """Whether it came about in this package and what that calls, and not in a function of the user's."""
+def _raised_in_library(error: BaseException) -> bool:
+    """Whether the traceback has only frames of libraries, and no frame of user code."""
     at = error.__traceback__
     while at is not None:
         file = at.tb_frame.f_code.co_filename
@@ -103,7 +103,7 @@ def _ours(error: BaseException) -> bool:
 
 
 def _fits(value: Any, wanted: Any) -> bool:
-    """As far as can be seen without using it up."""
+    """Whether a value matches an annotation. Iterators are not consumed, so their items are not checked."""
     if wanted is Any or isinstance(wanted, typing.TypeVar) or wanted is object:
         return True
     origin, parts = typing.get_origin(wanted), typing.get_args(wanted)
@@ -141,24 +141,24 @@ def _all_fit(value: Any, kind: type, parts: tuple[Any, ...]) -> bool:
     return True
 
 
-def _words(wanted: Any) -> str:
+def _describe(wanted: Any) -> str:
     origin, parts = typing.get_origin(wanted), typing.get_args(wanted)
     if origin in (types.UnionType, typing.Union):
-        words = list(dict.fromkeys(_words(part) for part in parts))
+        words = list(dict.fromkeys(_describe(part) for part in parts))
         return " or ".join([", ".join(words[:-1]), words[-1]] if len(words) > 1 else words)
     if origin is typing.Literal:
         return " or ".join(map(repr, parts))
     kind = origin or wanted
     if wanted is None:
         return "None"
-    word = _WORDS.get(kind, f"a {kind.__name__}" if isinstance(kind, type) else str(kind))
+    word = _DESCRIPTIONS.get(kind, f"a {kind.__name__}" if isinstance(kind, type) else str(kind))
     of = [part for part in parts if part is not Ellipsis and part is not Any]
     if origin is type:
         return f"a class derived from {parts[0].__name__}" if inspect.isclass(parts[0]) else "a class"
     if of and kind in (list, tuple, collections.abc.Iterable, collections.abc.Sequence):
-        return f"{word} of which each is {_words(of[0])}"
+        return f"{word} of which each is {_describe(of[0])}"
     if len(of) == 2 and kind in (dict, collections.abc.Mapping):
-        return f"{word} of which each value is {_words(of[1])}"
+        return f"{word} of which each value is {_describe(of[1])}"
     return word
 
 
@@ -167,5 +167,5 @@ def _show(value: Any) -> str:
         text = repr(value)
     except Exception:
         text = "something"
-    text = text if len(text) <= _SHOWN else f"{text[:_SHOWN]}..."
+    text = text if len(text) <= _SHOWN_MAX else f"{text[:_SHOWN_MAX]}..."
     return f"{text} ({type(value).__name__})"

@@ -1,5 +1,6 @@
-"""Arrays across the border without a copy where the type fits: NumPy's, array.array, memoryviews, or any
-sequence."""
+"""Passes arrays to and from C: NumPy arrays, array.array, memoryviews or any sequence. Nothing is copied if
+the element type already matches.
+"""
 
 from __future__ import annotations
 
@@ -9,14 +10,14 @@ from typing import Any
 
 from quorate._bridge.ffi import c_text, ffi
 
-# Type codes of array.array, their C types, and the formats that other buffers call them by.
+# By type code of array.array: the C type, the equivalent buffer formats, and the NumPy type.
 _CTYPES = {"d": "double[]", "q": "int64_t[]", "Q": "uint64_t[]", "I": "uint32_t[]", "B": "uint8_t[]"}
-_ALIKE = {"d": "d", "q": "lq", "Q": "LQ", "I": "I", "B": "B?"}
+_BUFFER_FORMATS = {"d": "d", "q": "lq", "Q": "LQ", "I": "I", "B": "B?"}
 _DTYPES = {"d": "float64", "q": "int64", "Q": "uint64", "I": "uint32", "B": "uint8"}
 
 
-class Given:
-    """An array from the caller: `pointer` for C, `count` numbers, kept alive by this object."""
+class InputArray:
+    """An array that C reads: `count` numbers at `pointer`. The memory lives as long as this object."""
 
     def __init__(self, values: Any, code: str) -> None:
         self._keep = _buffer(values, code)
@@ -29,7 +30,11 @@ class Given:
 def _buffer(values: Any, code: str) -> Any:
     try:
         view = memoryview(values)
-        if view.c_contiguous and view.format.lstrip("@=<") in _ALIKE[code] and view.format[:1] != ">":
+        if (
+            view.c_contiguous
+            and view.format.lstrip("@=<") in _BUFFER_FORMATS[code]
+            and view.format[:1] != ">"
+        ):
             return view
     except (TypeError, ValueError):
         pass
@@ -51,8 +56,8 @@ def _flat(values: Iterable[Any]) -> Iterable[Any]:
             yield value
 
 
-class Made:
-    """An array for C to fill; `result` gives it to the caller, read-only: NumPy's if there is NumPy."""
+class OutputArray:
+    """An array that C fills. `result` returns it read-only, as a NumPy array if NumPy is installed."""
 
     def __init__(self, code: str, count: int, shape: tuple[int, ...] | None = None) -> None:
         self._shape = shape
@@ -65,7 +70,7 @@ class Made:
         self.pointer = ffi.from_buffer(_CTYPES[code], self._array, require_writable=True)
 
     def result(self, kind: str | None = None) -> Any:
-        """The filled array; kind "bool" reads bytes as truth values."""
+        """The filled array. With kind "bool", its bytes are read as truth values."""
         if isinstance(self._array, array.array):
             view = memoryview(self._array).toreadonly()
             return view.cast("B").cast("?") if kind == "bool" else view
@@ -76,8 +81,8 @@ class Made:
         return made
 
 
-class Texts:
-    """C strings: `pointer` is a const char *const *."""
+class StringArray:
+    """An array of C strings: `pointer` is a ``const char *const *``."""
 
     def __init__(self, texts: Iterable[str]) -> None:
         self._keep = [ffi.new("char[]", c_text(text)) for text in texts]

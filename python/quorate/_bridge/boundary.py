@@ -1,8 +1,8 @@
-"""What a public call raises when it is given something that makes no sense: one of ours, with a sentence.
+"""Wraps the public calls, so that a bad argument raises one of Quorate's errors with a clear message.
 
-Nothing is looked at before a call, which would cost more than many calls do. Where one fails with an error of
-Python's or of cffi's, its arguments are held against the annotations of its parameters (`_arguments`); the
-first that does not fit is named. What a callback of the user's raises goes through as it is.
+Arguments are not checked before a call, because that would cost more than many calls do. If a call fails with
+an error of Python or cffi, `arguments` compares its arguments with their annotations and names the first
+mismatch. An error that a user's callback raises passes through unchanged.
 """
 
 from __future__ import annotations
@@ -14,38 +14,38 @@ from typing import Any, NoReturn
 
 from quorate.errors import QuorateError
 
-_FOREIGN = (TypeError, ValueError, OverflowError, AttributeError, LookupError)
-_UNWATCHED = {"step", "lookup"}  # look at their argument themselves: the call costs as much as a wrapper
+_BUILT_IN_ERRORS = (TypeError, ValueError, OverflowError, AttributeError, LookupError)
+_UNWRAPPED = {"step", "lookup"}  # these check their own argument: a wrapper would double their cost
 _COROUTINE = 0x80  # inspect.CO_COROUTINE
 
 
 def watch(module: ModuleType, names: Iterable[str]) -> None:
-    """Watches what a module offers by these names."""
+    """Wraps the classes and functions of a module that have these names."""
     for name in names:
         one = getattr(module, name)
         if isinstance(one, type) and not issubclass(one, BaseException):
             watch_class(one)
         elif isinstance(one, FunctionType):
-            setattr(module, name, _watched(one, name))
+            setattr(module, name, _wrapped(one, name))
 
 
 def watch_class(one: type) -> None:
-    """Watches what the class and its bases of ours offer, but not what users override."""
+    """Wraps the public methods of a class and of its Quorate bases, except the handlers that users override."""
     for cls in one.__mro__:
-        if not cls.__module__.startswith("quorate") or "_watched" in vars(cls):
+        if not cls.__module__.startswith("quorate") or "_wrapped" in vars(cls):
             continue
-        cls._watched = True  # type: ignore[attr-defined]
+        cls._wrapped = True  # type: ignore[attr-defined]
         for name, member in list(vars(cls).items()):
-            if (name.startswith("_") and name != "__init__") or name.startswith("on_") or name in _UNWATCHED:
+            if (name.startswith("_") and name != "__init__") or name.startswith("on_") or name in _UNWRAPPED:
                 continue
             shown = cls.__name__ if name == "__init__" else name
             if isinstance(member, FunctionType):
-                setattr(cls, name, _watched(member, shown))
+                setattr(cls, name, _wrapped(member, shown))
             elif isinstance(member, classmethod | staticmethod):
-                setattr(cls, name, type(member)(_watched(member.__func__, shown)))
+                setattr(cls, name, type(member)(_wrapped(member.__func__, shown)))
 
 
-def _watched(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
+def _wrapped(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
     if function.__code__.co_flags & _COROUTINE:
 
         @functools.wraps(function)
@@ -54,7 +54,7 @@ def _watched(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
                 return await function(*args, **named)
             except QuorateError:
                 raise
-            except _FOREIGN as error:
+            except _BUILT_IN_ERRORS as error:
                 _explain(function, shown, args, named, error)
 
         return awaited
@@ -65,13 +65,13 @@ def _watched(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
             return function(*args, **named)
         except QuorateError:
             raise
-        except _FOREIGN as error:
+        except _BUILT_IN_ERRORS as error:
             _explain(function, shown, args, named, error)
 
     return called
 
 
 def _explain(*failed: Any) -> NoReturn:
-    from quorate._bridge.arguments import explain  # which loads what can read annotations
+    from quorate._bridge.arguments import explain  # imported late: it loads `inspect`, which is slow
 
     explain(*failed)

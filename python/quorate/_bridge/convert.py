@@ -15,7 +15,7 @@ T = TypeVar("T")
 
 
 def node_id(node: int | None) -> int:
-    """A node's id as C takes it; None is 0."""
+    """Converts a node's id for C. None becomes 0."""
     if node is None:
         return 0
     if isinstance(node, bool):
@@ -27,7 +27,7 @@ def node_id(node: int | None) -> int:
 
 
 def whole(what: str, number: Any) -> int:
-    """A whole number as C takes it, also from NumPy. `what` is the beginning of the message."""
+    """Converts a Python or NumPy integer for C. `what` begins the error message."""
     try:
         value = operator.index(number)
     except TypeError:
@@ -38,15 +38,16 @@ def whole(what: str, number: Any) -> int:
 
 
 def several(what: str, given: Iterable[T]) -> list[T]:
-    """A list of items, each of which may be text. Refuses a single text, which Python would split into
-    letters. `what` is the beginning of the message."""
+    """Converts an iterable to a list. Refuses a single string, which Python would split into letters. `what`
+    begins the error message.
+    """
     if isinstance(given, str | bytes):
         raise WrongTypeError(f"{what}, not one text: write [{given!r:.60}]")
     return list(given)
 
 
 def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
-    """The protocol that a call with the argument `byzantine` runs."""
+    """The protocol to run: `protocol` itself, or a subclass with the Byzantine nodes that are given."""
     if byzantine is None:
         return protocol
     from quorate._user.byzantine import mixed
@@ -55,7 +56,7 @@ def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
 
 
 def option_text(name: str, value: Any) -> str:
-    """An option's value as the core reads it."""
+    """Converts an option's value to the text that the core parses."""
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, str | PathLike):
@@ -77,20 +78,20 @@ def option_text(name: str, value: Any) -> str:
 
 
 def option_choices(name: str, value: Any) -> str | list[str]:
-    """An option as a campaign takes it: fixed, or a list to draw from."""
+    """Converts an option for a campaign: one fixed value, or a list of values to draw from."""
     if isinstance(value, list | tuple | set | frozenset | range):
         return [option_text(name, one) for one in value]
     return option_text(name, value)
 
 
-# By C memory, the C memory that it points to.
-_kept: weakref.WeakKeyDictionary[Any, Any] = weakref.WeakKeyDictionary()
+# Keeps the strings of each option array alive for as long as the array lives.
+_option_strings: weakref.WeakKeyDictionary[Any, Any] = weakref.WeakKeyDictionary()
 
 
 def option_array(given: Mapping[str, Any]) -> Any:
-    """Options as an array of qrt_option; it keeps its texts alive."""
+    """Converts options to an array of qrt_option, which keeps its strings alive."""
     texts = [(c_text(name), c_text(option_text(name, value))) for name, value in given.items()]
     places = [(ffi.new("char[]", name), ffi.new("char[]", value)) for name, value in texts]
     array = ffi.new("qrt_option[]", [{"name": name, "value": value} for name, value in places])
-    _kept[array] = places
+    _option_strings[array] = places
     return array

@@ -1,4 +1,4 @@
-"""The only module that touches cffi: text, statuses, handles, and views of C memory."""
+"""The only module that touches cffi: it converts text and statuses, and owns handles and views of C memory."""
 
 from __future__ import annotations
 
@@ -32,13 +32,13 @@ __all__ = [
     "warn",
 ]
 
-NEVER = 2**63 - 1  # ns: a time that does not come
+NEVER = 2**63 - 1  # in ns: no deadline
 
 Seconds = float | str  # a number of seconds, or text with a unit: "150ms"
 
 
 def to_ns(seconds: Seconds) -> int:
-    """Seconds as whole nanoseconds, rounded and bounded as the core does it (base/real.c)."""
+    """Converts seconds to whole nanoseconds. Rounds and clamps as the core does (base/real.c)."""
     if isinstance(seconds, str):
         place = ffi.new("int64_t *")
         if (status := lib.qrt_duration_to_ns(c_text(seconds), place)) < 0:
@@ -53,7 +53,7 @@ def to_ns(seconds: Seconds) -> int:
 
 
 def to_seconds(seconds: Seconds) -> float:
-    """Seconds as a number."""
+    """Converts seconds, which may be text with a unit, to a number."""
     return to_ns(seconds) / 1e9 if isinstance(seconds, str) else float(seconds)
 
 
@@ -71,7 +71,7 @@ def encode(text: str | bytes | bytearray | memoryview) -> bytes:
 
 
 def c_text(text: str | bytes | bytearray | memoryview) -> bytes:
-    """A name, a path or the like for C, to which it would end at a zero byte."""
+    """Encodes a name, a path or a document as a C string. Refuses a zero byte, at which C would cut it off."""
     data = encode(text)
     if b"\0" in data:
         raise ArgumentError(f"a name, path or document must not hold a zero byte: {text[:60]!r}")
@@ -79,21 +79,21 @@ def c_text(text: str | bytes | bytearray | memoryview) -> bytes:
 
 
 def text_at(pointer: Any) -> str:
-    """A C string; what is not UTF-8 in it is kept as surrogates."""
+    """Decodes a C string. Bytes that are not UTF-8 are kept as surrogates."""
     return ffi.string(pointer).decode("utf-8", "surrogateescape")
 
 
 def shown(text: object) -> str:
-    """Text of users as a terminal may have it: escapes for what that would obey, and for what is no UTF-8."""
+    """Makes a user's text safe for a terminal: escapes control characters and bytes that are not UTF-8."""
     plain = str(text)
     if plain.isascii() and plain.isprintable():
         return plain
-    form = "surrogatepass" if _lone(plain) else "surrogateescape"
+    form = "surrogatepass" if _has_lone_surrogate(plain) else "surrogateescape"
     return text_at(lib.qrt_shown(plain.replace("\0", "\\u0000").encode("utf-8", form)))
 
 
-def _lone(text: str) -> bool:
-    """Whether it has surrogates that stand for no byte."""
+def _has_lone_surrogate(text: str) -> bool:
+    """Whether the text has a surrogate that does not represent an undecodable byte."""
     return any("\ud800" <= c < "\udc80" or "\udcff" < c <= "\udfff" for c in text)
 
 
@@ -108,20 +108,24 @@ def status_name(status: int) -> str:
 
 
 def error_of(status: int, pointer: Any = ffi.NULL) -> QuorateError:
-    """The exception for the last failed call on a handle (NULL: of this thread, without one)."""
+    """The exception for the last failed call on a handle. With NULL: for this thread's last call without a
+    handle.
+    """
     message = text_at(lib.qrt_last_error(pointer)) or text_at(lib.qrt_strerror(status))
     return error_from(status, message)
 
 
 def library_text(pointer: Any) -> str:
-    """The text of a call without a handle, which is NULL on error."""
+    """Decodes the text that a call without a handle returned. Raises the call's error if it is NULL."""
     if pointer == ffi.NULL:
         raise error_of(lib.qrt_last_status(ffi.NULL))
     return text_at(pointer)
 
 
 def checked_path(path: str | os.PathLike[str]) -> Path:
-    """The path of a file that can be read whole; no pipe, device or folder is opened for it."""
+    """Returns the path if it names a readable regular file. Refuses a pipe, device or folder without opening
+    it.
+    """
     status = lib.qrt_file_check(c_text(os.fspath(path)))
     if status < 0:
         raise error_of(status)
@@ -131,13 +135,13 @@ def checked_path(path: str | os.PathLike[str]) -> Path:
 
 
 def file_text(path: str | os.PathLike[str]) -> str:
-    """A file of text as an editor saved it: UTF-8 or UTF-16, with or without a byte-order mark."""
+    """Reads a text file in UTF-8 or UTF-16, with or without a byte-order mark."""
     return library_text(lib.qrt_file_text(c_text(os.fspath(path))))
 
 
 @contextmanager
 def of_file(path: str | os.PathLike[str]) -> Iterator[None]:
-    """An error about a file's contents names the file."""
+    """Adds the file's name to any Quorate error that is raised in the block."""
     try:
         yield
     except QuorateError as error:
@@ -148,8 +152,9 @@ def of_file(path: str | os.PathLike[str]) -> Iterator[None]:
 
 
 def warn() -> None:
-    """Warns at the user's own line of a value that the core accepts but doubts, such as 1000 where it takes
-    seconds."""
+    """Issues the core's pending warning, if any, at the user's own line. The core warns of values that are
+    valid but unlikely, such as 1000 for a time in seconds.
+    """
     text = lib.qrt_last_warning()
     if text == ffi.NULL:
         return
@@ -165,7 +170,7 @@ def warn() -> None:
 class Handle:
     """Owns one C handle, frees it once, and turns its statuses into exceptions.
 
-    `keep` is whatever must live as long as the handle does. Nothing is locked here: the core admits one
+    `keep` holds the objects that must live as long as the handle. Nothing is locked here: the core admits one
     thread at a time, refuses a closed handle, and keeps the pointer valid until no call can use it any more.
     """
 
@@ -182,7 +187,7 @@ class Handle:
     def make(
         cls, noun: str, free: Callable[[Any], None], function: Any, *args: Any, keep: object = None
     ) -> Handle:
-        """A handle from a constructor without a handle of its own: ``function(place, *args)``."""
+        """Calls a C constructor, ``function(place, *args)``, and owns the handle that it makes."""
         place = ffi.new(f"qrt_{noun} **")
         status = function(place, *args)
         warn()
@@ -192,8 +197,8 @@ class Handle:
 
     @contextmanager
     def held(self) -> Iterator[Any]:
-        """The C pointer, for this thread alone: for a call in slices, and for a text that lives until the
-        next one.
+        """Reserves the handle for this thread, and yields the C pointer. Use it around a call that runs in
+        slices, and while reading text that is valid only until the next call.
         """
         pointer = self.pointer
         if (status := lib.qrt_hold(pointer)) < 0:
@@ -211,11 +216,11 @@ class Handle:
         return status
 
     def more(self, function: Any, *args: Any) -> bool:
-        """As `call`; true when the call wants to be made again."""
+        """Like `call`. Returns True if the work is not finished, so that the call must be repeated."""
         return bool(self.call(function, *args) == lib.QRT_MORE)
 
     def text(self, function: Any, *args: Any) -> str:
-        """The text that ``function(handle, *args)`` gives, which is NULL on error."""
+        """Returns the text of ``function(handle, *args)``. Raises the call's error if it returns NULL."""
         with self.held() as pointer:
             text = function(pointer, *args)
             if text == ffi.NULL:
@@ -223,18 +228,19 @@ class Handle:
             return text_at(text)
 
     def json(self, function: Any, *args: Any) -> Any:
-        """As `text`, parsed."""
+        """Like `text`, and parses the text as JSON."""
         return json.loads(self.text(function, *args))
 
     def close(self) -> None:
-        """Frees what it owns. You can call it again. In a forked child it does nothing: the handle belongs to
-        the parent."""
+        """Frees the C object. You can call it again. In a forked child it does nothing, because the handle
+        belongs to the parent.
+        """
         if (status := lib.qrt_close(self.pointer)) < 0:
             raise error_of(status, self.pointer)
         self.closed = True
 
     def __del__(self) -> None:
-        # Modules may be half gone at the end of the interpreter, when the process frees everything anyway.
+        # At interpreter shutdown, modules may already be cleared. The process frees everything anyway.
         try:  # noqa: SIM105
             self._free(self._place)
         except Exception:
@@ -242,10 +248,9 @@ class Handle:
 
 
 def view(owner: object, pointer: Any, size: int, form: str) -> memoryview:
-    """A read-only view of `size` bytes of C memory that keeps its owner alive, cast to a format of
-    ``struct``.
+    """A read-only view of `size` bytes of C memory, cast to a format of ``struct``. It keeps `owner` alive.
 
-    ffi.buffer alone would not: the owner is held by the destructor of a pointer that the buffer holds.
+    ffi.buffer alone would not do that. So the buffer holds a pointer whose destructor refers to the owner.
     """
     if not size:
         return memoryview(b"").cast(cast("Literal['B']", form))

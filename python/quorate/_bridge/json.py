@@ -1,4 +1,4 @@
-"""Plain data as JSON and back, with errors of ours."""
+"""Writes and reads JSON, and raises Quorate's errors if that fails."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from quorate.errors import ParseError, RangeError, WrongTypeError
 
 
 def written(data: Any) -> str:
-    """Data as JSON text; NumPy's numbers are numbers."""
+    """Writes data as JSON text. NumPy's numbers count as numbers."""
     try:
         return json.dumps(data, default=_number, allow_nan=False)
     except (TypeError, RecursionError) as error:
         raise WrongTypeError(f"that cannot be written as JSON: {error}") from None
-    except ValueError:  # of allow_nan, or of a list that holds itself
+    except ValueError:  # nan, inf, or a list that contains itself
         raise RangeError(f"JSON cannot hold nan, inf, or a value that holds itself: {data!r:.200}") from None
 
 
@@ -29,7 +29,7 @@ def _number(value: Any) -> int | float:
 
 
 def read(text: str | bytes) -> Any:
-    """JSON text as data. Raises ParseError with line and column."""
+    """Parses JSON text. Raises ParseError with line and column."""
     try:
         return json.loads(text)
     except json.JSONDecodeError as error:

@@ -1,5 +1,6 @@
-"""Progress of long calls: tqdm's bar in a terminal, if tqdm is installed; in a notebook one line, which stays
-as it ended, so that an exported notebook reads well."""
+"""Shows the progress of long calls. A terminal gets tqdm's bar, if tqdm is installed. A notebook gets one
+line, which keeps its final state, so that an exported notebook reads well.
+"""
 
 from __future__ import annotations
 
@@ -13,9 +14,9 @@ from typing import Any
 from quorate._bridge.ffi import Handle
 
 PATIENCE = 0.5  # seconds of real time before a bar appears
-WITH_END = "{desc}: {percentage:3.0f}%|{bar}| {n:.1f} of {total:.1f} s"  # a rate of seconds says nothing
+WITH_END = "{desc}: {percentage:3.0f}%|{bar}| {n:.1f} of {total:.1f} s"  # no rate: s/s is confusing
 WITHOUT_END = "{desc}: {n:.1f} s"
-SLICE = 0.02  # seconds of real time after which a long call comes back
+SLICE = 0.02  # seconds of real time after which a long call of the core returns
 
 
 def _notebook() -> bool:
@@ -41,13 +42,13 @@ class Line:
         show: Any = notebook.display
         self.n = 0.0
         self._what, self._total, self._unit = what, total, unit
-        self._begun = self._shown = time.monotonic()
-        self._place: Any = show(self._data(), raw=True, display_id=True)
+        self._started = self._shown = time.monotonic()
+        self._display: Any = show(self._data(), raw=True, display_id=True)
 
     def _data(self) -> dict[str, str]:
         of = f" of {self._total:.6g}" if self._total and self.n < self._total else ""
         done = f"{self.n:.6g}" if self.n < 1e6 else f"{self.n:,.0f}"
-        seconds = time.monotonic() - self._begun + PATIENCE
+        seconds = time.monotonic() - self._started + PATIENCE
         return {"text/plain": f"{self._what}: {done}{of} {self._unit.strip()}, {seconds:.1f} s of real time"}
 
     def update(self, more: float) -> None:
@@ -59,20 +60,20 @@ class Line:
     def close(self) -> None:
         """Shows the final state."""
         self._shown = time.monotonic()
-        self._place.update(self._data(), raw=True)
+        self._display.update(self._data(), raw=True)
 
 
 class Progress:
-    """``with Progress("run", total, "s") as p: p.update(done)``: nothing is shown in the first half second.
+    """Reports progress: ``with Progress("run", total, "s") as p: p.update(done)``.
 
-    `total` and `done` are in `unit`; a total of 0 shows a bar without an end.
+    Nothing is shown in the first half second. `total` and `done` are in `unit`; a total of 0 means unknown.
     """
 
     def __init__(self, what: str, total: float = 0, unit: str = "s") -> None:
         self._what, self._total, self._unit = what, total, unit
         self._due = time.monotonic() + PATIENCE
         self._bar: Any = None
-        self._off = not _watched()
+        self._disabled = not _watched()
 
     def __enter__(self) -> Progress:
         return self
@@ -84,8 +85,8 @@ class Progress:
             self._bar.close()
 
     def update(self, done: float) -> None:
-        """`done` of the total are done."""
-        if self._off or (self._bar is None and time.monotonic() < self._due):
+        """Sets how much of the total is done."""
+        if self._disabled or (self._bar is None and time.monotonic() < self._due):
             return
         if self._bar is None:
             self._bar = self._open()
@@ -94,7 +95,7 @@ class Progress:
 
     @classmethod
     def through(cls, what: str, handle: Handle, steps: Generator[Any, None, Any]) -> Any:
-        """Runs the steps of a long call whose length is unknown, and returns its result. Ctrl-C ends it."""
+        """Runs a generator of unknown length to its end, and returns its result. Ctrl-C stops it."""
         with handle.held(), cls(what) as progress:
             rounds = 0
             while True:
@@ -110,10 +111,10 @@ class Progress:
             return Line(self._what, self._total, self._unit)
         try:
             with warnings.catch_warnings():
-                warnings.simplefilter("ignore")  # about widgets that are missing; text does, too
+                warnings.simplefilter("ignore")  # tqdm warns if widgets are missing; a text bar is fine
                 from tqdm.auto import tqdm
         except ImportError:
-            self._off = True
+            self._disabled = True
             return None
         seconds = WITH_END if self._total else WITHOUT_END
         form = seconds if self._unit == "s" else None

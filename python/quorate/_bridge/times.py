@@ -1,6 +1,6 @@
-"""Times as whole nanoseconds: numbers in a unit, and the datetimes of Python, NumPy and pandas.
+"""Converts times to whole nanoseconds: numbers in a unit, and the datetimes of Python, NumPy and pandas.
 
-A datetime counts from 1970; one without a zone is taken as it stands, as NumPy and pandas do.
+A datetime counts from 1970. One without a time zone is read as UTC, as in NumPy and pandas.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from quorate._bridge.arrays import Given, Made
+from quorate._bridge.arrays import InputArray, OutputArray
 from quorate._bridge.ffi import c_text, error_of, ffi, lib
 from quorate.errors import ArgumentError, WrongTypeError
 
@@ -21,18 +21,19 @@ _EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
 
 
 def check(status: int) -> None:
+    """Raises the error of a failed call that has no handle."""
     if status < 0:
         raise error_of(status)
 
 
 def time_ns(time: Time, unit: str = "s") -> int:
-    """One time."""
+    """Converts one time."""
     if not isinstance(time, int | float):
-        moment = _moment(time)
+        moment = _datetime_ns(time)
         if moment is not None:
             return moment
     elif unit == "ns" and isinstance(time, int) and abs(time) < 2**63:
-        return int(time)  # exact, where a double would not be
+        return int(time)  # a double would lose digits
     place, given = ffi.new("int64_t *"), ffi.new("double *", float(time))
     if unit == "s":
         check(lib.qrt_seconds_to_ns(given, 1, place))
@@ -41,9 +42,9 @@ def time_ns(time: Time, unit: str = "s") -> int:
     return int(place[0])
 
 
-def times_ns(times: Any, unit: str = "s") -> Given:
-    """Many times, as an array for C."""
-    if isinstance(times, Given):  # which they are already
+def times_ns(times: Any, unit: str = "s") -> InputArray:
+    """Converts many times to an array for C."""
+    if isinstance(times, InputArray):  # already converted
         return times
     if hasattr(times, "__array__"):
         import numpy as np
@@ -53,23 +54,25 @@ def times_ns(times: Any, unit: str = "s") -> Given:
         if times.dtype.kind in "mM":
             if np.isnat(times).any():
                 raise ArgumentError(f"time {int(np.isnat(times).argmax())} is missing (NaT)")
-            return Given(times.astype(f"{times.dtype.kind}8[ns]").view("int64"), "q")
+            return InputArray(times.astype(f"{times.dtype.kind}8[ns]").view("int64"), "q")
         if times.dtype.kind in "OSU":
             times = times.ravel().tolist()
         elif times.dtype.kind in "iu" and unit == "ns":
-            return Given(times, "q")
+            return InputArray(times, "q")
     if isinstance(times, Sequence) and len(times) and not isinstance(times[0], float | list | tuple):
         if isinstance(times[0], str):
-            raise WrongTypeError(_of_texts(times))
-        return Given([time_ns(time, unit) for time in times], "q")
-    given = Given(times, "d")
-    made = Made("q", given.count)
+            raise WrongTypeError(_text_column_error(times))
+        return InputArray([time_ns(time, unit) for time in times], "q")
+    given = InputArray(times, "d")
+    made = OutputArray("q", given.count)
     check(lib.qrt_times_to_ns(given.pointer, given.count, c_text(unit), made.pointer))
-    return Given(made.result(), "q")
+    return InputArray(made.result(), "q")
 
 
-def _zones(times: Any) -> set[bool]:
-    """Whether datetimes, one or many, say their zone. NumPy's cannot."""
+def _has_zone(times: Any) -> set[bool]:
+    """For one datetime or many: True in the set if some have a time zone, False if some do not. NumPy's
+    datetimes cannot have a zone, so they add nothing.
+    """
     if isinstance(times, datetime.datetime):
         return {times.tzinfo is not None}
     if isinstance(times, list | tuple):
@@ -80,8 +83,8 @@ def _zones(times: Any) -> set[bool]:
 
 
 def same_zones(*times: Any) -> None:
-    """Raises ArgumentError where some have a zone and others have none: these would be hours off."""
-    if len(set().union(*map(_zones, times))) > 1:
+    """Raises ArgumentError if only some of the times have a time zone: the others could be hours off."""
+    if len(set().union(*map(_has_zone, times))) > 1:
         raise ArgumentError("some of the times have a time zone, and others do not: give one to all of them")
 
 
@@ -93,8 +96,8 @@ def _is_number(text: str) -> bool:
     return True
 
 
-def _of_texts(times: Sequence[Any]) -> str:
-    """What is wrong with a column that was read from a file as text: often one cell of it."""
+def _text_column_error(times: Sequence[Any]) -> str:
+    """The error message for a column that was read from a file as text. Often one bad cell is the cause."""
     odd = (place for place, time in enumerate(times) if isinstance(time, str) and not _is_number(time))
     place = next(odd, None)
     if place is None:
@@ -110,8 +113,8 @@ def _of_texts(times: Sequence[Any]) -> str:
     return f"a time is a number or a datetime, and time {place}, {times[place]!r:.60}, {advice}"
 
 
-def _moment(time: Any) -> int | None:
-    """A datetime or duration; None: it is a number of some kind."""
+def _datetime_ns(time: Any) -> int | None:
+    """Converts a datetime or a duration. Returns None for a number."""
     if hasattr(time, "asm8"):  # pandas' Timestamp and Timedelta
         time = time.asm8
     kind = getattr(getattr(time, "dtype", None), "kind", "")

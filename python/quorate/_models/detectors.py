@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._bridge.arrays import Given, Made
+from quorate._bridge.arrays import InputArray, OutputArray
 from quorate._bridge.convert import option_array
 from quorate._bridge.ffi import NEVER, Handle, bytes_at, c_text, error_of, ffi, lib, warn
 from quorate._bridge.times import Time, time_ns, times_ns
@@ -87,10 +87,10 @@ class Detector:
         """Reports many arrivals. Returns the opinions just before each arrival (threshold: of the sample
         itself)."""
         given = times_ns(times, self.unit)
-        numbers = None if values is None else Given(values, "d")
+        numbers = None if values is None else InputArray(values, "d")
         if numbers is not None and numbers.count != given.count:
             raise ArgumentError(f"{given.count} times and {numbers.count} values: there must be as many")
-        suspicion, suspected = Made("d", given.count), Made("B", given.count)
+        suspicion, suspected = OutputArray("d", given.count), OutputArray("B", given.count)
         self._handle.call(
             lib.qrt_detector_observe_many,
             given.pointer,
@@ -106,7 +106,7 @@ class Detector:
     def evaluate_many(self, times: Any) -> Opinions:
         """The opinions at many times, if nothing more arrives."""
         given = times_ns(times, self.unit)
-        suspicion, suspected = Made("d", given.count), Made("B", given.count)
+        suspicion, suspected = OutputArray("d", given.count), OutputArray("B", given.count)
         self._handle.call(
             lib.qrt_detector_evaluate_many, given.pointer, given.count, suspicion.pointer, suspected.pointer
         )
@@ -274,7 +274,7 @@ class MixtureDetector(Detector):
 
     def observe_sample(self, time: Time, sample: Sequence[float]) -> None:
         """A vector of the mixture's dimensions."""
-        given = Given(sample, "d")
+        given = InputArray(sample, "d")
         self._handle.call(
             lib.qrt_detector_observe_vector, time_ns(time, self.unit), given.pointer, given.count
         )

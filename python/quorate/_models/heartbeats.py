@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from math import inf
 from typing import Any
 
-from quorate._bridge.arrays import Given
+from quorate._bridge.arrays import InputArray
 from quorate._bridge.ffi import Seconds, ffi, lib, to_seconds
 from quorate._bridge.times import check, times_ns
 from quorate.errors import ArgumentError
@@ -37,7 +37,7 @@ def measure_network(times: Any, numbers: Any = None, *, unit: str = "s") -> Netw
     """Measures loss and the variance of delays from the arrivals of heartbeats that were sent at even
     intervals, and from their numbers if they have any. Raises RangeError for fewer than three."""
     given = times_ns(times, unit)
-    counted = None if numbers is None else Given(numbers, "d")
+    counted = None if numbers is None else InputArray(numbers, "d")
     if counted is not None and counted.count != given.count:
         raise ArgumentError(f"{given.count} times and {counted.count} numbers: there must be as many")
     place = ffi.new("qrt_network *")

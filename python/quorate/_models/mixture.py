@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from quorate._bridge.arrays import Given, Made
+from quorate._bridge.arrays import InputArray, OutputArray
 from quorate._bridge.ffi import Handle, bytes_at, c_text, ffi, lib
 from quorate._results.display import html_table
 from quorate.errors import ArgumentError, WrongTypeError
@@ -50,8 +50,8 @@ class GaussianMixture:
         mixture.covariance = "diag" if info.diagonal else "full"
         return mixture
 
-    def _rows(self, samples: Any) -> tuple[Given, int]:
-        given = Given(samples, "d")
+    def _rows(self, samples: Any) -> tuple[InputArray, int]:
+        given = InputArray(samples, "d")
         if given.count % self.dimensions or (len(given.shape) > 1 and given.shape[-1] != self.dimensions):
             raise ArgumentError(
                 f"samples have {self.dimensions} dimensions each, and these are of shape {given.shape}"
@@ -64,7 +64,7 @@ class GaussianMixture:
     def set(self, weights: Any, means: Any, covariances: Any) -> None:
         """Sets the parameters (k; k x d; k x d x d, or k x d) from which a fit starts. Raises RangeError if
         they are singular."""
-        w, m, c = Given(weights, "d"), Given(means, "d"), Given(covariances, "d")
+        w, m, c = InputArray(weights, "d"), InputArray(means, "d"), InputArray(covariances, "d")
         wanted = (self.components, self.components * self.dimensions, self.components * self._block())
         if (w.count, m.count, c.count) != wanted:
             raise ArgumentError(
@@ -155,7 +155,7 @@ class GaussianMixture:
         """The log-density of each sample: a read-only array. Raises ArgumentError for NaN, naming sample and
         dimension."""
         given, count = self._rows(samples)
-        made = Made("d", count)
+        made = OutputArray("d", count)
         self._handle.call(lib.qrt_mixture_score, given.pointer, count, made.pointer)
         return made.result()
 
@@ -166,7 +166,7 @@ class GaussianMixture:
     def label_by(self, samples: Any, failed: Any) -> None:
         """Labels components by samples of nodes that are known to have failed or not."""
         given, count = self._rows(samples)
-        flags = Given([_flag(f) for f in failed], "B")
+        flags = InputArray([_flag(f) for f in failed], "B")
         if flags.count != count:
             raise ArgumentError(f"{count} samples and {flags.count} flags: there must be as many")
         self._handle.call(lib.qrt_mixture_label_by, given.pointer, flags.pointer, count)
@@ -182,7 +182,7 @@ class GaussianMixture:
         """For each sample, the weighted likelihood of the components labelled failed, divided by that of the
         mixture."""
         given, count = self._rows(samples)
-        made = Made("d", count)
+        made = OutputArray("d", count)
         self._handle.call(lib.qrt_mixture_failure, given.pointer, count, made.pointer)
         return made.result()
 

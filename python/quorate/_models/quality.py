@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._bridge.arrays import Given
+from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import several
 from quorate._bridge.ffi import NEVER, Handle, ffi, lib, warn
 from quorate._bridge.times import Time, check, same_zones, time_ns, times_ns
@@ -60,7 +60,7 @@ def measure(
     given = times_ns(times, unit)
     if not given.count:
         raise ArgumentError("there are no arrivals to measure a detector on")
-    numbers = None if values is None else Given(values, "d")
+    numbers = None if values is None else InputArray(values, "d")
     if numbers is not None and numbers.count != given.count:
         raise ArgumentError(f"{given.count} times and {numbers.count} values: there must be as many")
     start, stop = given.pointer[0] if begin is None else time_ns(begin, unit), time_ns(end, unit)
@@ -153,7 +153,7 @@ def _numbered(detectors: list[Detector]) -> Iterator[tuple[int, Detector]]:
         seen[d.kind] = seen.get(d.kind, 0) + 1
 
 
-def _noticed(detector: Detector, times: Given, crashes: list[int]) -> Iterator[float]:
+def _noticed(detector: Detector, times: InputArray, crashes: list[int]) -> Iterator[float]:
     """The time, in seconds, to detect each crash, after which no heartbeat would have come."""
     twin, fed, place = detector.copy(), 0, ffi.new("int64_t *")
     for crash in crashes:

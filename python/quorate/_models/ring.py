@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from quorate._bridge.arrays import Given, Made, Texts
+from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
 from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, text_at
 from quorate._results.catalogue import Table
@@ -100,10 +100,10 @@ class Ring:
     ) -> None:
         """Adds all of the nodes; if one is refused, adds no node."""
         names = several("a ring takes a list of nodes' names", nodes)
-        weights = Given(
+        weights = InputArray(
             [float(nodes[n]) for n in names] if isinstance(nodes, Mapping) else [1.0] * len(names), "d"
         )
-        texts, zone_texts = Texts(names), Texts((zones or {}).get(n, "") for n in names)
+        texts, zone_texts = StringArray(names), StringArray((zones or {}).get(n, "") for n in names)
         self._handle.call(lib.qrt_ring_add, texts.pointer, weights.pointer, zone_texts.pointer, len(names))
         self._names = ()
 
@@ -167,7 +167,7 @@ class Ring:
         if _are_texts(keys):
             return self._lookup_texts(keys)
         given = _numbers(keys)
-        made = Made("I", given.count)
+        made = OutputArray("I", given.count)
         self._handle.call(lib.qrt_ring_lookup_many, given.pointer, given.count, made.pointer)
         return made.result()
 
@@ -176,7 +176,7 @@ class Ring:
         offsets = [0]
         for part in parts:
             offsets.append(offsets[-1] + len(part))
-        given, made = Given(offsets, "q"), Made("I", len(parts))
+        given, made = InputArray(offsets, "q"), OutputArray("I", len(parts))
         self._handle.call(lib.qrt_ring_lookup_texts, b"".join(parts), given.pointer, len(parts), made.pointer)
         return made.result()
 
@@ -259,11 +259,13 @@ def _are_texts(keys: Any) -> bool:
     return isinstance(keys, list | tuple) and len(keys) > 0 and isinstance(keys[0], str | bytes)
 
 
-def _numbers(keys: Any) -> Given:
+def _numbers(keys: Any) -> InputArray:
     """Integer keys; negative ones as their two's complement, as NumPy's int64 is read too."""
     if getattr(getattr(keys, "dtype", None), "kind", None) == "i":
         keys = keys.astype("int64").view("uint64")
-    return Given([k & _NUMBER_MASK for k in keys] if isinstance(keys, list | tuple | range) else keys, "Q")
+    return InputArray(
+        [k & _NUMBER_MASK for k in keys] if isinstance(keys, list | tuple | range) else keys, "Q"
+    )
 
 
 def moves(before: Ring, after: Ring) -> tuple[Move, ...]:
@@ -291,7 +293,7 @@ def jump(key: int, buckets: int) -> int:
 def jump_many(keys: Any, buckets: int) -> Any:
     """The buckets of many keys, an array of uint32."""
     given = _numbers(keys)
-    made = Made("I", given.count)
+    made = OutputArray("I", given.count)
     _check(lib.qrt_jump_many(given.pointer, given.count, max(0, buckets), made.pointer))
     return made.result()
 
@@ -299,21 +301,23 @@ def jump_many(keys: Any, buckets: int) -> Any:
 def maglev(names: Sequence[str] | Mapping[str, float], size: int = 65537) -> Any:
     """Maglev's table (Eisenbud and others, 2016): entry hash(key) mod size is the index of a name, which may
     have a weight. size: a prime."""
-    texts, made = Texts(several("maglev takes a list of names", names)), Made("I", max(0, size))
+    texts, made = StringArray(several("maglev takes a list of names", names)), OutputArray("I", max(0, size))
     weights = _weights(names)
     _check(lib.qrt_maglev_weighted(texts.pointer, weights.pointer, texts.count, made.pointer, max(0, size)))
     return made.result()
 
 
-def _weights(nodes: Sequence[str] | Mapping[str, float]) -> Given:
-    return Given(list(map(float, nodes.values())) if isinstance(nodes, Mapping) else [1.0] * len(nodes), "d")
+def _weights(nodes: Sequence[str] | Mapping[str, float]) -> InputArray:
+    return InputArray(
+        list(map(float, nodes.values())) if isinstance(nodes, Mapping) else [1.0] * len(nodes), "d"
+    )
 
 
 def rendezvous_many(nodes: Sequence[str] | Mapping[str, float], keys: Any) -> Any:
     """Rendezvous hashing: the index, in the order of `nodes`, of the node for each integer key."""
-    texts = Texts(several("rendezvous hashing takes a list of nodes' names", nodes))
+    texts = StringArray(several("rendezvous hashing takes a list of nodes' names", nodes))
     weights, given = _weights(nodes), _numbers(keys)
-    made = Made("I", given.count)
+    made = OutputArray("I", given.count)
     _check(
         lib.qrt_rendezvous_many(
             texts.pointer, weights.pointer, texts.count, given.pointer, given.count, made.pointer

@@ -11,7 +11,7 @@ from math import nan
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.arrays import Given
+from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import option_text, several
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, encode, ffi, lib, view
@@ -130,7 +130,7 @@ class Rows:
                 more = run.more(lib.qrt_cluster_replay_run)
         with Cluster._from_handle(run, own.scripts) as c:
             found = [function(c) for function in self._functions]
-            values = Given([nan if x is None else float(x) for x in found], "d")
+            values = InputArray([nan if x is None else float(x) for x in found], "d")
             handle.call(lib.qrt_sweep_enter, run.pointer, values.pointer, values.count)
 
 
@@ -375,7 +375,7 @@ def _gather(handle: Handle, executor: Executor, work: Callable[[range], Any], lo
     with Progress("sweep", rows, "runs") as progress:
         for _, found in spread(executor, work, tasks):
             for row, trace_hash, values in found:
-                handle.call(lib.qrt_sweep_put, row, trace_hash, Given(values, "d").pointer)
+                handle.call(lib.qrt_sweep_put, row, trace_hash, InputArray(values, "d").pointer)
             done += len(found)
             progress.update(done)
 
