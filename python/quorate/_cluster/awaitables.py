@@ -26,8 +26,9 @@ STEPS = 5000  # events of a simulated cluster in one turn
 
 
 class AwaitableCluster:
-    """The waiting calls of a cluster. Arguments, results and errors are those of the cluster's method with
-    the same name."""
+    """The awaitable forms of a cluster's methods that wait. Arguments, results and errors are those of the
+    cluster's method with the same name.
+    """
 
     __slots__ = ("_cluster", "_turns")
 
@@ -40,7 +41,7 @@ class AwaitableCluster:
 
     async def run(self, seconds: Seconds) -> None:
         """Runs the cluster for that time."""
-        await self._run(self._cluster._span(seconds), ffi.NULL)
+        await self._run(self._cluster._run_deadline(seconds), ffi.NULL)
 
     async def run_until(
         self,
@@ -61,7 +62,7 @@ class AwaitableCluster:
             await self._run(min(now + pause, deadline), ffi.NULL)
 
     async def step(self, count: int = 1) -> int:
-        """Runs that many events of a simulated cluster. Returns how many there were."""
+        """Runs `count` events of a simulated cluster. Returns how many ran."""
         count = whole("step takes a number of events", count)
         done = 0
         while True:
@@ -72,7 +73,7 @@ class AwaitableCluster:
                 return done
 
     async def wait_leader(self, timeout: Seconds | None = None, other_than: int | None = None) -> int:
-        """Runs until there is a leader, with `other_than` a different one. Returns its id."""
+        """Runs until there is a leader, and returns its id. With `other_than`, waits for a different leader."""
         c = self._cluster
         condition = "leader" if other_than is None else f"leader != {int(other_than)}"
         try:
@@ -80,7 +81,7 @@ class AwaitableCluster:
         except WaitTimeout:
             if c.leader is not None:
                 raise
-        return c._leader_or_why()
+        return c._require_leader()
 
     async def propose(
         self, value: str | bytes, node: int | None = None, timeout: Seconds | None = None
@@ -93,7 +94,7 @@ class AwaitableCluster:
     ) -> list[Committed]:
         """Proposes all values at once and waits until each has ended. Returns the results in the order of the
         values."""
-        everything = self._cluster._propose_all(values, node)
+        everything = self._cluster._start_proposals(values, node)
         deadline = self._cluster._deadline(timeout)
         outcomes: list[Committed | QuorateError] = []
         for pending in everything:
@@ -136,11 +137,14 @@ class AwaitableCluster:
         await self._change(lib.QRT_CHANGE_PROMOTE, nodes, timeout)
 
     async def remove(self, *nodes: int, timeout: Seconds | None = None) -> None:
-        """Removes members for good."""
+        """Removes members permanently."""
         await self._change(lib.QRT_CHANGE_REMOVE, nodes, timeout)
 
     async def _change(self, what: int, nodes: tuple[int, ...], timeout: Seconds | None) -> int:
-        (ids, count, node), deadline = self._cluster._wish(nodes), self._cluster._deadline(timeout)
+        (ids, count, node), deadline = (
+            self._cluster._change_arguments(nodes),
+            self._cluster._deadline(timeout),
+        )
         await self._turns.reach(
             deadline,
             lambda _: self._turns.work(lib.qrt_cluster_change, what, ids, count, deadline, node),
@@ -165,12 +169,12 @@ class AwaitableCluster:
         timeout: Seconds | None = None,
     ) -> Transaction:
         """Runs a transaction: all participants commit, or no participant does."""
-        ticket = self._cluster._begin(work, refuse, read_only, coordinator)
+        ticket = self._cluster._begin_transaction(work, refuse, read_only, coordinator)
         deadline = self._cluster._deadline(timeout)
         await self._turns.reach(
             deadline, lambda _: self._turns.work(lib.qrt_cluster_transaction_await, ticket, deadline)
         )
-        return self._cluster._transaction(ticket)
+        return self._cluster._transaction_result(ticket)
 
     async def check(self, seconds: Seconds = 60.0, memory: int = 0) -> CheckResult:
         """Judges the run so far."""
@@ -178,7 +182,7 @@ class AwaitableCluster:
         await self._turns.judge(
             lambda: c._call(lib.qrt_cluster_check, to_seconds(seconds), memory) == lib.QRT_MORE
         )
-        return c._judgement()
+        return c._check_result()
 
     async def close(self) -> None:
         """Frees the cluster; waits for its processes on another thread."""
@@ -195,19 +199,19 @@ class AwaitableClient:
         self._client = client
 
     async def get(self, key: Value, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
-        """The value of a key as text."""
+        """Reads a key as text. Returns None if the key is absent."""
         found = await self.get_bytes(key, timeout, read=read)
         return None if found is None else found.decode("utf-8", "surrogateescape")
 
     async def get_bytes(
         self, key: Value, timeout: Seconds | None = None, *, read: str | None = None
     ) -> bytes | None:
-        """The value of a key as bytes."""
+        """Reads a key as bytes. Returns None if the key is absent."""
         found: bytes | None = await self._client._start_get_bytes(key, read).aio.result(timeout)
         return found
 
     async def put(self, key: Value, value: Value, timeout: Seconds | None = None) -> None:
-        """Sets a key."""
+        """Sets a key to a value."""
         await self._client.start("put", key, value).aio.result(timeout)
 
     async def delete(self, key: Value, timeout: Seconds | None = None) -> bool:
@@ -245,7 +249,7 @@ class AwaitableClient:
         return found
 
     async def write(self, value: Value, timeout: Seconds | None = None) -> None:
-        """Sets a register."""
+        """Sets a register to a value."""
         await self._client.start("write", b"", value).aio.result(timeout)
 
     async def add(self, delta: int = 1, timeout: Seconds | None = None) -> int:
@@ -279,18 +283,18 @@ class AwaitableClient:
 
 
 class AwaitableCampaign:
-    """The waiting call of a campaign, to be awaited."""
+    """The awaitable form of :meth:`quorate.Campaign.run`."""
 
-    def __init__(self, whole: Campaign) -> None:
-        self._whole = whole
+    def __init__(self, campaign: Campaign) -> None:
+        self._campaign = campaign
 
     async def run(self) -> CampaignResult:
-        """Runs every seed, on threads of the campaign."""
-        if self._whole._own:  # of code that is called on this thread alone
-            for _ in self._whole.steps():
+        """Runs every seed on the campaign's threads, and returns the result."""
+        if self._campaign._own:  # user code must be called on this thread
+            for _ in self._campaign.steps():
                 await asyncio.sleep(0)
-            return self._whole._result()
-        handle = self._whole._handle
+            return self._campaign._result()
+        handle = self._campaign._handle
         done, total = ffi.new("uint64_t *"), ffi.new("uint64_t *")
         await until_done(handle, True, lambda: handle.more(lib.qrt_campaign_run, done, total))
-        return self._whole._result()
+        return self._campaign._result()

@@ -22,7 +22,7 @@ Value = str | bytes
 
 
 class KeyValue:
-    """The operations of a key-value store (machine="kv")."""
+    """The operations of a key-value store (machine="kv"), which Client and Remote share."""
 
     def _submit(
         self,
@@ -36,20 +36,20 @@ class KeyValue:
         raise NotImplementedError
 
     def get(self, key: Value, timeout: Seconds | None = None, *, read: str | None = None) -> str | None:
-        """The value of a key as text; None if the key is absent."""
+        """Reads a key as text. Returns None if the key is absent."""
         return self._submit("get", _text, key, read=read).result(timeout)
 
     def get_bytes(
         self, key: Value, timeout: Seconds | None = None, *, read: str | None = None
     ) -> bytes | None:
-        """As `get`, as bytes."""
+        """Reads a key as bytes. Returns None if the key is absent."""
         return self._start_get_bytes(key, read).result(timeout)
 
     def _start_get_bytes(self, key: Value, read: str | None) -> Pending[bytes | None]:
         return self._submit("get", _bytes, key, read=read)
 
     def put(self, key: Value, value: Value, timeout: Seconds | None = None) -> None:
-        """Sets a key."""
+        """Sets a key to a value."""
         self._submit("put", _done, key, value).result(timeout)
 
     def delete(self, key: Value, timeout: Seconds | None = None) -> bool:
@@ -57,7 +57,7 @@ class KeyValue:
         return self._submit("delete", _found, key).result(timeout)
 
     def append(self, key: Value, value: Value, timeout: Seconds | None = None) -> int:
-        """Appends to a key's value (absent: empty). Returns the new length in bytes."""
+        """Appends to a key's value; an absent key counts as empty. Returns the new length in bytes."""
         return self._submit("append", _integer, key, value).result(timeout)
 
     def cas(self, key: Value, expected: Value | None, value: Value, timeout: Seconds | None = None) -> bool:
@@ -77,8 +77,10 @@ class KeyValue:
         *,
         read: str | None = None,
     ) -> list[tuple[str, str]]:
-        """Keys and values in the order of the keys, from `start` up to, but not including, `end` ("": no
-        end)."""
+        """Returns pairs of key and value in key order, from `start` up to but not including `end`.
+
+        An empty `end` means no upper bound. `limit` is the largest number of pairs.
+        """
         return self._start_scan(start, end, limit, read).result(timeout)
 
     def _start_scan(
@@ -107,7 +109,7 @@ class Client(KeyValue):
 
     @property
     def name(self) -> str:
-        """Its name in plans and histories: "c1"."""
+        """The client's name in plans and histories, such as "c1"."""
         return f"c{self.id - int(lib.QRT_CLIENT)}"
 
     def _directive_id(self) -> str:
@@ -158,7 +160,7 @@ class Client(KeyValue):
         command.key, command.value, command.expected = held
         command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
         ticket = ffi.new("uint64_t *")
-        self.cluster._call(lib.qrt_client_read, self.id, _named(read), command, ticket)
+        self.cluster._call(lib.qrt_client_read, self.id, _read_mode(read), command, ticket)
         return Pending(self.cluster, int(ticket[0]), convert)
 
     # --- register, counter, lock ---
@@ -168,7 +170,7 @@ class Client(KeyValue):
         return self._submit("read", _text, read=read).result(timeout)
 
     def write(self, value: Value, timeout: Seconds | None = None) -> None:
-        """Sets a register."""
+        """Sets a register to a value."""
         self._submit("write", _done, b"", value).result(timeout)
 
     def add(self, delta: int = 1, timeout: Seconds | None = None) -> int:
@@ -184,14 +186,14 @@ class Client(KeyValue):
         """Releases a lock. Returns False if it is free or has another owner."""
         return self._submit("release", _swapped, lock, owner or self.name).result(timeout)
 
-    # --- several keys at one moment ---
+    # --- transactions over several keys ---
 
     def get_many(self, keys: Iterable[Value], timeout: Seconds | None = None) -> list[str | None]:
-        """The values of keys of any shards, all at one moment; None for a key that is absent."""
+        """Reads keys of any shards atomically. The value of an absent key is None."""
         return start_reads(self, keys).result(timeout)
 
     def transaction(self, timeout: Seconds | None = None) -> KeyTransaction:
-        """Reads and writes keys of any shards at one moment (docs/guides/shards.md)::
+        """Reads and writes keys of any shards atomically (docs/guides/shards.md)::
 
             with client.transaction() as t:
                 t["a"] = str(int(t["a"]) - 1)
@@ -213,24 +215,24 @@ class Client(KeyValue):
         return self.start_call(command, read=read).result(timeout)
 
     def start_call(self, command: Value, *, read: bool | str = False) -> Pending[bytes]:
-        """Like `call`, without waiting."""
+        """Like :meth:`call`, but returns a :class:`quorate.Pending` without waiting."""
         data = encode(command)
         how = "linearizable" if read is True else read or None
         ticket = ffi.new("uint64_t *")
-        self.cluster._call(lib.qrt_client_read_raw, self.id, _named(how), data, len(data), ticket)
+        self.cluster._call(lib.qrt_client_read_raw, self.id, _read_mode(how), data, len(data), ticket)
         return Pending(self.cluster, int(ticket[0]), _answer)
 
 
 def client_class(status: dict[str, Any]) -> type[Client]:
-    """That of a cluster with this status."""
+    """The class of the clients of a cluster with this status."""
     return quorate.VersionedClient if status.get("versioned") else Client
 
 
-def _named(read: str | None) -> Any:
+def _read_mode(read: str | None) -> Any:
     return ffi.NULL if read is None else c_text(read)
 
 
-# --- answers, by what they mean; see machine/command.h ---
+# --- conversions of answers; see machine/command.h ---
 
 
 def _answer(result: Any, error: QuorateError | None) -> bytes:

@@ -1,4 +1,8 @@
-"""Builds and runs a cluster, injects faults, and checks the result."""
+"""The class Cluster: builds and runs a cluster, injects faults, and checks the result.
+
+A long call of the core returns after about 20 ms and is repeated here. In between, Python handles Ctrl-C and
+draws progress bars.
+"""
 
 from __future__ import annotations
 
@@ -66,11 +70,11 @@ if TYPE_CHECKING:
 Option: TypeAlias = "Seconds | tuple[Seconds, Seconds] | GaussianMixture | quorate.Topology | dict[str, Any]"
 
 Work = Mapping[int, str | bytes] | Iterable[int]  # the participants of a transaction, with their tasks
-_step = lib.qrt_cluster_step  # looked up once: a step of a hundred events lasts as long as ten calls
-_STEPS = 10000  # events in one call of C: some milliseconds
-_HOUR = 3600 * 10**9  # of virtual time: a wait without an end ends then, as the core's own do
-_FEW = 100  # where a machine or a protocol is the user's own, and may take its time
-_LOG = ("index", "term", "committed", "says")
+_step = lib.qrt_cluster_step  # looked up once, because 100 events take only as long as ten Python calls
+_STEPS_PER_CALL = 10000  # events in one call of C, which takes a few milliseconds
+_HOUR = 3600 * 10**9  # of virtual time: the limit of a wait without a timeout, as in the core
+_STEPS_WITH_USER_CODE = 100  # fewer, because a user's machine or protocol may be slow
+_LOG_COLUMNS = ("index", "term", "committed", "says")
 
 
 class Cluster(Faults):
@@ -97,13 +101,13 @@ class Cluster(Faults):
     """
 
     _handle: Handle
-    _machines: Machines | Scripts | None  # the user's code that C calls back
+    _user_code: Machines | Scripts | None  # the user's code that C calls back
     _timeout_ns: int
     _live: bool
     _nodes: list[int]
     _repair: Repair | None = None  # the user's function that decides repairs
     _merge: Merge | None = None  # the user's function that merges siblings
-    _judged: bool = False  # an awaited check is in progress
+    _checking_now: bool = False  # an awaited check is in progress
     _closing: asyncio.Future[None] | None = None  # another thread is closing the cluster
 
     def __init__(
@@ -131,12 +135,13 @@ class Cluster(Faults):
             own = machines = Machines(machine)
         elif machine != "kv":
             given["machine"] = machine
-        array = option_array(self._keep_merge(given))
-        apart = runtime == "live" and options.get("transport") in ("ipc", "tcp")  # interpreters
+        array = option_array(self._take_merge_function(given))
+        # Each node is an interpreter.
+        in_processes = runtime == "live" and options.get("transport") in ("ipc", "tcp")
         if isinstance(protocol, str):
             make: tuple[Any, ...] = (lib.qrt_cluster_new, c_text(protocol), array, len(array), ffi.NULL)
             if own is not None:
-                if apart:
+                if in_processes:
                     machines.launched()
                 make = (lib.qrt_cluster_new_machine, *make[1:4], machines.struct, machines.launch)
         else:
@@ -145,10 +150,10 @@ class Cluster(Faults):
             from quorate._user.scripts import Scripts
 
             scripts = own = Scripts(protocol)
-            if apart:
+            if in_processes:
                 scripts.launch()
             make = (lib.qrt_cluster_new_script, scripts.struct, array, len(array))
-        self._machines = own
+        self._user_code = own
         try:
             with own.called() if own else nullcontext():
                 handle = Handle.make("cluster", lib.qrt_cluster_free, *make, keep=(own, array))
@@ -158,16 +163,17 @@ class Cluster(Faults):
             raise ScriptError(f"{error}: {type(raised).__name__}: {raised}") from raised
         self._adopt(handle)
 
-    def _keep_merge(self, options: dict[str, Any]) -> dict[str, Any]:
-        """The options for the core, which returns siblings where a function merges them."""
+    def _take_merge_function(self, options: dict[str, Any]) -> dict[str, Any]:
+        """Keeps a `merge` function here, and returns options that make the core return siblings for it."""
         if not callable(options.get("merge")):
             return options
         self._merge = options["merge"]
         return {**options, "merge": "siblings"}
 
     def _adopt(self, handle: Handle) -> None:
+        """Takes over a handle, and reads the facts about the cluster that Python needs."""
         self._handle, self._pointer = handle, handle.pointer
-        self._quick = _STEPS if self._machines is None else -1
+        self._fast_steps_max = _STEPS_PER_CALL if self._user_code is None else -1
         status = handle.json(lib.qrt_cluster_status)
         self._nodes = [n["node"] for n in status["nodes"]]
         options, runtime = status["options"], status["runtime"]
@@ -178,11 +184,11 @@ class Cluster(Faults):
     @classmethod
     def _from_handle(cls, handle: Handle, machines: Machines | Scripts | None = None) -> Cluster:
         cluster = cls.__new__(cls)
-        cluster._machines = machines
+        cluster._user_code = machines
         cluster._adopt(handle)
         return cluster
 
-    if not TYPE_CHECKING:  # which knows every name
+    if not TYPE_CHECKING:  # a type checker must still report unknown names
 
         def __getattr__(self, name: str) -> Any:
             """Gives a hint for a misspelt name, or for a method that only a client has."""
@@ -229,10 +235,10 @@ class Cluster(Faults):
         await self.aio.close()
 
     def fork(self) -> Cluster:
-        """An independent copy of a simulated cluster in its present state."""
+        """Returns an independent copy of a simulated cluster in its present state."""
         place = ffi.new("qrt_cluster **")
         self._call(lib.qrt_cluster_fork, place)
-        fork = self._from_handle(Handle(place, lib.qrt_cluster_free, self._machines), self._machines)
+        fork = self._from_handle(Handle(place, lib.qrt_cluster_free, self._user_code), self._user_code)
         fork._repair, fork._merge = self._repair, self._merge
         return fork
 
@@ -253,8 +259,8 @@ class Cluster(Faults):
         return self._now_ns() / 1e9
 
     def run(self, seconds: Seconds) -> None:
-        """Runs the cluster for that time."""
-        self._run(self._span(seconds))
+        """Runs the cluster for that time: virtual time if it is simulated, real time if it is live."""
+        self._run(self._run_deadline(seconds))
 
     def run_until(
         self,
@@ -265,10 +271,13 @@ class Cluster(Faults):
     ) -> None:
         """Runs until the condition holds.
 
-        Text is checked after every event: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >=
-        4", "events >= 1000", "idle" (the load is done), "replicated", "violated" (a property is), "violated
-        >= 2" (two). A function is called with the cluster every `every` seconds. Raises WaitTimeout, with a
-        likely reason, after `timeout` (default: the option's; without a limit, an hour of virtual time).
+        A condition as text is checked after every event: ``"leader"``, ``"leader != 3"``, ``"commit >= 10"``,
+        ``"applied >= 10"``, ``"term >= 4"``, ``"events >= 1000"``, ``"idle"`` (the load is done),
+        ``"replicated"``, ``"violated"`` (a property is violated), ``"violated >= 2"`` (two are). A function
+        is called with the cluster every `every` seconds.
+
+        Raises WaitTimeout, with a likely reason, after `timeout` seconds. The default is the option
+        `timeout`. Without a limit, a simulated cluster stops after an hour of virtual time.
         """
         deadline = self._deadline(timeout)
         if isinstance(condition, str):
@@ -277,7 +286,7 @@ class Cluster(Faults):
         if deadline == NEVER and not self._live:
             deadline = self._now_ns() + _HOUR
         pause = max(to_ns(every), 1)
-        with self._alone():
+        with self._exclusive():
             while not condition(self):
                 now = self._now_ns()
                 if now >= deadline:
@@ -285,17 +294,17 @@ class Cluster(Faults):
                 self._run(min(now + pause, deadline))
 
     def step(self, count: int = 1) -> int:
-        """Runs that many events of a simulated cluster. Returns how many there were."""
-        if type(count) is int and 0 <= count <= self._quick:
+        """Runs `count` events of a simulated cluster. Returns how many ran."""
+        if type(count) is int and 0 <= count <= self._fast_steps_max:
             done: int = _step(self._pointer, count)
             if done < 0:
                 raise error_of(done, self._pointer)
             return done
-        return self._step_slowly(whole("step takes a number of events", count))
+        return self._step_in_slices(whole("step takes a number of events", count))
 
-    def _step_slowly(self, count: int) -> int:
+    def _step_in_slices(self, count: int) -> int:
         """Runs in pieces, so that Ctrl-C and the errors of machines and scripts are handled between them."""
-        done, most = 0, _STEPS if self._machines is None else _FEW
+        done, most = 0, _STEPS_PER_CALL if self._user_code is None else _STEPS_WITH_USER_CODE
         while True:
             made = self._call(_step, min(count - done, most))
             done += made
@@ -313,7 +322,7 @@ class Cluster(Faults):
             return None
 
     def wait_leader(self, timeout: Seconds | None = None, other_than: int | None = None) -> int:
-        """Runs until there is a leader, with `other_than` a different one. Returns its id.
+        """Runs until there is a leader, and returns its id. With `other_than`, waits for a different leader.
 
         Raises NoLeaderError, with the reason, after `timeout`.
         """
@@ -323,9 +332,10 @@ class Cluster(Faults):
         except WaitTimeout:
             if self.leader is not None:
                 raise
-        return self._leader_or_why()
+        return self._require_leader()
 
-    def _leader_or_why(self) -> int:
+    def _require_leader(self) -> int:
+        """The leader's id. Raises NoLeaderError, with the reason, if there is no leader."""
         return self._number(lib.qrt_cluster_leader, "uint16_t")
 
     def elect(self, node: int | None = None, timeout: Seconds | None = None) -> Elected:
@@ -391,10 +401,10 @@ class Cluster(Faults):
         the first failure after all have ended. `error.outcomes` then has the outcome of each value, a
         :class:`Committed` or an error. `timeout` counts from the call.
         """
-        pending = self._propose_all(values, node)
+        pending = self._start_proposals(values, node)
         deadline = self._deadline(timeout)
         outcomes: list[Committed | QuorateError] = []
-        with self._alone(), Progress("propose", len(pending), "values") as progress:
+        with self._exclusive(), Progress("propose", len(pending), "values") as progress:
             for i, one in enumerate(pending):
                 try:
                     outcomes.append(one.await_until(deadline))
@@ -403,7 +413,7 @@ class Cluster(Faults):
                 progress.update(i + 1)
         return all_committed(outcomes)
 
-    def _propose_all(self, values: Iterable[str | bytes], node: int | None) -> list[Pending[Committed]]:
+    def _start_proposals(self, values: Iterable[str | bytes], node: int | None) -> list[Pending[Committed]]:
         data = [encode(value) for value in several("propose_many takes a list of values", values)]
         first = ffi.new("uint64_t *")
         sizes = ffi.new("uint32_t[]", [len(d) for d in data])
@@ -443,12 +453,12 @@ class Cluster(Faults):
         coordinator: int | None = None,
     ) -> Pending[Transaction]:
         """Starts a transaction without waiting; ``result()`` or ``await`` gets the outcome."""
-        return PendingTransaction(self, self._begin(work, refuse, read_only, coordinator))
+        return PendingTransaction(self, self._begin_transaction(work, refuse, read_only, coordinator))
 
-    def _transaction(self, ticket: int) -> Transaction:
+    def _transaction_result(self, ticket: int) -> Transaction:
         return quorate.Transaction.from_report(self._handle.json(lib.qrt_cluster_transaction, ticket))
 
-    def _begin(
+    def _begin_transaction(
         self, work: Work, refuse: Iterable[int], read_only: Iterable[int], coordinator: int | None
     ) -> int:
         votes = {node_id(n): lib.QRT_VOTE_NO for n in refuse}
@@ -468,7 +478,7 @@ class Cluster(Faults):
     # --- clients ---
 
     def client(self) -> Client:
-        """A client with its own id, links and session; see :class:`quorate.Client`."""
+        """Makes a client with its own id, links and session; see :class:`quorate.Client`."""
         return self._client(self, self._number(lib.qrt_client_new, "uint16_t"))
 
     def load(self, workload: Workload | None = None, *, wait: bool = True, **fields: Any) -> LoadReport:
@@ -487,18 +497,18 @@ class Cluster(Faults):
         return self.load_report()
 
     def stop_load(self) -> LoadReport:
-        """Tells every client of a workload to stop after its current operation."""
+        """Tells every client of a workload to stop after its current operation. Returns the results so far."""
         self._call(lib.qrt_cluster_load_stop)
         return self.load_report()
 
     def load_report(self) -> LoadReport:
-        """The results of all clients so far."""
+        """The results of all workload clients so far."""
         return quorate.LoadReport.from_report(self._handle.json(lib.qrt_cluster_load_report))
 
     # --- faults; the base class has one method for each verb ---
 
     def apply(self, plan: Plan | str) -> None:
-        """Starts a plan (or its JSON); its times count from now."""
+        """Starts a fault plan, given as a :class:`quorate.Plan` or as JSON. Its times count from now."""
         text = plan.to_json() if isinstance(plan, Plan) else plan
         self._call(lib.qrt_cluster_plan, c_text(text))
 
@@ -522,27 +532,40 @@ class Cluster(Faults):
         return {node: part for node, part in parts.items() if part}
 
     def add(self, timeout: Seconds | None = None) -> int:
-        """Starts the next node and adds it as a learner, which gets all data and has no vote. Returns its
-        id. With shards, returns when the node has its share of their replicas."""
+        """Starts the next spare node and adds it as a learner, which gets all data and has no vote. Returns
+        its id. With shards, returns when the node has its share of their replicas.
+
+        The cluster needs the option `spares`: the number of nodes by which it may grow. Each change of
+        members runs until it is committed; after an election it waits for the new leader.
+
+        Raises BusyError if another change is in progress, FailedError if the change was cancelled, and
+        ArgumentError if the change is impossible.
+        """
         node = self._change(lib.QRT_CHANGE_ADD, (), timeout)
         self._nodes = list(range(1, max(node, len(self._nodes)) + 1))
         return node
 
     def promote(self, *nodes: int, timeout: Seconds | None = None) -> None:
-        """Gives learners a vote, as soon as they have caught up; several at once, by joint consensus."""
+        """Makes learners voters, as soon as they have caught up. Several change at once, by joint consensus.
+
+        Raises the errors of :meth:`add`.
+        """
         self._change(lib.QRT_CHANGE_PROMOTE, nodes, timeout)
 
     def remove(self, *nodes: int, timeout: Seconds | None = None) -> None:
-        """Removes members for good. A leader transfers its leadership first. Removed nodes go on running,
-        without a vote."""
+        """Removes members permanently. A leader transfers its leadership first. Removed nodes keep running,
+        without a vote.
+
+        Raises the errors of :meth:`add`; ArgumentError for the last voter.
+        """
         self._change(lib.QRT_CHANGE_REMOVE, nodes, timeout)
 
-    def _wish(self, nodes: tuple[int, ...]) -> tuple[Any, int, Any]:
+    def _change_arguments(self, nodes: tuple[int, ...]) -> tuple[Any, int, Any]:
         ids = [node_id(node) for node in nodes]
         return ffi.new("uint16_t[]", ids), len(ids), ffi.new("uint16_t *")
 
     def _change(self, what: int, nodes: tuple[int, ...], timeout: Seconds | None) -> int:
-        (ids, count, node), deadline = self._wish(nodes), self._deadline(timeout)
+        (ids, count, node), deadline = self._change_arguments(nodes), self._deadline(timeout)
         with self._handle.held():
             while self._call(lib.qrt_cluster_change, what, ids, count, deadline, node) == lib.QRT_MORE:
                 pass
@@ -576,13 +599,13 @@ class Cluster(Faults):
             while self._call(lib.qrt_cluster_check, to_seconds(seconds), memory) == lib.QRT_MORE:
                 elapsed += 1
                 progress.update(elapsed * 0.02)
-        return self._judgement()
+        return self._check_result()
 
-    def _judgement(self) -> CheckResult:
+    def _check_result(self) -> CheckResult:
         result = quorate.CheckResult.from_report(self._handle.json(lib.qrt_cluster_report))
         run_report.note(result.hash, result.verdicts)
         if result.violations:
-            vars(result)["_view"] = partial(_view_below, ref(self), result.events)
+            vars(result)["_view"] = partial(_notebook_view, ref(self), result.events)
         return result
 
     def measures(self) -> dict[str, float | None]:
@@ -605,7 +628,7 @@ class Cluster(Faults):
         """A snapshot of the events recorded so far; see :class:`quorate.Trace`."""
         place = ffi.new("qrt_trace **")
         self._call(lib.qrt_cluster_trace, place)
-        return quorate.Trace(Handle(place, lib.qrt_trace_free), self._machines)
+        return quorate.Trace(Handle(place, lib.qrt_trace_free), self._user_code)
 
     def history(self) -> History:
         """A snapshot of the clients' requests and answers so far; see :class:`quorate.History`."""
@@ -631,21 +654,27 @@ class Cluster(Faults):
         return int(place[0])
 
     def tell(self, first: int = 0) -> Table:
-        """The events from number `first` on in words, to follow a run while it goes on: rows of number, time,
-        node, kind, says ("appends 2"), all (every field that a message carries), message ("#10000000005") and
-        more; quorate.h lists them. Asking on from the last row costs what is new."""
+        """Describes the events from number `first` on, so that you can follow a run while it continues.
+
+        Each row has number, time, node, kind, says ("appends 2"), all (every field of a message), message
+        ("#10000000005") and more; quorate.h lists them. If you continue after the last row, the call costs
+        only as much as the new events.
+        """
         return Table(self._handle.json(lib.qrt_cluster_tell, first), ("time", "node", "kind", "says"))
 
     def under_way(self) -> Table:
-        """The messages of a simulated cluster that are under way, in the order in which they arrive: rows of
-        message ("#10000000005"), from, to, sent, arrives, says and all."""
+        """The messages in flight in a simulated cluster, in the order in which they will arrive.
+
+        Each row has message ("#10000000005"), from, to, sent, arrives, says and all.
+        """
         shown = ("message", "from", "to", "arrives", "says")
         return Table(self._handle.json(lib.qrt_cluster_under_way), shown)
 
     @property
     def fingerprint(self) -> int:
-        """64-bit hash of the state, without absolute time: equal for a fork and its parent while both do the
-        same."""
+        """A 64-bit hash of the state, without absolute time. A fork and its parent have the same fingerprint
+        as long as they do the same.
+        """
         return self._number(lib.qrt_cluster_fingerprint, "uint64_t")
 
     def status(self) -> Status:
@@ -660,16 +689,17 @@ class Cluster(Faults):
     @property
     def tracebacks(self) -> list[str]:
         """Errors that your own state machine or protocol has raised, with tracebacks."""
-        own = list(self._machines.tracebacks) if self._machines else []
+        own = list(self._user_code.tracebacks) if self._user_code else []
         return own + list(self._handle.json(lib.qrt_cluster_tracebacks))
 
     # --- the data of one node ---
 
     def value(self, node: int, key: str | bytes | int = "") -> str | None:
-        """The value of a key, or the only value, in one node's state machine; other nodes may have applied
-        more. None: no value.
+        """Reads a key, or the only value, from one node's state machine. Returns None if there is no value.
+        Other nodes may have applied more.
 
-        In a protocol that decides values: the node's decision for the instance `key`, or its last one.
+        In a protocol that decides values, returns the node's decision for the instance `key`, or its last
+        decision. The cluster does not run. Raises NodeDownError if the node is down.
         """
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
         name = encode(str(key) if isinstance(key, int) else key)
@@ -683,15 +713,19 @@ class Cluster(Faults):
             return bytes_at(data[0], int(size[0])).decode("utf-8", "surrogateescape")
 
     def log(self, node: int, first: int = 0, last: int = 0) -> Table:
-        """The log of one node, from entry `first` to `last` (0: all), or its known decisions: rows of index,
-        term, committed, kind, `says` ("put x = 1"), operation, key and value."""
+        """The log of one node from entry `first` to `last` (0: all), or the decisions that it knows.
+
+        Each row has index, term, committed, kind, says ("put x = 1"), operation, key and value. The cluster
+        does not run. Raises NodeDownError if the node is down.
+        """
         report = self._handle.json(lib.qrt_cluster_log, node_id(node), first, last)
-        return Table(report["entries"], _LOG)
+        return Table(report["entries"], _LOG_COLUMNS)
 
     def state(self, node: int) -> Any:
-        """A copy of a node's `self.state` in a protocol of your own. For built-in protocols, the fields of
-        `inspect`."""
-        if not self._scripted:
+        """A copy of a node's ``self.state`` in a protocol of your own. For a built-in protocol, the fields of
+        :meth:`inspect`. Raises NodeDownError if the node is down.
+        """
+        if not self._has_user_protocol:
             return dict(self._handle.json(lib.qrt_cluster_inspect, node_id(node)))
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
         with self._handle.held():
@@ -703,22 +737,26 @@ class Cluster(Faults):
         return dict(self._handle.json(lib.qrt_cluster_inspect, node_id(node)))
 
     def balance(self, by: str = "load") -> ShardBalance:
-        """Load, keys and bytes of each shard and node, and the moves that would even out `by`: "load", "keys"
-        or "bytes". Raises UnsupportedError in a cluster without shards."""
+        """The load, keys and bytes of each shard and node, and the moves that would even them out.
+
+        `by` is the quantity to even out: "load", "keys" or "bytes". Raises UnsupportedError in a cluster
+        without shards.
+        """
         return ShardBalance.from_report(self._handle.json(lib.qrt_cluster_balance, c_text(by)))
 
     # --- calls of the core ---
 
     @property
-    def _scripted(self) -> bool:
-        """Whether its protocol is your own."""
-        return self._machines is not None and hasattr(self._machines, "nodes")
+    def _has_user_protocol(self) -> bool:
+        """Whether the protocol is a user's class."""
+        return self._user_code is not None and hasattr(self._user_code, "nodes")
 
     def _call(self, function: Any, *args: Any) -> int:
-        if self._machines is None:
+        """Calls the core. Raises what interrupted a user's callback, and answers a pending repair request."""
+        if self._user_code is None:
             status = self._handle.call(function, *args)
         else:
-            with self._machines.called():
+            with self._user_code.called():
                 status = self._handle.call(function, *args)
         if status == lib.QRT_MORE and self._repair is not None:
             from quorate._cluster.repairs import answer
@@ -727,6 +765,7 @@ class Cluster(Faults):
         return status
 
     def _number(self, function: Any, ctype: str) -> int:
+        """Calls a function of the core that writes one number."""
         place = ffi.new(f"{ctype} *")
         self._call(function, place)
         return int(place[0])
@@ -735,31 +774,32 @@ class Cluster(Faults):
         return self._number(lib.qrt_cluster_now, "int64_t")
 
     def _deadline(self, seconds: Seconds | None) -> int:
+        """The absolute time in ns at which a wait ends. None: the option `timeout`."""
         wait = self._timeout_ns if seconds is None else to_ns(seconds)
         if wait < 0:
             raise RangeError(f"a time to wait must not be negative: {seconds}")
         return min(self._now_ns() + wait, NEVER)
 
-    def _span(self, seconds: Seconds) -> int:
-        """The deadline of a run that ends by itself."""
+    def _run_deadline(self, seconds: Seconds) -> int:
+        """The end of a run that has no other condition, so its length must be finite."""
         if to_ns(seconds) == NEVER:
             raise RangeError(f"a run of {seconds} seconds would never end: use run_until")
         return self._deadline(seconds)
 
-    def _alone(self) -> AbstractContextManager[object]:
-        """For a long call: a simulated cluster is this thread's alone, a live one is shared with others."""
+    def _exclusive(self) -> AbstractContextManager[object]:
+        """Reserves a simulated cluster for this thread during a long call. A live cluster stays shared."""
         return nullcontext() if self._live else self._handle.held()
 
     def _run(self, until: int, condition: Any = ffi.NULL) -> None:
         start = self._now_ns()
         total = 0.0 if until == NEVER else (until - start) / 1e9
-        with self._alone(), Progress("run", total) as progress:
+        with self._exclusive(), Progress("run", total) as progress:
             while self._call(lib.qrt_cluster_run, until, condition) == lib.QRT_MORE:
                 progress.update((self._now_ns() - start) / 1e9)
 
 
-def _view_below(cluster: ref[Cluster], events: int) -> str:
-    """For a notebook; nothing once the cluster is closed or has gone on."""
+def _notebook_view(cluster: ref[Cluster], events: int) -> str:
+    """The run's view as HTML for a notebook. Empty if the cluster was closed or has run on since the check."""
     judged = cluster()
     if judged is None or judged._handle.closed:
         return ""

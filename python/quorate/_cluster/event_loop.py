@@ -1,8 +1,8 @@
-"""How the awaitable forms wait: in short turns on the event loop's own thread, so that other tasks can run.
+"""Lets the awaitable forms wait in short turns on the event loop's thread, so that other tasks can run.
 
-A live cluster runs by itself; its turns only look for results, with a pause between them that grows while
-nothing happens. A simulated cluster runs about a thousand events in a turn. Between two turns other tasks
-run, and a task may be cancelled there.
+A live cluster runs by itself. Its turns only poll for results, with a pause that grows while nothing happens.
+A simulated cluster runs about a thousand events in a turn. Between two turns, other tasks run, and a task can
+be cancelled.
 """
 
 from __future__ import annotations
@@ -19,16 +19,17 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-BRIEF_NS = 4_000_000  # of work in a turn
-LOOK_NS = 0  # a turn that only looks
-STEP_NS, LEAP_NS = 1_000_000, 512_000_000  # of a simulated cluster's time: the shortest turn, and the longest
-FEW, MANY = 1000, 10000  # events in a turn: then the next one is longer, or shorter
-SHORT, LONG = 0.0002, 0.005  # seconds of rest: the first, and the longest
+BRIEF_NS = 4_000_000  # real time of work in one turn
+LOOK_NS = 0  # a turn that only polls
+STEP_NS, LEAP_NS = 1_000_000, 512_000_000  # the shortest and longest turn, in virtual time
+FEW, MANY = 1000, 10000  # the next turn is longer after fewer events, and shorter after more
+SHORT, LONG = 0.0002, 0.005  # the first and the longest pause, in seconds
 
 
 class Rest:
-    """The pauses of one wait: no pause while there is work to do, growing ones while the cluster works by
-    itself."""
+    """The pauses of one wait. There is no pause if this thread does the work. If other threads do it, pauses
+    grow.
+    """
 
     def __init__(self, others_work: bool) -> None:
         self._pause = SHORT if others_work else 0.0
@@ -39,7 +40,7 @@ class Rest:
 
 
 def brief(handle: Handle, slice_ns: int, call: Callable[[], T]) -> T:
-    """Makes a long call come back after that much work; 0: at once."""
+    """Makes one slice of a long call, which returns after `slice_ns` of work. With 0 it returns at once."""
     with handle.held():
         handle.call(lib.qrt_slice, slice_ns)
         try:
@@ -49,18 +50,18 @@ def brief(handle: Handle, slice_ns: int, call: Callable[[], T]) -> T:
 
 
 async def until_done(handle: Handle, others_work: bool, more: Callable[[], bool]) -> None:
-    """Calls `more`, a long call of that handle, until it is false."""
+    """Repeats `more`, a long call on the handle, until it returns False."""
     rest = Rest(others_work)
     while brief(handle, LOOK_NS if others_work else BRIEF_NS, more):
         await rest()
 
 
 class Turns:
-    """The waits of one cluster.
+    """Waits for one cluster.
 
-    The turns of a simulated cluster end by its own time and events, never by real time: tasks that share a
-    cluster take turns in the same order in every run, so seed and script still decide every event. While one
-    task judges, the others rest: running would make the judgement start again.
+    The turns of a simulated cluster end by its virtual time and its events, never by real time. So tasks that
+    share a cluster take turns in the same order in every run, and seed and script still decide every event.
+    While one task checks the cluster, the others wait, because running it would restart the check.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -71,7 +72,7 @@ class Turns:
         self._place = ffi.new("uint64_t *")
 
     def _until(self, deadline: int) -> int:
-        """Where the next turn of a simulated cluster ends; turns are longer if little happens."""
+        """The end of a simulated cluster's next turn. Turns get longer while there are few events."""
         self.cluster._call(lib.qrt_cluster_hash, ffi.NULL, self._place)
         events = int(self._place[0])
         if self._events and events - self._events < FEW:
@@ -82,7 +83,7 @@ class Turns:
         return min(self.cluster._now_ns() + self._slice_ns, deadline)
 
     async def run(self, deadline: int, condition: Any) -> None:
-        """Runs until that time or condition; WaitTimeout as of the blocking call."""
+        """Runs until the deadline or the condition. Raises WaitTimeout as the blocking call does."""
 
         def more(until: int) -> bool:
             try:
@@ -97,7 +98,9 @@ class Turns:
         await self.reach(deadline, more)
 
     def work(self, function: Any, *args: Any) -> bool:
-        """Makes a long call; a simulated cluster's whole turn, however long it takes."""
+        """Makes a long call: one slice if the cluster is live, the whole turn if it is simulated. Returns
+        whether the call must be repeated.
+        """
         while self.cluster._call(function, *args) == lib.QRT_MORE:
             if self.live:
                 return True
@@ -105,41 +108,41 @@ class Turns:
 
     async def turn(self, function: Any, *args: Any) -> None:
         """One turn of a simulated cluster."""
-        await self._while_judged()
+        await self._wait_until_free()
         self.work(function, *args)
         await asyncio.sleep(0)
 
     async def reach(self, deadline: int, more: Callable[[int], bool]) -> None:
-        """Calls `more` with the time where its turn ends, until it is false."""
+        """Calls `more` with the end of each turn, until it returns False."""
         rest = Rest(self.live)
         again = True
         while again:
-            await self._while_judged()
+            await self._wait_until_free()
             if self.live:
                 again = brief(self.cluster._handle, LOOK_NS, lambda: more(deadline))
             else:
                 again = more(self._until(deadline))
             await (rest() if again else asyncio.sleep(0))
 
-    async def _while_judged(self) -> None:
-        while self.cluster._judged:
+    async def _wait_until_free(self) -> None:
+        while self.cluster._checking_now:
             await asyncio.sleep(SHORT if self.live else 0)
         if self.cluster._closing is not None and not self.cluster._closing.done():
-            await asyncio.wait([self.cluster._closing])  # and then it is closed, for this call as for others
+            # The call then raises ClosedError, as any other would.
+            await asyncio.wait([self.cluster._closing])
 
     async def judge(self, more: Callable[[], bool]) -> None:
-        """As `reach`, of a check, which works in this thread."""
-        await self._while_judged()
-        self.cluster._judged = True
+        """Like `reach`, for a check, whose work is done on this thread."""
+        await self._wait_until_free()
+        self.cluster._checking_now = True
         try:
             await until_done(self.cluster._handle, False, more)
         finally:
-            self.cluster._judged = False
+            self.cluster._checking_now = False
 
 
 async def in_thread(make: Callable[[], T], discard: Callable[[T], object] | None = None) -> T:
-    """Work that the core does in one piece, on another thread; `discard` gets a result that no task waits for
-    any more."""
+    """Runs a blocking call on another thread. If the waiting task is cancelled, `discard` gets the result."""
     made = asyncio.ensure_future(asyncio.to_thread(make))
     try:
         return await asyncio.shield(made)
@@ -151,8 +154,9 @@ async def in_thread(make: Callable[[], T], discard: Callable[[T], object] | None
 
 
 async def close(cluster: Cluster) -> None:
-    """Closes on another thread, because processes are waited for. Tasks that close it meanwhile wait for it
-    too."""
+    """Closes a cluster on another thread, because closing waits for its processes. Other tasks that close it
+    meanwhile wait for the same thread.
+    """
     closing = cluster._closing
     if closing is None or closing.done():
         closing = cluster._closing = asyncio.ensure_future(asyncio.to_thread(cluster.close))

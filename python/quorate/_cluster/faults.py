@@ -1,4 +1,4 @@
-"""The verbs that inject and repair faults. Each takes effect now; a Plan has the same verbs, with times."""
+"""Makes a method of Cluster for each verb that injects or repairs a fault, from the core's table of verbs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from quorate._results.catalogue import verbs
 
 if TYPE_CHECKING:
     from quorate._cluster.cluster import Cluster
-    from quorate._cluster.verbs import Verbs  # for type checkers and editors: what _method makes
+    from quorate._cluster.verbs import Verbs  # declares the generated methods for type checkers and editors
 else:
     Verbs = object
 
@@ -22,13 +22,13 @@ class Faults(Verbs):
     """
 
 
-def _shown(fields: list[Mapping[str, Any]]) -> Any:
-    """A function with the signature that ``help`` and tools show, made without loading `inspect`."""
+def _signature_stub(fields: list[Mapping[str, Any]]) -> Any:
+    """An empty function with the verb's signature, for ``help`` and editors. This avoids loading `inspect`."""
     words = ["self"]
     for field in fields:
         if not field["positional"] and "*" not in words:
             words.append("*")
-        name = field["name"] + "_" * (field["name"] == "from")  # a keyword of Python's
+        name = field["name"] + "_" * (field["name"] == "from")  # `from` is a Python keyword
         words.append(name if field["required"] else f"{name}={field['default']!r}")
     return eval(f"lambda {', '.join(words)}: None")
 
@@ -43,7 +43,7 @@ def _method(verb: Mapping[str, Any]) -> Any:
     fields = "\n".join(f"`{field['name']}`: {field['help']}" for field in verb["fields"])
     fault.__name__, fault.__qualname__ = name, f"Faults.{name}"
     fault.__doc__ = f"{verb['help']}\n\n{fields}".strip()
-    fault.__wrapped__ = _shown(verb["fields"])  # type: ignore[attr-defined]
+    fault.__wrapped__ = _signature_stub(verb["fields"])  # type: ignore[attr-defined]
     return fault
 
 

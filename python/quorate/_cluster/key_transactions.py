@@ -16,57 +16,61 @@ T = TypeVar("T")
 _Step = tuple[int, bytes, bytes | None, bytes | None]  # operation, key, value, expected
 
 
-class _Keys:
-    """What a transaction has read, and what it is to write."""
+class _ReadWriteSet:
+    """The keys that a transaction has read, and those that it will write."""
 
     def __init__(self, client: Client, timeout: Seconds | None, again: bool = False) -> None:
-        self._again = again
+        self._is_retry = again
         self._client = client
         self._timeout = timeout
-        self._seen: dict[bytes, bytes | None] = {}
-        self._written: dict[bytes, bytes | None] = {}
+        self._reads: dict[bytes, bytes | None] = {}
+        self._writes: dict[bytes, bytes | None] = {}
 
     def __setitem__(self, key: Value, value: Value) -> None:
-        self._written[encode(key)] = encode(value)
+        self._writes[encode(key)] = encode(value)
 
     def __delitem__(self, key: Value) -> None:
-        self._written[encode(key)] = None
+        self._writes[encode(key)] = None
 
     def _is_unread(self, name: bytes) -> bool:
-        return name not in self._written and name not in self._seen
+        return name not in self._writes and name not in self._reads
 
     def _value(self, name: bytes) -> str | None:
-        return _text(self._written[name] if name in self._written else self._seen[name])
+        return _text(self._writes[name] if name in self._writes else self._reads[name])
 
     def _commit(self) -> Pending[Any]:
-        steps: list[_Step] = [(lib.QRT_GET, key, None, value) for key, value in self._seen.items()]
+        steps: list[_Step] = [(lib.QRT_GET, key, None, value) for key, value in self._reads.items()]
         steps += [
             (lib.QRT_DELETE if value is None else lib.QRT_PUT, key, value, None)
-            for key, value in self._written.items()
+            for key, value in self._writes.items()
         ]
-        return _start(self._client, steps, self._again)
+        return _start(self._client, steps, self._is_retry)
 
     def _ends_with_commit(self, error: BaseException | None) -> bool:
-        """Reads are compared only at the end, so values of different moments may have caused an exception.
-        Then they are compared without the writes, and Conflict takes the exception's place."""
+        """Whether the end of the block sends a commit.
+
+        Reads are validated only at the commit, so an inconsistent set of reads may have caused `error`. In
+        that case the reads are validated without the writes, and Conflict replaces the exception.
+        """
         if error is None:
-            return bool(self._seen or self._written)
-        self._written.clear()
-        return len(self._seen) > 1 and isinstance(error, Exception) and not isinstance(error, QuorateError)
+            return bool(self._reads or self._writes)
+        self._writes.clear()
+        return len(self._reads) > 1 and isinstance(error, Exception) and not isinstance(error, QuorateError)
 
 
-class KeyTransaction(_Keys):
-    """Keys of a client's transaction: ``t["a"]`` reads, ``t["a"] = "1"`` writes, ``del t["a"]`` deletes.
+class KeyTransaction(_ReadWriteSet):
+    """A client's transaction: ``t["a"]`` reads, ``t["a"] = "1"`` writes, ``del t["a"]`` deletes.
 
-    Nothing is written before the ``with`` block ends. Then all of it is written at one moment, if every key
-    that was read still has its value; else Conflict is raised. After another exception nothing is written.
+    Nothing is written before the ``with`` block ends. Then all writes take effect atomically, if every key
+    that was read still has its value. Otherwise Conflict is raised. After any other exception, nothing is
+    written.
     """
 
     def get(self, key: Value) -> str | None:
         """The value of a key as text; None if the key is absent."""
         name = encode(key)
         if self._is_unread(name):
-            self._seen[name] = self._client.get_bytes(name, self._timeout)
+            self._reads[name] = self._client.get_bytes(name, self._timeout)
         return self._value(name)
 
     def __getitem__(self, key: Value) -> str:
@@ -83,14 +87,14 @@ class KeyTransaction(_Keys):
             self._commit().result(self._timeout)
 
 
-class AwaitableKeyTransaction(_Keys):
-    """The same for ``client.aio.transact``: ``await t.get("a")`` reads."""
+class AwaitableKeyTransaction(_ReadWriteSet):
+    """The transaction of ``client.aio.transact``: like KeyTransaction, but ``await t.get("a")`` reads."""
 
     async def get(self, key: Value) -> str | None:
         """The value of a key as text; None if the key is absent."""
         name = encode(key)
         if self._is_unread(name):
-            self._seen[name] = await self._client.aio.get_bytes(name, self._timeout)
+            self._reads[name] = await self._client.aio.get_bytes(name, self._timeout)
         return self._value(name)
 
     async def __aenter__(self) -> AwaitableKeyTransaction:
@@ -102,14 +106,14 @@ class AwaitableKeyTransaction(_Keys):
 
 
 def start_reads(client: Client, keys: Iterable[Value]) -> Pending[list[str | None]]:
-    """As `Client.get_many`, without waiting."""
+    """Starts `Client.get_many` without waiting."""
     if isinstance(keys, str | bytes):
         raise WrongTypeError(f"get_many takes a list of keys: write [{keys!r}]")
     return _start(client, [(lib.QRT_READ, encode(key), None, None) for key in keys])
 
 
 def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Seconds | None) -> T:
-    """As `Client.transact`."""
+    """Implements `Client.transact`."""
     deadline, again = client.cluster._deadline(timeout), False
     while True:
         try:
@@ -125,7 +129,7 @@ def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Secon
 async def transact_later(
     client: Client, work: Callable[[AwaitableKeyTransaction], Awaitable[T]], timeout: Seconds | None
 ) -> T:
-    """As `AwaitableClient.transact`."""
+    """Implements `AwaitableClient.transact`."""
     deadline, again = client.cluster._deadline(timeout), False
     while True:
         try:
@@ -147,15 +151,15 @@ def _start(client: Client, steps: list[_Step], again: bool = False) -> Pending[l
         command.key_size, command.value_size, command.expected_size = (len(part or b"") for part in parts)
     ticket = ffi.new("uint64_t *")
     client.cluster._call(lib.qrt_client_transact, client.id, array, len(steps), again, ticket)
-    return Pending(client.cluster, int(ticket[0]), _found)
+    return Pending(client.cluster, int(ticket[0]), _values_read)
 
 
 def _text(value: bytes | None) -> str | None:
     return None if value is None else value.decode("utf-8", "surrogateescape")
 
 
-def _found(result: Any, error: QuorateError | None) -> list[str | None]:
-    """What the reads of a transaction have found."""
+def _values_read(result: Any, error: QuorateError | None) -> list[str | None]:
+    """Decodes the values that a transaction has read."""
     if error is not None:
         raise error
     data, at, values = bytes_at(result.data, result.size), 0, []

@@ -1,4 +1,4 @@
-"""Proposals and operations under way."""
+"""Proposals and operations that are in progress, and the conversion of their results."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from quorate._results.results import Committed, Elected, Transaction
 
 T = TypeVar("T")
-Convert = Callable[[Any, QuorateError | None], T]  # a qrt_result, and its error if it ended with one
+Convert = Callable[[Any, QuorateError | None], T]  # takes a qrt_result, and its error if it failed
 
 
 class Pending(Generic[T]):
@@ -33,22 +33,22 @@ class Pending(Generic[T]):
         self.ticket = ticket
         self._cluster = cluster
         self._convert = convert
-        self._value: list[T] = []  # one, once it has ended well
+        self._value: list[T] = []  # empty until it has succeeded
         self._error: QuorateError | None = None
 
-    def _settle(self, function: Any, *args: Any) -> bool:
-        """Asks for the result; true if there is one, which is then kept."""
+    def _poll(self, function: Any, *args: Any) -> bool:
+        """Asks the core for the result, and stores it. Returns whether there is a result."""
         result = ffi.new("qrt_result *")
-        own = self._cluster._machines
+        own = self._cluster._user_code
         with own.called() if own else nullcontext(), self._cluster._handle.held() as pointer:
             status = function(pointer, self.ticket, *args, result)
             if status < 0:
                 raise error_of(status, pointer)
             if status == lib.QRT_OK:
-                self._keep(result, error_of(result.status, pointer) if result.status < 0 else None)
+                self._store(result, error_of(result.status, pointer) if result.status < 0 else None)
         return bool(status == lib.QRT_OK)
 
-    def _keep(self, result: Any, error: QuorateError | None) -> None:
+    def _store(self, result: Any, error: QuorateError | None) -> None:
         try:
             self._value = [self._convert(result, error)]
             self._error = None
@@ -57,19 +57,22 @@ class Pending(Generic[T]):
 
     @property
     def done(self) -> bool:
-        """Whether it has ended; does not run the cluster."""
-        return bool(self._value) or self._settle(lib.qrt_cluster_result)
+        """Whether the request has ended. This does not run the cluster."""
+        return bool(self._value) or self._poll(lib.qrt_cluster_result)
 
     def result(self, timeout: Seconds | None = None) -> T:
-        """Runs the cluster until it has ended (at most `timeout` seconds; default: the option `timeout`)."""
+        """Runs the cluster until the request has ended, and returns its result.
+
+        Waits at most `timeout` seconds; the default is the option `timeout`.
+        """
         if self._value:
             return self._value[0]
         return self.await_until(self._cluster._deadline(timeout))
 
     def await_until(self, deadline_ns: int) -> T:
-        """Like `result`, with an absolute deadline in nanoseconds."""
-        with self._cluster._alone():
-            while not self._value and not self._settle(lib.qrt_cluster_await, deadline_ns):
+        """Like :meth:`result`, with a deadline in nanoseconds of the cluster's time."""
+        with self._cluster._exclusive():
+            while not self._value and not self._poll(lib.qrt_cluster_await, deadline_ns):
                 pass
         return self._outcome()
 
@@ -81,7 +84,9 @@ class Pending(Generic[T]):
 
     @property
     def aio(self) -> AwaitablePending[T]:
-        """``await pending.aio.result(timeout)``; ``await pending`` is short for the default one."""
+        """The awaitable forms: ``await pending.aio.result(timeout)``. ``await pending`` uses the default
+        timeout.
+        """
         return AwaitablePending(self)
 
     def __await__(self) -> Generator[Any, None, T]:
@@ -93,7 +98,7 @@ class Pending(Generic[T]):
 
 
 class AwaitablePending(Generic[T]):
-    """The waiting calls of a Pending, to be awaited; see :mod:`quorate.aio`."""
+    """The awaitable forms of the methods of a Pending; see :mod:`quorate.aio`."""
 
     __slots__ = ("_pending",)
 
@@ -101,18 +106,18 @@ class AwaitablePending(Generic[T]):
         self._pending = pending
 
     async def result(self, timeout: Seconds | None = None) -> T:
-        """Waits until it has ended."""
+        """Waits until the request has ended, and returns its result."""
         return await self.await_until(self._pending._cluster._deadline(timeout))
 
     async def await_until(self, deadline_ns: int) -> T:
-        """As `result`, with an absolute deadline in nanoseconds."""
+        """Like :meth:`result`, with a deadline in nanoseconds of the cluster's time."""
         from quorate._cluster.event_loop import STEP_NS, Turns
 
         p = self._pending
         turns = Turns(p._cluster)
         if turns.live:
             if not p._value:
-                await turns.reach(deadline_ns, lambda until: not p._settle(lib.qrt_cluster_await, until))
+                await turns.reach(deadline_ns, lambda until: not p._poll(lib.qrt_cluster_await, until))
             return p._outcome()
         while not p.done and (now := p._cluster._now_ns()) < deadline_ns:
             until = min(now + STEP_NS, deadline_ns)
@@ -121,21 +126,23 @@ class AwaitablePending(Generic[T]):
 
 
 class PendingTransaction(Pending["Transaction"]):
-    """A transaction that may not be decided yet. If its coordinator crashed, the result says who waits."""
+    """A transaction that may not be decided yet. If its coordinator crashed, the result lists the blocked
+    nodes.
+    """
 
     __slots__ = ()
 
     def __init__(self, cluster: Cluster, ticket: int) -> None:
-        super().__init__(cluster, ticket, self._told)
+        super().__init__(cluster, ticket, self._convert_result)
 
-    def _told(self, _: Any, error: QuorateError | None) -> Transaction:
+    def _convert_result(self, _: Any, error: QuorateError | None) -> Transaction:
         if error is not None:
             raise error
-        return self._cluster._transaction(self.ticket)
+        return self._cluster._transaction_result(self.ticket)
 
     def _outcome(self) -> Transaction:
         if isinstance(self._error, UnknownOutcome):
-            return self._cluster._transaction(self.ticket)
+            return self._cluster._transaction_result(self.ticket)
         return super()._outcome()
 
     def await_until(self, deadline_ns: int) -> Transaction:
@@ -146,7 +153,7 @@ class PendingTransaction(Pending["Transaction"]):
             while cluster._call(lib.qrt_cluster_transaction_await, self.ticket, deadline_ns) == lib.QRT_MORE:
                 turns += 1
                 progress.update(turns * 0.02)
-        return cluster._transaction(self.ticket)
+        return cluster._transaction_result(self.ticket)
 
 
 def all_committed(outcomes: list[Committed | QuorateError]) -> list[Committed]:
@@ -165,7 +172,7 @@ def all_committed(outcomes: list[Committed | QuorateError]) -> list[Committed]:
 
 
 def committed(result: Any, error: QuorateError | None) -> Committed:
-    """The outcome of a proposal that was executed, whatever the answer; or the error."""
+    """Converts the result of a proposal that was executed, whatever its answer. Otherwise raises the error."""
     if error is not None and result.status not in (lib.QRT_ECAS, lib.QRT_ENOTFOUND):
         raise error
     answer = bytes_at(result.data, result.size)
@@ -176,7 +183,7 @@ def committed(result: Any, error: QuorateError | None) -> Committed:
 
 
 def elected(result: Any, error: QuorateError | None) -> Elected:
-    """The outcome of an election; or the error."""
+    """Converts the result of an election, or raises its error."""
     if error is not None:
         raise error
     return quorate.Elected(result.leader, result.term, result.latency_ns / 1e9, result.node)

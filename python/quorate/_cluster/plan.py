@@ -17,12 +17,13 @@ if TYPE_CHECKING:
 
     from quorate._user.node import Node
 
-_MOST = 65536  # directives of a plan; the core refuses more
+_DIRECTIVES_MAX = 65536  # directives of a plan; the core refuses more
 
 
 def directive(verb: str, fields: Mapping[str, Any], given: Iterable[Any] = ()) -> dict[str, Any]:
-    """One directive as the core reads it, without fields that are None; ``from_`` and ``for_`` lose their
-    underscore. `given`: values without their names."""
+    """Builds one directive for the core. ``from_`` and ``for_`` lose their underscore. `given` holds the
+    positional arguments.
+    """
     whole = {"do": verb, **{name.rstrip("_"): plain(value) for name, value in fields.items()}}
     return {**whole, "given": plain(given)} if given else whole
 
@@ -63,28 +64,28 @@ class Plan:
     :func:`quorate.verbs` lists the verbs and their fields. A malformed directive raises at once.
     """
 
-    # _parts: the plan that it was made from, and what came behind; so a step costs the same at any length.
+    # _parts holds the earlier plan and the added directives, so that adding one takes constant time.
     __slots__ = ("_count", "_last", "_parts")
 
     _parts: tuple[Plan | None, list[dict[str, Any]]]
 
     def __init__(self, directives: list[dict[str, Any]] | tuple[dict[str, Any], ...] = ()) -> None:
         given = [dict(d) for d in directives]
-        self._keep(_canonical(given) if given else [])
+        self._set_directives(_canonical(given) if given else [])
 
-    def _keep(self, directives: list[dict[str, Any]]) -> None:
+    def _set_directives(self, directives: list[dict[str, Any]]) -> None:
         self._parts, self._count = (None, directives), len(directives)
-        self._last = max((d["id"] for d in directives), default=0)  # the next gets the next number
+        self._last = max((d["id"] for d in directives), default=0)  # the highest id so far
 
     @property
     def _directives(self) -> list[dict[str, Any]]:
-        before, behind = self._parts
+        before, added = self._parts
         if before is None:
-            return behind
-        pieces = [behind]
+            return added
+        pieces = [added]
         while before is not None:
-            before, behind = before._parts
-            pieces.append(behind)
+            before, added = before._parts
+            pieces.append(added)
         whole = [d for piece in reversed(pieces) for d in piece]
         self._parts = (None, whole)
         return whole
@@ -95,11 +96,11 @@ class Plan:
     # --- building ---
 
     def at(self, time: Seconds, verb: str, **fields: Any) -> Plan:
-        """Once, `time` seconds after the plan is applied."""
+        """Adds a directive that takes effect once, `time` seconds after the plan is applied."""
         return self._add({"at": time}, verb, fields)
 
     def after(self, time: Seconds, verb: str, **fields: Any) -> Plan:
-        """Once, `time` seconds after the previous directive began."""
+        """Adds a directive that takes effect once, `time` seconds after the previous directive began."""
         return self._add({"after": time}, verb, fields)
 
     def every(
@@ -111,20 +112,22 @@ class Plan:
         until: Seconds | None = None,
         **fields: Any,
     ) -> Plan:
-        """Repeats the verb, from `start` (default: one period) until `until` (default: no end)."""
+        """Adds a directive that repeats every `period`, from `start` (default: one period) until `until`
+        (default: no end).
+        """
         return self._add({"every": period, "start": start, "until": until}, verb, fields)
 
     def during(self, begin: Seconds, end: Seconds, verb: str, **fields: Any) -> Plan:
-        """Takes effect at `begin`, and is undone at `end`."""
+        """Adds a directive that takes effect at `begin` and is undone at `end`."""
         return self._add({"during": [begin, end]}, verb, fields)
 
     def _add(self, when: dict[str, Any], verb: str, fields: dict[str, Any]) -> Plan:
-        return self._longer([{**when, **directive(verb, fields)}])
+        return self._extended([{**when, **directive(verb, fields)}])
 
-    def _longer(self, more: list[dict[str, Any]]) -> Plan:
+    def _extended(self, more: list[dict[str, Any]]) -> Plan:
         """The plan with these directives added; the core checks only the new ones."""
         numbered = [{**d, "id": self._last + i} for i, d in enumerate(more, 1)]
-        if self._count + len(more) > _MOST or any("id" in d for d in more):
+        if self._count + len(more) > _DIRECTIVES_MAX or any("id" in d for d in more):
             return Plan([*self._directives, *more])
         try:
             read = _canonical(numbered)
@@ -136,7 +139,7 @@ class Plan:
         return longer
 
     def __add__(self, other: Plan) -> Plan:
-        return self._longer([{k: v for k, v in d.items() if k != "id"} for d in other])
+        return self._extended([{k: v for k, v in d.items() if k != "id"} for d in other])
 
     # --- reading and writing ---
 
@@ -148,7 +151,7 @@ class Plan:
         seed: int = 1,
         duration: Seconds = 10.0,
     ) -> Plan:
-        """A plan drawn from a seed, inside the protocol's fault model. By its end, all is healed."""
+        """Draws a plan from a seed, within the protocol's fault model. Every fault has healed by its end."""
         if isinstance(protocol, str):
             drawn = library_text(lib.qrt_plan_draw(c_text(protocol), nodes, seed, to_ns(duration)))
         else:
@@ -183,12 +186,14 @@ class Plan:
         """A plan from JSON. Errors name line and column, or the directive and its field. `nodes`, if not 0,
         is the highest node id allowed."""
         plan = cls()
-        plan._keep(json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes)))["directives"])
+        plan._set_directives(
+            json.loads(library_text(lib.qrt_plan_canonical(c_text(text), nodes)))["directives"]
+        )
         return plan
 
     @classmethod
     def load(cls, path: str | Path) -> Plan:
-        """A plan from a file."""
+        """Reads a plan from a JSON file."""
         with of_file(path):
             return cls.from_json(file_text(path))
 
@@ -197,7 +202,7 @@ class Plan:
         return library_text(lib.qrt_plan_canonical(encode(_dump(self._directives)), 0))
 
     def save(self, path: str | Path) -> None:
-        """Writes it to a file."""
+        """Writes the plan to a file as JSON."""
         with open(path, "w", encoding="utf-8") as file:
             file.write(self.to_json() + "\n")
 

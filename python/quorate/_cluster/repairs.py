@@ -1,4 +1,4 @@
-"""A cluster that asks a function of yours what to repair."""
+"""Asks a user's function how to repair a node."""
 
 from __future__ import annotations
 
@@ -17,13 +17,17 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class RepairRequest(Report, kind="ill"):
-    """A node that needs repair. `what` is "dead": a majority suspects it; or, of a leader, "slow", "losing"
-    (messages) or "full" (its disk). `text` is the evidence."""
+    """A node that needs repair, as the function `repair` of a :class:`quorate.Cluster` receives it.
+
+    `what` is "dead" if a majority suspects the node. For a leader it may also be "slow", "losing" (messages)
+    or "full" (its disk). `runs` is false if the node has crashed. `tried` is true if it was restarted and is
+    still suspected. `text` is the evidence. ``quorate.Ill`` is the earlier name of this class.
+    """
 
     node: int
     what: str
-    runs: bool  # it does; else it crashed
-    tried: bool  # it was restarted, and still suspected
+    runs: bool  # false: it has crashed
+    tried: bool  # it was restarted, and is still suspected
     text: str
 
 
@@ -32,7 +36,7 @@ Repair = Callable[[RepairRequest], str | None]
 
 
 def answer(handle: Handle, decide: Repair) -> None:
-    """Asks `decide`, if the cluster has a question. Errors that it raises go to the caller of the cluster."""
+    """Calls `decide` if the cluster has a repair request. Its errors reach the caller of the cluster."""
     question = handle.json(lib.qrt_cluster_ill)
     node = question["node"]
     if not node:
@@ -41,12 +45,12 @@ def answer(handle: Handle, decide: Repair) -> None:
         act = decide(RepairRequest.from_report(question))
         if act is not None and not isinstance(act, str):
             raise WrongTypeError(f"repair= gives restart, replace, hand-over or None, not {act!r:.60}")
-        _tell(handle, node, act or "none")
+        _send_action(handle, node, act or "none")
     except BaseException:
-        _tell(handle, node, "none")  # so that it is asked again
+        _send_action(handle, node, "none")  # so that the core asks again
         raise
 
 
-def _tell(handle: Handle, node: int, act: str) -> None:
-    with suppress(NotFoundError):  # live: it has healed meanwhile
+def _send_action(handle: Handle, node: int, act: str) -> None:
+    with suppress(NotFoundError):  # a live node may have recovered meanwhile
         handle.call(lib.qrt_cluster_repair, node, c_text(act))

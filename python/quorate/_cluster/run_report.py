@@ -1,7 +1,7 @@
-"""Where `quorate run` hears what a script found: the last check, or the hash of the last cluster closed.
+"""Tells `quorate run` what a script found: its last check, or the hash of the last cluster that it closed.
 
-A script that runs in another process (Lua's, or Python's under another program) is told by the environment
-variable QUORATE_REPORT to write the same JSON, {"hash": .., "verdicts": {..}}, into the file of that name.
+If the script runs in another process, the environment variable QUORATE_REPORT names a file. The script writes
+the same JSON there: {"hash": .., "verdicts": {..}}.
 """
 
 from __future__ import annotations
@@ -14,18 +14,20 @@ last: dict[str, Any] = {}  # {"hash", "verdicts"} of this process
 
 
 def wanted() -> bool:
-    """Somebody wants to know the hash of a cluster that closes unchecked."""
+    """Whether a report is collected, so that a cluster must note its hash when it closes."""
     return bool(os.environ.get("QUORATE_REPORT")) or bool(last.get("watching"))
 
 
 def watch() -> None:
-    """From now on notes are kept for `last`."""
+    """Starts to collect the report in `last`."""
     last.clear()
     last["watching"] = True
 
 
 def note(trace_hash: str, verdicts: dict[str, str]) -> None:
-    """The result of a check, or of a closed cluster (no verdicts, and only when nothing was checked)."""
+    """Notes the result of a check. A closed cluster gives no verdicts, and never replaces the result of a
+    check.
+    """
     if not verdicts and last.get("verdicts"):
         return
     last.update(hash=trace_hash, verdicts=verdicts)

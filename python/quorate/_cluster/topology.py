@@ -50,7 +50,7 @@ class Topology:
         return dict(read(self._text).get("regions", {}))
 
     def apart(self, *names: str) -> list[list[int]]:
-        """The nodes of these regions and all others, as the groups of a partition."""
+        """Returns two groups for a partition: the nodes of these regions, and all other nodes."""
         regions = self.regions
         for name in names:
             if name not in regions:
@@ -61,7 +61,7 @@ class Topology:
         ]
 
     def to_json(self) -> str:
-        """As the option reads it, with the values of a CSV file."""
+        """The network as JSON for the option ``network``. Samples from a CSV file are included."""
         return self._text
 
     def __eq__(self, other: object) -> bool:
@@ -75,7 +75,7 @@ class Topology:
 
 
 def topology_text(given: Mapping[str, Any]) -> str:
-    """The fields of a Topology as the core reads them, checked."""
+    """Checks the fields of a Topology, and returns them as JSON for the core."""
     fields = _plain(given)
     regions, matrix = fields.get("regions"), fields.get("round_trips")
     if isinstance(regions, dict) and isinstance(matrix, list):
@@ -90,7 +90,7 @@ def topology_text(given: Mapping[str, Any]) -> str:
 
 
 def _plain(value: Any) -> Any:
-    """Arrays, ranges and tuples as lists, and paths as text."""
+    """Converts arrays, ranges and tuples to lists, and paths to text."""
     if isinstance(value, Mapping):
         return {name: _plain(one) for name, one in value.items()}
     if isinstance(value, os.PathLike):

@@ -16,8 +16,11 @@ Merge: TypeAlias = Callable[[Sequence[str]], str]
 
 @dataclass(frozen=True)
 class Siblings:
-    """What a key holds. `values` were written concurrently, the latest first; a key that is absent has none.
-    A write with this `context` replaces them all."""
+    """The values of a key in a versioned store.
+
+    `values` were written concurrently; the latest comes first. An absent key has no values. A write with this
+    `context` replaces them all.
+    """
 
     values: tuple[str, ...]
     context: str
@@ -33,14 +36,20 @@ class Siblings:
 
 
 class VersionedClient(Client):
-    """What ``client()`` of a versioned store returns. Its operations take the `context` of an earlier answer
-    for the same key, and return :class:`Siblings`. A write that is resent may be stored twice."""
+    """The client of a versioned store, which ``cluster.client()`` returns.
+
+    Its operations take the `context` of an earlier answer for the same key, and return :class:`Siblings`. A
+    write that is resent may be stored twice.
+    """
 
     def get(  # type: ignore[override]
         self, key: Value, timeout: Seconds | None = None, *, context: str = "", read: str | None = None
     ) -> Siblings:
-        """Reads a key; with `context`, nothing older than that. The cluster's `merge` function makes one
-        value of several. If it raises, the error is yours, and the siblings stay."""
+        """Reads a key. With `context`, the answer is not older than that context.
+
+        If the cluster has a `merge` function, it combines several values into one. If that function raises an
+        error, this call raises it, and the siblings stay.
+        """
         found: Siblings = self.start("get", key, context=context, read=read).result(timeout)
         merge = self.cluster._merge
         return replace(found, values=(merge(found.values),)) if merge and len(found.values) > 1 else found
@@ -72,7 +81,8 @@ class VersionedClient(Client):
         """Sends "get", "put" or "delete" without waiting. It neither merges nor reads first."""
         if operation in ("get", "put", "delete"):
             return self._submit(operation, _siblings, key, value, context, read)
-        return super().start(operation, key, value, expected, read=read)  # which the cluster refuses
+        # The cluster refuses it, and says why.
+        return super().start(operation, key, value, expected, read=read)
 
     def _start_get_bytes(self, key: Value, read: str | None) -> Pending[bytes | None]:
         def only(result: Any, error: QuorateError | None) -> bytes | None:

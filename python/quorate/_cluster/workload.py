@@ -11,13 +11,13 @@ from quorate.errors import RangeError
 
 
 class Standard(int):
-    """A default that the core is not told, because it depends on where the workload runs."""
+    """A default that is not sent to the core, because it depends on where the workload runs."""
 
 
 @dataclass(frozen=True)
 class Workload:
-    """`clients` clients run `operations` operations in all (0: until ``stop_load``; default: 2,000, in a
-    sweep until the run's end), overlapping in time.
+    """A load for a cluster: `clients` clients run `operations` operations in all (0: until ``stop_load``;
+    default: 2,000, in a sweep until the run's end), overlapping in time.
 
     `mix` gives each operation's weight, such as ``{"get": .5, "put": .3, "cas": .2}``; None: the machine's
     own mix. Keys are drawn from `keys` names, uniformly or with the Zipf-like exponent `key_skew`; values
@@ -52,7 +52,7 @@ class Workload:
     transactions: str | None = None
 
     def to_json(self) -> str:
-        """As the core reads it."""
+        """The workload as JSON, without the fields that have their default."""
         values = asdict(self)
         if self.mix is not None:
             values["mix"] = dict(self.mix)
@@ -62,11 +62,13 @@ class Workload:
         return written(said)
 
     def must_end(self) -> None:
-        """Raises RangeError if a call would wait for it without end."""
+        """Raises RangeError if the workload never ends, so that no call waits for it forever."""
         if self.operations == 0:
             raise RangeError("this workload never ends: pass wait=False, and end it with stop_load()")
 
     @classmethod
     def from_json(cls, text: str) -> Workload:
-        """From such text. Unknown fields raise TypeError here; ranges are checked when it is loaded."""
+        """Reads the JSON of :meth:`to_json`. An unknown field raises TypeError. Ranges are checked when a
+        cluster runs the workload.
+        """
         return cls(**read(text))

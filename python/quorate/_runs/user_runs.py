@@ -65,11 +65,11 @@ class OwnRuns:
                 more = handle.more(lib.qrt_cluster_replay_run)
             yield
         run = SeedRun.ended(handle, self.scripts)
-        for name, text in self._judged(run):
+        for name, text in self._verdicts(run):
             handle.call(lib.qrt_cluster_judge, c_text(name), encode(text) if text else ffi.NULL)
         return run
 
-    def _judged(self, run: SeedRun) -> Iterator[tuple[str, str]]:
+    def _verdicts(self, run: SeedRun) -> Iterator[tuple[str, str]]:
         """What the core asks about this run."""
         asks = run.report["asks"]
         if "properties" in asks:
