@@ -11,11 +11,14 @@ from quorate._results.display import Report, report_text
 
 @dataclass(frozen=True)
 class ShardBalance(Report, kind="balance"):
-    """Each row of `shards`, `nodes` and `moves` has "load", "keys" and "bytes". Load counts the uses of keys
-    by the last `operations` operations of clients. Each move is for ``c.move(m["slot"], to=m["to"])``.
+    """How load and data are spread over shards and nodes; the result of ``cluster.balance()``.
 
-    `before` is the largest shard in times the mean, measured `by` one of the three; `after` is the same after
-    the moves. No moves are proposed while slots are `unserved`: they are moving, or their shard is down.
+    Each row of `shards`, `nodes` and `moves` has "load", "keys" and "bytes". Load counts the uses of keys by
+    the last `operations` client operations. Apply a move with ``c.move(m["slot"], to=m["to"])``.
+
+    `before` is the size of the largest shard divided by the mean, measured `by` one of the three. `after` is
+    the same after the moves. No moves are proposed while slots are `unserved`: they are moving, or their
+    shard is down.
     """
 
     by: str
@@ -29,5 +32,5 @@ class ShardBalance(Report, kind="balance"):
 
     @property
     def svg(self) -> str:
-        """The picture: one bar for each shard and node."""
+        """A bar chart as SVG, with one bar for each shard and node."""
         return report_text("balance-picture", self._data())

@@ -36,5 +36,5 @@ class Ballot(Report, kind="ballot"):
 
     @property
     def chosen(self) -> bool:
-        """A quorum accepted it."""
+        """Whether a quorum has accepted the ballot."""
         return self.time is not None

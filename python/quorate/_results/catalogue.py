@@ -11,7 +11,7 @@ from quorate._results.display import html_table, text_table
 
 
 def _shown(value: object) -> str:
-    """Numbers for people: 2,174,790 and 0.661, where the data have all digits."""
+    """Formats a cell. Numbers are rounded for reading: 2,174,790 and 0.661."""
     if isinstance(value, float):
         return f"{value:,.0f}" if abs(value) >= 1000 else f"{value:.3g}"
     return "" if value is None else str(value)
@@ -37,7 +37,7 @@ class Table(list[dict[str, Any]]):
         return html_table(self._cells(), self._header)
 
     def __getitem__(self, which: Any) -> Any:
-        """By number, or by name."""
+        """A row by its number or by its name."""
         if isinstance(which, str):
             for row in self:
                 if which in (row.get("name"), row.get("verb"), row.get("method")):
@@ -58,36 +58,44 @@ class Options(Table):
 
 
 def protocols() -> Table:
-    """Every protocol: name, summary, fault_model (what it tolerates), bugs, busy (options that keep its bound
-    on delays on a busy machine)."""
+    """Lists the built-in protocols.
+
+    Each row has name, summary, fault_model (what the protocol tolerates), bugs, and busy (options that keep
+    its bound on delays on a busy machine).
+    """
     return Table(json.loads(library_text(lib.qrt_protocols())), ("name", "summary"))
 
 
 def options(protocol: str = "raft") -> Table:
-    """Every option of a cluster of that protocol: section, name, type, unit, low, high, default, choices,
-    needs (other options, without which it has no effect), help.
+    """Lists the options of a cluster of that protocol.
+
+    Each row has section, name, type, unit, low, high, default, choices, needs (other options, without which
+    it has no effect) and help.
     """
     return _options(lib.qrt_options(c_text(protocol)))
 
 
 def verbs() -> Table:
-    """Every verb of plans: verb, method (its name on a cluster; None if that call waits for the outcome),
-    help, and fields: name, type, unit, default, required, choices, positional, help."""
+    """Lists the verbs of fault plans.
+
+    Each row has verb, method (its name on a cluster; None if that call waits for the outcome), help and
+    fields. Each field has name, type, unit, default, required, choices, positional and help.
+    """
     return Table(json.loads(library_text(lib.qrt_verbs())), ("verb", "method", "help"))
 
 
 def ring_options() -> Options:
-    """Every option of a :class:`quorate.Ring`, as of :func:`options`."""
+    """Lists the options of a :class:`quorate.Ring`, with the same columns as :func:`options`."""
     return _options(lib.qrt_ring_options())
 
 
 def detector_kinds() -> list[str]:
-    """The kinds of :class:`quorate.Detector`, by name."""
+    """Lists the names of the kinds of :class:`quorate.Detector`."""
     return [text_at(lib.qrt_detector_kind(i)) for i in range(lib.QRT_DETECTOR_KINDS)]
 
 
 def detector_options(kind: str) -> Options:
-    """Every option of a detector of that kind, as of :func:`options`."""
+    """Lists the options of a detector of that kind, with the same columns as :func:`options`."""
     return _options(lib.qrt_detector_options(c_text(kind)))
 
 
@@ -96,15 +104,17 @@ def _options(text: Any) -> Options:
 
 
 def machines() -> Table:
-    """The built-in state machines: name, summary, operations (with their share of a workload)."""
+    """Lists the built-in state machines: name, summary, and operations with their share of a workload."""
     return Table(json.loads(library_text(lib.qrt_machines())), ("name", "summary"))
 
 
 def bugs(protocol: str | None = None) -> Table:
-    """Every published mistake that can be switched on, of one protocol or of all: name, protocol, mistake,
-    property, source."""
+    """Lists the published bugs that the option `bug` can switch on, for one protocol or for all.
+
+    Each row has name, protocol, mistake, property and source.
+    """
     if protocol is not None:
-        options(protocol)  # which there is, or raises what says so
+        options(protocol)  # raises NotFoundError for an unknown protocol
     rows = [
         {**bug, "protocol": p["name"]}
         for p in protocols()
@@ -116,11 +126,11 @@ def bugs(protocol: str | None = None) -> Table:
 
 def fault_model(protocol: str = "raft") -> Mapping[str, Any]:
     """What a protocol tolerates, as data: crashes, Byzantine nodes, loss, and so on."""
-    options(protocol)  # which there is, or raises what says so
+    options(protocol)  # raises NotFoundError for an unknown protocol
     found: Mapping[str, Any] = protocols()[protocol]["fault_model"]
     return found
 
 
 def version() -> str:
-    """The core's version."""
+    """The version of the library, as text."""
     return text_at(lib.qrt_version())

@@ -11,11 +11,14 @@ from quorate._results.display import Report
 
 @dataclass(frozen=True)
 class Finding(Report, kind="text"):
-    """One fault. `what` is "dead" (or cut off from all other nodes, which looks the same), "cut", "slow",
-    "losing" (messages), "failing" (its machine), "full" (its disk) or "skewed" (its clock).
+    """One fault that the nodes observe.
 
-    `node` is the faulty node, None if links are the cause. "cut", "slow" and "losing" are about the links
-    from each of `from_` to each of `to`, and back if `both` is true. `text` is all of it, with the evidence.
+    `what` is "dead" (or cut off from all other nodes, which looks the same), "cut", "slow", "losing"
+    (messages), "failing" (its machine), "full" (its disk) or "skewed" (its clock). `node` is the faulty node,
+    or None if links are the cause.
+
+    "cut", "slow" and "losing" are about the links from each of `from_` to each of `to`, and back if `both` is
+    true. `text` describes the fault, with the evidence.
     """
 
     what: str
@@ -34,7 +37,9 @@ class Finding(Report, kind="text"):
 
 @dataclass(frozen=True)
 class Diagnosis(Report, kind="text"):
-    """All faults, most serious first; true if there is one. ``print`` shows a line for each."""
+    """The result of ``cluster.diagnose()``: all findings, the most serious first. It is true if there is a
+    finding. ``print`` shows a line for each.
+    """
 
     findings: tuple[Finding, ...]
     text: str

@@ -1,4 +1,4 @@
-"""Results as people read them: worded by the core from their own data, as text and as HTML for notebooks."""
+"""Prints results. The core turns a result's data into text, or into HTML for notebooks."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ R = TypeVar("R", bound="Report")
 
 
 def report_text(kind: str, report: object) -> str:
-    """What ``print`` shows of a report of that kind."""
+    """The text that ``print`` shows for a report of that kind."""
     return library_text(lib.qrt_report_text(kind.encode(), _json(report)))
 
 
 def report_html(kind: str, report: object) -> str:
-    """The same for a notebook."""
+    """The HTML that a notebook shows for a report of that kind."""
     return library_text(lib.qrt_report_html(kind.encode(), _json(report)))
 
 
@@ -26,32 +26,33 @@ def _json(report: object) -> bytes:
 
 
 def _plain(value: Any) -> object:
-    """What JSON does not know: results within results, answers of machines, NumPy's numbers."""
+    """Converts values that JSON lacks: nested results, bytes, and NumPy's numbers."""
     if isinstance(value, bytes):
         return value.decode("utf-8", "replace")
     return value.item() if hasattr(value, "item") else getattr(value, "__dict__", None)
 
 
 class Report:
-    """A dataclass that prints as the core words a report of that `kind`. A field that the core adds to the
-    report is an attribute, too, without a change here.
+    """The base of result dataclasses. The core formats each as a report of its `kind`.
+
+    A field that the core adds to the report becomes an attribute without any change here.
     """
 
     _kind: ClassVar[str]
 
     def __init_subclass__(cls, kind: str = "") -> None:
-        cls._kind = kind or cls._kind  # a class of the user's prints as the one that it comes from
+        cls._kind = kind or cls._kind  # a user's subclass prints as its base does
 
     @classmethod
     def from_report(cls: type[R], report: Mapping[str, Any]) -> R:
-        """From the JSON that the core gives."""
+        """Builds the result from the core's JSON report."""
         names = cast(Any, cls).__dataclass_fields__
         made = cls(**{name: value for name, value in report.items() if name in names})
         vars(made).update((name, value) for name, value in report.items() if name not in names)
         return made
 
     def _data(self) -> Mapping[str, Any]:
-        """What the words are made of."""
+        """The data that the core formats."""
         return vars(self)
 
     def __str__(self) -> str:
@@ -62,12 +63,12 @@ class Report:
 
 
 def text_table(rows: Iterable[Sequence[object]], header: Sequence[str] = ()) -> str:
-    """Columns padded to their widest cell, two spaces apart; figures to the right."""
+    """Formats a table: columns are padded and two spaces apart, numbers are aligned to the right."""
     return report_text("table", _table(rows, header))
 
 
 def html_table(rows: Iterable[Sequence[object]], header: Sequence[str], caption: str = "") -> str:
-    """The same for a notebook."""
+    """Formats a table as HTML for a notebook."""
     return report_html("table", {"title": caption, **_table(rows, header)})
 
 

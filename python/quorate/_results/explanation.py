@@ -11,8 +11,11 @@ from quorate._results.display import Report
 
 @dataclass(frozen=True)
 class Moment(Report, kind="text"):
-    """An event in an explanation: its `number` in the trace (of a history: the operation's number), its time,
-    its `node` (above 32768: a client), and its description, `says`."""
+    """An event in an explanation.
+
+    `number` is its number in the trace, or the operation's number in a history. `time` is in seconds, `node`
+    is a node's id (above 32768: a client), and `says` describes the event.
+    """
 
     number: int | None
     time: float
@@ -26,8 +29,8 @@ class Explanation(Report, kind="text"):
 
     `act` is where the mistake that is switched on mattered, if known. If the events rest on two quorums,
     `quorums` is "shared" or "apart", `shared` the first node in both, and `members` lists the nodes of each.
-    `text` is all of it in at most ten lines, as ``print`` shows it. An explanation is false if there is no
-    violation.
+    `text` is the whole explanation in at most ten lines, as ``print`` shows it. An explanation is false if
+    there is no violation.
     """
 
     property: str = ""

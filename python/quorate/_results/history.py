@@ -29,7 +29,7 @@ class HistoryVerdict(Report, kind="history"):
     (numbered as in the file) and `line` its end in a file of events. `unread` names the columns of the file
     that were not understood.
 
-    Of transactions, `isolation` is the level that was asked for and `violates` the weakest level that is
+    For transactions, `isolation` is the level that was asked for and `violates` the weakest level that is
     violated. `anomalies` has one of each kind that was found, the worst first: its `name`, the level that it
     `violates`, its `transactions` (`number`, `event`, `line`, `client`, `value`) and the `reasons`. If it is
     a `cycle`, each transaction comes before the next one, and the last before the first, for these reasons.
@@ -63,7 +63,7 @@ class HistoryVerdict(Report, kind="history"):
 
     @property
     def ok(self) -> bool:
-        """It is linearizable, or has the isolation level."""
+        """Whether the history is linearizable, or has the isolation level."""
         return self.verdict == "ok"
 
     def __bool__(self) -> bool:
@@ -74,10 +74,10 @@ class HistoryVerdict(Report, kind="history"):
 
 
 class History:
-    """What clients saw, as a snapshot, or a history of your own.
+    """The requests and answers of clients: a snapshot from ``cluster.history()``, or a history of your own.
 
-    ``History.parse`` and ``load`` read events as EDN, JSON or Jepsen's log lines, or Quorate's JSON; the
-    format is recognised. docs/guides/histories.md describes all formats.
+    :meth:`parse` and :meth:`load` read EDN, JSON, Jepsen's log lines, or Quorate's JSON, and detect the
+    format. docs/guides/histories.md describes all formats.
     """
 
     def __init__(self, handle: Handle) -> None:
@@ -85,13 +85,13 @@ class History:
 
     @classmethod
     def parse(cls, text: str | bytes) -> History:
-        """A history from text. Raises ParseError with line and column."""
+        """Parses a history from text. Raises ParseError with line and column."""
         data = encode(text)
         return cls(Handle.make("history", lib.qrt_history_free, lib.qrt_history_parse, data, len(data)))
 
     @classmethod
     def load(cls, path: str | Path) -> History:
-        """A history from a file. Raises StorageError if it cannot be read."""
+        """Reads a history from a file. Raises StorageError if the file cannot be read."""
         with of_file(path):
             return cls.parse(checked_path(path).read_bytes())
 
@@ -100,15 +100,15 @@ class History:
             return int(lib.qrt_history_count(pointer))
 
     def edn(self) -> str:
-        """EDN for Jepsen's tools: one map on each line."""
+        """The history as EDN for Jepsen's tools, with one map on each line."""
         return self._handle.text(lib.qrt_history_print, b"edn")
 
     def json(self) -> str:
-        """Quorate's own JSON, which reads back to exactly the same history."""
+        """The history in Quorate's own JSON, which reads back to exactly the same history."""
         return self._handle.text(lib.qrt_history_print, b"json")
 
     def save(self, path: str | Path) -> None:
-        """Writes it to a file: EDN if the name ends in .edn, otherwise JSON."""
+        """Writes the history to a file: EDN if the name ends in .edn, otherwise JSON."""
         text = self.edn() if str(path).endswith(".edn") else self.json()
         Path(path).write_text(text, encoding="utf-8", errors="surrogateescape")
 
@@ -144,8 +144,8 @@ class History:
 
         Transactions have the models "list-append" and "rw-register", and an `isolation` level:
         "read-uncommitted", "read-committed", "snapshot-isolation", "serializable" or "strict-serializable"
-        (None); `seconds` and `memory` do not limit their check. Raises ParseError, with the line, for what is
-        no history of such transactions.
+        (None); `seconds` and `memory` do not limit their check. Raises ParseError, with the line, if the
+        history does not consist of such transactions.
         """
         more = self._checking(model, initial, seconds, memory, isolation)
         with self._handle.held(), Progress("check") as progress:
@@ -168,11 +168,11 @@ class History:
 
     @property
     def aio(self) -> AwaitableHistory:
-        """``await history.aio.check("kv")``; see :mod:`quorate.aio`."""
+        """The awaitable form of :meth:`check`: ``await history.aio.check("kv")``; see :mod:`quorate.aio`."""
         return AwaitableHistory(self)
 
     def close(self) -> None:
-        """Frees it. You can call it again."""
+        """Frees the history. You can call it again."""
         self._handle.close()
 
     def __enter__(self) -> History:
@@ -186,7 +186,7 @@ class History:
 
 
 class AwaitableHistory:
-    """The waiting call of a history, to be awaited; see :mod:`quorate.aio`."""
+    """The awaitable form of :meth:`quorate.History.check`; see :mod:`quorate.aio`."""
 
     def __init__(self, history: History) -> None:
         self._history = history
@@ -199,7 +199,7 @@ class AwaitableHistory:
         memory: int = 0,
         isolation: str | None = None,
     ) -> HistoryVerdict:
-        """Linearizability under a model, or isolation."""
+        """Checks linearizability under a model, or an isolation level."""
         from quorate._cluster.event_loop import until_done
 
         more = self._history._checking(model, initial, seconds, memory, isolation)

@@ -8,7 +8,7 @@ PICTURES = (".svg", ".png", ".pdf")
 
 
 def converted(svg: str, form: str) -> bytes:
-    """The picture in one of these forms; as PNG, it has twice as many pixels, on white."""
+    """Converts SVG to one of these formats. A PNG is scaled by two and has a white background."""
     if form == ".svg":
         return svg.encode()
     try:
@@ -18,7 +18,7 @@ def converted(svg: str, form: str) -> bytes:
         raise ImportError(message) from None
     import cairosvg
 
-    known = svg.replace("ui-monospace,Menlo,Consolas,", "")  # it knows no lists of fonts
+    known = svg.replace("ui-monospace,Menlo,Consolas,", "")  # CairoSVG does not support font lists
     if form == ".pdf":
         return bytes(cairosvg.svg2pdf(known.encode()))
     return bytes(cairosvg.svg2png(known.encode(), scale=2, background_color="white"))

@@ -30,7 +30,9 @@ class Committed(Report, kind="committed"):
 
 @dataclass(frozen=True)
 class Elected(Report, kind="elected"):
-    """The leader of an epoch, as the node that was asked, `node`, learned it after `latency` seconds."""
+    """The result of an election: `leader` leads in `epoch`. The node that was asked, `node`, learned this
+    after `latency` seconds.
+    """
 
     leader: int
     epoch: int
@@ -65,7 +67,7 @@ class CheckResult(Report, kind="check"):
     writes: Mapping[str, Any] = field(default_factory=dict)  # versioned stores: docs/protocols/versions.md
     availability: Mapping[str, Any] | None = None
     assumption: Mapping[str, Any] | None = None
-    notes: Sequence[str] = ()  # lines for people: the assumption that was broken, a plan that came late
+    notes: Sequence[str] = ()  # remarks, such as a broken assumption or a plan that started late
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CheckResult:
@@ -75,7 +77,7 @@ class CheckResult(Report, kind="check"):
 
     @property
     def ok(self) -> bool:
-        """No property is violated or unknown."""
+        """Whether every property holds: no verdict is "violated" or "unknown"."""
         return self.verdict == "ok"
 
     @property
@@ -117,7 +119,7 @@ class CheckResult(Report, kind="check"):
         return f"<CheckResult {self.verdict}: {len(self.properties)} properties{bad}; trace hash {self.hash}>"
 
     def _repr_html_(self) -> str:
-        view: str = vars(self).get("_view", str)()  # the run's, where something is violated
+        view: str = vars(self).get("_view", str)()  # set only if a property is violated
         return super()._repr_html_() + view
 
     def __getstate__(self) -> dict[str, Any]:
@@ -126,7 +128,12 @@ class CheckResult(Report, kind="check"):
 
 @dataclass(frozen=True)
 class LoadReport(Report, kind="load"):
-    """Results of clients: how their operations ended, and latencies in seconds."""
+    """The results of a workload's clients.
+
+    `operations` counts all operations; each ended `ok`, `failed` or `unknown`. `latency` has percentiles in
+    seconds, and `by_operation` the count of each kind. `goodput` is the number of successful operations a
+    second.
+    """
 
     clients: int
     operations: int
@@ -173,7 +180,7 @@ class Transaction(Report, kind="transaction"):
 
     @property
     def committed(self) -> bool:
-        """Whether it has committed."""
+        """Whether the transaction has committed."""
         return self.outcome == "commit"
 
     def __bool__(self) -> bool:
@@ -197,7 +204,9 @@ class NodeEvent(Report, kind="text"):
 
 @dataclass(frozen=True)
 class NewKey:
-    """A new key: its owner's name, its public half, and the file that holds the secret."""
+    """A key that :func:`quorate.keygen` made: its owner's `name`, the `public` key, and the `file` with the
+    secret.
+    """
 
     name: str
     public: str

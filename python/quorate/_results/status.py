@@ -28,24 +28,24 @@ class NodeStatus(Report, kind="node"):
     rejected: int = 0
     persisted: int = 0
     pid: int = 0  # of the node's own process, with transport "ipc" or "tcp"
-    refused: int = 0  # connections of strangers
-    shut: int = 0  # connections that made the node hold too much
+    refused: int = 0  # connections refused because their key is unknown
+    shut: int = 0  # connections closed because they took too much memory
     unaccepted: int = 0  # connections for which the system had no descriptor
     memory: int = 0  # bytes, resident
-    memory_budget: int = 0  # bytes that it may take beside the data of its log and its machine
+    memory_budget: int = 0  # bytes that it may use in addition to its log and its machine's data
     disk: Mapping[str, Any] | None = None  # full; bytes of reserve; proposals refused; checkpoints skipped
-    capture: Mapping[str, Any] | None = None  # bytes, lost inputs, why it stopped; None: there is none
-    metrics_port: int = 0  # of 127.0.0.1, where its metrics are served; 0: nowhere
+    capture: Mapping[str, Any] | None = None  # bytes, lost inputs, why it stopped; None: no capture
+    metrics_port: int = 0  # the port of 127.0.0.1 that serves its metrics; 0: no port
     other_version: int = 0  # frames that came from nodes or clients of another version
     warning: str = ""  # what is wrong with a node that is up
     why_down: str = ""
-    injected: str = ""  # faults that people have injected into a node by hand, since when, and what ends each
+    injected: str = ""  # faults injected into a deployed node: since when, and how to end each
     suspects: tuple[int, ...] = ()
-    sample: Mapping[str, float | None] | None = None  # what its heartbeats say of its machine; None: nothing
-    ready: bool = False  # it takes requests, or knows who does
+    sample: Mapping[str, float | None] | None = None  # machine metrics from its heartbeats, if any
+    ready: bool = False  # it serves requests, or knows which node does
     restarts: int = 0  # how often it was started again, with transport "ipc" or "tcp"
     part: str = "voter"  # or "learner"; "": it was removed, or not yet added
-    removed: bool = False  # a node by hand that is no member any more
+    removed: bool = False  # a deployed node that is no longer a member
 
     @property
     def state(self) -> str:
@@ -67,10 +67,8 @@ class Status(Report, kind="status"):
     counts: Mapping[str, int]
     options: Mapping[str, str]
     headline: str
-    ready: bool = (
-        False  # the cluster takes requests: somebody leads, or nobody needs to and enough nodes are up
-    )
-    writable: bool = False  # these may be writes: enough disks have room
+    ready: bool = False  # it serves requests: it has a leader, or needs no leader and has enough nodes
+    writable: bool = False  # it also serves writes: enough disks have free space
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Status:

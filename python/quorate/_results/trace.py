@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
     from quorate._user.callbacks import Callbacks
 
-# name, format of struct, and NumPy's name of the type
+# By column: its format for `struct`, and its NumPy type.
 COLUMNS = {
     "time": ("q", "int64"),
     "node": ("H", "uint16"),
@@ -37,8 +37,8 @@ COLUMNS = {
     "value": ("Q", "uint64"),
 }
 LINE_SIZE = 512
-CELL_EVENTS = 5000  # of a page in a notebook
-CELL = "grid-area:1/1;height:700px;"  # the page covers the picture, which stays where no script may run
+CELL_EVENTS = 5000  # the most events in a page that a notebook shows
+CELL = "grid-area:1/1;height:700px;"  # the page covers the picture, which shows if scripts are blocked
 
 
 class Trace:
@@ -55,7 +55,7 @@ class Trace:
 
     def __init__(self, handle: Handle, own: Callbacks | None = None) -> None:
         self._handle = handle
-        self._own = own
+        self._user_code = own
         if own is not None:
             handle.call(lib.qrt_trace_callable)
         with handle.held() as pointer:
@@ -133,7 +133,9 @@ class Trace:
         return frame
 
     def _details(self, kinds: dict[int, str]) -> tuple[Any, list[str]]:
-        """The code of each event's detail among names, -1 where it is a number; and the names."""
+        """Category codes for the events' details, and the category names. A detail that is a plain number
+        gets -1.
+        """
         import numpy
 
         names: list[str] = []
@@ -186,7 +188,7 @@ class Trace:
         if events and wide:
             wrong = f"not the events {first} to {last}"
             raise ArgumentError(f'a slide takes times, such as between=("10ms", "40ms"), {wrong}')
-        with self._own.retold() if self._own else nullcontext():
+        with self._user_code.retold() if self._user_code else nullcontext():
             if events:
                 return self._handle.text(lib.qrt_trace_svg_between, first, last)
             number = 2**64 - 1 if around is None else around
@@ -207,7 +209,9 @@ class Trace:
         draw = lib.qrt_trace_page_play if play else lib.qrt_trace_page_beside
         number = 2**64 - 1 if around is None else around
         with ExitStack() as stack:
-            for own in {id(t._own): t._own for t in (self, beside) if t is not None and t._own}.values():
+            for own in {
+                id(t._user_code): t._user_code for t in (self, beside) if t is not None and t._user_code
+            }.values():
                 stack.enter_context(own.retold())
             other = stack.enter_context(beside._handle.held()) if beside is not None else ffi.NULL
             return self._handle.text(draw, other, number, events)
@@ -273,7 +277,7 @@ _CTYPES = {"q": "int64_t", "H": "uint16_t", "B": "uint8_t", "Q": "uint64_t"}
 
 
 def _names(function: Any) -> dict[int, str]:
-    """What a naming function of the core calls each number; unknown numbers share one name."""
+    """The name that a function of the core gives each number. Numbers that it does not know are left out."""
     unknown = text_at(function(255))
     named = {i: text_at(function(i)) for i in range(1, 128)}
     return {i: name for i, name in named.items() if name != unknown}
