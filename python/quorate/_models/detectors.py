@@ -40,19 +40,21 @@ __all__ = [
 
 @dataclass(frozen=True)
 class Opinions:
-    """Read-only arrays with one entry for each time: the suspicion (float64), and whether the peer is
-    suspected (bool)."""
+    """A detector's opinions at many times, as read-only arrays with one entry for each time.
+
+    `suspicion` has type float64. `suspected` says whether the peer is suspected.
+    """
 
     suspicion: Any
     suspected: Any
 
 
 class Detector:
-    """Any detector by name: "timeout", "polling", "phi", "phi-exponential", "nfd-s", "nfd-e", "bertier",
-    "threshold"; ``q.detector_options("phi")`` lists the options of one.
+    """A failure detector of any kind, by name: "timeout", "polling", "phi", "phi-exponential", "nfd-s",
+    "nfd-e", "bertier", "threshold"; ``q.detector_options("phi")`` lists the options of one.
 
-    `unit`: of times that are given and returned as numbers: "ns", "us", "ms", "s", "min" or "h". Options stay
-    seconds, or text with a unit of its own ("150ms").
+    `unit` applies to times that are given and returned as numbers: "ns", "us", "ms", "s", "min" or "h".
+    Options stay seconds, or text with a unit of its own ("150ms").
 
     An unknown option raises OptionError and names the nearest; a time that runs backwards raises
     ArgumentError.
@@ -62,7 +64,7 @@ class Detector:
     unit = "s"
 
     def __init__(self, kind: str, *, unit: str = "s", **options: Any) -> None:
-        time_ns(0, unit)  # or it is none
+        time_ns(0, unit)  # checks the unit
         given = option_array({name: value for name, value in options.items() if value is not None})
         make, free = lib.qrt_detector_new, lib.qrt_detector_free
         self._handle = Handle.make("detector", free, make, c_text(kind), given, len(given))
@@ -84,8 +86,9 @@ class Detector:
         self._handle.call(lib.qrt_detector_observe, time_ns(time, self.unit), float(value))
 
     def observe_many(self, times: Any, values: Any = None) -> Opinions:
-        """Reports many arrivals. Returns the opinions just before each arrival (threshold: of the sample
-        itself)."""
+        """Reports many arrivals. Returns the opinion just before each arrival; a threshold detector returns
+        its opinion of the sample itself.
+        """
         given = times_ns(times, self.unit)
         numbers = None if values is None else InputArray(values, "d")
         if numbers is not None and numbers.count != given.count:
@@ -104,7 +107,7 @@ class Detector:
         return Opinions(suspicion.result(), suspected.result("bool"))
 
     def evaluate_many(self, times: Any) -> Opinions:
-        """The opinions at many times, if nothing more arrives."""
+        """Returns the opinions at many times, assuming that nothing more arrives."""
         given = times_ns(times, self.unit)
         suspicion, suspected = OutputArray("d", given.count), OutputArray("B", given.count)
         self._handle.call(
@@ -113,8 +116,9 @@ class Detector:
         return Opinions(suspicion.result(), suspected.result("bool"))
 
     def suspicion(self, now: Time) -> float:
-        """The suspicion at `now`: phi; or, by kind, elapsed over allowed time, a sample over its limit, a
-        probability."""
+        """The level of suspicion at `now`. Depending on the kind, it is phi, elapsed time divided by allowed
+        time, a sample divided by its limit, or a probability.
+        """
         place = ffi.new("double *")
         self._handle.call(lib.qrt_detector_evaluate, time_ns(now, self.unit), place, ffi.NULL)
         return float(place[0])
@@ -133,7 +137,7 @@ class Detector:
 
     @property
     def deadline(self) -> float | None:
-        """When it suspects the peer if nothing more arrives, in its unit; None: never."""
+        """When the detector will suspect the peer if nothing more arrives, in its unit. None: never."""
         place = ffi.new("int64_t *")
         self._handle.call(lib.qrt_detector_deadline, place)
         return None if place[0] == NEVER else place[0] / time_ns(1, self.unit)
@@ -148,15 +152,17 @@ class Detector:
         return twin
 
     def fingerprint(self, now: Time) -> int:
-        """64 bits, equal for detectors that will decide alike at the same distances from now."""
+        """A 64-bit hash of the state. It is equal for detectors that will decide alike at the same times
+        after `now`.
+        """
         place = ffi.new("uint64_t *")
         self._handle.call(lib.qrt_detector_fingerprint, time_ns(now, self.unit), place)
         return int(place[0])
 
     def save(self) -> bytes:
-        """Its options and state as bytes, for :meth:`load`."""
+        """Returns the detector's options and state as bytes, for :meth:`load`."""
         data, size = ffi.new("const uint8_t **"), ffi.new("size_t *")
-        with self._handle.held():  # the bytes are the detector's until its next call
+        with self._handle.held():  # the bytes are valid only until the detector's next call
             self._handle.call(lib.qrt_detector_save, data, size)
             return bytes_at(data[0], size[0])
 
@@ -174,16 +180,21 @@ class Detector:
 
 
 class TimeoutDetector(Detector):
-    """Silence of a fixed time. Options: timeout, or interval and nodes for the rule timeout = interval x
-    nodes."""
+    """Suspects a peer after a fixed time of silence.
+
+    Options: timeout; or interval and nodes, for the rule timeout = interval x nodes.
+    """
 
     def __init__(self, **options: Any) -> None:
         super().__init__("timeout", **options)
 
 
 class PollingDetector(Detector):
-    """Pings and their answers: `ping(t)` starts a timer, `observe(t)` is an answer. Options as
-    TimeoutDetector's."""
+    """Suspects a peer that does not answer a ping in time.
+
+    ``ping(t)`` starts the timer, and ``observe(t)`` reports an answer. The options are those of
+    :class:`TimeoutDetector`.
+    """
 
     def __init__(self, **options: Any) -> None:
         super().__init__("polling", **options)
@@ -195,7 +206,7 @@ class PollingDetector(Detector):
 
 @dataclass(frozen=True)
 class Window:
-    """The intervals that a phi detector remembers: seconds, and seconds squared."""
+    """The intervals that a phi detector remembers: their count, their mean in seconds, and their variance."""
 
     count: int
     mean: float
@@ -203,77 +214,89 @@ class Window:
 
 
 class PhiDetector(Detector):
-    """Phi accrual with normal intervals, Akka's logistic form. Options: threshold, window, min_deviation,
-    pause, first_interval, learn_late."""
+    """The phi accrual detector for normally distributed intervals, in Akka's logistic form.
+
+    Options: threshold, window, min_deviation, pause, first_interval, learn_late.
+    """
 
     def __init__(self, **options: Any) -> None:
         super().__init__("phi", **options)
 
     @property
     def window(self) -> Window:
-        """The intervals so far. Raises ArgumentError before the first."""
+        """Count, mean and variance of the remembered intervals. Raises ArgumentError before the first
+        interval.
+        """
         count, mean, variance = ffi.new("size_t *"), ffi.new("double *"), ffi.new("double *")
         self._handle.call(lib.qrt_detector_window, count, mean, variance)
         return Window(count[0], mean[0] / 1e9, variance[0] / 1e18)
 
 
 class PhiExponentialDetector(PhiDetector):
-    """Phi accrual with exponential intervals, as Cassandra. Options: threshold, window, interval,
-    max_interval, local_pause."""
+    """The phi accrual detector for exponentially distributed intervals, as in Cassandra.
+
+    Options: threshold, window, interval, max_interval, local_pause.
+    """
 
     def __init__(self, **options: Any) -> None:
         Detector.__init__(self, "phi-exponential", **options)
 
 
 class NfdSDetector(Detector):
-    """Chen's NFD-S: the sender's clock is known. Options: interval, shift, origin."""
+    """Chen's detector NFD-S, for synchronised clocks. Options: interval, shift, origin."""
 
     def __init__(self, **options: Any) -> None:
         super().__init__("nfd-s", **options)
 
 
 class NfdEDetector(Detector):
-    """Chen's NFD-E: the expected arrival is estimated. Options: interval, shift, window."""
+    """Chen's detector NFD-E, which estimates the next arrival. Options: interval, shift, window."""
 
     def __init__(self, **options: Any) -> None:
         super().__init__("nfd-e", **options)
 
 
 class BertierDetector(Detector):
-    """Chen's estimate and Jacobson's margin. Options: interval, window, gamma, beta, phi."""
+    """Bertier's detector: Chen's estimate of the next arrival, plus Jacobson's margin.
+
+    Options: interval, window, gamma, beta, phi.
+    """
 
     def __init__(self, **options: Any) -> None:
         super().__init__("bertier", **options)
 
 
 class ThresholdDetector(Detector):
-    """Any sampled metric against alpha x parameter + beta. Options: alpha, parameter, beta, hysteresis,
-    below."""
+    """Compares samples of any metric with the limit alpha x parameter + beta.
+
+    Options: alpha, parameter, beta, hysteresis, below.
+    """
 
     def __init__(self, **options: Any) -> None:
         super().__init__("threshold", **options)
 
     def set_parameter(self, parameter: float) -> None:
-        """Changes the factor of alpha: a number of nodes, a load."""
+        """Sets the parameter that alpha multiplies, such as a number of nodes or a load."""
         self._handle.call(lib.qrt_detector_set_parameter, float(parameter))
 
 
 class MixtureDetector(Detector):
-    """Suspects when a fitted and labelled :class:`GaussianMixture` gives a failure probability of
-    `threshold`."""
+    """Suspects a peer when a fitted and labelled :class:`GaussianMixture` gives it a failure probability of
+    `threshold`.
+    """
 
     def __init__(self, mixture: GaussianMixture, threshold: float = 0.5, *, unit: str = "s") -> None:
         time_ns(0, unit)
         place = ffi.new("qrt_detector **")
         with mixture._handle.held() as pointer:
             status = lib.qrt_detector_of_mixture(place, pointer, float(threshold))
-            if status < 0:  # told by the mixture, or, of the threshold, by the thread
+            if status < 0:  # the error is on the mixture; for a bad threshold, on the thread
                 raise error_of(status, pointer if lib.qrt_last_status(pointer) < 0 else ffi.NULL)
         self._handle = Handle(place, lib.qrt_detector_free)
         self.kind, self.unit = "mixture", unit
 
     def observe_sample(self, time: Time, sample: Sequence[float]) -> None:
-        """A vector of the mixture's dimensions."""
+        """Reports a sample: a vector with one number for each dimension of the mixture."""
         given = InputArray(sample, "d")
         self._handle.call(
             lib.qrt_detector_observe_vector, time_ns(time, self.unit), given.pointer, given.count
@@ -281,7 +304,9 @@ class MixtureDetector(Detector):
 
 
 def phi(elapsed: float, mean: float, deviation: float | None = None) -> float:
-    """The formula of phi: for normal intervals with a deviation, for exponential ones without."""
+    """Computes phi after `elapsed` time of silence. Intervals are normally distributed if you give a
+    `deviation`, otherwise exponentially.
+    """
     if deviation is None:
         return float(lib.qrt_phi_exponential(elapsed, mean))
     return float(lib.qrt_phi_normal(elapsed, mean, deviation))

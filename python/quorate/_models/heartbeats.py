@@ -14,7 +14,9 @@ from quorate.errors import ArgumentError
 
 @dataclass(frozen=True)
 class Network:
-    """Loss and delays of a network, in seconds. `interval`: between the measured heartbeats."""
+    """The loss and the delays of a network, in seconds. `interval` is the time between the measured
+    heartbeats.
+    """
 
     loss: float
     delay_variance: float
@@ -24,9 +26,12 @@ class Network:
 
 @dataclass(frozen=True)
 class Heartbeats:
-    """In seconds. If clocks agree, use `q.NfdSDetector(interval=h.interval, shift=h.shift)`, otherwise
-    `q.NfdEDetector(interval=h.interval, shift=h.margin)`, and in a cluster `detector="nfd-e"`,
-    `detector_interval=h.interval`, `detector_timeout=h.margin`."""
+    """The heartbeat settings that :func:`nfd_configure` chose, in seconds.
+
+    If clocks agree, use ``q.NfdSDetector(interval=h.interval, shift=h.shift)``. Otherwise use
+    ``q.NfdEDetector(interval=h.interval, shift=h.margin)``. In a cluster, set ``detector="nfd-e"``,
+    ``detector_interval=h.interval`` and ``detector_timeout=h.margin``.
+    """
 
     interval: float
     shift: float
@@ -49,9 +54,12 @@ def measure_network(times: Any, numbers: Any = None, *, unit: str = "s") -> Netw
 def nfd_configure(
     network: Network, *, detection: Seconds, recurrence: Seconds, duration: Seconds = inf
 ) -> Heartbeats:
-    """The rarest heartbeats with which NFD detects a crash within `detection`, with at least `recurrence`
-    between two mistakes, each at most `duration` long; on average, for any distribution of delays (Chen,
-    Toueg and Aguilera, 2002, section 5). Raises RangeError if no heartbeats can do that."""
+    """Finds the longest heartbeat interval with which NFD meets a quality of service.
+
+    A crash is detected within `detection`. On average, mistakes are at least `recurrence` apart and last at
+    most `duration`. This holds for any distribution of delays (Chen, Toueg and Aguilera, 2002, section 5).
+    Raises RangeError if no interval can do that.
+    """
     place = ffi.new("qrt_heartbeats *")
     given = ffi.new(
         "qrt_network *", (network.interval, network.loss, network.delay_mean, network.delay_variance)

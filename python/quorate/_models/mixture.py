@@ -12,9 +12,10 @@ from quorate.errors import ArgumentError, WrongTypeError
 
 
 class GaussianMixture:
-    """Like scikit-learn's GaussianMixture: from the same initial parameters, log-likelihoods agree to 1e-9.
+    """A Gaussian mixture model of a node's samples, like scikit-learn's GaussianMixture.
 
-    `covariance`: "full" or "diag". Samples are rows (an array of shape n x dimensions, or flat).
+    From the same initial parameters, the log-likelihoods of both agree to 1e-9. `covariance` is "full" or
+    "diag". Samples are rows: an array of shape n x dimensions, or a flat one.
     """
 
     def __init__(self, components: int, dimensions: int, covariance: str = "full") -> None:
@@ -42,7 +43,7 @@ class GaussianMixture:
 
     @staticmethod
     def from_json(text: str) -> GaussianMixture:
-        """The mixture that `to_json` wrote."""
+        """Reads a mixture from the text of :meth:`to_json`."""
         mixture = object.__new__(GaussianMixture)
         mixture._handle = Handle.make("mixture", lib.qrt_mixture_free, lib.qrt_mixture_read, c_text(text))
         info = mixture._info()
@@ -62,8 +63,9 @@ class GaussianMixture:
         return self.dimensions if self.covariance == "diag" else self.dimensions**2
 
     def set(self, weights: Any, means: Any, covariances: Any) -> None:
-        """Sets the parameters (k; k x d; k x d x d, or k x d) from which a fit starts. Raises RangeError if
-        they are singular."""
+        """Sets the parameters from which a fit starts. Their shapes are those of the properties with the same
+        names. Raises RangeError if a covariance is singular.
+        """
         w, m, c = InputArray(weights, "d"), InputArray(means, "d"), InputArray(covariances, "d")
         wanted = (self.components, self.components * self.dimensions, self.components * self._block())
         if (w.count, m.count, c.count) != wanted:
@@ -81,7 +83,9 @@ class GaussianMixture:
         iterations: int = 100,
         seed: int = 0,
     ) -> GaussianMixture:
-        """Expectation maximisation, from the present parameters, otherwise from k-means."""
+        """Fits the mixture by expectation maximisation, and returns it. Starts from the present parameters if
+        there are any, otherwise from k-means.
+        """
         given, count = self._rows(samples)
         self._handle.call(
             lib.qrt_mixture_fit,
@@ -100,30 +104,32 @@ class GaussianMixture:
         return place
 
     def _array(self, name: str, shape: tuple[int, ...]) -> Any:
-        with self._handle.held():  # the numbers are the mixture's until its next fit
+        with self._handle.held():  # the numbers are valid only until the next fit
             copy = bytes_at(getattr(self._info(), name), 8 * math.prod(shape))
         return memoryview(copy).cast("d", shape=shape) if len(shape) > 1 else memoryview(copy).cast("d")
 
     @property
     def weights(self) -> Any:
-        """A read-only view of k numbers, as they are now."""
+        """The weight of each component, as a read-only copy."""
         return self._array("weights", (self.components,))
 
     @property
     def means(self) -> Any:
-        """k x d."""
+        """The mean of each component, as a read-only copy of shape components x dimensions."""
         return self._array("means", (self.components, self.dimensions))
 
     @property
     def covariances(self) -> Any:
-        """k x d x d, or k x d."""
+        """The covariances, as a read-only copy of shape components x dimensions x dimensions. With "diag",
+        the shape is components x dimensions.
+        """
         diagonal = (self.components, self.dimensions)
         shape = diagonal if self.covariance == "diag" else (*diagonal, self.dimensions)
         return self._array("covariances", shape)
 
     @property
     def log_likelihood(self) -> float:
-        """The mean for each sample, from the last expectation step of the fit."""
+        """The mean log-likelihood of a sample, from the last expectation step of the fit."""
         return float(self._info().log_likelihood)
 
     @property
@@ -160,7 +166,7 @@ class GaussianMixture:
         return made.result()
 
     def label(self, component: int, failed: bool = True) -> None:
-        """Labels a component as that of failed nodes, or not."""
+        """Labels a component as one that describes failed nodes, or healthy ones."""
         self._handle.call(lib.qrt_mixture_label, max(0, component), _flag(failed))
 
     def label_by(self, samples: Any, failed: Any) -> None:
@@ -173,7 +179,7 @@ class GaussianMixture:
 
     @property
     def failed(self) -> tuple[bool, ...]:
-        """The labels."""
+        """For each component, whether it is labelled as failed."""
         made = ffi.new("uint8_t[]", self.components)
         self._handle.call(lib.qrt_mixture_failed, made)
         return tuple(bool(f) for f in made)

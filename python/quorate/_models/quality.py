@@ -18,9 +18,13 @@ from quorate.errors import ArgumentError, WrongTypeError
 
 @dataclass(frozen=True)
 class Quality:
-    """The quality of service of a detector (Chen, Toueg and Aguilera, 2002), in seconds; NaN if there were
-    too few mistakes: time to detect the crash (T_D), time between mistakes (T_MR), duration of a mistake
-    (T_M), share of time in which the peer was rightly trusted (P_A), mistakes per second (lambda_M)."""
+    """The quality of service of a detector (Chen, Toueg and Aguilera, 2002). Times are seconds.
+
+    `detection` is the time to detect the crash (T_D), `recurrence` the time between mistakes (T_MR), and
+    `duration` the length of a mistake (T_M). `accuracy` is the share of time in which the peer was rightly
+    trusted (P_A), and `rate` the number of mistakes a second (lambda_M). A value is NaN if there were too few
+    mistakes.
+    """
 
     detection: float
     recurrence: float
@@ -53,8 +57,11 @@ def measure(
     crash: Time | None = None,
     unit: str | None = None,
 ) -> Quality:
-    """Feeds arrivals to the detector and measures its opinions, exactly, from `begin` (the first arrival) to
-    `end`. Numbers are in `unit`, by default the detector's own."""
+    """Feeds arrivals to a detector, and measures its quality of service exactly.
+
+    The measurement lasts from `begin` (default: the first arrival) to `end`. `crash` is when the peer
+    crashed, if it did. Numbers are in `unit`, by default the detector's own.
+    """
     unit = unit or detector.unit
     same_zones(times, end, begin, crash)
     given = times_ns(times, unit)
@@ -82,8 +89,11 @@ def measure_opinions(
     crash: Time | None = None,
     unit: str = "s",
 ) -> Quality:
-    """The quality of service of a detector of your own: at ``times[i]`` it starts to suspect the peer, or to
-    trust it, as ``suspected[i]`` says; before, it trusts the peer."""
+    """Measures the quality of service of a detector of your own.
+
+    At ``times[i]`` the detector starts to suspect the peer if ``suspected[i]`` is true, and to trust it
+    otherwise. It trusts the peer at first. The other arguments are those of :func:`measure`.
+    """
     same_zones(times, end, begin, crash)
     given = times_ns(times, unit)
     opinions = [bool(opinion) for opinion in suspected]
@@ -97,7 +107,7 @@ def measure_opinions(
     return _read(meter, time_ns(end, unit))
 
 
-_COMPARED = ("name", "mistakes", "rate", "duration", "accuracy", "detection", "slowest")
+_COLUMNS = ("name", "mistakes", "rate", "duration", "accuracy", "detection", "slowest")
 
 
 def compare_detectors(
@@ -117,9 +127,9 @@ def compare_detectors(
     of times that are numbers ("ms"); None: that of each detector, which is seconds for a kind.
     """
     if isinstance(detectors, Mapping):
-        named = {name: _made(d, unit) for name, d in detectors.items()}
+        named = {name: _as_detector(d, unit) for name, d in detectors.items()}
     else:
-        made = [_made(d, unit) for d in several("detectors are a list or a mapping", detectors)]
+        made = [_as_detector(d, unit) for d in several("detectors are a list or a mapping", detectors)]
         named = {d.kind if i == 0 else f"{d.kind} {i + 1}": d for i, d in _numbered(made)}
     rows, moments = [], list(crashes)
     same_zones(arrivals, end, moments)
@@ -130,14 +140,14 @@ def compare_detectors(
             raise ArgumentError("there are no arrivals: detectors need some to be compared")
         stop = times.pointer[times.count - 1] if end is None else time_ns(end, of_times)
         quality = measure(detector.copy(), times, end=stop, unit="ns")
-        found = sorted(_noticed(detector, times, sorted(time_ns(t, of_times) for t in moments)))
-        row = {field: getattr(quality, field) for field in _COMPARED[1:5]}
+        found = sorted(_detection_times(detector, times, sorted(time_ns(t, of_times) for t in moments)))
+        row = {field: getattr(quality, field) for field in _COLUMNS[1:5]}
         row.update(detection=found[len(found) // 2] if found else None, slowest=found[-1] if found else None)
         rows.append({"name": name, **{k: None if v != v else v for k, v in row.items()}})
-    return Table(rows, _COMPARED)
+    return Table(rows, _COLUMNS)
 
 
-def _made(given: Detector | str, unit: str | None) -> Detector:
+def _as_detector(given: Detector | str, unit: str | None) -> Detector:
     if isinstance(given, Detector):
         return given
     if isinstance(given, str):
@@ -146,15 +156,15 @@ def _made(given: Detector | str, unit: str | None) -> Detector:
 
 
 def _numbered(detectors: list[Detector]) -> Iterator[tuple[int, Detector]]:
-    """Each with the number of earlier ones of its kind."""
+    """Yields each detector with the number of earlier detectors of its kind."""
     seen: dict[str, int] = {}
     for d in detectors:
         yield seen.get(d.kind, 0), d
         seen[d.kind] = seen.get(d.kind, 0) + 1
 
 
-def _noticed(detector: Detector, times: InputArray, crashes: list[int]) -> Iterator[float]:
-    """The time, in seconds, to detect each crash, after which no heartbeat would have come."""
+def _detection_times(detector: Detector, times: InputArray, crashes: list[int]) -> Iterator[float]:
+    """For each crash, the seconds until it would be detected if no later heartbeat came."""
     twin, fed, place = detector.copy(), 0, ffi.new("int64_t *")
     for crash in crashes:
         while fed < times.count and times.pointer[fed] <= crash:
@@ -177,8 +187,9 @@ def _read(meter: Handle, end: int) -> Quality:
 
 
 def nfd_quality(interval: float, shift: float, loss: float, delay_mean: float) -> Quality:
-    """The quality of NFD-S with losses and exponentially distributed delays: theorem 5 of Chen, Toueg and
-    Aguilera."""
+    """Computes the quality of service of NFD-S with losses and exponentially distributed delays (Chen, Toueg
+    and Aguilera, 2002, theorem 5).
+    """
     place = ffi.new("qrt_quality *")
     check(lib.qrt_nfd_quality(interval, shift, loss, delay_mean, place))
     return _quality(place)

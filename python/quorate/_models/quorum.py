@@ -15,8 +15,11 @@ from quorate.errors import ArgumentError, RangeError
 
 @dataclass(frozen=True)
 class Quorum:
-    """A rule over `nodes` nodes: the sizes of its smallest read and write quorums, and how many crashed nodes
-    (`crashes`) and Byzantine nodes (`liars`) it tolerates, whichever they are."""
+    """A quorum rule over `nodes` nodes; the result of :func:`quorum`.
+
+    `read` and `write` are the sizes of its smallest read and write quorums. It tolerates any `crashes`
+    crashed nodes, and any `liars` Byzantine nodes.
+    """
 
     rule: str
     nodes: int
@@ -51,12 +54,14 @@ class Quorum:
 
 
 def quorum(rule: str, nodes: int, *, reads_meet: bool = False, writes_meet: bool = False) -> Quorum:
-    """The quorums of a number of nodes under a rule, and the faults that they tolerate.
+    """Computes the quorums of a number of nodes under a rule, and the faults that they tolerate.
 
-    rule: "majority", "two-thirds" (or "byzantine"), "all", "weighted:3,1,1", "flexible:2,4", "grid:2x3".
-    Raises ArgumentError, with the arithmetic, if two quorums that must share a node need not: always a read
-    and a write quorum; two quorums of one kind if you ask for it (`reads_meet`, `writes_meet`; one vote for
-    each term elects a single leader only then).
+    `rule` is "majority", "two-thirds" (or "byzantine"), "all", "weighted:3,1,1", "flexible:2,4" or
+    "grid:2x3".
+
+    A read quorum and a write quorum must always intersect. With `reads_meet` or `writes_meet`, two quorums of
+    that kind must intersect too; an election needs this to choose a single leader in each term. Raises
+    ArgumentError, with the arithmetic, if the rule does not guarantee it.
     """
     place = ffi.new("qrt_quorum *")
     needs = lib.QRT_QUORUM_READS_MEET * reads_meet | lib.QRT_QUORUM_WRITES_MEET * writes_meet

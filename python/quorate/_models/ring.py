@@ -18,15 +18,20 @@ from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, text
 from quorate._results.catalogue import Table
 from quorate._results.display import html_table
 
-_TURN = 2.0**64
+_CIRCLE = 2.0**64
 _NUMBER_MASK = 2**64 - 1
-_slot = lib.qrt_ring_slot  # looked up once: a key's node is found as fast as ten names are
+# Looked up once, because finding a key's node takes only as long as ten name lookups.
+_slot = lib.qrt_ring_slot
 
 
 @dataclass(frozen=True)
 class Balance:
-    """How even a ring is: standard deviation over mean of the loads (shares over fair shares), the least and
-    the greatest load, and every node's share of the circle. Exact, from the arcs."""
+    """How evenly a ring spreads keys, computed exactly from its arcs.
+
+    A node's load is its share divided by its fair share. `sigma_over_mu` is the standard deviation of the
+    loads divided by their mean. `least` and `most` are the extreme loads. `shares` has every node's share of
+    the circle.
+    """
 
     sigma_over_mu: float
     least: float
@@ -51,7 +56,7 @@ class Move:
     @property
     def share(self) -> float:
         """The share of the circle that moves."""
-        return (self.last - self.first + 1) / _TURN
+        return (self.last - self.first + 1) / _CIRCLE
 
 
 class Ring:
@@ -62,7 +67,7 @@ class Ring:
     memcached's clients are set to), rule ("clockwise", "nearest"), vnodes (points of a node of weight 1),
     bits (precision of a position), bug ("ring-order-dependent").
 
-    Raises ArgumentError for a name that is empty or there already, RangeError for a weight that is not
+    Raises ArgumentError for a name that is empty or already in the ring, RangeError for a weight that is not
     positive.
     """
 
@@ -79,7 +84,8 @@ class Ring:
 
     def _adopt(self, handle: Handle) -> None:
         self._handle, self._pointer = handle, handle.pointer
-        self._names: tuple[str | None, ...] = ()  # by slot, as of the last look-up that needed one anew
+        # A cache of the names by slot; refilled when a slot is missing.
+        self._names: tuple[str | None, ...] = ()
 
     def __enter__(self) -> Ring:
         return self
@@ -196,25 +202,27 @@ class Ring:
         return Table([{name: row[name] for name in fields} for row in rows], fields)
 
     def points(self) -> Table:
-        """Where the nodes stand: rows of position and node, ascending."""
+        """The virtual nodes: rows of position and node, ascending. The circle has length 1."""
         return self._rows(("position", "node"), lib.qrt_ring_points)
 
     def position(self, key: str | bytes) -> float:
-        """Where a key stands."""
+        """The position of a key on the circle, from 0 to 1."""
         data, place = encode(key), ffi.new("double *")
         self._rows((), lib.qrt_ring_distances, data, len(data), place)
         return float(place[0])
 
     def distances(self, key: str | bytes) -> Table:
-        """How far it is from a key to each node, by the ring's rule: rows of node, distance, and the position
-        of the node's point that is meant. The key's own node is the first.
+        """The distance from a key to each node, by the ring's rule.
+
+        Each row has node, distance, and the position of the virtual node that it is measured to. The key's
+        own node comes first.
         """
         data = encode(key)
         fields = ("node", "distance", "position")
         return self._rows(fields, lib.qrt_ring_distances, data, len(data), ffi.NULL)
 
     def balance(self) -> Balance:
-        """How even the shares are."""
+        """Measures how evenly the ring spreads keys over its nodes."""
         slots = self.slots
         shares, place = ffi.new("double[]", max(1, len(slots))), ffi.new("qrt_ring_balance *")
         self._handle.call(lib.qrt_ring_measure, shares, place)
@@ -235,14 +243,15 @@ class Ring:
 
     @property
     def fingerprint(self) -> int:
-        """64 bits, equal for rings that place every key alike, whatever the order in which nodes were
-        added."""
+        """A 64-bit hash that is equal for rings that place every key alike, in whatever order their nodes
+        were added.
+        """
         place = ffi.new("uint64_t *")
         self._handle.call(lib.qrt_ring_fingerprint, place)
         return int(place[0])
 
     def svg(self) -> str:
-        """A picture: the circle in its owners' colours, and their shares."""
+        """A picture as SVG: the circle in the colours of its nodes, and their shares."""
         return self._handle.text(lib.qrt_ring_svg)
 
     def _repr_svg_(self) -> str | None:
@@ -260,7 +269,7 @@ def _are_texts(keys: Any) -> bool:
 
 
 def _numbers(keys: Any) -> InputArray:
-    """Integer keys; negative ones as their two's complement, as NumPy's int64 is read too."""
+    """Converts integer keys for C. A negative key becomes its two's complement, as with NumPy's int64."""
     if getattr(getattr(keys, "dtype", None), "kind", None) == "i":
         keys = keys.astype("int64").view("uint64")
     return InputArray(
@@ -269,8 +278,9 @@ def _numbers(keys: Any) -> InputArray:
 
 
 def moves(before: Ring, after: Ring) -> tuple[Move, ...]:
-    """The arcs whose node differs, ascending by position. Raises ArgumentError if the rings hash keys
-    differently."""
+    """Lists the arcs whose node differs between two rings, ascending by position. Raises ArgumentError if the
+    rings hash keys differently.
+    """
     if before is after:
         return ()
     place, count = ffi.new("const qrt_ring_move **"), ffi.new("size_t *")
@@ -280,7 +290,7 @@ def moves(before: Ring, after: Ring) -> tuple[Move, ...]:
         if status < 0:
             raise error_of(status, two)
         rows = [place[0][i] for i in range(count[0])]
-        names = ((before_names[getattr(r, "from")], after_names[r.to]) for r in rows)  # a keyword of Python's
+        names = ((before_names[getattr(r, "from")], after_names[r.to]) for r in rows)  # `from` is a keyword
         return tuple(Move(r.first, r.last, str(a), str(b)) for r, (a, b) in zip(rows, names, strict=True))
 
 
@@ -291,7 +301,7 @@ def jump(key: int, buckets: int) -> int:
 
 
 def jump_many(keys: Any, buckets: int) -> Any:
-    """The buckets of many keys, an array of uint32."""
+    """Like :func:`jump` for many keys. Returns an array of uint32."""
     given = _numbers(keys)
     made = OutputArray("I", given.count)
     _check(lib.qrt_jump_many(given.pointer, given.count, max(0, buckets), made.pointer))
@@ -299,8 +309,11 @@ def jump_many(keys: Any, buckets: int) -> Any:
 
 
 def maglev(names: Sequence[str] | Mapping[str, float], size: int = 65537) -> Any:
-    """Maglev's table (Eisenbud and others, 2016): entry hash(key) mod size is the index of a name, which may
-    have a weight. size: a prime."""
+    """Builds Maglev's lookup table (Eisenbud and others, 2016).
+
+    The entry at hash(key) mod `size` is the index of the key's name. `names` may map names to weights. `size`
+    must be a prime.
+    """
     texts, made = StringArray(several("maglev takes a list of names", names)), OutputArray("I", max(0, size))
     weights = _weights(names)
     _check(lib.qrt_maglev_weighted(texts.pointer, weights.pointer, texts.count, made.pointer, max(0, size)))
