@@ -1,4 +1,4 @@
-"""Backups of running clusters whose nodes were started by hand, and new clusters made from them."""
+"""Backups of deployed clusters, and new clusters that are made from them."""
 
 from __future__ import annotations
 
@@ -14,8 +14,10 @@ Path = str | os.PathLike[str]
 
 @dataclass(frozen=True)
 class Backup(Report, kind="text"):
-    """The contents of a backup: the data of `cluster` up to entry `index` of `term`, as `node` had saved it,
-    with everything that was acknowledged before `time` (s since 1970)."""
+    """Describes a backup: the data of `cluster` up to entry `index` of `term`, as `node` had saved it.
+
+    It has everything that was acknowledged before `time`, in seconds since 1970.
+    """
 
     cluster: str
     protocol: str

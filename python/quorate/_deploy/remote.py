@@ -1,4 +1,4 @@
-"""A client's view of a cluster whose nodes were started by hand, each on its host."""
+"""Connects to a deployed cluster, whose nodes an operator has started. Also makes keys, and runs a node."""
 
 from __future__ import annotations
 
@@ -67,10 +67,11 @@ class Remote(KeyValue, Cluster):
         return read_backup(file)
 
     def stop(self, node: int) -> None:
-        """Stops a node once everything under way is on its disk, and returns when its process has ended."""
+        """Stops a node after its pending writes are on disk. Returns when its process has ended."""
         self._ask(node, ask="stop")
 
     def _ask(self, node: int, **question: Any) -> Any:
+        """Sends a request to one node, and returns its JSON answer."""
         return self._handle.json(lib.qrt_node_ask, node_id(node), encode(written(question)))
 
 
@@ -122,14 +123,16 @@ def serve(
 
 
 def keygen(file: Path, name: str | None = None) -> list[NewKey]:
-    """Makes keys for the nodes and clients of a cluster file that have none; with `name` ("n2" is node 2), a
-    new key for that one. Secret keys go to ``keys/NAME.key`` beside the file (mode 0600), public keys into
-    the file."""
+    """Makes the missing keys for the nodes and clients of a cluster file. Returns the new keys.
+
+    With `name`, makes a new key for that node or client ("n2" is node 2). Secret keys go to ``keys/NAME.key``
+    beside the file, with mode 0600. Public keys go into the file.
+    """
     given = ffi.NULL if name is None else c_text(name)
     made = json.loads(library_text(lib.qrt_keygen(c_text(os.fspath(file)), given)))
     return [quorate.NewKey(**entry) for entry in made]
 
 
 def node_command(verb: str, file: Path, node: int, *options: str) -> Sequence[str]:
-    """The command that carries out ``quorate-node VERB FILE NODE``."""
+    """The command line for ``quorate-node VERB FILE NODE``, with the full path of the program."""
     return [library_text(lib.qrt_node_program()), verb, os.fspath(file), str(node), *options]
