@@ -15,14 +15,16 @@ from typing import Any
 from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
 
-SIMULATED = 400  # rounds of the simulator at least: its median costs little
-PROBES = 200  # writes whose messages tell the delay of a link, and syncs
-NEVER_LESS = 1e-6  # seconds; 0 would mean the profile's figure
-RETRY = 0.02  # of the client, seconds
+SIMULATED = 400  # the least number of simulated rounds, which are cheap
+PROBES = 200  # writes that measure the link delay, and syncs that measure the disk
+NEVER_LESS = 1e-6  # the smallest time in seconds; 0 would select the profile's default
+RETRY = 0.02  # seconds after which the client retries
 
 
-def _spread(samples: list[float]) -> tuple[float, float]:
-    """The least value, without outliers, and the most that is added to it: uniform, with the same median."""
+def _fit_uniform(samples: list[float]) -> tuple[float, float]:
+    """Fits a uniform distribution with the samples' median. Returns its minimum, without outliers, and its
+    width.
+    """
     samples.sort()
     low, middle = samples[len(samples) // 10], samples[len(samples) // 2]
     return max(low, NEVER_LESS), max(2 * (middle - low), NEVER_LESS)
@@ -42,7 +44,7 @@ def _sync_times() -> list[float]:
 
 
 def _link_delays(transport: str, nodes: int) -> list[float]:
-    """Of messages between nodes, by the trace: seconds from each send to its receive."""
+    """The seconds from each send to its receive, for the messages between nodes of a live cluster."""
     with Cluster(nodes=nodes, runtime="live", transport=transport, check=False) as c:
         c.wait_leader()
         kv = c.client()
@@ -64,7 +66,7 @@ def _link_delays(transport: str, nodes: int) -> list[float]:
 
 
 def _outages(rounds: int, seed: int, progress: Progress, **options: Any) -> list[float]:
-    """The same script in both runtimes; seconds, sorted."""
+    """Kills the leader in each round, in either runtime. Returns the outages in seconds, sorted."""
     choose = random.Random(seed)
     outages = []
     with Cluster(seed=seed, record="none", check=False, timeout=30.0, client_retry=RETRY, **options) as c:
@@ -84,12 +86,13 @@ def _outages(rounds: int, seed: int, progress: Progress, **options: Any) -> list
 
 
 def failover(rounds: int = 100, *, transport: str = "tcp", nodes: int = 3, seed: int = 1) -> dict[str, Any]:
-    """Measures both; a row of `bench`: value is the live median in ms, baseline the simulated one.
+    """Measures fail-over, and returns a row for `bench`. Its value is the live median in ms, and its baseline
+    is the simulated median.
 
-    Raises UnsupportedError where this build has no live runtime.
+    Raises UnsupportedError if this build has no live runtime.
     """
-    delay, jitter = _spread(_link_delays(transport, nodes))
-    sync, sync_jitter = _spread(_sync_times())
+    delay, jitter = _fit_uniform(_link_delays(transport, nodes))
+    sync, sync_jitter = _fit_uniform(_sync_times())
     with Progress("fail-over, live", rounds, "rounds") as progress:
         live = _outages(rounds, seed, progress, runtime="live", transport=transport, nodes=nodes)
     figures = {"delay": delay, "jitter": jitter, "sync": sync, "disk_jitter": sync_jitter}

@@ -14,17 +14,22 @@ from quorate._results.catalogue import options as options_of
 from quorate.errors import ArgumentError, FailedError, NoLeaderError, RangeError, UnsupportedError
 
 _QUIET = {"disk": "memory", "record": "none", "check": False}
-_PATIENT = {"timeout": "20s", "retry": False}  # a resent request would count as work
-_SLOW = {"election_timeout": "2s", "failure_timeout": "2s"}  # a busy machine must not look like a failure
-# Live nodes need fewer messages than these simulated ones, but theirs cost more: a follower's share is alike.
+_NO_RETRIES = {"timeout": "20s", "retry": False}  # a resent request would count as work
+# A busy machine must not look like a failure.
+_LONG_TIMEOUTS = {"election_timeout": "2s", "failure_timeout": "2s"}
+# Live nodes batch, so they send fewer but costlier messages. A follower's share of the work is the same.
 _UNBATCHED = {"max_in_flight": 4096}
 
 
 @dataclass(frozen=True)
 class Work:
-    """What the busiest node does for one operation under load, and what clients get."""
+    """The work of the busiest node for one operation under load, and the goodput of the clients.
 
-    seconds: float  # of its processor
+    `seconds` is processor time, `messages` counts those sent and received, and `goodput` is in operations a
+    second.
+    """
+
+    seconds: float  # processor time
     messages: float  # sent and received
     goodput: float  # operations a second
 
@@ -36,8 +41,12 @@ class Work:
 
 @dataclass(frozen=True)
 class Fit:
-    """`options` make a simulated cluster work as the live one did: ``q.Cluster("raft", **fit.options)``.
-    `live` and `simulated` are the two under the `workload`. `latency` is that of a single live client."""
+    """The result of :func:`fit`.
+
+    `options` make a simulated cluster behave as the live one did: ``q.Cluster("raft", **fit.options)``.
+    `live` and `simulated` are the work of both under the `workload`. `latency` is that of a single live
+    client, in seconds.
+    """
 
     protocol: str
     options: dict[str, Any]
@@ -47,7 +56,7 @@ class Fit:
     latency: float
 
     def predict(self, nodes: int) -> Work:
-        """The same load on a simulated cluster of that size."""
+        """Predicts the work for the same load on a cluster of that size, by simulating it."""
         return _simulate(self.protocol, nodes, self.workload, self.options)
 
     def __str__(self) -> str:
@@ -82,11 +91,11 @@ def fit(
         raise ArgumentError(f"fit measures processes: transport is 'tcp' or 'ipc', not {transport!r}")
     if not 0 < to_ns(seconds) <= 3600 * 10**9:
         raise RangeError(f"fit measures for more than 0 seconds and at most an hour, not {seconds}")
-    load = {"clients": 64, "mix": {"put": 1}, **_PATIENT, **(workload or {})}
+    load = {"clients": 64, "mix": {"put": 1}, **_NO_RETRIES, **(workload or {})}
     known = {option["name"] for option in options_of(protocol)}
-    slow = {name: value for name, value in _SLOW.items() if name in known}
-    try:  # a simulated cluster refuses what is wrong before any process starts
-        _alone(protocol, nodes, load, {})
+    slow = {name: value for name, value in _LONG_TIMEOUTS.items() if name in known}
+    try:  # a simulated run finds wrong arguments before any process starts
+        _simulated_latency(protocol, nodes, load, {})
     except NoLeaderError:
         raise UnsupportedError(f"fit needs a protocol with a leader, and {protocol} has no leader") from None
     given: dict[str, Any] = {"runtime": "live", "transport": transport, **_QUIET, **slow}
@@ -108,7 +117,7 @@ def fit(
 
 
 def _latency(c: Cluster, load: Mapping[str, Any]) -> float:
-    """The median of a single client."""
+    """The median latency of a single client."""
     c.wait_leader(20)
     alone: dict[str, Any] = {**load, "clients": 1, "operations": 100, "rate": None}
     report = c.load(**alone)
@@ -120,18 +129,24 @@ def _latency(c: Cluster, load: Mapping[str, Any]) -> float:
 def _delay(
     protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any], latency: float
 ) -> str:
-    """The latency grows in proportion to the delay, so two simulated runs tell the delay that gives it."""
-    near, far = (_alone(protocol, nodes, load, {**found, "delay": delay}) for delay in ("1us", "1000us"))
+    """Finds the link delay that gives this latency. Latency is linear in the delay, so two simulated runs
+    suffice.
+    """
+    near, far = (
+        _simulated_latency(protocol, nodes, load, {**found, "delay": delay}) for delay in ("1us", "1000us")
+    )
     return f"{max(1, round(1 + 999 * (latency - near) / (far - near)))}us"
 
 
-def _alone(protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]) -> float:
+def _simulated_latency(protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]) -> float:
     with Cluster(protocol, nodes=nodes, **{**found, **_QUIET}) as c:
         return _latency(c, load)
 
 
 def _simulate(protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]) -> Work:
-    """Answers come in waves, so it runs until each client has some fifty."""
+    """Measures the work in the simulator. Answers come in waves, so it runs until each client has about
+    fifty.
+    """
     each = to_ns(found["message_time"]) / 1e9
     wave = max(4 * to_ns(found["delay"]) / 1e9, 2 * nodes * each * load["clients"])
     seconds = 50 * max(wave, 1 / (load.get("rate") or inf), 0.002)
@@ -140,9 +155,11 @@ def _simulate(protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping
 
 
 def _work(c: Cluster, load: Mapping[str, Any], seconds: float, message_time: float | None = None) -> Work:
-    """The difference between two looks at a cluster under load. `message_time`: of a simulated one."""
+    """Measures the work between two samples of a cluster under load. Give `message_time` for a simulated
+    cluster.
+    """
 
-    def look() -> tuple[float, int, list[tuple[float, int]]]:
+    def sample() -> tuple[float, int, list[tuple[float, int]]]:
         nodes = [(n.pid, n.sent + n.received) for n in c.status().nodes]
         used = [
             (count * message_time if message_time else _processor_time(pid), count) for pid, count in nodes
@@ -152,9 +169,9 @@ def _work(c: Cluster, load: Mapping[str, Any], seconds: float, message_time: flo
     c.wait_leader(20)
     c.load(**{**load, "operations": 0}, wait=False)
     c.run(seconds / 4)  # sessions open
-    begun, before, earlier = look()
+    begun, before, earlier = sample()
     c.run(seconds)
-    ended, after, later = look()
+    ended, after, later = sample()
     if after == before:
         raise FailedError(f"no operation succeeded within {seconds} s: give more seconds, or a higher rate")
     used, messages = max((b[0] - a[0], b[1] - a[1]) for a, b in zip(earlier, later, strict=True))
@@ -162,5 +179,7 @@ def _work(c: Cluster, load: Mapping[str, Any], seconds: float, message_time: flo
 
 
 def _processor_time(pid: int) -> float:
-    """Of all threads of a process, by the clock that clock_getcpuclockid(3) names on Linux."""
+    """The processor time of all threads of a process, from the clock that clock_getcpuclockid(3) returns on
+    Linux.
+    """
     return time.clock_gettime(~pid << 3 | 2)
