@@ -59,7 +59,7 @@ def test_a_machine_is_replicated_and_recovers():
                 c.restart("all")
         assert client.call("", read=True) == b"1830"
         c.run(2)
-        machines = c._machines
+        machines = c._user_code
         assert machines is not None
         assert {m.total for m in machines._machines.values()} == {1830}
         assert c.check().ok
