@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 Run = dict[str, Any]  # a failing run's file: versions, options, profile, workload, plan, seed, hash
 
-_FIELDS = {
+_ROW_FIELDS = {
     "seed": "<u8",
     "hash": "<u8",
     "events": "<u8",
@@ -46,9 +46,14 @@ _FIELDS = {
 
 @dataclass(frozen=True)
 class Violation(Report, kind="violation"):
-    """A seed that violated properties: which ones, when, and the run as data. If the plan went beyond the
-    protocol's fault model, `assumption` has the first assumption that it broke: assumes, broken_by (a verb)
-    and time (s). `file` is the run file, if the campaign has saved one."""
+    """A seed that violated properties.
+
+    `properties` are their names, `time` is when, and `run` is the run as data for :func:`replay`. `file` is
+    the run file, if the campaign has saved one.
+
+    If the plan went beyond the protocol's fault model, `assumption` has the first assumption that it broke:
+    assumes, broken_by (a verb) and time (s).
+    """
 
     seed: int
     properties: tuple[str, ...]
@@ -100,14 +105,14 @@ class CampaignResult(Report, kind="campaign"):
         return super().from_report({**report, "violations": found, "stuck": tuple(report["stuck"])})
 
     def _data(self) -> Mapping[str, Any]:
-        """Without the runs, of which there may be thousands."""
+        """The data without the runs, of which there may be thousands."""
         stuck = [{**entry, "run": None} for entry in self.stuck]
         failed = {"violations": [v._data() for v in self.violations], "stuck": stuck}
         return {**vars(self), **failed, "report": None, "_rows": None}
 
     @property
     def ok(self) -> bool:
-        """No violation, and progress after healing on every seed."""
+        """Whether no seed violated a property, and every seed made progress after healing."""
         return not self.violations and not self.stuck
 
     @property
@@ -118,10 +123,15 @@ class CampaignResult(Report, kind="campaign"):
         need("numpy")
         import numpy
 
-        offsets = [ffi.offsetof("qrt_campaign_row", name) for name in _FIELDS]
+        offsets = [ffi.offsetof("qrt_campaign_row", name) for name in _ROW_FIELDS]
         size = ffi.sizeof("qrt_campaign_row")
         dtype = numpy.dtype(
-            {"names": list(_FIELDS), "formats": list(_FIELDS.values()), "offsets": offsets, "itemsize": size}
+            {
+                "names": list(_ROW_FIELDS),
+                "formats": list(_ROW_FIELDS.values()),
+                "offsets": offsets,
+                "itemsize": size,
+            }
         )
         return numpy.frombuffer(self._rows, dtype=dtype)
 
@@ -134,7 +144,9 @@ class CampaignResult(Report, kind="campaign"):
         import pandas
 
         rows = self.rows
-        frame: pandas.DataFrame = pandas.DataFrame({name: rows[name] for name in _FIELDS}).set_index("seed")
+        frame: pandas.DataFrame = pandas.DataFrame({name: rows[name] for name in _ROW_FIELDS}).set_index(
+            "seed"
+        )
         codes: Any = rows["verdict"].astype("int8")
         categorical: Any = pandas.Categorical
         frame["verdict"] = categorical.from_codes(codes, ["ok", "violated", "unknown", "stuck"])
@@ -151,9 +163,10 @@ class CampaignResult(Report, kind="campaign"):
 
 
 class Campaign:
-    """A campaign that runs in pieces; :func:`campaign` is the short form. Closing it ends its threads.
+    """A campaign that you can run in steps or stop early; :func:`campaign` is the short form. Closing it ends
+    its threads.
 
-    `own`: your own code, which its runs call; they then run here, one after another.
+    If its runs call your own code, `own` holds that code. They then run in this thread, one after another.
     """
 
     def __init__(self, spec: Mapping[str, Any], own: OwnRuns | None = None) -> None:
@@ -162,7 +175,7 @@ class Campaign:
 
             if not isinstance(own, OwnRuns):
                 raise WrongTypeError("pass your own class or properties to campaign(), not to Campaign()")
-        self.spec, self._own = {**spec, **(own.fields() if own else {})}, own
+        self.spec, self._user_runs = {**spec, **(own.fields() if own else {})}, own
         if own is not None and "grade" in spec:
             own.repeats(spec)
         text = encode(written(self.spec))
@@ -170,9 +183,11 @@ class Campaign:
         self._handle = Handle.make("campaign", lib.qrt_campaign_free, *make, keep=own)
 
     def run(self, executor: Executor | None = None) -> CampaignResult:
-        """Runs every seed, here or by an executor's workers. Ctrl-C stops it at once."""
+        """Runs every seed, in this process or in an executor's workers, and returns the result. Ctrl-C stops
+        it at once.
+        """
         if executor is not None:
-            return self._run_by(executor)
+            return self._run_in_executor(executor)
         with self._handle.held(), Progress("campaign", self.spec.get("seeds", 0), "seeds") as progress:
             for done in self.steps():
                 progress.update(done)
@@ -183,16 +198,16 @@ class Campaign:
         done, total = ffi.new("uint64_t *"), ffi.new("uint64_t *")
         while self._handle.more(lib.qrt_campaign_run, done, total):
             yield int(done[0])
-            if self._own and (handle := self._own.next(self._handle, lib.qrt_campaign_next)):
-                for _ in self._own.steps(handle):
+            if self._user_runs and (handle := self._user_runs.next(self._handle, lib.qrt_campaign_next)):
+                for _ in self._user_runs.steps(handle):
                     yield int(done[0])
                 self._handle.call(lib.qrt_campaign_enter, handle.pointer)
                 handle.close()
 
-    def _run_by(self, executor: Executor) -> CampaignResult:
+    def _run_in_executor(self, executor: Executor) -> CampaignResult:
         given = {name: value for name, value in self.spec.items() if name not in ("save", "jobs")}
         first, seeds = int(given.get("first", 1)), int(given.get("seeds", 100))
-        own = (self._own.kind, self._own.properties) if self._own else None
+        own = (self._user_runs.kind, self._user_runs.properties) if self._user_runs else None
         tasks = [(given, some, own) for some in ranges(range(first, first + seeds))]
         done = 0
         with self._handle.held(), Progress("campaign", seeds, "seeds") as progress:
@@ -200,18 +215,18 @@ class Campaign:
                 self._handle.call(lib.qrt_campaign_add, encode(part))
                 done += len(tasks[number][1])
                 progress.update(done)
-                if self._own and not self._handle.more(lib.qrt_campaign_run, ffi.NULL, ffi.NULL):
+                if self._user_runs and not self._handle.more(lib.qrt_campaign_run, ffi.NULL, ffi.NULL):
                     break  # a grade may end early
         return self._result()
 
     def stop(self) -> CampaignResult:
-        """Ends it early, once the seeds under way are done, and keeps their results."""
+        """Ends the campaign after the seeds that are running, and returns the results so far."""
         self._handle.call(lib.qrt_campaign_stop)
         return self._result()
 
     @property
     def aio(self) -> AwaitableCampaign:
-        """``await campaign.aio.run()``; see :mod:`quorate.aio`."""
+        """The awaitable form of :meth:`run`: ``await campaign.aio.run()``; see :mod:`quorate.aio`."""
         from quorate._cluster.awaitables import AwaitableCampaign
 
         return AwaitableCampaign(self)
@@ -225,7 +240,7 @@ class Campaign:
         return CampaignResult.from_report({**report, "report": report, "_rows": memory})
 
     def close(self) -> None:
-        """Stops its threads and frees it; not while arrays over its rows are in use."""
+        """Stops the campaign's threads and frees it. Do not call it while arrays over its rows are in use."""
         self._handle.close()
 
 
@@ -241,7 +256,7 @@ def run_part(spec: Mapping[str, Any], seeds: range, own: tuple[Any, Any] | None 
 
 
 def own_runs(protocol: str | type[Node] | None, properties: Iterable[PropertyFunction]) -> OwnRuns | None:
-    """The runs that call your own code; None if the campaign has no such code."""
+    """The object that runs a user's protocol or properties. None if the campaign has no user code."""
     if callable(properties) or not all(map(callable, properties := tuple(properties))):
         raise WrongTypeError(f"properties are a list of functions, not {properties!r:.80}")
     if not properties and (protocol is None or isinstance(protocol, str)):
@@ -252,7 +267,7 @@ def own_runs(protocol: str | type[Node] | None, properties: Iterable[PropertyFun
 
 
 def campaign_spec(protocol: str, seeds: int | range, fields: Mapping[str, Any]) -> dict[str, Any]:
-    """A campaign as the core reads it; None is left out."""
+    """Builds the campaign's specification for the core. Fields that are None are left out."""
     if isinstance(seeds, range):
         if seeds.step != 1 or not seeds:
             raise ArgumentError(f"seeds must be a count or a range of step 1 that is not empty, not {seeds}")
@@ -267,7 +282,7 @@ def campaign_spec(protocol: str, seeds: int | range, fields: Mapping[str, Any]) 
 
 
 def list_plan(plan: Plan | str | Mapping[str, Any]) -> dict[str, Any]:
-    """A plan as a JSON object."""
+    """Converts a plan in any accepted form to a JSON object."""
     if isinstance(plan, Plan):
         return dict(json.loads(plan.to_json()))
     return dict(json.loads(Plan.from_json(plan).to_json()) if isinstance(plan, str) else plan)

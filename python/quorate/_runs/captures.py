@@ -16,7 +16,7 @@ from quorate._results.trace import Trace
 
 @dataclass(frozen=True, repr=False)
 class CaptureReplay(Report, kind="text"):
-    """The result of replaying a capture; as text it says all of it.
+    """The result of replaying a capture. ``print`` shows a full report.
 
     `verdict` is "ok", "violated" (a property), "differs" (a step did something else) or "unknown" (neither,
     but a part of the capture is missing, or another version made it, whose steps differed). `steps` counts
@@ -44,12 +44,12 @@ class CaptureReplay(Report, kind="text"):
 
     @property
     def ok(self) -> bool:
-        """Every step that could be compared matched, nothing is missing, and no property is violated."""
+        """Whether every step that could be compared matched, nothing is missing, and no property is violated."""
         return self.verdict == "ok"
 
     @property
     def last_line(self) -> str:
-        """The number of steps, and how many of them matched."""
+        """The last line of the report: the number of steps, and how many of them matched."""
         return str(self.report["text"]).rsplit("\n", 1)[-1]
 
     def _data(self) -> Mapping[str, Any]:
@@ -59,7 +59,7 @@ class CaptureReplay(Report, kind="text"):
 
 
 def is_capture(path: object) -> bool:
-    """Whether this names a folder, as captures are."""
+    """Whether `path` names a folder. A capture is a folder; a run is a file or JSON text."""
     return (
         isinstance(path, str | os.PathLike) and not str(path).lstrip().startswith("{") and Path(path).is_dir()
     )
@@ -80,7 +80,7 @@ def replay_capture(
 
 
 def capture_handle(folder: str | os.PathLike[str], bug: str | None, record: int | None = None) -> Handle:
-    """A replay of a capture that has not begun."""
+    """Opens a capture for a replay, without running it."""
     name = ffi.NULL if bug is None else c_text(bug)
     handle = Handle.make("replay", lib.qrt_replay_free, lib.qrt_replay_new, c_text(os.fspath(folder)), name)
     if record is not None:

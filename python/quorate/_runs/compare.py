@@ -16,7 +16,7 @@ from quorate._results.display import report_html, report_text
 from quorate._runs.campaigns import list_plan
 from quorate.errors import ArgumentError
 
-# The rows of a DataFrame, and where each stands in a protocol's report.
+# The rows of the DataFrame, each with its path in a protocol's report.
 _ROWS = {
     "verdict": "verdict",
     "messages a proposal": "proposal.messages",
@@ -60,14 +60,14 @@ class Comparison(dict[str, dict[str, Any]]):
         need("pandas")
         import pandas
 
-        found = {name: [_at(report, path) for path in _ROWS.values()] for name, report in self.items()}
+        found = {name: [_lookup(report, path) for path in _ROWS.values()] for name, report in self.items()}
         return pandas.DataFrame(found, index=list(_ROWS))
 
 
-def _at(report: Mapping[str, Any], path: str) -> Any:
+def _lookup(report: Mapping[str, Any], path: str) -> Any:
     first, _, rest = path.partition(".")
     value = report.get(first)
-    return _at(value, rest) if rest and isinstance(value, Mapping) else value
+    return _lookup(value, rest) if rest and isinstance(value, Mapping) else value
 
 
 def compare(
@@ -80,9 +80,14 @@ def compare(
     plan: Plan | str | Mapping[str, Any] | None = None,
     **options: Any,
 ) -> Comparison:
-    """Runs each protocol on the same seed, load and plan; then measures single proposals without faults, in
-    which every message takes one delay. ``qrt_compare`` in quorate.h describes each figure. `options` apply
-    to every cluster. Raises NotFoundError, OptionError, RangeError."""
+    """Compares the costs of protocols.
+
+    Runs each protocol with the same seed, load and plan. Then measures single proposals without faults, where
+    every message takes one delay. `options` apply to every cluster. ``qrt_compare`` in quorate.h describes
+    each figure.
+
+    Raises NotFoundError, OptionError, RangeError.
+    """
     spec: dict[str, Any] = {"nodes": nodes, "seed": seed, "clients": clients, "operations": operations}
     if plan is not None:
         spec["plan"] = list_plan(plan)

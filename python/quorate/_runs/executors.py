@@ -1,5 +1,4 @@
-"""Runs work in other processes and on other machines, by any ``concurrent.futures.Executor``, and returns
-results as they come."""
+"""Runs work in other processes or on other machines, through any ``concurrent.futures.Executor``."""
 
 from __future__ import annotations
 
@@ -10,14 +9,15 @@ from typing import Any, TypeVar
 from quorate.errors import WrongTypeError
 
 T = TypeVar("T")
-PARTS = 64  # into which work is cut: enough for many workers to end together, few enough to send
+PARTS = 64  # tasks for one job: enough to keep many workers busy, and few enough to send cheaply
 
 
 def spread(
     executor: Executor, function: Callable[..., T], tasks: Iterable[tuple[Any, ...]]
 ) -> Iterator[tuple[int, T]]:
-    """Yields the number of each task with the function's result, in the order in which tasks end. If this
-    ends early, also by Ctrl-C, tasks that have not begun do not begin."""
+    """Submits the tasks, and yields the number and result of each in the order in which they end. If the
+    caller stops early, also by Ctrl-C, tasks that have not started are cancelled.
+    """
     if not hasattr(executor, "submit"):
         raise WrongTypeError(
             f"executor takes a concurrent.futures.Executor, not {type(executor).__name__}; of dask's Client: "
@@ -45,7 +45,7 @@ def in_order(found: Iterable[tuple[int, T]]) -> Iterator[T]:
 
 
 def ranges(numbers: Sequence[int], longest: int = 0) -> list[range]:
-    """Ascending numbers as ranges, none longer than that (0: such that there are about PARTS of them)."""
+    """Groups ascending numbers into ranges of at most `longest` numbers. With 0, makes about PARTS ranges."""
     longest = longest or -(-len(numbers) // PARTS)
     found: list[range] = []
     for number in numbers:

@@ -1,4 +1,9 @@
-"""Exhaustive search: every order of events of a small cluster, within bounds."""
+"""Exhaustive search: every order of events of a small cluster, within bounds.
+
+The core does the search. It calls a Watcher for progress, Ctrl-C and invariants. For a user's class, the core
+also rebuilds nodes and tests that they are deterministic. Python adds the canonical form of a node, the check
+for shared variables, and tracebacks.
+"""
 
 from __future__ import annotations
 
@@ -61,7 +66,7 @@ class Exploration(Report, kind="exploration"):
 
     @property
     def ok(self) -> bool:
-        """Every order within the bounds was tried, and none violates a property."""
+        """Whether every order within the bounds was tried, and no order violates a property."""
         return self.verdict == "ok"
 
 
@@ -137,7 +142,9 @@ def explore(
 
 
 def _search(protocol: str | type[Node], invariants: Iterable[Any], spec: dict[str, Any]) -> Exploration:
-    """Functions cannot cross to the core as JSON. Where none are allowed, it gets a flag, and says why."""
+    """Runs the search. Functions cannot be sent as JSON. Where they are not allowed, the core gets a flag
+    instead, and raises the error that explains it.
+    """
     if "properties" in spec:
         spec["properties"] = True
     if not isinstance(protocol, str):
@@ -151,7 +158,7 @@ R = TypeVar("R")
 
 
 class Watcher:
-    """What C calls while it searches."""
+    """The callbacks of a search of a built-in protocol."""
 
     def __init__(self) -> None:
         self.callbacks = Callbacks()
@@ -161,41 +168,44 @@ class Watcher:
         self.struct = ffi.new("qrt_watcher *", [self._handle, lib.watcher_progress, lib.watcher_judge])
 
     def judge(self, invariant: int, numbers: list[int]) -> str:
-        """How those nodes violate it, or "". Only protocols of your own have invariants."""
+        """Describes how these nodes violate the invariant, or returns "". Only a user's protocol has
+        invariants.
+        """
         raise NotImplementedError
 
     def report(self, text: str) -> dict[str, Any]:
-        """What C has found."""
+        """Parses the core's report."""
         return dict(json.loads(text))
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
-        """Searches. The KeyboardInterrupt of a Ctrl-C has what was found so far as its `result`."""
+        """Runs the search. After Ctrl-C, the KeyboardInterrupt has the findings so far as its `result`."""
         given, report = encode(written(spec)), ""
         try:
             with self.progress, self.callbacks.called():
                 report = library_text(lib.qrt_explore_script(self.script, given, self.struct))
         except KeyboardInterrupt as stop:
-            if report and json.loads(report)["verdict"] != "violated":  # as by a handler that was cut short
+            # An interrupted handler looks like a violation.
+            if report and json.loads(report)["verdict"] != "violated":
                 vars(stop)["result"] = so_far = result_of(self.report(report))
                 stop.args = (str(so_far),)
             raise
         return result_of(self.report(report))
 
 
-def _escaped(_: Any, error: BaseException, trace: Any) -> None:
+def _keep_callback_error(_: Any, error: BaseException, trace: Any) -> None:
     """Keeps what a callback raised until C has returned."""
     if trace is not None:
         ffi.from_handle(trace.tb_frame.f_locals["context"]).callbacks.interrupted = error
 
 
-@ffi.def_extern(error=False, onerror=_escaped)  # type: ignore[untyped-decorator]
+@ffi.def_extern(error=False, onerror=_keep_callback_error)  # type: ignore[untyped-decorator]
 def watcher_progress(context: Any, distinct: int, depth: int) -> bool:
     watcher = ffi.from_handle(context)
     watcher.progress.update(distinct)
     return watcher.callbacks.interrupted is None
 
 
-@ffi.def_extern(onerror=_escaped)  # type: ignore[untyped-decorator]
+@ffi.def_extern(onerror=_keep_callback_error)  # type: ignore[untyped-decorator]
 def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: Any) -> None:
     watcher = ffi.from_handle(context)
     if watcher.callbacks.interrupted is None and (why := watcher.judge(invariant, list(nodes[0:count]))):
@@ -203,12 +213,16 @@ def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: A
         lib.qrt_reply_put(reply, data, len(data))
 
 
-_LOOKS = 500  # steps after each of which the shared variables are compared; later, after one in so many
-_LIBRARY = {"_scripts", "_x", "id", "random", "stored"}  # attributes that Node has, and that never differ
+# Steps after each of which the shared variables are compared; later, after one in so many.
+_COMPARE_EVERY = 500
+# Attributes that Node has, and that never differ.
+_NODE_ATTRIBUTES = {"_scripts", "_x", "id", "random", "stored"}
 
 
 def _form_of(place: Place) -> str:
-    """What has no form, like a lock or a file, counts by its identity."""
+    """The canonical form of a variable. A value without a form, such as a lock or a file, counts by its
+    identity.
+    """
     value = place.get()
     try:
         return "" if value is ABSENT else Form().of(value)
@@ -217,7 +231,7 @@ def _form_of(place: Place) -> str:
 
 
 class Searched(Scripts):
-    """The nodes of one search."""
+    """The nodes of a search of a user's class."""
 
     def __init__(self, kind: type[Node]) -> None:
         super().__init__(kind)
@@ -225,7 +239,7 @@ class Searched(Scripts):
         places = [place for one in (kind, *self.byzantine.values()) for place in places_of(one)]
         self._shared = {place: _form_of(place) for place in places}
         self._steps = 0
-        self.errors: dict[str, BaseException] = {}  # by how the core's text of each begins
+        self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 
     def raised(self, method: str, error: BaseException) -> bytes:
         words = super().raised(method, error)
@@ -233,7 +247,7 @@ class Searched(Scripts):
         return words
 
     def changed(self) -> str:
-        """Which shared variable a handler has changed, in words; "": none."""
+        """A message that names a shared variable that a handler has changed, or ""."""
         name = next((place.name for place, first in self._shared.items() if _form_of(place) != first), "")
         return name and (
             f"a handler changes {name}, which all nodes share and a search cannot undo; "
@@ -242,12 +256,12 @@ class Searched(Scripts):
 
     def save(self, node: Node) -> bytes:
         self._steps += 1
-        if (self._steps < _LOOKS or self._steps % _LOOKS == 0) and (why := self.changed()):
+        if (self._steps < _COMPARE_EVERY or self._steps % _COMPARE_EVERY == 0) and (why := self.changed()):
             raise TypeError(why)
         form, parts = Form([node]), []
         for name, value in sorted(attributes(node).items()):
             try:
-                parts += [] if name in _LIBRARY else [name, form.of(value)]
+                parts += [] if name in _NODE_ATTRIBUTES else [name, form.of(value)]
             except TypeError as error:
                 raise TypeError(f"self.{name} of n{node.id} holds {error}; keep data there") from None
             except RecursionError:
@@ -262,7 +276,7 @@ class Searched(Scripts):
 
 
 class OwnWatcher(Watcher):
-    """What C calls while it searches that class."""
+    """The callbacks of a search of a user's class."""
 
     def __init__(self, kind: type[Node], invariants: Iterable[Callable[[Any], object]]) -> None:
         super().__init__()
@@ -286,7 +300,7 @@ class OwnWatcher(Watcher):
     def report(self, text: str) -> dict[str, Any]:
         report = super().report(text)
         error = next((one for words, one in self._nodes.errors.items() if words in report["text"]), None)
-        error = error or self._nodes.last_error  # a constructor's
+        error = error or self._nodes.last_error  # an error of a constructor
         if report["properties"].get("no-exception") == "violated" and error and error.__traceback__:
             own = error.__traceback__.tb_next  # the first frame is the library's
             report["traceback"] = "".join(traceback.format_exception(type(error), error, own))

@@ -27,10 +27,13 @@ from quorate.errors import ArgumentError, NotFoundError
 
 @dataclass(frozen=True)
 class Points:
-    """One property. It earns its points if it held on every seed that could have violated it, and there was
-    at least one such seed. `first` is the first seed that violates it (with a secret: its number, from 1).
-    `text` explains the violation, or why a property without a violation earns no points. `verdict`: "ok",
-    "violated", or "unknown"."""
+    """The points for one property: `points` of `of`.
+
+    A property earns its points if it `held` on all `seeds` that could have violated it, and there was at
+    least one such seed. `first` is the first seed that violates it; with a secret, it is the seed's number,
+    from 1. `text` explains the violation, or why a property without a violation earns no points. `verdict` is
+    "ok", "violated" or "unknown".
+    """
 
     name: str
     points: float
@@ -44,8 +47,11 @@ class Points:
 
 @dataclass(frozen=True, repr=False)
 class Grade(Report, kind="grade"):
-    """The grade of an implementation: `points`, of `of`. `ok`: nothing was violated, and every seed has run.
-    `hints`: names that may be misspelt, and why a file could not be loaded."""
+    """The grade of an implementation: `points` of `of`.
+
+    ``grade["agreement"]`` gives the :class:`Points` for one property. `ok` is true if nothing was violated
+    and every seed has run. `hints` lists names that may be misspelt, and why a file could not be loaded.
+    """
 
     name: str
     seeds: int
@@ -64,11 +70,11 @@ class Grade(Report, kind="grade"):
         raise KeyError(f"no property {name!r} was judged; there are {[p.name for p in self.properties]}")
 
     def data(self) -> dict[str, Any]:
-        """Everything as plain data."""
+        """The whole grade as plain data."""
         return asdict(self)
 
     def to_json(self) -> str:
-        """Everything as JSON text."""
+        """The whole grade as JSON text."""
         return json.dumps(self.data(), indent=1)
 
     def __repr__(self) -> str:
@@ -91,8 +97,8 @@ def grade(
     """Grades a class derived from Node: runs `seeds` seeds as a campaign does, with faults drawn inside its
     `fault_model` (with `outside`, beyond it), and gives points for each property that held on all of them.
 
-    `implementation` may be a hand-in: the path of a Python file with one such class, or ``FILE:CLASS``. A
-    file that cannot be loaded earns no points; `hints` says why.
+    `implementation` may be a submitted file: the path of a Python file with one such class, or
+    ``FILE:CLASS``. A file that cannot be loaded earns no points; `hints` says why.
 
     Judged properties: the checkers that the class names; "progress" (after healing, a proposal is answered;
     for classes that take proposals); "no-exception"; "determinism" (a seed runs twice, the first in two fresh
@@ -130,7 +136,7 @@ def graded(
     plan: Plan | str | Mapping[str, Any] | None = None,
     **drawn: Any,
 ) -> Campaign:
-    """The campaign whose report has the grade."""
+    """Builds the campaign whose report contains the grade."""
     enough()
     numbers = seeds if isinstance(seeds, range) else range(1, seeds + 1)
     if not numbers:
@@ -145,7 +151,7 @@ def graded(
     }
     if not isinstance(implementation, type):
         wanted["name"] = os.fspath(implementation)
-        implementation, wanted["unloaded"] = _hand_in(implementation)
+        implementation, wanted["unloaded"] = _load_submission(implementation)
     wanted["unheard"] = [
         name for name in dir(implementation) if name[:3] == "on_" and not hasattr(Node, name)
     ]
@@ -155,7 +161,7 @@ def graded(
 
 
 def grade_of(report: Mapping[str, Any]) -> Grade:
-    """The grade from such a campaign."""
+    """Reads the grade from the report of a campaign of `graded`."""
     found = dict(report["grade"])
     found["properties"] = tuple(Points(**row) for row in found["properties"])
     return Grade(**{**found, "hints": tuple(found["hints"])})
@@ -174,8 +180,8 @@ class _Loading:
 watchdog.HANDLERS |= {_Loading.__call__.__code__}
 
 
-def _hand_in(file: str | os.PathLike[str]) -> tuple[type[Node], str]:
-    """The class of a hand-in; or a class that does nothing, and the reason why the file cannot be loaded."""
+def _load_submission(file: str | os.PathLike[str]) -> tuple[type[Node], str]:
+    """Loads the class of a submitted file. If that fails, returns a class that does nothing, and the reason."""
     where, loading = os.fspath(file), _Loading()
     checked_path(where.partition(":")[0])
     watchdog.watch(loading)

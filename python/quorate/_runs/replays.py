@@ -75,7 +75,7 @@ def replay(
 
 
 def replay_steps(handle: Handle, own: OwnRuns | None) -> Generator[None, None, Cluster]:
-    """Takes a replay to its end, in slices."""
+    """Runs a replay to its end, and yields after each slice."""
     if own:
         return (yield from own.steps(handle)).cluster
     while handle.more(lib.qrt_cluster_replay_run):
@@ -91,7 +91,7 @@ def replay_begun(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
 ) -> tuple[Handle, OwnRuns | None]:
-    """A replay of a run file that has not begun, and the object that calls your own code in it."""
+    """Opens a run file for a replay, without running it. Also returns the object that calls user code in it."""
     if bug is not None:
         raise ArgumentError("bug= is for captures: a run file has its own mistake")
     if record is not None:

@@ -23,7 +23,10 @@ PropertyFunction = Callable[["SeedRun"], Any]
 
 @dataclass(frozen=True)
 class Decision:
-    """A node decided: `value` is the argument of decide() (its hash if another process decided)."""
+    """A decision of a node, in ``run.decisions``.
+
+    `value` is the argument of ``decide()``, or its hash if another process decided. `time` is in seconds.
+    """
 
     time: float
     node: int
@@ -35,7 +38,7 @@ class Decision:
 
 @dataclass(frozen=True)
 class Entered:
-    """A node entered a state of an instance, as reported by ``note("state")``."""
+    """A state that a node entered, in ``run.entered``. A node reports it by ``note("state")``."""
 
     time: float
     node: int
@@ -44,10 +47,11 @@ class Entered:
 
 
 class SeedRun:
-    """A finished run: first with faults, then healed with a demand for progress, then drained.
+    """One finished run of a campaign, as your properties receive it.
 
-    `seed`; `cluster` at the end of the run; `trace`; `report` of the core (verdict, violated, events, faults,
-    hash).
+    A run has three phases: faults, then healing with a demand for progress, then draining. `seed` is its
+    seed, and `cluster` the cluster at its end. `report` is the core's report: verdict, violated, events,
+    faults and hash.
     """
 
     def __init__(self, kind: type[Node], spec: Mapping[str, Any], seed: int, *, record: bool = True) -> None:
@@ -66,7 +70,7 @@ class SeedRun:
 
     @classmethod
     def ended(cls, handle: Handle, scripts: Scripts | None) -> SeedRun:
-        """The run of a cluster that is at its end; `scripts`: of a protocol of your own."""
+        """Wraps a cluster whose run has ended. `scripts` holds the nodes of a protocol of your own."""
         run = cls.__new__(cls)
         run._scripts = scripts
         run._end(handle)
@@ -75,7 +79,8 @@ class SeedRun:
 
     def _end(self, handle: Handle) -> None:
         self.cluster = Cluster._from_handle(handle, self._scripts)
-        self._nodes = dict(self._scripts.nodes) if self._scripts else {}  # a fork has others
+        # A copy: a fork would replace these nodes.
+        self._nodes = dict(self._scripts.nodes) if self._scripts else {}
         self.report: dict[str, Any] = handle.json(lib.qrt_cluster_seed_report)
 
     @cached_property
@@ -85,7 +90,7 @@ class SeedRun:
 
     @property
     def hash(self) -> str:
-        """The trace hash."""
+        """The trace hash of the run, in hexadecimal."""
         return str(self.report["hash"])
 
     @property
@@ -132,14 +137,14 @@ class SeedRun:
         return [Entered(e["time"] / 1e9, e["node"], e["index"], e["detail"]) for e in self.events("state")]
 
     def close(self) -> None:
-        """Frees the cluster."""
+        """Frees the run's cluster. You can call it again."""
         self.cluster.close()
 
     def judge(self, properties: Iterable[PropertyFunction] = ()) -> dict[str, str]:
-        """Each judged property with its violation, or "".
+        """Judges the run. Returns the name of each property with its violation, or with "" if it holds.
 
         A property is a function of the run. It reports a violation by raising an error, or by returning False
-        or a text. Its name is the function's, with hyphens.
+        or a text. Its name is the function's name, with hyphens for underscores.
         """
         found = {name: self.report["texts"].get(name, "") for name in self.report["properties"]}
         for function in properties:
@@ -171,14 +176,14 @@ def names_of(properties: Iterable[PropertyFunction]) -> list[str]:
 
 
 def judge_one(function: Callable[[Any], object], run: object) -> str:
-    """The violation that a property reports, or ""."""
+    """Calls one property. Returns the violation that it reports, or ""."""
     try:
         answer = function(run)
     except AssertionError as error:
         return str(error) or "an assertion failed"
-    except UsageError:  # the property asks for what there is not, in every run
+    except UsageError:  # a mistake in the property itself, which would recur in every run
         raise
-    except Exception as error:  # the nodes' state may be anything, and other runs are to be judged, too
+    except Exception as error:  # a node's state may be anything, so this is a violation; other runs continue
         return explain(name_of(function), error)
     if answer is None or answer is True:
         return ""

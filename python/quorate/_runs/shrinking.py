@@ -53,7 +53,7 @@ def shrink(
 def shrink_steps(
     run: str | Path | Run, keep: str | None = None, slice_ns: int = -1, **given: Any
 ) -> Generator[int, None, Run]:
-    """As :func:`shrink`, in slices (of so much work), each of which says how many runs there were."""
+    """Like :func:`shrink`, in slices of `slice_ns`. After each slice it yields the number of runs so far."""
     if is_capture(run):
         raise ArgumentError("a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
     handle, own = replay_begun(run, **given)

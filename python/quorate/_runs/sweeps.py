@@ -33,15 +33,17 @@ if TYPE_CHECKING:
     import pandas
 
 Measure = str | Callable[[Cluster], Any]
-Row = tuple[int, int, list[float]]  # its number, trace hash and values
+Row = tuple[int, int, list[float]]  # the row's number, trace hash and values
 
 
 def new_sweep(spec: Mapping[str, Any], own: OwnRuns | None = None) -> Handle:
+    """Makes the core's sweep for a specification."""
     struct, text = own.struct if own else ffi.NULL, encode(written(spec))
     return Handle.make("sweep", lib.qrt_sweep_free, lib.qrt_sweep_new_script, struct, text, keep=own)
 
 
 def table_of(handle: Handle) -> tuple[Any, Any, int]:
+    """The sweep's table in C memory: its trace hashes, its values, and its number of columns."""
     rows, columns, hashes = ffi.new("size_t *"), ffi.new("size_t *"), ffi.new("uint64_t **")
     values = handle.pointer and lib.qrt_sweep_values(handle.pointer, rows, columns, hashes)
     return hashes[0], values, int(columns[0])
@@ -61,7 +63,7 @@ class Protocols:
 
     def __init__(self, protocol: str | type[Node], axes: Mapping[str, list[Any]], seeds: int) -> None:
         self._protocol, self.seeds = protocol, seeds
-        self._axes = {  # of the other axes only their length matters
+        self._axes = {  # only the length of the other axes matters
             name: values if name.partition(".")[0] == "protocol" else [None] * len(values)
             for name, values in axes.items()
         }
@@ -82,7 +84,7 @@ class Protocols:
                 )
 
     def at(self, row: int) -> type[Node] | None:
-        """None: the row's protocol is a built-in one."""
+        """The class for a row. None if the row's protocol is built in."""
         point = row // self.seeds
         chosen: dict[str, Any] = {}
         for name, values in reversed(self._axes.items()):
@@ -98,7 +100,7 @@ class Protocols:
 
 
 class Rows:
-    """Runs some rows of a sweep. `functions`: the user's own measures."""
+    """Runs a range of a sweep's rows, also in another process. `functions` are the user's own measures."""
 
     def __init__(
         self, spec: dict[str, Any], protocols: Protocols, functions: list[Callable[[Cluster], Any]]
@@ -161,13 +163,13 @@ class SweepResult:
         flat = numpy.frombuffer(view(self._handle, values, len(self) * width * 8, "d"))
         return flat.reshape(len(self), width)
 
-    def _at(self, name: str) -> int:
+    def _column_number(self, name: str) -> int:
         if name not in self.columns:
             raise KeyError(f"the sweep did not measure {name!r}; it measured {', '.join(self.columns)}")
         return self.columns.index(name)
 
     def __getitem__(self, name: str) -> numpy.ndarray[Any, Any]:
-        return self._table()[:, self._at(name)]
+        return self._table()[:, self._column_number(name)]
 
     def __len__(self) -> int:
         return int(self.report["rows"])
@@ -176,7 +178,7 @@ class SweepResult:
         need("numpy")
         import numpy
 
-        self._at(name)
+        self._column_number(name)
         found = [point["medians"][name][which] for point in self.report["points"]]
         shape = [len(values) for values in self.over.values()]
         return numpy.array(found, dtype=float).reshape(shape)
@@ -209,17 +211,19 @@ class SweepResult:
         return made
 
     def to_csv(self, path: str | Path | None = None) -> str:
-        """The same as CSV text. With a path, also writes it to that file."""
+        """The rows of :meth:`to_pandas` as CSV text. With a path, also writes them to that file."""
         text = self._handle.text(lib.qrt_sweep_csv)
         if path is not None:
             Path(path).write_text(text, encoding="utf-8")
         return text
 
     def plot(self, name: str | None = None, ax: Any = None, *, against: str | None = None) -> Any:
-        """Draws the medians over the sweep's last option, with matplotlib: a line for each choice of the
-        other options, in its 95 % interval. `against`: another measure instead of that option, such as
-        "goodput" for the latency. Without a name, it draws the first measure; if that is the goodput, the
-        second over it. Returns the Axes."""
+        """Plots the medians over the sweep's last option with matplotlib, and returns the Axes.
+
+        There is one line, with its 95 % interval, for each choice of the other options. `against` puts
+        another measure on the x axis, such as "goodput" for a latency. Without a `name`, it plots the first
+        measure; if that is the goodput, it plots the second against it.
+        """
         if not self.over:
             raise ArgumentError("plot() needs an option with several values, and over= has no option")
         need("matplotlib")
@@ -324,10 +328,10 @@ def sweep(
     )
     rows = Rows(spec, protocols, functions)
     if executor is not None:
-        _gather(handle, executor, rows)
+        _run_in_executor(handle, executor, rows)
     elif "own" in spec:
         with ThreadPoolExecutor(jobs or os.cpu_count()) as threads:
-            _gather(handle, threads, rows, 1)
+            _run_in_executor(handle, threads, rows, 1)
     else:
         _run(handle)
     return SweepResult(handle)
@@ -361,12 +365,14 @@ def _run(handle: Handle) -> None:
             while handle.more(lib.qrt_sweep_run, done, total):
                 progress.update(int(done[0]))
     except BaseException:
-        handle.call(lib.qrt_sweep_stop)  # its threads end what they are at, which is saved
+        handle.call(lib.qrt_sweep_stop)  # its threads finish their current rows, which are saved
         raise
 
 
-def _gather(handle: Handle, executor: Executor, work: Callable[[range], Any], longest: int = 0) -> None:
-    """Lets an executor measure the missing rows, `longest` at a time, and puts them in their places."""
+def _run_in_executor(
+    handle: Handle, executor: Executor, work: Callable[[range], Any], longest: int = 0
+) -> None:
+    """Lets an executor measure the missing rows, at most `longest` in a task, and stores them in the table."""
     hashes, _, _ = table_of(handle)
     rows = int(handle.json(lib.qrt_sweep_report)["rows"])
     missing = [i for i in range(rows) if not hashes[i]]

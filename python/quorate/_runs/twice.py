@@ -24,13 +24,16 @@ from quorate._runs.seed_run import SeedRun
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, ScriptError
 
-_INSIDE = "QUORATE_TWICE"
+_IN_CHILD = "QUORATE_TWICE"
 
 
 @dataclass(frozen=True)
 class Twice:
-    """Whether both runs were the same; otherwise the number of the first event that differs, and both
-    events."""
+    """The result of :func:`twice`. It is true if both runs were the `same`.
+
+    `hashes` are their trace hashes. If they differ, `event` is the number of the first event that differs,
+    and `lines` describes that event in each run.
+    """
 
     same: bool
     hashes: tuple[str, str]
@@ -53,17 +56,18 @@ def importable(kind: type[Node]) -> bool:
     module = sys.modules.get(kind.__module__)
     return (
         "<locals>" not in kind.__qualname__
-        and os.path.isfile(getattr(module, "__file__", None) or "")  # "<stdin>" is none
-        and _INSIDE not in os.environ
+        and os.path.isfile(getattr(module, "__file__", None) or "")  # "<stdin>" is not a file
+        and _IN_CHILD not in os.environ
     )
 
 
 def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = None) -> Twice:
-    """Runs one seed of a class derived from Node twice, as a campaign draws it (`spec`: events, nodes, plan),
-    each time in a process of its own.
+    """Checks that a class derived from Node is deterministic: runs one seed twice, each time in a new
+    process.
 
-    The class must be at the top level of a file whose other work is under ``if __name__ == "__main__"``.
-    Raises ArgumentError if it is not, ScriptError if a run fails.
+    The run is drawn as in a campaign; `spec` may set events, nodes and plan. The class must be at the top
+    level of a file whose other work is under ``if __name__ == "__main__"``. Raises ArgumentError if it is
+    not, and ScriptError if a run fails.
     """
     if not importable(kind):
         raise ArgumentError(
@@ -72,21 +76,21 @@ def twice(kind: type[Node], seed: int = 1, *, spec: Mapping[str, Any] | None = N
         )
     with tempfile.TemporaryDirectory(prefix="quorate-") as folder:
         paths = [Path(folder, name) for name in ("first", "second")]
-        hashes = [_child(kind, seed, dict(spec or {}), path, i + 1) for i, path in enumerate(paths)]
+        hashes = [_run_child(kind, seed, dict(spec or {}), path, i + 1) for i, path in enumerate(paths)]
         if hashes[0] == hashes[1]:
             return Twice(True, (hashes[0], hashes[1]))
         event, lines = _first_difference(*paths)
         return Twice(False, (hashes[0], hashes[1]), event, lines)
 
 
-def _child(kind: type[Node], seed: int, spec: dict[str, Any], out: Path, number: int) -> str:
+def _run_child(kind: type[Node], seed: int, spec: dict[str, Any], out: Path, number: int) -> str:
     file = getattr(sys.modules[kind.__module__], "__file__", "")
     module = "" if kind.__module__ == "__main__" else kind.__module__
     where = {"module": module, "file": file, "name": kind.__qualname__}
     request = json.dumps({**where, "seed": seed, "spec": spec, "out": str(out)})
     environment = {
         **os.environ,
-        _INSIDE: "1",
+        _IN_CHILD: "1",
         "PYTHONHASHSEED": str(number),
         "PYTHONPATH": os.pathsep.join(p for p in sys.path if p),
     }
@@ -106,12 +110,14 @@ def _first_difference(first: Path, second: Path) -> tuple[int, tuple[str, str]]:
 
 
 class Loaded(BaseException):
-    """Raised by a script that grades its class at its top level, in a process that only needs the class."""
+    """Stops the import of a script that grades its class at its top level. The child process needs only the
+    class.
+    """
 
 
 def enough() -> None:
-    """Ends the loading of such a script; otherwise does nothing."""
-    if _INSIDE in os.environ:
+    """Raises Loaded in a child process of `twice`. Otherwise does nothing."""
+    if _IN_CHILD in os.environ:
         raise Loaded
 
 
@@ -124,7 +130,8 @@ def _load(request: Mapping[str, Any]) -> Any:
         assert spec is not None and spec.loader is not None
         found = importlib.util.module_from_spec(spec)
         sys.modules[spec.name] = found
-        from quorate._runs.twice import Loaded as Raised  # by the module of that name: this one is __main__
+        # This module runs as __main__, so its own class differs.
+        from quorate._runs.twice import Loaded as Raised
 
         with suppress(Raised):
             spec.loader.exec_module(found)
@@ -134,7 +141,7 @@ def _load(request: Mapping[str, Any]) -> Any:
 
 
 def _main(text: str) -> None:
-    """One run, in a fresh process: its events into a file, its hash to standard output."""
+    """The child process: makes one run, writes its events to a file, and prints its hash."""
     request = json.loads(text)
     run = SeedRun(_load(request), request["spec"], request["seed"])
     with Path(request["out"]).open("w", encoding="utf-8") as out:

@@ -15,11 +15,13 @@ from quorate._user.node import Node
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing
 
-_DRAWN = ("events", "outside", "nodes", "plan")  # of a campaign's spec: what a seed's run depends on
+_RUN_FIELDS = ("events", "outside", "nodes", "plan")  # the fields of a campaign on which a seed's run depends
 
 
 class OwnRuns:
-    """The runs of one campaign, replay or shrinking, each judged by `properties` too."""
+    """Makes the runs of one campaign, replay or shrinking that call user code, and judges each by
+    `properties`.
+    """
 
     def __init__(self, kind: type[Node] | None, properties: Iterable[PropertyFunction] = ()) -> None:
         self.kind, self.properties = kind, tuple(properties)
@@ -28,28 +30,28 @@ class OwnRuns:
         self.struct = self.scripts.struct if self.scripts else ffi.NULL
 
     def fields(self) -> dict[str, Any]:
-        """The campaign's spec of them."""
+        """The fields that describe the user's code in a campaign's specification."""
         code = {"code": code_of(self.kind, self.properties)}
         return {"protocol": self.kind.__name__, **code} if self.kind else code
 
     def repeats(self, spec: Mapping[str, Any]) -> None:
-        """A grade also asks about runs of the same seeds, as this spec draws them."""
+        """Prepares for a grade, which repeats seeds of this specification to check determinism and sharing."""
         assert self.kind is not None and self.scripts is not None
         self.scripts.quiet = True
-        self._spec = {name: value for name, value in spec.items() if name in _DRAWN}
+        self._spec = {name: value for name, value in spec.items() if name in _RUN_FIELDS}
         self._sharing = Sharing(self.kind)
 
     def called(self) -> AbstractContextManager[None]:
-        """While C may call back."""
+        """The context for a call of C that may call the user's code."""
         return self.scripts.called() if self.scripts else nullcontext()
 
     def make(self, function: Any, *args: Any) -> Handle:
-        """The cluster of a run from ``function(place, *args)``."""
+        """Makes the cluster of a run by ``function(place, *args)``."""
         with self.called():
             return Handle.make("cluster", lib.qrt_cluster_free, function, *args, keep=self)
 
     def next(self, owner: Handle, function: Any) -> Handle | None:
-        """The next run that ``function(owner, place)`` has to be made; None: there are no more runs."""
+        """Gets the next run from ``function(owner, place)``. None if there are no more runs."""
         place = ffi.new("qrt_cluster **")
         if self.scripts:
             self.scripts.forget()
@@ -58,7 +60,7 @@ class OwnRuns:
         return Handle(place, lib.qrt_cluster_free, self) if place[0] != ffi.NULL else None
 
     def steps(self, handle: Handle) -> Generator[None, None, SeedRun]:
-        """Takes a run to its end, in slices, and judges it."""
+        """Runs a cluster to its end, yields after each slice, and then judges it."""
         more = True
         while more:
             with self.called():
@@ -70,7 +72,7 @@ class OwnRuns:
         return run
 
     def _verdicts(self, run: SeedRun) -> Iterator[tuple[str, str]]:
-        """What the core asks about this run."""
+        """Yields each property that the core asks Python to judge, with its violation or ""."""
         asks = run.report["asks"]
         if "properties" in asks:
             for function in self.properties:
