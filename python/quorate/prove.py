@@ -61,11 +61,15 @@ def listed(protocol: str | None = None) -> Table:
     if protocol in (None, "museum"):
         rows += [
             {
-                "name": x.name, "protocol": "museum", "mistake": x.mistake, "property": x.violates,
-                "source": x.source, "story": x.story,
+                "name": x.name,
+                "protocol": "museum",
+                "mistake": x.mistake,
+                "property": x.violates,
+                "source": x.source,
+                "story": x.story,
             }
             for x in EXHIBITS
-        ]  # fmt: skip
+        ]
     return Table(rows, ("name", "protocol", "property", "mistake"))
 
 

@@ -213,9 +213,9 @@ def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: A
         lib.qrt_reply_put(reply, data, len(data))
 
 
-# Steps after each of which the shared variables are compared; later, after one in so many.
+# Shared variables are compared after each of the first 500 steps, and then after every 500th.
 _COMPARE_EVERY = 500
-# Attributes that Node has, and that never differ.
+# The library sets these attributes, and they are the same in every state.
 _NODE_ATTRIBUTES = {"_scripts", "_x", "id", "random", "stored"}
 
 

@@ -59,9 +59,15 @@ class SeedRun:
         self._scripts: Scripts | None = Scripts(kind)
         text = encode(written({"protocol": "script", **spec}))
         handle = Handle.make(
-            "cluster", lib.qrt_cluster_free, lib.qrt_cluster_seed, self._scripts.struct, text, seed, record,
+            "cluster",
+            lib.qrt_cluster_free,
+            lib.qrt_cluster_seed,
+            self._scripts.struct,
+            text,
+            seed,
+            record,
             keep=self._scripts,
-        )  # fmt: skip
+        )
         more = True
         while more:
             with self._scripts.called():

@@ -1,9 +1,9 @@
-"""The growth soak: descriptors, threads and memory are counted while nodes and clusters come and go.
+"""The growth soak: counts file descriptors, threads and memory while nodes and clusters come and go.
 
-First one cluster of processes: all but its last node are killed, restarted, paused and cut off, round after
-round, and the last node makes every connection again each time. Then clusters are opened and closed, with
-threads and processes in turn. Each part is counted at its middle, when everything that is allocated once has
-been, and at its end.
+The first part uses one cluster of processes. In each round, all nodes except the last are killed, restarted,
+paused or isolated, so the last node must reconnect each time. The second part opens and closes clusters, of
+threads and of processes in turn. Each part is measured at its middle, after all one-time allocations, and at
+its end.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from quorate._cluster.client import Client
 from quorate._cluster.cluster import Cluster
 from quorate._soak.soak import at_least, kill_processes
 
-SPARE = 4 << 20  # bytes by which memory may differ: what an allocator keeps
-SETTLE = 5.0  # seconds for connections that are being made again
+SPARE = 4 << 20  # bytes by which memory may grow, because an allocator keeps freed memory
+SETTLE = 5.0  # seconds to wait for reconnections
 TRACE = 1000  # events that are kept
 
 
 @dataclass(frozen=True)
 class Amounts:
-    """What a process has."""
+    """The resources that a process uses."""
 
     descriptors: int
     threads: int
@@ -37,14 +37,14 @@ class Amounts:
         return f"{self.descriptors} descriptors, {self.threads} threads, {memory:.1f} MiB"
 
     def exceeds(self, other: Amounts) -> bool:
-        """Has it grown beyond the other?"""
+        """Whether any resource has grown beyond `other`."""
         more = self.descriptors > other.descriptors or self.threads > other.threads
         return more or self.memory > other.memory + SPARE
 
 
 @dataclass(frozen=True)
 class Growth:
-    """What was counted: for each part its name, and the amounts at its middle and its end."""
+    """The result of a growth soak: the name of each part, with its amounts at the middle and at the end."""
 
     rounds: int
     parts: tuple[tuple[str, Amounts, Amounts], ...]
@@ -55,12 +55,12 @@ class Growth:
         return tuple(name for name, middle, end in self.parts if end.exceeds(middle))
 
     def to_data(self) -> list[dict[str, Any]]:
-        """For JSON: a part's name, and what was counted at its middle and its end."""
+        """The parts as plain data for JSON."""
         return [{"part": name, "middle": asdict(m), "end": asdict(e)} for name, m, e in self.parts]
 
     @property
     def ok(self) -> bool:
-        """Nothing has grown."""
+        """Whether no part has grown."""
         return not self.grown
 
     def __str__(self) -> str:
@@ -70,7 +70,7 @@ class Growth:
 
 
 def amounts(pid: int) -> Amounts:
-    """Of a process, by what the kernel says."""
+    """Reads a process's resources from /proc."""
     folder = Path(f"/proc/{pid}")
     pages = int((folder / "statm").read_text(encoding="ascii").split()[1])
     tasks, descriptors = os.listdir(folder / "task"), os.listdir(folder / "fd")
@@ -78,7 +78,7 @@ def amounts(pid: int) -> Amounts:
 
 
 def _settled(c: Cluster, take: Callable[[], Amounts], most: Amounts | None) -> Amounts:
-    """The amounts, once they are no more than `most`, or after a while."""
+    """Measures until the amounts are at most `most`, or until SETTLE seconds have passed."""
     end = c.now + SETTLE
     now = take()
     while c.now < end and (most is None or now.exceeds(most)):
@@ -90,8 +90,8 @@ def _settled(c: Cluster, take: Callable[[], Amounts], most: Amounts | None) -> A
     return now
 
 
-def _churn(c: Cluster, client: Client, number: int) -> None:
-    """One round: everything that can happen to a node but its removal."""
+def _fault_round(c: Cluster, client: Client, number: int) -> None:
+    """One round, with every fault that can hit a node except its removal."""
     others = c.nodes[:-1]
     victim, second = others[number % len(others)], others[(number + 1) % len(others)]
     kill_processes(c, others if number % 5 == 0 else [victim])
@@ -105,7 +105,7 @@ def _churn(c: Cluster, client: Client, number: int) -> None:
     c.resume(c.nodes[-1])
     c.heal()
     c.wait_leader()
-    client.put("round", str(number))  # again, where its leader falls meanwhile
+    client.put("round", str(number))  # the client retries if the leader fails meanwhile
 
 
 def _parts_of(c: Cluster) -> dict[str, Callable[[], Amounts]]:
@@ -123,7 +123,7 @@ def _one_cluster(rounds: int, nodes: int, progress: Progress) -> list[tuple[str,
         c.wait_leader()
         parts, middle, client = _parts_of(c), {}, c.client()
         for number in range(rounds):
-            _churn(c, client, number)
+            _fault_round(c, client, number)
             progress.update(number + 1)
             if number + 1 == (rounds + 1) // 2:
                 middle = {name: _settled(c, take, None) for name, take in parts.items()}
@@ -146,9 +146,9 @@ def _many_clusters(rounds: int, progress: Progress) -> tuple[str, Amounts, Amoun
 
 
 def growth(rounds: int = 50, *, nodes: int = 5) -> Growth:
-    """Churns for that many rounds and opens three times as many clusters; what has grown.
+    """Injects faults for `rounds` rounds, opens three times as many clusters, and reports what has grown.
 
-    Raises UnsupportedError where this build has no live runtime.
+    Raises UnsupportedError if this build has no live runtime.
     """
     rounds, nodes = at_least(1, "growth", "rounds", rounds), at_least(3, "growth", "nodes", nodes)
     with Progress("growth", 2 * rounds, "rounds") as progress:

@@ -1,7 +1,8 @@
-"""Nodes started by hand, as their operator has them: a host for each, with its own copy of the cluster file,
-and the operator's copy, which the operator copies to them.
+"""A deployed cluster on one machine, as its operator sees it.
 
-Here a host is a folder. A node's output goes to ``said`` in it, and its log to ``node.log``.
+Each node has a host with its own copy of the cluster file. The operator has the original, and copies it to
+the hosts. A host is a folder here. A node's output goes to the file ``said`` in it, and its log to
+``node.log``.
 """
 
 from __future__ import annotations
@@ -22,11 +23,11 @@ from quorate._results.status import NodeStatus, Status
 from quorate.errors import OperatingError
 
 PATIENCE = 60.0  # seconds that anything may take, on a busy machine
-LOOK = 0.02  # seconds between two looks
-ELECTION = 0.3  # seconds until a follower without a leader stands for election, at least
-GIVEN_AWAY = Path("/proc/sys/net/ipv4/ip_local_port_range")  # ports that the system gives to connections
+LOOK = 0.02  # seconds between two polls
+ELECTION = 0.3  # the least election timeout, in seconds
+GIVEN_AWAY = Path("/proc/sys/net/ipv4/ip_local_port_range")  # the system's ephemeral ports
 
-_given: set[int] = set()  # ports
+_used_ports: set[int] = set()  # ports
 
 
 class UnmendedError(OperatingError):
@@ -34,7 +35,7 @@ class UnmendedError(OperatingError):
 
 
 def until(what: str, holds: Callable[[], object]) -> None:
-    """Waits for a condition."""
+    """Waits for a condition. Raises UnmendedError, which names `what`, after PATIENCE seconds."""
     end = time.monotonic() + PATIENCE
     while not holds():
         if time.monotonic() > end:
@@ -43,20 +44,21 @@ def until(what: str, holds: Callable[[], object]) -> None:
 
 
 def free_port() -> int:
-    """A new port each time, on which no process listens, and to which no connection is made while its node is
-    down."""
+    """Returns a port that is free and was not returned before. It is not an ephemeral port, so no outgoing
+    connection takes it while its node is down.
+    """
     low, high = map(int, GIVEN_AWAY.read_text(encoding="ascii").split())
     left = [*range(10_000, low), *range(high + 1, 65_536)] or range(10_000, 65_536)
     while True:
         port = random.SystemRandom().choice(left)
         with suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            if port not in _given:
-                _given.add(port)
+            if port not in _used_ports:
+                _used_ports.add(port)
                 return port
 
 
 class Host:
-    """Where a node runs, or ran."""
+    """The folder and the process of one node."""
 
     def __init__(self, folder: Path, node: int) -> None:
         self.folder, self.node = folder, node
@@ -94,8 +96,9 @@ class Host:
             self.process.send_signal(number)
 
     def end(self, number: int = signal.SIGKILL) -> None:
-        """Ends the node, if it was started; by kill -9, as the kernel or a power cut would. It must not have
-        ended by itself."""
+        """Ends the node if it was started, by default with SIGKILL, as a power cut would. Raises
+        UnmendedError if it had already exited.
+        """
         process, self.process = self.process, None
         if process and process.poll() is not None:
             raise UnmendedError(f"{self} ended by itself, with {process.returncode}")
@@ -110,7 +113,7 @@ class Host:
 
 
 def end_all(hosts: Iterable[Host]) -> None:
-    """Ends the nodes of hosts that are given up. Some may have ended by themselves."""
+    """Ends the nodes of these hosts, even if some have already exited."""
     for host in hosts:
         with suppress(UnmendedError):
             host.end()
@@ -122,13 +125,13 @@ class Operator:
     def __init__(self, folder: Path, nodes: int) -> None:
         self.folder, self.file = folder, folder / "cluster.toml"
         self.hosts = {i: Host(folder / f"n{i}", i) for i in range(1, nodes + 1)}
-        self._left: list[Host] = []  # from which a node has moved
+        self._former_hosts: list[Host] = []  # hosts from which a node has moved
         self._remote: Remote | None = None
-        self._names = 0
+        self._renames = 0
         lines = ["[cluster]", 'name = "orders"', 'log = "info:node.log"', 'client_retry = "50ms"']
         lines += [f'timeout = "{PATIENCE}s"', "sessions = 1024"]
         lines += ["[options]", "snapshot_threshold = 500", "snapshot_keep = 100"]
-        lines += [f'election_timeout = "{ELECTION}s"']  # a busy machine holds processes up
+        lines += [f'election_timeout = "{ELECTION}s"']  # a busy machine delays processes
         for i in self.hosts:
             lines += [f"[node.{i}]", f'endpoint = "tcp://127.0.0.1:{free_port()}"']
         lines += ["[client.operator]", 'role = "admin"', "[client.writer]", 'role = "write"']
@@ -142,11 +145,11 @@ class Operator:
 
     def close(self) -> None:
         """Ends all nodes."""
-        self._forget()
-        end_all([*self.hosts.values(), *self._left])
+        self._disconnect()
+        end_all([*self.hosts.values(), *self._former_hosts])
 
     def others(self, host: Host) -> list[Host]:
-        """All hosts but that one."""
+        """All hosts except this one."""
         return [other for other in self.hosts.values() if other is not host]
 
     # --- the cluster file ---
@@ -161,7 +164,9 @@ class Operator:
             new.replace(host.file)
 
     def lose_disk(self, host: Host) -> None:
-        """Its data is gone, and so is what its node had learnt of members: it gets the file that has them."""
+        """Deletes a host's data. Its node then no longer knows the members, so it gets the current cluster
+        file.
+        """
         shutil.rmtree(host.data)
         self.bring([host])
 
@@ -181,20 +186,20 @@ class Operator:
         new = file.with_name("new.toml")
         new.write_text(text, encoding="utf-8")
         new.replace(file)
-        self._forget()
+        self._disconnect()
 
     def add(self, line: str, file: Path) -> None:
-        """A line of [cluster], or whole tables; these get their keys."""
+        """Adds a line to [cluster], or whole tables, and makes the keys that new tables need."""
         self._edit(r"^\[options\]", f"{line}\n[options]", file)
         keygen(file)
 
     def rename(self) -> None:
         """Gives the cluster another name."""
-        self._names += 1
-        self._edit(r"^name = .*", f'name = "orders-{self._names}"')
+        self._renames += 1
+        self._edit(r"^name = .*", f'name = "orders-{self._renames}"')
 
     def set_sessions(self, number: int) -> None:
-        """How many clients' sessions the nodes remember."""
+        """Sets how many client sessions the nodes remember."""
         self._edit(r"^sessions = .*", f"sessions = {number}")
 
     def readdress(self, node: int, file: Path | None = None) -> None:
@@ -205,56 +210,58 @@ class Operator:
     def rekey(self, node: int) -> None:
         """Gives a node another pair of keys."""
         keygen(self.file, f"n{node}")
-        self._forget()
+        self._disconnect()
 
     def move(self, host: Host) -> Host:
         """Copies a node to a new host, at another address; the old host stays as it is."""
-        new = Host(self.folder / f"n{host.node}-{len(self._left) + 2}", host.node)
+        new = Host(self.folder / f"n{host.node}-{len(self._former_hosts) + 2}", host.node)
         shutil.copytree(host.data, new.data)  # which makes its folder
         self.readdress(host.node)
         self.bring([new])
-        self._left.append(host)
+        self._former_hosts.append(host)
         self.hosts[host.node] = new
         return new
 
-    # --- looking ---
+    # --- observing the cluster ---
 
     def connect(self, client: str = "operator") -> Remote:
         """A connection with the keys and addresses in the operator's file."""
         return connect(self.file, key=self.folder / "keys" / f"{client}.key")
 
-    def _forget(self) -> None:
+    def _disconnect(self) -> None:
         if self._remote:
             self._remote.close()
         self._remote = None
 
     @property
     def remote(self) -> Remote:
-        """One connection, until the file changes."""
+        """The operator's connection. It is replaced when the file changes."""
         self._remote = self._remote or self.connect()
         return self._remote
 
     @contextmanager
     def named(self, host: Host, words: str) -> Iterator[None]:
-        """Makes a mistake inside a ``with`` block; that host's node must print a match for the text."""
+        """Wraps a mistake in a ``with`` block. Afterwards, waits until the host's node prints a match for
+        `words`.
+        """
         before = host.said(words)
         yield
         until(f"{host} says '{words}'", lambda: host.said(words) > before)
 
     def _runs(self, node: NodeStatus) -> bool:
-        """Whether it takes part, as the process that was started last."""
+        """Whether the node is up, and is the process that was started last."""
         process = self.hosts[node.node].process
         return node.up and process is not None and process.poll() is None and process.pid == node.pid
 
-    def _status(self, what: str, holds: Callable[[Status], object]) -> None:
+    def _wait_for_status(self, what: str, holds: Callable[[Status], object]) -> None:
         try:
             until(what, lambda: holds(self.remote.status()))
         except UnmendedError as error:
             raise UnmendedError(f"{error}\n{self.remote.status()}") from None
 
     def up(self, host: Host) -> None:
-        """Waits until its node takes part."""
-        self._status(f"{host} takes part", lambda s: self._runs(s.nodes[host.node - 1]))
+        """Waits until the host's node is up."""
+        self._wait_for_status(f"{host} takes part", lambda s: self._runs(s.nodes[host.node - 1]))
 
     def steady(self) -> None:
         """Waits until there is a leader, all nodes take part, and no node lags behind."""
@@ -264,25 +271,26 @@ class Operator:
             return self._runs(n) and n.role != "recovering" and not n.warning and n.applied >= reached
 
         members = tuple(self.hosts)
-        self._status(
+        self._wait_for_status(
             "all nodes serve again", lambda s: s.leader and all(sound(s.nodes[i - 1]) for i in members)
         )
 
     def write(self, host: Host | None = None) -> int:
-        """Commits a write that the node of that host has too. Returns its index."""
+        """Commits a write, and returns its index. With `host`, also waits until that node has applied it."""
         reached = self.remote.propose("operator", timeout=PATIENCE).index
         if host:
-            self._status(f"{host} follows", lambda s: s.nodes[host.node - 1].applied >= reached)
+            self._wait_for_status(f"{host} follows", lambda s: s.nodes[host.node - 1].applied >= reached)
         return reached
 
     def lead(self, node: int) -> None:
-        """Makes that node the leader, so that reads return its data: all other nodes are killed and
-        restarted, and have then missed the latest write."""
+        """Makes a node the leader, so that reads return its data. All other nodes are crashed and restarted
+        until it leads.
+        """
         others = [other for other in self.hosts if other != node]
 
         def leads(s: Status) -> bool:
             down = [n.node for n in s.nodes if not n.up and n.node in self.hosts]
-            with suppress(OperatingError):  # who answers late is told again
+            with suppress(OperatingError):  # if a node answers late, the next poll repeats the request
                 for one in down:
                     self.remote.restart(one)
                 if s.leader and s.leader != node and not down:
@@ -291,4 +299,4 @@ class Operator:
                     time.sleep(2 * ELECTION)
             return s.leader == node and not down
 
-        self._status(f"n{node} leads", leads)
+        self._wait_for_status(f"n{node} leads", leads)

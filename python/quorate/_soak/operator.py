@@ -1,9 +1,9 @@
-"""The soak of mistakes: operators of nodes started by hand make them under load, round after round.
+"""The soak of operator mistakes: makes a mistake on a deployed cluster under load, round after round.
 
-Each client appends numbers to lists, one after the other, and notes those that were acknowledged. Every round
-draws a mistake from its seed, makes it, and follows the instructions of the nodes. Then all nodes must serve
-again, the node that the mistake was about becomes leader, and its data is compared with what was
-acknowledged: each number is there once, in order.
+Each client appends increasing numbers to lists, and notes which were acknowledged. Every round draws a
+mistake from its seed, makes it, and follows the instructions that the nodes print. Then all nodes must serve
+again. The affected node becomes leader, and its data is compared with the acknowledged writes: each number
+must be there once, in order.
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ from quorate._soak.soak import at_least
 from quorate.errors import QuorateError
 
 LIST = 500  # numbers in a list
-LISTS = 100  # that are read at once
+LISTS = 100  # lists that one scan reads
 PAUSE = 0.01  # seconds between an answer and the client's next write
-TIMEOUT = 3.0  # seconds after which a client gives a write up
+TIMEOUT = 3.0  # seconds after which a client gives up a write
 
 
 class Line:
@@ -43,7 +43,7 @@ class Line:
 
     @contextmanager
     def held(self) -> Iterator[Remote]:
-        """The connection. Whoever leaves first closes it for all."""
+        """Yields the connection. The first thread to finish closes it for all threads."""
         with self._lock:
             remote = self._remote = self._remote or self._connect("writer")
         try:
@@ -56,7 +56,7 @@ class Line:
 
 
 class Writer(threading.Thread):
-    """A client. A number that was not acknowledged may be there, or not."""
+    """A client that appends numbers. A number that was not acknowledged may or may not be stored."""
 
     def __init__(self, name: str, line: Line) -> None:
         super().__init__(name=name, daemon=True)
@@ -90,37 +90,38 @@ def read_lists(remote: Remote) -> dict[str, list[int]]:
     return found
 
 
-def _some(numbers: Iterable[int]) -> str:
+def _summary(numbers: Iterable[int]) -> str:
     first, *others = sorted(numbers)
     return f"{first} and {len(others)} others" if others else f"{first}"
 
 
 def compare(acknowledged: list[int], found: list[int]) -> str:
-    """What is wrong with a client's lists; "" if they are right."""
+    """Describes what is wrong with a client's lists, or returns ""."""
     known = set(acknowledged)
     there = [number for number in found if number in known]
     lost, twice = known.difference(there), [n for n, count in Counter(found).items() if count > 1]
     if lost:
-        return f"LOST: {_some(lost)}"
+        return f"LOST: {_summary(lost)}"
     if twice:
-        return f"executed twice: {_some(twice)}"
+        return f"executed twice: {_summary(twice)}"
     return "" if there == acknowledged else "acknowledged writes are in the wrong order"
 
 
 @dataclass(frozen=True)
 class Accidents:
-    """The result of a soak of mistakes. `waits`: for each round the longest time that a client was without an
-    answer."""
+    """The result of a soak of mistakes. `waits` has, for each round, the longest time that a client had no
+    answer.
+    """
 
-    mistakes: tuple[str, ...]  # one a round, such as "put_back n2"
-    writes: int  # that were acknowledged
+    mistakes: tuple[str, ...]  # one for each round, such as "put_back n2"
+    writes: int  # acknowledged writes
     seconds: float
     waits: tuple[float, ...]
     failure: str = ""  # what went wrong in the last round, and how to repeat it
 
     @property
     def ok(self) -> bool:
-        """Every round ended with nodes that serve and hold all that was acknowledged."""
+        """Whether after every round all nodes served and had all acknowledged writes."""
         return not self.failure
 
     def __str__(self) -> str:
@@ -137,17 +138,17 @@ class Accidents:
 
 
 def drawn(seed: int, nodes: int) -> tuple[str, int, random.Random]:
-    """A round's mistake, the node that it is about, and the random numbers for the rest of it."""
+    """Draws a round's mistake and its node. Also returns the random generator for the rest of the round."""
     choose = random.Random(seed)
     return choose.choice(list(MISTAKES)), choose.randint(1, nodes), choose
 
 
 class Trial:
-    """A cluster by hand, its clients, and the mistakes that were made."""
+    """A deployed cluster, its clients, and the mistakes that were made."""
 
     def __init__(self, folder: Path, nodes: int, clients: int) -> None:
         self.operator = Operator(folder, nodes)
-        shared, connect = Line(self.operator.connect), self.operator.connect  # by every second client
+        shared, connect = Line(self.operator.connect), self.operator.connect  # every second client shares it
         self.writers = [Writer(f"c{i}", Line(connect) if i % 2 else shared) for i in range(1, clients + 1)]
         self.mistakes: list[str] = []
         self.waits: list[float] = []
@@ -155,7 +156,7 @@ class Trial:
             self.operator.steady()  # a new cluster begins once all are up
             for writer in self.writers:
                 writer.start()
-            self._served()
+            self._wait_until_served()
         except BaseException:
             self.__exit__()
             raise
@@ -173,7 +174,7 @@ class Trial:
 
     @property
     def writes(self) -> int:
-        """How many were acknowledged."""
+        """The number of acknowledged writes."""
         return sum(len(writer.acknowledged) for writer in self.writers)
 
     def round(self, seed: int, name: str = "") -> None:
@@ -188,14 +189,14 @@ class Trial:
         try:
             make(self.operator, self.operator.hosts[node], choose)
             self.operator.steady()
-            self._served()
+            self._wait_until_served()
             self.operator.lead(node if node in self.operator.hosts else max(self.operator.hosts))
             self.compare()
         except (QuorateError, subprocess.SubprocessError) as error:
             raise UnmendedError(f"{self.mistakes[-1]}: {make.__doc__}\n{error}") from error
         self.waits.append(max(writer.gap for writer in self.writers))
 
-    def _served(self) -> None:
+    def _wait_until_served(self) -> None:
         """Waits until each client has been answered once more."""
         before = {writer: len(writer.acknowledged) for writer in self.writers}
         until("all clients are served", lambda: all(len(w.acknowledged) > n for w, n in before.items()))

@@ -1,9 +1,9 @@
-"""Common mistakes of operators who start nodes by hand. Each is made, is reported by a node that can detect
-it, and is repaired by that node's instructions.
+"""Common mistakes of operators. Each function makes one mistake, waits until a node that can detect it
+reports it, and repairs it by that node's instructions.
 
-A node that lost data returns in one of two ways, drawn by the seed. The hard one: a minority was down while
-writes were acknowledged, and the other nodes that have these writes are away when the node returns. If it
-voted as before, the writes would be lost.
+A node that lost data returns in one of two ways, drawn from the seed. In the hard way, a minority was down
+while writes were acknowledged, and the other nodes that have these writes are down when the node returns. If
+it voted as before, the writes would be lost.
 """
 
 from __future__ import annotations
@@ -26,36 +26,38 @@ from quorate._soak.hosts import PATIENCE, Host, Operator, UnmendedError, end_all
 from quorate.errors import OperatingError
 
 Mistake = Callable[[Operator, Host, random.Random], None]
-USAGE, FAILED = 2, 4  # how a node ends that must not start as it is, or cannot
+USAGE, FAILED = 2, 4  # exit codes of a node that refuses to start, and of one that cannot
 
 
 def _refused(host: Host, code: int, words: str) -> None:
-    """A start that must fail at once, with this message."""
+    """Starts a node, which must exit at once with this code and message."""
     done = host.run("run")
     if done.returncode != code or words not in done.stderr:
         raise UnmendedError(f"{host} should say '{words}' and end with {code}, not {done.returncode}")
 
 
-# --- folders that are not as their node left them ---
+# --- changed data folders ---
 
 
-def _returns(
+def _returns_with_changed_data(
     o: Operator,
     host: Host,
     choose: random.Random,
     change: Callable[[], object],
     words: str,
     option: str = "",
-    heard: bool = False,
+    needs_witnesses: bool = False,
 ) -> None:
-    """The node stops, its folder changes, and it returns and reports that. `heard`: only nodes that were up
-    can detect it, so they stay up."""
+    """Stops the node, calls `change` on its folder, and restarts it. The node must then print `words`.
+
+    With `needs_witnesses`, only nodes that were up can detect the change, so they stay up.
+    """
     others = o.others(host)
     choose.shuffle(others)
     few = len(others) // 2 if choose.random() < 0.5 else 0
-    behind, rest = others[:few], others[few:]
-    away = rest if behind and not heard else []
-    for one in behind:
+    lagging, rest = others[:few], others[few:]
+    away = rest if lagging and not needs_witnesses else []
+    for one in lagging:
         one.end()
     o.write(host)
     for one in (host, *away):
@@ -63,7 +65,7 @@ def _returns(
     change()
     with o.named(host, words):
         host.start(*[option] if option else [])
-        for one in behind:
+        for one in lagging:
             one.start()
         time.sleep(choose.uniform(0, 2) if away else 0)
         for one in away:
@@ -71,33 +73,33 @@ def _returns(
 
 
 def emptied(o: Operator, host: Host, choose: random.Random) -> None:
-    """A disk is lost, and its node started on the new one as usual; then as the node's message says."""
+    """A disk is lost. Its node is started on the new disk as usual, and then as its message says."""
 
     def change() -> None:
         o.lose_disk(host)
         added = rf"^\[node\.{host.node}\]\n([^[\n].*\n)*added = true"
         if not re.search(added, o.file.read_text("utf-8"), re.MULTILINE):
-            _refused(host, USAGE, "run it with --lost-data")  # who joined later need not be told
+            _refused(host, USAGE, "run it with --lost-data")  # a node that joined later needs no flag
 
-    _returns(o, host, choose, change, "its disk is empty: it catches up", "--lost-data")
+    _returns_with_changed_data(o, host, choose, change, "its disk is empty: it catches up", "--lost-data")
 
 
 def formatted(o: Operator, host: Host, choose: random.Random) -> None:
-    """A disk is lost, and its node formatted as on the first day."""
+    """A disk is lost, and its node is formatted as if the cluster were new."""
 
     def change() -> None:
         o.lose_disk(host)
         host.format()
 
-    _returns(o, host, choose, change, "its data folder was formatted again")
+    _returns_with_changed_data(o, host, choose, change, "its data folder was formatted again")
 
 
 def put_back(o: Operator, host: Host, choose: random.Random) -> None:
-    """An old copy of a folder is put back: of a node that was stopped for it, or of one that ran."""
+    """An old copy of a data folder is restored. It was taken while the node was stopped, or while it ran."""
     copy, stopped = host.folder / "copy", choose.random() < 0.5
     if stopped:
         host.end(signal.SIGTERM)
-    host.tell(signal.SIGSTOP)  # as a snapshot of a file system finds it
+    host.tell(signal.SIGSTOP)  # like a file system snapshot
     shutil.copytree(host.data, copy)
     host.tell(signal.SIGCONT)
     if stopped:
@@ -109,11 +111,11 @@ def put_back(o: Operator, host: Host, choose: random.Random) -> None:
         copy.rename(host.data)
 
     words = "its data folder (is an old copy|lacks data that this node had acknowledged)"
-    _returns(o, host, choose, change, words, heard=True)
+    _returns_with_changed_data(o, host, choose, change, words, needs_witnesses=True)
 
 
 def power_cut(o: Operator, host: Host, choose: random.Random) -> None:
-    """The power fails, and all disks but the leader's lack their last writes, each another part."""
+    """The power fails. Every disk except the leader's loses its last writes, each a different amount."""
 
     def term() -> int:
         return o.remote.status().nodes[host.node - 1].term
@@ -151,19 +153,19 @@ def log_removed(o: Operator, host: Host, choose: random.Random) -> None:
     def change() -> None:
         max(host.data.glob("wal-*")).unlink()
 
-    _returns(o, host, choose, change, "its data is damaged: ")
+    _returns_with_changed_data(o, host, choose, change, "its data is damaged: ")
 
 
 def root_removed(o: Operator, host: Host, choose: random.Random) -> None:
     """The file that says which node the folder belongs to is gone."""
-    _returns(o, host, choose, (host.data / "root").unlink, "its data is damaged: ")
+    _returns_with_changed_data(o, host, choose, (host.data / "root").unlink, "its data is damaged: ")
 
 
 # --- two processes for one node ---
 
 
 def unlocked(o: Operator, host: Host, choose: random.Random) -> None:
-    """A lock is taken for stale and removed, and the node started once more; then there is a power cut."""
+    """A lock file is removed as stale, and the node is started a second time. Then the power fails."""
     (host.data / "lock").unlink()
     if choose.random() < 0.5:
         _refused(host, FAILED, "another process uses it")
@@ -202,7 +204,8 @@ def line_changed(o: Operator, host: Host, choose: random.Random) -> None:
     hosts = [host] if choose.random() < 0.7 else list(o.hosts.values())
     more = f'[node.{len(o.hosts) + 1}]\nendpoint = "tcp://127.0.0.1:{free_port()}"'
     lines = ('machine = "register"', 'quorum = "two-thirds"', more)
-    changed = choose.choice(lines[: 3 if max(o.hosts) == len(o.hosts) else 1])  # else the file is none at all
+    # After a change of members, the other lines would make the file invalid.
+    changed = choose.choice(lines[: 3 if max(o.hosts) == len(o.hosts) else 1])
     for one in hosts:
         one.end(signal.SIGTERM)
         o.add(changed, one.file)
@@ -230,7 +233,7 @@ def renamed(o: Operator, host: Host, choose: random.Random) -> None:
     o.bring([host])
     with o.named(host, "runs with the cluster's name"):
         host.start()
-    for one in o.others(host):  # none takes part before a majority has the new name
+    for one in o.others(host):  # no node serves until a majority has the new name
         o.bring([one])
         one.end(signal.SIGTERM)
         one.start()
@@ -256,7 +259,7 @@ def rekeyed(o: Operator, host: Host, choose: random.Random) -> None:
     host.end(signal.SIGTERM)
     with o.named(host, f"n{forgotten.node} refuses this node's key"):
         host.start()
-    o.bring([forgotten])  # which takes it over by itself
+    o.bring([forgotten])  # the node reloads the file by itself
 
 
 def _command(o: Operator, verb: str, *words: str) -> str:
@@ -327,7 +330,7 @@ def _join(o: Operator, node: int) -> None:
 
 
 def replaced(o: Operator, host: Host, choose: random.Random) -> None:
-    """A host is given up, and a new one joins, sometimes before; only the new one gets the new file."""
+    """A host is retired, and a new one joins before or after that. Only the new host gets the new file."""
     first, away = choose.random() < 0.5, choose.random() < 0.5
     if first:
         _join(o, _add(o))
@@ -372,7 +375,7 @@ def forgotten(o: Operator, host: Host, choose: random.Random) -> None:
 
     def ended() -> bool:
         for command in (left := ends()):
-            with suppress(OperatingError):  # who answers late is told again
+            with suppress(OperatingError):  # if a node answers late, the next poll repeats the request
                 end = json.loads(command)
                 o.remote.fault(end.pop("do"), **end)
         return not left
@@ -389,8 +392,8 @@ def forgotten(o: Operator, host: Host, choose: random.Random) -> None:
 # --- copied hosts ---
 
 
-def _images(o: Operator, hosts: list[Host], folder: Path) -> list[Host]:
-    """Copies of the hosts' disks, of one moment."""
+def _disk_images(o: Operator, hosts: list[Host], folder: Path) -> list[Host]:
+    """Copies the hosts' disks at one moment."""
     copies = [Host(folder / f"n{host.node}", host.node) for host in hosts]
     for host in o.hosts.values():
         host.tell(signal.SIGSTOP)
@@ -404,7 +407,7 @@ def _images(o: Operator, hosts: list[Host], folder: Path) -> list[Host]:
 def cloned(o: Operator, host: Host, choose: random.Random) -> None:
     """Images of some hosts boot with the cluster's own file. No node reaches them, but they reach all."""
     folder = o.folder / f"clones-{free_port()}"
-    copies = _images(o, [host, *choose.sample(o.others(host), choose.randrange(len(o.hosts)))], folder)
+    copies = _disk_images(o, [host, *choose.sample(o.others(host), choose.randrange(len(o.hosts)))], folder)
     try:
         for copy in copies:
             bind = f'bind = "tcp://127.0.0.1:{free_port()}"\n'
@@ -423,9 +426,9 @@ def cloned(o: Operator, host: Host, choose: random.Random) -> None:
 
 
 def ran_apart(o: Operator, host: Host, choose: random.Random) -> None:
-    """Images of all hosts become a cluster for tests. Later one of its disks replaces a dead one."""
+    """Images of all hosts become a staging cluster. Later, one of its disks replaces a failed one."""
     folder = o.folder / f"staging-{free_port()}"
-    copies = _images(o, list(o.hosts.values()), folder)
+    copies = _disk_images(o, list(o.hosts.values()), folder)
     text = o.file.read_text("utf-8")  # the hosts' own files may lack members that were added
     text = re.sub(r"127\.0\.0\.1:\d+", lambda _: f"127.0.0.1:{free_port()}", text)
     try:
@@ -433,9 +436,8 @@ def ran_apart(o: Operator, host: Host, choose: random.Random) -> None:
             copy.file.write_text(text, encoding="utf-8")
             copy.start()
         with connect(copies[0].file, key=o.folder / "keys" / "operator.key") as remote:
-            for i in range(
-                choose.choice((3, 300, 1000))
-            ):  # the last is more than the nodes keep in their logs
+            writes = choose.choice((3, 300, 1000))  # the last is more than the nodes keep in their logs
+            for i in range(writes):
                 remote.put("staging", str(i), timeout=PATIENCE)
             last = remote.propose("the last", timeout=PATIENCE).index
             until("staging is alike", lambda: all(n.applied >= last for n in remote.status().nodes if n.up))

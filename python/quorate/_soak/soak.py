@@ -1,14 +1,18 @@
-"""The soak: live processes are killed and disturbed again and again under load; at the end all is judged.
+"""The soak test: kills live processes and injects other faults under load, round after round, then checks the
+run.
 
-Rounds take turns: one random process is killed, then a random majority at once, with kill -9 from outside, as
-an operator or the kernel would do it; what a process had not synced is lost with it. The other faults begin
-with their round and last for a part of it. The killed processes are started again on what their folders hold.
-Each round is over when a client's write was acknowledged; at the end every such write is read back.
+Rounds alternate between killing one random process and killing a random majority. The kill is a kill -9 from
+outside, as by an operator or the kernel, so data that a process had not synced is lost. The other faults
+begin with their round and last for a part of it. Killed processes restart from their data folders. A round
+ends when a client's write is acknowledged. At the end, every such write is read back.
 
-A protocol that decides values has no writes: a round is over when clients have decisions of proposals that
-they made after it began. The faults are those that the protocol's model has room for; where it needs a bound
-on delays, one process is killed at a time, and the bounds are wider than by default, since a busy machine
-holds processes up.
+A protocol that decides values has no writes. Its round ends when clients have decisions for proposals that
+they made after the round began.
+
+Only faults within the protocol's fault model are injected. If the model needs a bound on delays, one process
+is killed at a time, and the bounds are wider than by default, because a busy machine delays processes.
+
+With spare nodes, the rounds also alternate between adding a voter and removing one.
 """
 
 from __future__ import annotations
@@ -46,12 +50,12 @@ FAULTS = (
     "kill", "pause", "cut", "loss", "corrupt", "delay", "reorder", "duplicate", "bandwidth", "skew",
     "damage", "fill",
 )  # fmt: skip
-TROUBLE = 0.25  # seconds that a round's other faults last
-SHARE = 0.1  # of the messages that are lost, corrupted, overtaken or doubled
-SPREAD = ("1ms", "30ms")  # how late a message is, at least and at most
+TROUBLE = 0.25  # seconds for which a round's faults last, other than kills
+SHARE = 0.1  # the share of messages that are lost, corrupted, reordered or duplicated
+SPREAD = ("1ms", "30ms")  # the least and the greatest extra delay of a message
 RATE = 250_000  # bytes a second of a link that is short of bandwidth
-OFFSET, DRIFT = 0.2, 500  # a wrong clock, at most: seconds, and parts per million
-ROOM = {  # what a fault model says of each
+OFFSET, DRIFT = 0.2, 500  # the greatest error of a clock: seconds, and parts per million
+ROOM = {  # for each fault, the field of a fault model that allows it
     "kill": "crash_recovers",
     "pause": "pause",
     "cut": "partition",
@@ -61,27 +65,29 @@ ROOM = {  # what a fault model says of each
     "duplicate": "duplicates",
     "skew": "skew",
     "damage": "crash_wipes",
-    "fill": "loss",  # whoever has no room drops what it would write
+    "fill": "loss",  # a node with a full disk drops the messages that it would have to store
 }
-TIMELY = ("delay", "bandwidth")  # what breaks a bound on delays, where the model needs one
+TIMELY = ("delay", "bandwidth")  # faults that break a bound on delays
 
 
-def _has_room(model: Mapping[str, Any], fault: str) -> bool:
+def _tolerates(model: Mapping[str, Any], fault: str) -> bool:
     return not model["synchrony"] if fault in TIMELY else bool(model[ROOM[fault]])
 
 
 def at_least(least: int, what: str, name: str, number: int) -> int:
-    """A number of rounds or nodes, or RangeError for one with which there is nothing to disturb."""
+    """Returns a number of rounds or nodes. Raises RangeError if it is too small for a soak."""
     if whole(f"{what} takes a number of {name}", number) < least:
         raise RangeError(f"{what} takes at least {least} {name}, not {number}")
     return number
 
 
 def choose_faults(text: str | None, protocol: str = "raft") -> tuple[str, ...]:
-    """The faults that a list with commas names; None: all that the protocol's model allows. Raises RangeError
-    for an empty list, an unknown fault, or one outside of the model."""
+    """Parses a comma-separated list of faults. None selects all that the protocol tolerates.
+
+    Raises RangeError for an empty list, an unknown fault, or a fault outside the protocol's model.
+    """
     model = fault_model(protocol)
-    room = tuple(name for name in FAULTS if _has_room(model, name))
+    room = tuple(name for name in FAULTS if _tolerates(model, name))
     if text is None:
         return room
     chosen = tuple(name.strip() for name in text.split(",") if name.strip())
@@ -104,7 +110,7 @@ def choose_faults(text: str | None, protocol: str = "raft") -> tuple[str, ...]:
 
 
 def _directive(choose: random.Random, nodes: list[int], fault: str) -> tuple[str, dict[str, Any]]:
-    """What one fault of a round is: its verb and fields."""
+    """Draws the verb and the fields for one fault of a round."""
     node, other = choose.sample(nodes, 2)
     if fault == "cut":
         rest = [n for n in nodes if n != other]
@@ -128,7 +134,7 @@ def _directive(choose: random.Random, nodes: list[int], fault: str) -> tuple[str
 
 
 def trouble(choose: random.Random, nodes: list[int], faults: Iterable[str]) -> Plan:
-    """What a round does beside its kills: each fault with even chances, over in `TROUBLE` seconds."""
+    """Draws a round's faults other than kills. Each has probability 0.5, and lasts `TROUBLE` seconds."""
     plan = Plan()
     for fault in faults:
         verb, fields = _directive(choose, nodes, fault)
@@ -137,14 +143,14 @@ def trouble(choose: random.Random, nodes: list[int], faults: Iterable[str]) -> P
     return plan
 
 
-Form = Callable[[Any], Any]  # of a cluster or client: itself, or its `aio`
+Form = Callable[[Any], Any]  # maps a cluster or client to itself (blocking) or to its `aio` (awaitable)
 Wait = Callable[[Form], Any]  # makes a call that waits, in that form
 
-AGAIN = 0.05  # seconds between two tries
+AGAIN = 0.05  # seconds between two attempts to change the members
 
 
-def _try_one(c: Cluster, leaving: int) -> Wait:
-    """The next step: removes `leaving`; if that is 0, adds a learner, or lets the learners vote."""
+def _next_change(c: Cluster, leaving: int) -> Wait:
+    """The next change of members: removes `leaving`. If that is 0, promotes the learners, or else adds one."""
     learners = [node for node, part in c.members.items() if part == "learner"]
     if leaving:
         return lambda form: form(c).remove(leaving)
@@ -154,33 +160,37 @@ def _try_one(c: Cluster, leaving: int) -> Wait:
 
 
 def change_members(c: Cluster, choose: random.Random, grows: bool) -> Generator[Wait, Any, None]:
-    """One voter more or fewer, whatever was killed meanwhile; a change that was cancelled is requested
-    again."""
+    """Adds or removes one voter, even if nodes are killed meanwhile. A cancelled change is requested again."""
     voters = [node for node, part in c.members.items() if part == "voter"]
     leaving = 0 if grows else choose.choice(voters)
     end = c.now + PATIENCE
     while leaving in c.members if leaving else sum(p == "voter" for p in c.members.values()) <= len(voters):
         try:
-            yield _try_one(c, leaving)
-        except (BusyError, NotFoundError, OperatingError):  # not found: it was through after all
+            yield _next_change(c, leaving)
+        except (BusyError, NotFoundError, OperatingError):  # not found: an earlier attempt has succeeded
             if c.now >= end:
                 raise
             yield lambda form: form(c).run(AGAIN)
     if leaving:
-        c.crash(leaving)  # it would go on running, for nothing
+        c.crash(leaving)  # a removed node would keep running
 
 
 CALM = 0.1  # seconds of load in a round after its write
-CAPTURE = "16GiB"  # of a node, at most
-PATIENCE = 60.0  # seconds that an operation may take
+CAPTURE = "16GiB"  # the largest capture of one node
+PATIENCE = 60.0  # seconds that an operation or a change of members may take
 COUNTED = ("pauses", "dropped", "corrupted", "duplicated", "reordered")
-LOOK = 0.001  # seconds between two looks for what was killed
+LOOK = 0.001  # seconds between two polls of a condition
 
 
 @dataclass(frozen=True)
 class Soak:
-    """The result of a soak. `outages`: for each round the seconds from its kills to the next acknowledged
-    write."""
+    """The result of :func:`soak`.
+
+    `result` is the check of the whole run, and `load` the clients' report. `outages` has, for each round, the
+    seconds from its kills to the next acknowledged write. `lost` has the keys of acknowledged writes that
+    could not be read back. `memory` is the most bytes that a node used. `replay` is the replay of the
+    capture, if there is one.
+    """
 
     result: CheckResult
     load: LoadReport
@@ -190,14 +200,14 @@ class Soak:
     seconds: float
     outages: tuple[float, ...]
     lost: tuple[str, ...]  # keys of acknowledged writes that could not be read back
-    memory: int = 0  # bytes: the most that a node was seen to take
+    memory: int = 0  # bytes: the most that a node was seen to use
     memory_budget: int = 0  # bytes that it may take
-    replay: CaptureReplay | None = None  # of what the nodes did, where it was captured
+    replay: CaptureReplay | None = None  # only with a capture
     protocol: str = "raft"
 
     @property
     def ok(self) -> bool:
-        """Nothing is lost or violated; if it was captured, every step is the same in the replay."""
+        """Whether nothing was lost or violated, and the replay of the capture, if any, matched at every step."""
         return not self.lost and self.result.verdict == "ok" and (self.replay is None or self.replay.ok)
 
     def __str__(self) -> str:
@@ -219,8 +229,10 @@ class Soak:
         )
 
 
-def _killed(c: Cluster, nodes: Iterable[int]) -> Callable[[Cluster], bool]:
-    """kill -9 from outside; what holds once the cluster has seen it. The round's plan may have come first."""
+def _kill(c: Cluster, nodes: Iterable[int]) -> Callable[[Cluster], bool]:
+    """Kills processes with SIGKILL. Returns a condition that holds once the cluster has noticed. The round's
+    plan may have crashed a node first.
+    """
     victims = [n for n in c.status().nodes if n.node in set(nodes)]
     for victim in victims:
         if not victim.up and victim.why_down:
@@ -233,12 +245,12 @@ def _killed(c: Cluster, nodes: Iterable[int]) -> Callable[[Cluster], bool]:
 
 
 def kill_processes(c: Cluster, nodes: Iterable[int]) -> None:
-    """kill -9 from outside, and waits until the cluster has seen it."""
-    c.run_until(_killed(c, nodes), every=LOOK)
+    """Kills processes with SIGKILL, and waits until the cluster has noticed."""
+    c.run_until(_kill(c, nodes), every=LOOK)
 
 
 def _load(c: Cluster, clients: int) -> Client | None:
-    """Starts the load that has no end; a client for writes, or None where the protocol decides values."""
+    """Starts an endless load. Returns a client for writes, or None if the protocol decides values."""
     try:
         c.load(Workload(clients=clients, operations=0, keys=64), wait=False)
     except UnsupportedError:
@@ -254,8 +266,8 @@ def _answered(c: Cluster) -> Callable[[Cluster], bool]:
 
 
 def _write(c: Cluster, kv: Client, key: str) -> Generator[Wait, Any, None]:
-    """Writes until it is acknowledged. Where answers come before they are safe, a switch-over may lose a
-    client's session, and with it what became of the write: it is sent again.
+    """Writes until the write is acknowledged. If a protocol answers before a write is safe, a fail-over may
+    lose the client's session and with it the outcome. The write is then sent again.
     """
     end = c.now + PATIENCE
     while True:
@@ -270,10 +282,12 @@ def _write(c: Cluster, kv: Client, key: str) -> Generator[Wait, Any, None]:
 def _round(
     c: Cluster, kv: Client | None, key: str, victims: list[int], plan: Plan
 ) -> Generator[Wait, Any, float]:
-    """Disturbs, kills, restarts, and writes; the seconds without an acknowledged write, or answer."""
+    """One round: injects faults, kills, restarts and writes. Returns the seconds without an acknowledged
+    write or answer.
+    """
     c.apply(plan)
     began = c.now
-    seen = _killed(c, victims)
+    seen = _kill(c, victims)
     yield lambda form: form(c).run_until(seen, every=LOOK)
     for node in victims:
         c.restart(node)
@@ -289,7 +303,7 @@ def _round(
 
 @dataclass(frozen=True)
 class Soaking:
-    """What a soak does; its caller makes the waits of :meth:`steps`, blocking or awaited."""
+    """The steps of a soak. :meth:`steps` yields each wait, so that the caller can block on it or await it."""
 
     protocol: str
     rounds: int
@@ -300,14 +314,15 @@ class Soaking:
     options: dict[str, Any]
 
     def victims(self, choose: random.Random, number: int, members: list[int]) -> list[int]:
-        """The nodes that are killed in that round: a single node, or in turn a majority if the protocol needs
-        no time bound."""
+        """Draws the nodes to kill in a round: one node, or in every second round a majority. A protocol that
+        needs a bound on delays always loses one.
+        """
         most = 1 if fault_model(self.protocol)["synchrony"] else len(members) // 2 + 1
         many = 0 if "kill" not in self.faults else most if number % 2 else 1
         return choose.sample(members, many)
 
     def steps(self, c: Cluster) -> Generator[Wait, Any, Soak]:
-        """The whole soak of a new cluster."""
+        """Runs the whole soak on a new cluster."""
         choose = random.Random(self.seed)
         outages: list[float] = []
         kills = memory = budget = 0
@@ -343,7 +358,8 @@ class Soaking:
             kills=kills,
             seconds=c.now,
             outages=tuple(outages),
-            lost=tuple(lost) if "linearizability" in result.verdicts else (),  # not where answers come early
+            # A protocol that answers early may lose writes.
+            lost=tuple(lost) if "linearizability" in result.verdicts else (),
             memory=memory,
             memory_budget=budget,
             protocol=self.protocol,
@@ -365,7 +381,7 @@ def plan_soak(
     capture: str | None,
     more: dict[str, Any],
 ) -> Soaking:
-    """What :func:`soak` of these arguments does."""
+    """Checks the arguments of :func:`soak`, and chooses the faults and the cluster's options."""
     rounds, nodes = at_least(1, "a soak", "rounds", rounds), at_least(2, "a soak", "nodes", nodes)
     wanted = None if faults is None else ",".join(several("a soak takes a list of faults", faults))
     chosen = choose_faults(wanted, protocol)
@@ -387,16 +403,20 @@ def soak(
     capture: str | None = None,
     **options: Any,
 ) -> Soak:
-    """Kills and disturbs the processes of a live cluster for that many rounds, under the load of `clients`.
+    """Kills the processes of a live cluster and injects faults, for `rounds` rounds, under the load of
+    `clients`.
 
-    `faults`: of "kill", "pause", "cut" (one way), "loss", "corrupt", "delay", "reorder", "duplicate",
-    "bandwidth", "skew" (a wrong clock), "damage" (bits of a log flip while its node is down), "fill" (a disk
-    has no room); None: all that the protocol's fault model has room for. They follow from the seed; what
-    comes between them is real time.
-    `options`: others of the cluster, such as ``form="presumed-commit"`` of 2pc. With ``spares=20`` a member
-    comes or goes after each of the first 40 rounds. With `capture`, a folder, what the nodes do is captured
-    there and replayed when all is over. Raises UnsupportedError where this build has no live runtime,
-    RangeError for a fault outside of the model.
+    `faults` selects from "kill", "pause", "cut" (one way), "loss", "corrupt", "delay", "reorder",
+    "duplicate", "bandwidth", "skew" (a wrong clock), "damage" (bits of a log flip while its node is down) and
+    "fill" (a full disk). None selects all that the protocol tolerates. The seed decides the faults, but the
+    run is in real time.
+
+    `options` are further options of the cluster, such as ``form="presumed-commit"`` for 2pc. With
+    ``spares=20``, a member joins or leaves after each of the first 40 rounds. With `capture`, a folder, the
+    nodes' inputs are captured there and replayed at the end.
+
+    Raises UnsupportedError if this build has no live runtime, and RangeError for a fault outside the
+    protocol's model.
     """
     plan = plan_soak(rounds, protocol, faults, transport, nodes, clients, seed, capture, options)
     with Cluster(**plan.options) as c, closing(plan.steps(c)) as steps:
