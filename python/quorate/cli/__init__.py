@@ -41,9 +41,9 @@ def _needed(first_word: str) -> list[str] | None:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Carries out one command line; its exit code."""
+    """Runs one command line, and returns its exit code."""
     try:
-        for stream in (sys.stdout, sys.stderr):  # what was no UTF-8 when it came in goes out as it was
+        for stream in (sys.stdout, sys.stderr):  # bytes that are not UTF-8 are written back unchanged
             if isinstance(stream, io.TextIOWrapper):
                 stream.reconfigure(errors="surrogateescape")
         words = list(sys.argv[1:] if arguments is None else arguments)
@@ -55,14 +55,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
             parser(()).error(f"there is no command {words[0]!r}{near} `quorate help` lists them all")
         given = parser(_needed(words[0])).parse_args(words)
         code: int = given.function(given)
-        if sys.stdout is not None:  # None: it was closed before we began
+        if sys.stdout is not None:  # None: the process started with it closed
             sys.stdout.flush()
         return code
     except KeyboardInterrupt:
         tell("quorate: interrupted")
         return INTERRUPTED
     except BrokenPipeError:
-        # Whoever read our output has seen enough; the interpreter must not fail once more when it flushes.
+        # The reader has closed the pipe. Redirect the output, or the interpreter's last flush fails again.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         return FAILED
     except (UsageError, DataError, UnicodeDecodeError) as error:

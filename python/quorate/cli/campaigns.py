@@ -26,8 +26,8 @@ from quorate.errors import (
     UnsupportedError,
 )
 
-LARGE = 1000  # seeds from which on a campaign must have exercised everything
-LOOKED_AT = 1_000_000  # events of a capture, of which the last are shown: 48 MB
+LARGE = 1000  # a campaign of this many seeds must exercise every condition
+LOOKED_AT = 1_000_000  # events that the replay of a capture records, to show the last ones: 48 MB
 
 
 def campaign_arguments(sub: Parser) -> None:
@@ -108,12 +108,12 @@ def _campaign_code(result: campaigns.CampaignResult) -> int:
 
 
 def _replay_line(path: object) -> str:
-    """The command line as you type or paste it to see the run again."""
+    """The command line that replays a run file."""
     return f"quorate replay {typed(path)}"
 
 
 def _campaign_data(result: campaigns.CampaignResult) -> dict[str, Any]:
-    """The report, each violation with the line that replays it in place of the whole run."""
+    """The report for --json. Each violation has the command that replays it instead of the whole run."""
     violations = []
     for violation in result.report["violations"]:
         entry = {name: value for name, value in violation.items() if name != "run"}
@@ -208,7 +208,7 @@ def replay_arguments(sub: Parser) -> None:
 
 
 def replay(arguments: argparse.Namespace) -> int:
-    """Runs the file's run again; the verdict, and whether the hash is the file's. A folder is a capture."""
+    """Repeats a run, shows its verdict, and compares its hash with the file's. A folder is a capture."""
     if is_capture(arguments.file):
         if arguments.last is not None and arguments.last < 1:
             raise RangeError(f"--last takes a number of events from 1 on, not {arguments.last}")
@@ -235,7 +235,8 @@ def replay(arguments: argparse.Namespace) -> int:
     why = result.explain()
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
     show(arguments, data, f"{result}\n\n{why}" if why else result)
-    own = (run.get("code") or {}).get("protocol")  # which may have changed, as was said
+    # A user's protocol may have changed; the replay has warned of that.
+    own = (run.get("code") or {}).get("protocol")
     if same or own:
         return EXIT[result.verdict]
     tell(f"the trace hash is {result.hash}, the file says {expected}: was it made by another version?")
@@ -255,7 +256,7 @@ def view_arguments(sub: Parser) -> None:
 
 
 def view(arguments: argparse.Namespace) -> int:
-    """Writes the run's page, and opens it unless a file is named."""
+    """Writes the run's page, and opens it unless --html names a file."""
     page = _page_of(arguments)
     path = Path(arguments.html or _new_page())
     path.write_text(page, encoding="utf-8")
@@ -297,7 +298,7 @@ def shrink_arguments(sub: Parser) -> None:
 
 
 def shrink(arguments: argparse.Namespace) -> int:
-    """Writes the smaller run's file beside the first, and says what is left of its plan."""
+    """Writes the smaller run's file beside the original, and prints what is left of its plan."""
     path = checked_path(arguments.file)
     name = f"{path.name.removesuffix('.json').removesuffix('.run').removesuffix('.small')}.small.run.json"
     out = Path(arguments.out) if arguments.out else path.with_name(name)

@@ -25,7 +25,8 @@ from quorate.errors import (
 )
 
 REFUSED = 2
-JEPSEN = ("history.edn", "history.txt", "jepsen.log")  # in the folder of a test, the best first
+# The history files in a Jepsen test's folder, in order of preference.
+JEPSEN = ("history.edn", "history.txt", "jepsen.log")
 
 
 def check_arguments(sub: Parser) -> None:
@@ -43,8 +44,8 @@ def check_arguments(sub: Parser) -> None:
 
 
 def check(arguments: argparse.Namespace) -> int:
-    """Judges each history; a violation is the exit code before a file that cannot be read, and that before a
-    verdict that is unknown.
+    """Checks each history. For the exit code, a violation ranks before an unreadable file, and that before an
+    unknown verdict.
     """
     model, initial = _model(arguments.model, arguments.initial)
     entries = [_check_file(arguments, path, model, initial) for path in arguments.histories]
@@ -59,7 +60,7 @@ def check(arguments: argparse.Namespace) -> int:
 
 
 def _model(model: str, initial: str) -> tuple[str, str | None]:
-    """``cas-register(0)`` says both; nil is no value."""
+    """Parses the model and its initial value. ``cas-register(0)`` gives both; nil means no value."""
     match = re.fullmatch(r"([\w-]+)\((.*)\)", model)
     if match:
         model, initial = match[1], match[2]
@@ -69,16 +70,18 @@ def _model(model: str, initial: str) -> tuple[str, str | None]:
 
 
 def _is_pipe(path: str) -> bool:
-    """Standard input by its name is one, too, where it is a terminal."""
+    """Whether the path is a pipe. /dev/stdin also counts when it is a terminal."""
     try:
         mode = os.stat(path).st_mode
     except OSError:
-        return False  # who opens it says why
+        return False  # opening the file will report the reason
     return stat.S_ISFIFO(mode) or (stat.S_ISCHR(mode) and path in ("/dev/stdin", "/dev/fd/0"))
 
 
 def _load(path: str) -> q.History:
-    """From a file, the folder of a Jepsen test, a pipe such as ``<(gunzip -c x.gz)``, or standard input."""
+    """Reads a history from a file, a Jepsen test's folder, a pipe such as ``<(gunzip -c x.gz)``, or standard
+    input.
+    """
     if path == "-":
         history = q.History.parse(sys.stdin.buffer.read())
     elif _is_pipe(path):
@@ -95,7 +98,9 @@ def _load(path: str) -> q.History:
 
 
 def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: str | None) -> dict[str, Any]:
-    """The verdict; or none, and why, which people are told."""
+    """Checks one file, and returns its entry for --json. If the file is unreadable, prints why; the verdict
+    is then None.
+    """
     try:
         with _load(path) as history:
             verdict = history.check(
@@ -137,7 +142,7 @@ def grade_arguments(sub: Parser) -> None:
 
 
 def grade(arguments: argparse.Namespace) -> int:
-    """Grades each file; it fails if a property does not hold."""
+    """Grades each file. Exits with 1 if a property does not hold."""
     from quorate.cli.user_code import load_function
 
     only = arguments.file[0] if len(arguments.file) == 1 else ""

@@ -10,7 +10,7 @@ CODES = "exit codes: 0 ok, 1 violated or no, 2 usage, 3 unknown, 4 could not be 
 
 
 class Parser(argparse.ArgumentParser):
-    """Says what is wrong with a command line, in which anything may stand."""
+    """An argument parser whose error messages are safe for a terminal, whatever the command line contains."""
 
     def error(self, message: str) -> NoReturn:
         from quorate._bridge.ffi import shown
@@ -20,7 +20,9 @@ class Parser(argparse.ArgumentParser):
     def parse_known_args(  # type: ignore[override]
         self, args: Sequence[str] | None = None, namespace: argparse.Namespace | None = None
     ) -> tuple[argparse.Namespace, list[str]]:
-        """Refuses what the command does not know here, where its flags are known, and names the nearest."""
+        """Refuses unknown arguments here, in the command's own parser, so that the hint can name its nearest
+        flag.
+        """
         given, rest = super().parse_known_args(args, namespace)
         if rest:
             flags = [flag for action in self._actions for flag in action.option_strings]
@@ -29,7 +31,7 @@ class Parser(argparse.ArgumentParser):
 
 
 def hint(word: str, known: Iterable[str]) -> str:
-    """What a misspelt word may have meant, as the end of a message."""
+    """Suggests the nearest known word, as the end of a message. Returns "" if no word is near."""
     from difflib import get_close_matches
 
     near = get_close_matches(word, known, 1)
@@ -44,7 +46,7 @@ class Command(NamedTuple):
 
 
 class Version(argparse.Action):
-    """Prints the version, for which alone the library is loaded."""
+    """The action of --version. It asks the library only when the flag is given."""
 
     def __init__(self, option_strings: Sequence[str], dest: str, **_: Any) -> None:
         super().__init__(option_strings, argparse.SUPPRESS, nargs=0, help="show the version and exit")

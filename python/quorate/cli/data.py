@@ -22,7 +22,7 @@ from quorate.errors import (
 
 
 class FromInput(argparse.Action):
-    """Notes that standard input has the value, so that VALUE need not be there."""
+    """The action of --stdin: the value comes from standard input, so VALUE is no longer required."""
 
     def __init__(
         self, option_strings: Sequence[str], dest: str, value: argparse.Action, **named: Any
@@ -53,7 +53,7 @@ def _add_value(sub: Parser) -> None:
 
 
 def _value(arguments: argparse.Namespace) -> str | bytes:
-    """VALUE, or standard input; never both."""
+    """The value from VALUE or from standard input. Exactly one of them must be given."""
     if arguments.stdin == (arguments.value is not None):
         raise ArgumentError(f"{arguments.command} wants either a VALUE or --stdin")
     return sys.stdin.buffer.read() if arguments.stdin else str(arguments.value)
@@ -75,7 +75,7 @@ def get(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
     if value is None:
         nothing = None if arguments.fail or arguments.raw else "(nothing)"
         return {"value": None}, nothing, NOT_SO if arguments.fail else 0
-    text = text_of(value) if sys.stdout.isatty() else value + b"\n"  # a script gets what is there
+    text = text_of(value) if sys.stdout.isatty() else value + b"\n"  # a script gets the exact bytes
     return {"value": text_of(value)}, value if arguments.raw else text, 0
 
 
@@ -119,7 +119,7 @@ def cas(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
     expected = given.pop() if given else None
     if remote.cas(arguments.key_name, expected, _value(arguments), arguments.timeout):
         return {"swapped": True}, "ok", 0
-    try:  # after the comparison, and so perhaps not what it met
+    try:  # this read is later than the comparison, so it may see another value
         value = remote.get(arguments.key_name, arguments.timeout)
     except QuorateError as error:
         text = f"not swapped: the value is another; what it is was not told: {error}"

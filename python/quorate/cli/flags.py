@@ -22,13 +22,14 @@ def add_picture(sub: Parser, text: str) -> None:
 
 
 def _svg(name: str) -> str:
+    """Refuses a picture's name whose ending promises another format than SVG."""
     if os.path.splitext(name)[1].lower() in (".png", ".jpg", ".jpeg", ".gif", ".webp", ".pdf"):
         raise argparse.ArgumentTypeError(f"a picture is SVG, which {name} does not say: name it .svg")
     return name
 
 
 def option_values(pairs: list[str]) -> dict[str, list[str]]:
-    """NAME=VALUE, with all values of a name that comes again."""
+    """Parses the flags --option NAME=VALUE. A repeated name keeps all its values."""
     options: dict[str, list[str]] = {}
     for pair in pairs:
         name, given, value = pair.partition("=")

@@ -41,7 +41,7 @@ def bugs_arguments(sub: Parser) -> None:
 
 
 def bugs(arguments: argparse.Namespace) -> int:
-    """Lists the mistakes, or proves that each is caught; it fails if one is not."""
+    """Lists the bugs, or proves that each is caught. Exits with 1 if one is not."""
     from quorate.prove import HEADER, listed, prove
 
     table = listed(arguments.protocol)

@@ -17,7 +17,7 @@ from quorate._runs.captures import is_capture
 from quorate.cli.output import NOT_DONE
 from quorate.errors import ArgumentError, FailedError, NotFoundError
 
-LUA = ("5.4", "5.5")  # versions that the module is built for
+LUA = ("5.4", "5.5")  # the versions of Lua that the module supports
 _PROGRAM = """
 local q = require "quorate"
 local answer <close> = assert(io.open(arg[1], "w"))
@@ -46,7 +46,7 @@ _WORK = {
 
 
 def is_lua(path: str | Path) -> bool:
-    """Whether that file's run calls code in Lua; a capture's never does."""
+    """Whether the run in that file calls Lua code. A capture never does."""
     if is_capture(path):
         return False
     try:
@@ -57,7 +57,9 @@ def is_lua(path: str | Path) -> bool:
 
 
 def repeated(arguments: argparse.Namespace, what: str, more: str | None = None) -> tuple[str, dict[str, Any]]:
-    """What comes of it there: its text, and what its last check found. Raises what Lua says is wrong."""
+    """Repeats a run in Lua; `what` is "replay", "view" or "shrink". Returns the resulting text, and the
+    report of its last check. Raises Lua's error message.
+    """
     with tempfile.TemporaryDirectory() as folder:
         program, answer = Path(folder, "again.lua"), Path(folder, "answer")
         program.write_text(_PROGRAM % _WORK[what], encoding="utf-8")
@@ -69,15 +71,15 @@ def repeated(arguments: argparse.Namespace, what: str, more: str | None = None) 
     return text, report
 
 
-def run_lua(script: Path, arguments: list[str], apart: bool) -> tuple[int, dict[str, Any]]:
-    """Its exit code, and what its last check found."""
+def run_lua(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, dict[str, Any]]:
+    """Runs a Lua script. Returns its exit code, and the report of its last check."""
     paths = _lua_paths()
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "report.json"
         done = subprocess.run(
             [_find_lua(paths), str(script), *arguments],
             env={**paths, "QUORATE_REPORT": str(path)},
-            stdout=sys.stderr if apart else None,
+            stdout=sys.stderr if to_stderr else None,
             check=False,
         )
         report = json.loads(path.read_text(encoding="utf-8")) if path.exists() else {}
@@ -88,7 +90,7 @@ def run_lua(script: Path, arguments: list[str], apart: bool) -> tuple[int, dict[
 
 
 def _find_lua(paths: dict[str, str]) -> str:
-    """An interpreter of the version that the module was built for: no other loads it."""
+    """Finds an interpreter that can load the module. Only the version that it was built for can."""
     names = [name for version in LUA for name in (f"lua{version}", f"lua{version.replace('.', '')}")]
     found = [path for name in [*names, "lua"] if (path := shutil.which(name))]
     for path in found:
@@ -107,6 +109,6 @@ def _lua_paths() -> dict[str, str]:
     for version in LUA:
         share, lib = (Path(sys.prefix, place, "lua", version) for place in ("share", "lib"))
         for name, own in (("LUA_PATH", f"{share}/?.lua;{share}/?/init.lua"), ("LUA_CPATH", f"{lib}/?.so")):
-            only = f"{name}_{version.replace('.', '_')}"  # Lua prefers it
+            only = f"{name}_{version.replace('.', '_')}"  # Lua reads the variable with its version first
             paths[only] = f"{own};{os.environ.get(only, os.environ.get(name, ';'))};"
     return paths

@@ -54,7 +54,7 @@ def sweep_arguments(sub: Parser) -> None:
 
 
 def sweep(arguments: argparse.Namespace) -> int:
-    """Runs what the file says; there is no verdict in it. A plan is a file beside it, or "drawn"."""
+    """Runs the sweep that a TOML file describes. Its plan is a file beside it, or "drawn"."""
     fields = _read_toml(arguments.file)
     if isinstance(fields.get("plan"), str) and fields["plan"] != "drawn":
         fields["plan"] = q.Plan.load(Path(arguments.file).parent / fields["plan"])
@@ -63,16 +63,17 @@ def sweep(arguments: argparse.Namespace) -> int:
     try:
         result = q.sweep(**fields)
     except QuorateError as error:
-        error.args = (_placed(arguments.file, str(error)),)
+        error.args = (_with_line_number(arguments.file, str(error)),)
         raise
     show(arguments, result.report, result.to_csv().rstrip("\n") if arguments.csv else result)
     return 0
 
 
-def _placed(path: str, error: str) -> str:
-    """With the line of the file that sets what the error is about: the first of its keys that it names."""
+def _with_line_number(path: str, error: str) -> str:
+    """Adds a line of the file to an error message: the line of the first key that the message names."""
     text = re.sub(r"^workload, line \d+, column \d+: ", "", error)
-    about = text.partition(": ")[2] if "=" in text.partition(": ")[0] else text  # behind "delay=5ms: "
+    # After a prefix such as "delay=5ms: ".
+    about = text.partition(": ")[2] if "=" in text.partition(": ")[0] else text
     for word in re.findall(r"\w+", f"{about} {text}"):
         for number, line in enumerate(file_text(path).splitlines(), 1):
             if re.search(rf"(^|[\s,{{.\"']){word}[\"']?\s*=", line.partition("#")[0]):
@@ -98,7 +99,7 @@ def bench_arguments(sub: Parser) -> None:
 
 
 def bench(arguments: argparse.Namespace) -> int:
-    """Measures; there is no verdict in it."""
+    """Runs a benchmark, and prints its table."""
     table = q.bench(arguments.name)
     show(arguments, {"results": list(table)}, table)
     return 0

@@ -20,7 +20,7 @@ from quorate.errors import (
     ParseError,
 )
 
-SUCH = 'a directive is JSON such as {"do": "pause", "node": 2}'
+DIRECTIVE_FORM = 'a directive is JSON such as {"do": "pause", "node": 2}'
 
 
 def status_arguments(sub: Parser) -> None:
@@ -91,7 +91,7 @@ def fault_arguments(sub: Parser) -> None:
 def fault(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
     """Injects one directive, or a whole plan."""
     if arguments.plan.lstrip()[:1] in ("", "["):
-        raise ArgumentError(f"{SUCH}, or PLAN names a plan's file, which may have several")
+        raise ArgumentError(f"{DIRECTIVE_FORM}, or PLAN names a plan's file, which may have several")
     if arguments.plan.lstrip().startswith("{"):
         verb, fields = _directive(arguments.plan)
         remote.fault(verb, **fields)
@@ -104,7 +104,7 @@ def _directive(text: str) -> tuple[Any, dict[str, Any]]:
     try:
         fields: dict[str, Any] = read(text)
     except ParseError as error:
-        raise ArgumentError(f"{SUCH}: {error}") from error
+        raise ArgumentError(f"{DIRECTIVE_FORM}: {error}") from error
     if "do" not in fields:
-        raise ArgumentError(f"{SUCH}: this has no 'do'; a plan of several is given as a file")
+        raise ArgumentError(f"{DIRECTIVE_FORM}: this has no 'do'; a plan of several is given as a file")
     return fields.pop("do"), fields

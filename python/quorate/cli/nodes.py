@@ -63,7 +63,7 @@ def node_arguments(sub: Parser) -> None:
 
 
 def node(arguments: argparse.Namespace) -> int:
-    """Becomes the node: this process is replaced by quorate-node."""
+    """Runs a node: replaces this process by quorate-node."""
     options = ["--lost-data"] if arguments.lost_data else []
     if arguments.key:
         options += ["--key", arguments.key]
@@ -83,8 +83,10 @@ def member_arguments(sub: Parser) -> None:
 
 
 def member(arguments: argparse.Namespace) -> int:
-    """Becomes quorate-node, which asks the cluster and writes the cluster file."""
-    _become("member", arguments, [arguments.what] + [arguments.whom] * (arguments.whom is not None), "id")
+    """Replaces this process by quorate-node, which asks the cluster and updates the cluster file."""
+    _exec_node_program(
+        "member", arguments, [arguments.what] + [arguments.whom] * (arguments.whom is not None), "id"
+    )
 
 
 def wait_arguments(sub: Parser) -> None:
@@ -93,11 +95,11 @@ def wait_arguments(sub: Parser) -> None:
 
 
 def wait(arguments: argparse.Namespace) -> int:
-    """Becomes quorate-node, which watches the members."""
-    _become("wait", arguments, [])
+    """Replaces this process by quorate-node, which polls the members."""
+    _exec_node_program("wait", arguments, [])
 
 
-def _become(verb: str, arguments: argparse.Namespace, words: list[str], *more: str) -> NoReturn:
+def _exec_node_program(verb: str, arguments: argparse.Namespace, words: list[str], *more: str) -> NoReturn:
     command = [*node_command(verb, arguments.config, 1)[:3], *words]
     for option in ("key", "timeout", *more):
         value = getattr(arguments, option)
@@ -166,6 +168,6 @@ def rebuild_arguments(sub: Parser) -> None:
 
 
 def rebuild(arguments: argparse.Namespace) -> int:
-    """Becomes quorate-node, which says what may be lost, and asks."""
+    """Replaces this process by quorate-node, which says what may be lost and asks for confirmation."""
     command = [*node_command("rebuild", arguments.config, 1)[:3], *arguments.folders]
     os.execv(command[0], command + ["--yes"] * arguments.yes)

@@ -1,4 +1,4 @@
-"""What a command says, as one JSON object for programs or as text for people, and how it exits."""
+"""The output of a command, as one JSON object for programs or as text for people, and its exit code."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ if TYPE_CHECKING:
     from quorate._results.results import CheckResult
 
 EXIT = {"ok": 0, "violated": 1, "unknown": 3}
-NOT_SO, NOT_DONE = 1, 4  # a comparison that failed, a key that is missing; what the cluster could not do
+NOT_SO, NOT_DONE = 1, 4  # exit codes: a failed comparison or a missing key; a failed operation
 
 
 def show(arguments: argparse.Namespace, data: object, text: object) -> None:
-    """The JSON object or, for people, the text; bytes go out as they are, and None is nothing. What users
-    have named or written stays text, whatever a terminal would make of it.
+    """Prints `data` with --json, otherwise `text`. Bytes are written unchanged, and None prints nothing.
+    Control characters in text are escaped, because users' names and values may contain them.
     """
     if arguments.json:
         print(json.dumps(data))
@@ -31,12 +31,12 @@ def show(arguments: argparse.Namespace, data: object, text: object) -> None:
 
 
 def tell(*lines: str) -> None:
-    """For people, whatever goes to standard output."""
+    """Prints lines for people to standard error, with or without --json."""
     print(*map(shown, lines), sep="\n", file=sys.stderr)
 
 
 def typed(path: object) -> str:
-    """A file's name as one types it into a shell, whatever is in it."""
+    """Quotes a file's name for a shell, whatever characters it has."""
     text = str(path)
     text = f"./{text}" if text.startswith("-") else text
     if text.isprintable() and shown(text) == text:
@@ -46,15 +46,15 @@ def typed(path: object) -> str:
 
 
 def text_of(value: bytes) -> str:
-    """A value as text; what is no UTF-8 in it is kept as surrogates."""
+    """Decodes a value. Bytes that are not UTF-8 are kept as surrogates."""
     return value.decode("utf-8", "surrogateescape")
 
 
 def worst(verdicts: list[str]) -> str:
-    """One violation makes the whole violated; one unknown makes it unknown."""
+    """The overall verdict: "violated" if any verdict is, otherwise "unknown" if any is, otherwise "ok"."""
     return next((v for v in ("violated", "unknown") if v in verdicts), "ok")
 
 
 def check_data(result: CheckResult) -> dict[str, Any]:
-    """What `run`, `demo` and `replay` say of a check."""
+    """The part of a check's result that --json shows."""
     return {"hash": result.hash, "verdicts": result.verdicts}

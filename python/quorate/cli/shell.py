@@ -17,7 +17,7 @@ def completion_arguments(sub: Parser) -> None:
 
 
 def completion(arguments: argparse.Namespace) -> int:
-    """Prints a script for the shell, made from the parser."""
+    """Prints a completion script for the shell, made from the parser."""
     import shtab
 
     top = parser()
@@ -41,7 +41,7 @@ def help_arguments(sub: Parser) -> None:
 
 
 def help(arguments: argparse.Namespace) -> int:
-    """What `--help` prints, of all commands or of one."""
+    """Prints the same as --help, for all commands or for one."""
     if arguments.name:
         [commands] = [
             a for a in parser([arguments.name])._actions if isinstance(a, argparse._SubParsersAction)
@@ -54,7 +54,7 @@ def help(arguments: argparse.Namespace) -> int:
 
 
 def version(arguments: argparse.Namespace) -> int:
-    """The library's version."""
+    """Prints the library's version."""
     show(arguments, {"version": q.version()}, f"quorate {q.version()}")
     return 0
 

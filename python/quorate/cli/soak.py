@@ -21,7 +21,8 @@ from quorate.errors import (
     ArgumentError,
 )
 
-NAMED = ("protocol", "transport", "nodes", "clients", "seed", "capture")  # options of their own of a soak
+# Cluster options that have their own flags.
+NAMED = ("protocol", "transport", "nodes", "clients", "seed", "capture")
 
 
 def soak_arguments(sub: Parser) -> None:
@@ -54,7 +55,7 @@ def soak_arguments(sub: Parser) -> None:
 
 @contextlib.contextmanager
 def quiet_nodes() -> Iterator[None]:
-    """They log errors alone, unless QUORATE_LOG says more: that they are killed is no news here."""
+    """Lets nodes log only errors, unless QUORATE_LOG is set: in a soak, killed nodes are expected."""
     own = "QUORATE_LOG" not in os.environ
     if own:
         os.environ["QUORATE_LOG"] = "error"
@@ -67,7 +68,9 @@ def quiet_nodes() -> Iterator[None]:
 
 @quiet_nodes()
 def soak(arguments: argparse.Namespace) -> int:
-    """Kills processes under load; 1 when a write is lost, a property violated, or something grows."""
+    """Kills processes under load. Exits with 1 if a write is lost, a property is violated, or a resource
+    grows.
+    """
     if arguments.faults == "mistakes":
         return _mistakes(arguments)
     if arguments.growth:
@@ -94,7 +97,7 @@ def soak(arguments: argparse.Namespace) -> int:
 
 
 def _mistakes(arguments: argparse.Namespace) -> int:
-    """A soak of nodes by hand, which is no live cluster's."""
+    """Runs the soak of operator mistakes, which uses a deployed cluster."""
     if arguments.protocol != "raft" or arguments.option or arguments.capture:
         raise ArgumentError("a soak of mistakes takes --rounds, --nodes, --clients and --seed")
     fields = {name: getattr(arguments, name) for name in ("nodes", "clients", "seed")}
@@ -104,7 +107,7 @@ def _mistakes(arguments: argparse.Namespace) -> int:
 
 
 def option_pair(text: str) -> tuple[str, str]:
-    """Of NAME=VALUE; the core judges both."""
+    """Splits NAME=VALUE. The core checks the name and the value."""
     name, equals, value = text.partition("=")
     if not equals or not name.isidentifier():
         raise ArgumentError(f"--option takes NAME=VALUE of an option of the cluster, not {text!r}")

@@ -40,11 +40,11 @@ def demo_arguments(sub: Parser) -> None:
 
 
 def demo(arguments: argparse.Namespace) -> int:
-    """Plays the demo; 1 when the text did not come back whole or a property is violated."""
+    """Runs the demo. Exits with 1 if the text did not come back whole, or if a property is violated."""
     from quorate.demo import load_text, play as play_demo
 
     text = load_text(arguments.text)
-    with _prints_apart(arguments.json):
+    with _stdout_to_stderr(arguments.json):
         story = play_demo(
             text, arguments.nodes, arguments.clients, arguments.seed, print, arguments.transport
         )
@@ -72,7 +72,7 @@ def play_arguments(sub: Parser) -> None:
 
 
 def play(arguments: argparse.Namespace) -> int:
-    """Opens the page, or writes it to the file that is named."""
+    """Opens the page, or writes it to the file that --html names."""
     options = {}
     for pair in arguments.option:
         name, given, options[name] = pair.partition("=")
@@ -99,9 +99,10 @@ def run_arguments(sub: Parser) -> None:
 
 
 def run(arguments: argparse.Namespace) -> int:
-    """Runs a script; its exit code is the script's own, else that of its last check."""
+    """Runs a script. The exit code is the script's own, or else that of its last check."""
     script = Path(arguments.script)
-    if arguments.arguments[:1] == ["--json"]:  # right behind the script's name it is ours
+    # Directly after the script's name, this flag is for `quorate run`.
+    if arguments.arguments[:1] == ["--json"]:
         arguments.json, arguments.arguments = True, arguments.arguments[1:]
     checked_path(script)
     runners = {".py": _run_python, ".lua": run_lua}
@@ -115,20 +116,20 @@ def run(arguments: argparse.Namespace) -> int:
 
 
 @contextlib.contextmanager
-def _prints_apart(apart: bool) -> Iterator[None]:
-    """Everything that the script prints goes to standard error, where asked."""
-    with contextlib.redirect_stdout(sys.stderr) if apart else contextlib.nullcontext():
+def _stdout_to_stderr(to_stderr: bool) -> Iterator[None]:
+    """Redirects the script's output to standard error if asked, so that --json prints only JSON."""
+    with contextlib.redirect_stdout(sys.stderr) if to_stderr else contextlib.nullcontext():
         yield
 
 
-def _run_python(script: Path, arguments: list[str], apart: bool) -> tuple[int, dict[str, Any]]:
+def _run_python(script: Path, arguments: list[str], to_stderr: bool) -> tuple[int, dict[str, Any]]:
     run_report.watch()
     before = sys.argv, sys.path[:]
     sys.argv = [str(script), *arguments]
     sys.path.insert(0, str(script.resolve().parent))
     code = 0
     try:
-        with _prints_apart(apart):
+        with _stdout_to_stderr(to_stderr):
             runpy.run_path(str(script), run_name="__main__")
     except SystemExit as ended:
         code = _exit_code(ended)
@@ -150,7 +151,7 @@ def _exit_code(ended: SystemExit) -> int:
 
 
 def _print_error(error: BaseException) -> None:
-    """The script's own part of the traceback: not ours, nor runpy's."""
+    """Prints the script's part of a traceback, without the frames of this module and of runpy."""
     frames = traceback.extract_tb(error.__traceback__)
     own = [f for f in frames if "runpy" not in f.filename and f.filename != __file__]
     tell("Traceback (most recent call last):")

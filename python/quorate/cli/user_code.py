@@ -12,7 +12,7 @@ from quorate.errors import ArgumentError, NotFoundError
 
 
 def load_own(protocol: str, properties: list[str]) -> OwnRuns | None:
-    """Your own code that a campaign's options name; None: there is no such code."""
+    """Loads the user code that a campaign's flags name. Returns None if they name no such code."""
     file = protocol.partition(":")[0]
     own = file.endswith((".py", ".lua"))
     judges = [load_function(one, file if own else "") for one in properties]
@@ -30,7 +30,7 @@ def load_invariants(protocol: str, invariants: list[str]) -> tuple[Any, list[Any
 
 
 def load_function(where: str, file: str, flag: str = "--property") -> PropertyFunction:
-    """FILE.py:FUNCTION, or FUNCTION of the given file."""
+    """Loads FILE.py:FUNCTION, or FUNCTION from the given file."""
     path, _, name = where.rpartition(":")
     if not path and not file:
         raise ArgumentError(f"{flag} takes FILE.py:FUNCTION where there is no other file, not {where!r}")
