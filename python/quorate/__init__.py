@@ -233,7 +233,7 @@ else:
         return __all__
 
     def __getattr__(name: str) -> Any:
-        """A name that was not used before, or a module of the package."""
+        """Loads a public name on its first use, or a module of the package."""
         if name == "__version__":
             return __getattr__("version")()
         try:

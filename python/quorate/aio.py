@@ -8,8 +8,9 @@
 
 Arguments, answers and errors are those of the call without ``aio.``. Nothing blocks the event loop, so a
 notebook stays responsive. A live cluster runs by itself and is checked from time to time; a simulated one
-runs about a thousand events at a time, in the same pieces in every run. A thread waits only for what the core
-does in one piece: making and closing a cluster, a measurement of `bench`, a protocol of `compare`, `twice`.
+runs about a thousand events at a time, in the same pieces in every run. Another thread is used only for calls
+that the core cannot split: making and closing a cluster, a measurement of `bench`, a protocol of `compare`,
+`twice`.
 
 Cancelling a task stops the waiting and nothing else: the cluster stays usable, and a proposal that was made
 may still be committed. Several tasks may wait for one cluster at the same time.
@@ -51,7 +52,7 @@ __all__ = ["bench", "campaign", "cluster", "compare", "grade", "replay", "soak",
 
 
 class Opening:
-    """A cluster on its way: ``await`` it, or use it as an ``async with`` block, which closes it."""
+    """A cluster that is not made yet. ``await`` it, or use it in an ``async with`` block, which closes it."""
 
     def __init__(self, args: tuple[Any, ...], named: dict[str, Any]) -> None:
         self._args, self._named = args, named
@@ -73,7 +74,9 @@ class Opening:
 
 
 def cluster(*args: Any, **named: Any) -> Opening:
-    """A :class:`quorate.Cluster`, made without holding up the event loop."""
+    """Makes a :class:`quorate.Cluster` without blocking the event loop. Await the result, or use
+    ``async with``.
+    """
     return Opening(args, named)
 
 
@@ -126,7 +129,7 @@ async def replay(
         return captures.capture_report(captured)
     begun = replays.replay_begun(run, bug, record, protocol=protocol, properties=properties)
     begun[0].call(lib.qrt_slice, BRIEF_NS)
-    cluster = await _through(replays.replay_steps(*begun))
+    cluster = await _run_steps(replays.replay_steps(*begun))
     begun[0].call(lib.qrt_slice, -1)
     return cluster
 
@@ -138,14 +141,14 @@ async def shrink(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
 ) -> Run:
-    """As :func:`quorate.shrink`."""
+    """Like :func:`quorate.shrink`, in short slices."""
     steps = shrinking.shrink_steps(run, keep, BRIEF_NS, protocol=protocol, properties=properties)
-    small: Run = await _through(steps)
+    small: Run = await _run_steps(steps)
     return small
 
 
-async def _through(steps: Generator[Any, None, Any]) -> Any:
-    """The result of long work in slices; other tasks run between them."""
+async def _run_steps(steps: Generator[Any, None, Any]) -> Any:
+    """Runs a generator to its end, and returns its result. Other tasks run between its steps."""
     with closing(steps):
         while True:
             try:

@@ -74,7 +74,7 @@ def plan() -> Plan:
 
 @dataclass
 class Work:
-    """What all writers share: the chunks, and how far they are."""
+    """The state that all writers share: the chunks, and the number of words written."""
 
     cluster: Cluster
     chunks: list[list[str]]
@@ -129,7 +129,9 @@ def play(
     say: Say = print,
     transport: str | None = None,
 ) -> Story:
-    """Plays it on a simulated cluster, or live over `transport`; a few seconds of the cluster's time."""
+    """Runs the demo on a simulated cluster, or live over `transport`. It takes a few seconds of the cluster's
+    time.
+    """
     if clients < 1:
         raise RangeError(f"the demo takes at least 1 client, not {clients}")
     words = re.findall(r"\s*\S+|\s+$", text)
@@ -159,8 +161,8 @@ async def _write_all(work: Work, clients: int) -> None:
 
 
 def _first_commit(trace: Trace) -> int | None:
-    """Where the picture ends: a follower learns that the first client's entry is committed (the first
-    entry of all is the leader's own). Until there it shows an election and how a log is replicated.
+    """The event at which the picture ends: a follower learns that the first client entry is committed. (Entry
+    1 is the leader's own.) Up to there, the picture shows an election and log replication.
     """
     commit = next(number for number, name in trace.kinds.items() if name == "commit")
     for i, (kind, index, led) in enumerate(zip(trace["kind"], trace["index"], trace["detail"], strict=True)):

@@ -33,11 +33,11 @@ _CLASSES: dict[int, type[QuorateError]] = {}
 
 
 class UsageError(QuorateError):
-    """The call is wrong, whatever the cluster does."""
+    """The call itself is wrong, whatever the state of the cluster."""
 
 
 class ArgumentError(UsageError, ValueError, status=-1, name="invalid"):
-    """An argument makes no sense."""
+    """An argument is invalid."""
 
 
 class OptionError(UsageError, ValueError, status=-2, name="no-option"):
@@ -57,7 +57,7 @@ class ClosedError(UsageError, status=-6, name="closed"):
 
 
 class BusyError(UsageError, status=-7, name="busy"):
-    """The object is in use on another thread, or by the call whose callback this is."""
+    """The object is in use: on another thread, or by the call that is running this callback."""
 
 
 class ForkedError(UsageError, status=-8, name="forked"):
@@ -80,7 +80,7 @@ class DeniedError(UsageError, PermissionError, status=-11, name="denied"):
 
 
 class OperatingError(QuorateError):
-    """The call was right, but the cluster could not do it."""
+    """The call was valid, but the cluster could not carry it out."""
 
 
 class NoLeaderError(OperatingError, status=-20, name="no-leader"):
@@ -99,7 +99,7 @@ class FailedError(OperatingError, status=-23, name="failed"):
     """The operation was certainly not executed."""
 
 
-class UnknownOutcome(OperatingError, status=-24, name="unknown"):  # noqa: N818 - it is no error of the operation, only of what is known
+class UnknownOutcome(OperatingError, status=-24, name="unknown"):  # noqa: N818 - the operation may have succeeded
     """The operation may or may not have been executed, now or later."""
 
 
@@ -116,10 +116,10 @@ class FullError(OperatingError, status=-27, name="full"):
 
 
 class CasError(OperatingError, status=-28, name="cas-mismatch"):
-    """Compare-and-set found another value; nothing was changed."""
+    """Compare-and-set found a different value; nothing was changed."""
 
 
-class Conflict(OperatingError, status=-30, name="conflict"):  # noqa: N818 - it is no mistake: try again
+class Conflict(OperatingError, status=-30, name="conflict"):  # noqa: N818 - expected under contention: retry
     """A key no longer has the value that the transaction has read; nothing was written."""
 
 
@@ -131,7 +131,7 @@ class SessionError(OperatingError, status=-29, name="session"):
 
 
 class DataError(QuorateError):
-    """Data from outside is wrong."""
+    """Data from a file, a disk or a peer is invalid."""
 
 
 class ParseError(DataError, ValueError, status=-5, name="parse"):
@@ -154,7 +154,7 @@ class StorageError(DataError, OSError, status=-43, name="io"):
     """Reading, writing or syncing failed: a full disk, a path that is not a file, or missing permissions."""
 
 
-# --- the user's own code, and ours ---
+# --- errors in user code and in the library ---
 
 
 class ScriptError(QuorateError, status=-60, name="script"):
@@ -170,7 +170,7 @@ class InternalError(QuorateError, status=-62, name="internal"):
 
 
 def error_from(status: int, message: str) -> QuorateError:
-    """The exception for a status of quorate.h and the sentence about it."""
+    """Makes the exception for a status of quorate.h, with that message."""
     error = _CLASSES.get(status, InternalError)(message)
     error.status = status
     return error

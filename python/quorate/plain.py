@@ -14,7 +14,7 @@ from collections.abc import Callable
 from typing import Any
 
 DEPTH_MAX = 64
-_MEMO_MAX = 4096  # small scalars whose bytes are remembered, in either direction
+_MEMO_MAX = 4096  # entries in each cache of small encoded and decoded scalars
 _MEMO_SIZE = 64  # bytes
 _PACK_HALF = struct.Struct(">BH").pack
 _PACK_WORD = struct.Struct(">BI").pack
@@ -24,7 +24,7 @@ _UNPACK_DOUBLE = struct.Struct(">d").unpack_from
 
 
 def _head(major: int, n: int) -> bytes:
-    """A major type with its number in the fewest bytes."""
+    """The head of a CBOR item: its major type and its argument, in the fewest bytes."""
     if n < 24:
         return bytes((major << 5 | n,))
     for low, size in ((24, 1), (25, 2), (26, 4), (27, 8)):
@@ -49,19 +49,19 @@ def _encode_int(value: int) -> bytes:
     return _PACK_LONG(0x1B, value) if value >= 0 else _head(1, -1 - value)
 
 
-_TEXTS: dict[str, bytes] = {}
+_ENCODED_TEXTS: dict[str, bytes] = {}
 
 
 def _encode_str(value: str) -> bytes:
-    known = _TEXTS.get(value)
+    known = _ENCODED_TEXTS.get(value)
     if known is not None:
         return known
     data = value.encode("utf-8", "surrogateescape")
     whole = _head(3, len(data)) + data
     if len(whole) <= _MEMO_SIZE:
-        if len(_TEXTS) >= _MEMO_MAX:
-            _TEXTS.clear()
-        _TEXTS[value] = whole
+        if len(_ENCODED_TEXTS) >= _MEMO_MAX:
+            _ENCODED_TEXTS.clear()
+        _ENCODED_TEXTS[value] = whole
     return whole
 
 
@@ -102,7 +102,9 @@ _ENCODERS: dict[type, Callable[[Any], bytes]] = {
 
 
 def encode(value: Any, place: str = "the message") -> bytes:
-    """The bytes of a value. Raises TypeError, naming the place within it, for what is no plain data."""
+    """Encodes a value. If it is not plain data, raises TypeError and names the offending part; `place` names
+    the whole.
+    """
     try:
         return _ENCODERS[type(value)](value)
     except (KeyError, TypeError, ValueError, OverflowError, RecursionError) as error:
@@ -111,7 +113,9 @@ def encode(value: Any, place: str = "the message") -> bytes:
 
 
 def explain(value: Any, place: str, *, tuples: bool = True, depth: int = 0) -> None:
-    """Raises TypeError for the first place where a value is no plain data (or, not `tuples`, is a tuple)."""
+    """Raises TypeError for the first part of a value that is not plain data. With ``tuples=False``, also for
+    a tuple.
+    """
     kind = type(value)
     if depth > DEPTH_MAX:
         raise TypeError(f"{place} is nested deeper than {DEPTH_MAX}, or holds itself")
@@ -135,17 +139,17 @@ def explain(value: Any, place: str, *, tuples: bool = True, depth: int = 0) -> N
         )
 
 
-_KNOWN: dict[bytes, Any] = {}
+_DECODED: dict[bytes, Any] = {}
 _MISSING = object()
 _CONSTANTS = {0xF4: False, 0xF5: True, 0xF6: None}
 
 
 def decode(data: bytes) -> Any:
-    """The value of such bytes. Raises ValueError where they are malformed."""
+    """Decodes a value. Raises ValueError if the bytes are malformed."""
     first = data[0] if data else 0xFF
     if first == 0x1A and len(data) == 5:
         return int.from_bytes(data[1:], "big")
-    value = _KNOWN.get(data, _MISSING)
+    value = _DECODED.get(data, _MISSING)
     if value is not _MISSING:
         return value
     try:
@@ -155,9 +159,9 @@ def decode(data: bytes) -> Any:
     if end != len(data):
         raise ValueError("the plain data is malformed: bytes are left over")
     if end <= _MEMO_SIZE and type(value) not in (list, dict):
-        if len(_KNOWN) >= _MEMO_MAX:
-            _KNOWN.clear()
-        _KNOWN[data] = value
+        if len(_DECODED) >= _MEMO_MAX:
+            _DECODED.clear()
+        _DECODED[data] = value
     return value
 
 

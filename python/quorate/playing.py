@@ -18,7 +18,7 @@ class Play:
         self.html = html
 
     def save(self, path: str | Path) -> None:
-        """Writes the page to a file. It is complete, and opens without a network."""
+        """Writes the page to a file. The file is self-contained, and opens without a network."""
         Path(path).write_text(self.html, encoding="utf-8")
 
     def open(self) -> Path:
@@ -40,14 +40,14 @@ class Play:
 
 
 def play(protocol: str = "raft", *, nodes: int = 5, seed: int = 7, touches: str = "", **options: Any) -> Play:
-    """A cluster to click: crash nodes, lose messages, cut links, go back in time.
+    """Makes a page with a cluster to click: crash nodes, lose messages, cut links, go back in time.
 
     >>> q.play("raft", nodes=3, bug="vote-before-sync").open()
     >>> q.play(challenge="two-leaders").open()  # a task that the page judges; it has a cluster of its own
 
-    `options` are those of :class:`quorate.Cluster`, for up to 25 simulated nodes. `touches` is what is done
-    to the cluster, as "touch=" of the page's address has it. Raises UnsupportedError if this build has no
-    such page; wheels have it.
+    `options` are those of :class:`quorate.Cluster`, for up to 25 simulated nodes. `touches` lists actions to
+    replay on the cluster, in the form of "touch=" in the page's address. Raises UnsupportedError if this
+    build has no such page; wheels have it.
     """
     given = option_array({"nodes": nodes, "seed": seed, **options})
     return Play(library_text(lib.qrt_play_page(c_text(protocol), given, len(given), c_text(touches))))

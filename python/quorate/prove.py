@@ -1,6 +1,8 @@
-"""Proves that mistakes are caught: the property of each must fail within a given number of seeds, or this
-reports that it does not. The mistakes switched on in built-in protocols run as campaigns, the museum's
-scripts seed by seed; if an exhibit has a right version, it must hold on the same seeds."""
+"""Proves that known bugs are caught: each must violate its property within a given number of seeds.
+
+Bugs that are switched on in built-in protocols run as campaigns. The museum's exhibits run seed by seed. If
+an exhibit has a right version, that must hold on the same seeds.
+"""
 
 from __future__ import annotations
 
@@ -16,14 +18,18 @@ from quorate._runs.campaigns import Campaign, CampaignResult, campaign_spec
 from quorate._runs.executors import in_order, spread
 from quorate.museum import EXHIBITS, Exhibit
 
-SEEDS = 1000  # within which a mistake must be caught
-_ROUND, _ROUND_SLOW = 100, 10  # seeds between two looks at whether it was; of a script
+SEEDS = 1000  # a bug must be caught within this many seeds
+_ROUND, _ROUND_SLOW = 100, 10  # seeds in one round: for a built-in protocol, and for an exhibit
 
 
 @dataclass(frozen=True)
 class Proof:
-    """One mistake: of `seeds` seeds `hits` violated its property, the `first` of them first. `right` says on
-    how many of these seeds the right version violated it; None: no right version."""
+    """The result for one bug: `hits` of `seeds` seeds violated its property, and `first` is the first of
+    them.
+
+    `right` is the number of these seeds on which the right version violated it; None if there is no right
+    version.
+    """
 
     name: str
     protocol: str
@@ -37,12 +43,12 @@ class Proof:
 
     @property
     def caught(self) -> bool:
-        """The property failed, and not for the right version."""
+        """Whether the bug violated its property, and the right version did not."""
         return self.hits > 0 and not self.right
 
     @property
     def row(self) -> dict[str, Any]:
-        """For a table and for JSON."""
+        """The proof as a row for a table or for JSON."""
         rate = f"{self.hits} of {self.seeds}"
         verdict = "caught" if self.caught else "false alarm" if self.right else "not caught"
         right = "" if self.right is None else "holds" if not self.right else f"broken on {self.right}"
@@ -54,8 +60,9 @@ HEADER = ("name", "protocol", "property", "first", "rate", "mended", "verdict")
 
 
 def listed(protocol: str | None = None) -> Table:
-    """The mistakes of one protocol ("museum": the exhibits), or of all: name, protocol, mistake, property,
-    source; of exhibits also their story.
+    """Lists the bugs of one protocol, of all, or with "museum" the exhibits.
+
+    Each row has name, protocol, mistake, property and source. An exhibit also has its story.
     """
     rows: list[dict[str, Any]] = list(bugs(protocol)) if protocol != "museum" else []
     if protocol in (None, "museum"):

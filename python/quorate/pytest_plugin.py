@@ -1,6 +1,6 @@
-"""What pytest loads of this package at its start, in every suite: nothing heavy until a test asks for it.
+"""The pytest plugin. Every suite loads it at its start, so it imports nothing heavy until a test needs it.
 
-See docs/guides/testing.md. The work is done in `quorate.testing`.
+See docs/guides/testing.md. `quorate.testing` does the work.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _replayed: pytest.StashKey[dict[str, Any]] = pytest.StashKey()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Options of the command line."""
+    """Adds the flags --quorate-seeds and --quorate-replay."""
     group = parser.getgroup("quorate", "seeds of clusters (quorate)")
     help_count = "run every test that is marked with seeds for N seeds"
     group.addoption("--quorate-seeds", type=int, metavar="N", help=help_count)
@@ -30,13 +30,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Makes the marker known."""
+    """Registers the marker `seeds`."""
     marker = "seeds(count): run the test for that many seeds, or for a range; see `seed` and `cluster`"
     config.addinivalue_line("markers", marker)
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Leaves the test that a file is of, where one is to be replayed."""
+    """With --quorate-replay, selects only the test that wrote the file."""
     name = config.getoption("--quorate-replay")
     if not name:
         return

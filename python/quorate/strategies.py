@@ -57,6 +57,7 @@ def workloads(machine: str = "kv", clients: int = 8, operations: int = 200) -> S
         clients=st.integers(1, clients),
         operations=st.integers(1, operations),
         mix=mix,
-        keys=st.none() if machine in ("register", "counter") else st.integers(1, 5),  # these have none
+        # These machines have no keys.
+        keys=st.none() if machine in ("register", "counter") else st.integers(1, 5),
         machine=st.just(machine),
     )

@@ -1,7 +1,7 @@
 """Clusters in a test suite: made by a fixture, judged at the end of the test, run for many seeds.
 
 A failing seed is run again with fewer and fewer of the test's faults, as long as it fails in the same way
-(delta debugging; Zeller and Hildebrandt 2002). `quorate.pytest_plugin` is what pytest sees of this.
+(delta debugging; Zeller and Hildebrandt 2002). `quorate.pytest_plugin` connects this module to pytest.
 """
 
 from __future__ import annotations
@@ -24,8 +24,9 @@ from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan, directive
 from quorate._results.catalogue import verbs, version
 
-TRIES = 200  # runs of a test while it is made smaller
-ENDS = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)  # which are no failures
+TRIES = 200  # the most runs of a test while its failure is shrunk
+# Exceptions that end a test without a failure.
+ENDS = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
 
 
 @contextmanager
@@ -44,48 +45,50 @@ def hidden() -> Iterator[None]:
 class Watched(Cluster):
     """A cluster that is judged before it closes, and whose faults can be left out one by one."""
 
-    _among: Clusters
+    _fixture: Clusters
 
     def _fault(self, verb: str, /, *given: Any, **fields: Any) -> None:
         named = {field["name"]: value for field, value in zip(verbs()[verb]["fields"], given, strict=False)}
-        if self._among.happens(self.now, directive(verb, named | fields)):
+        if self._fixture.happens(self.now, directive(verb, named | fields)):
             super()._fault(verb, *given, **fields)
 
     def apply(self, plan: Plan | str) -> None:
-        """As of any cluster."""
+        """Starts a plan, without the directives that this run leaves out."""
         directives = list(Plan.from_json(plan) if isinstance(plan, str) else plan)
-        kept = [d for d in directives if self._among.happens(self.now, d)]
+        kept = [d for d in directives if self._fixture.happens(self.now, d)]
         super().apply(Plan(kept))
 
     def fork(self) -> Cluster:
-        """As of any cluster; the copy is judged as well."""
+        """Forks the cluster. The copy is judged too."""
         other = super().fork()
         assert isinstance(other, Watched)
-        self._among.take(other)
+        self._fixture.take(other)
         return other
 
     def close(self) -> None:
-        """Judges it first."""
+        """Judges the cluster, and then closes it."""
         try:
             if not self._handle.closed:
-                self._among.look_at(self)
+                self._fixture.look_at(self)
         finally:
             super().close()
 
 
 class Clusters:
-    """The fixture `cluster`: a call makes one, of the seed that the test runs for unless it has its own."""
+    """The fixture `cluster`. Calling it makes a cluster with the test's seed, unless the call gives a seed."""
 
     def __init__(self, seed: int) -> None:
         self.begin(seed)
 
     def begin(self, seed: int, without: Collection[int] = (), draw: bool = False) -> None:
-        """Forgets everything, for a run with that seed, without these faults; `draw`: its view is wanted."""
+        """Resets the fixture for a run with that seed, `without` these faults. With `draw`, keeps the run's
+        view.
+        """
         self.seed = seed
         self.faults: list[str] = []  # in the order in which the test asked for them
         self.harm = ""  # the first violation, in words
-        self.page = ""  # the view of that cluster, or of the last
-        self.told = False  # a test has failed for it
+        self.page = ""  # the view of the cluster with the violation, or of the last one
+        self.told = False  # the violation has already failed the test
         self._without, self._draw = without, draw
         self._made: list[Watched] = []
 
@@ -93,8 +96,8 @@ class Clusters:
         return self.take(Watched(protocol, **{"seed": self.seed, **options}))
 
     def take(self, cluster: Watched) -> Cluster:
-        """Looks after a cluster."""
-        cluster._among = self
+        """Registers a cluster, to judge and close it at the end of the test."""
+        cluster._fixture = self
         self._made.append(cluster)
         return cluster
 
@@ -104,7 +107,7 @@ class Clusters:
         return len(self.faults) not in self._without
 
     def look_at(self, cluster: Cluster) -> None:
-        """Keeps what is wrong with a cluster, unless something was wrong before."""
+        """Judges a cluster, and keeps its violation, unless there already is one."""
         if self.harm:
             return
         if cluster.tracebacks:
@@ -121,7 +124,7 @@ class Clusters:
             cluster.close()
 
     def judge(self) -> None:
-        """Closes them, and fails the test where one of them has broken its promises."""
+        """Closes all clusters, and fails the test if one of them has violated a property."""
         __tracebackhide__ = True
         self.close()
         if self.harm and not self.told:
@@ -155,7 +158,9 @@ class Seeds:
         self._given = {name: item.funcargs[name] for name in item._fixtureinfo.argnames}
 
     def run(self, instead: int | None, count: int | Iterable[int] = ()) -> bool:
-        """Runs it until one fails. `count`: how many, or which; `instead` of that, where it is given."""
+        """Runs the test for each seed until one fails. `count` is a number of seeds, or the seeds. `instead`,
+        from the command line, overrides it.
+        """
         __tracebackhide__ = True
         count = count if instead is None else instead
         given = range(1, count + 1) if isinstance(count, int) else count
@@ -171,7 +176,7 @@ class Seeds:
         return True
 
     def replay(self, file: Mapping[str, Any]) -> bool:
-        """Runs it as it failed."""
+        """Runs the test with the seed and the faults of a saved failure."""
         __tracebackhide__ = True
         failure = self._fails(file["seed"], file.get("without", ()))
         if failure:
@@ -197,14 +202,14 @@ class Seeds:
         return None
 
     def _report(self, number: int, first: Failure) -> None:
-        """Makes the failure small, saves it, says how to repeat it, and raises it."""
+        """Shrinks the failure, saves it, says how to repeat it, and raises it."""
         __tracebackhide__ = True
         last = self._fails(number)
         if last is None or last.kind != first.kind:
             text = f"seed {number} failed, but not in the same way again: part of the test ignores the seed"
             self._item.add_report_section("call", "quorate", text)
             raise first.error
-        without, tries = self._smaller(number, last)
+        without, tries = self._shrink(number, last)
         last = self._fails(number, without, draw=True) or last
         lines = [f"seed {number} fails"]
         if last.faults:
@@ -217,8 +222,10 @@ class Seeds:
         self._item.add_report_section("call", "quorate", "\n".join(lines))
         raise last.error
 
-    def _smaller(self, number: int, failure: Failure) -> tuple[list[int], int]:
-        """Which faults can be left out (half of them at first, one by one at last), and in how many runs."""
+    def _shrink(self, number: int, failure: Failure) -> tuple[list[int], int]:
+        """Finds the faults that can be left out, in chunks that halve down to single faults. Also returns the
+        number of runs.
+        """
         kept, tries = list(range(1, len(failure.faults) + 1)), 0
         without: list[int] = []
         size = len(kept)
@@ -237,7 +244,7 @@ class Seeds:
         return sorted(without), tries
 
     def _save(self, number: int, without: list[int], failure: Failure) -> list[str]:
-        """Files of the failure; what to say of them."""
+        """Writes the files of a failure. Returns the lines that tell the user about them."""
         item = self._item
         cache = getattr(item.config, "cache", None)
         folder = Path(cache.mkdir("quorate") if cache else tempfile.mkdtemp(prefix="quorate-"))

@@ -37,7 +37,7 @@ class Exhibit:
     spec: dict[str, Any] = field(default_factory=lambda: {"events": 3000})
 
     def broken(self, seed: int, *, mended: bool = False) -> bool:
-        """Whether that seed violates the property; `mended`: of the right version."""
+        """Whether that seed violates the property. With `mended`, runs the right version."""
         if not isinstance(self.naive, type):
             return self.naive(not mended, seed)
         kind = self.right if mended else self.naive
@@ -55,7 +55,7 @@ class Exhibit:
 
     @property
     def story(self) -> str:
-        """What goes wrong, and why it looked right: its docstring."""
+        """What goes wrong, and why it looked right. This is the docstring of its code."""
         return " ".join((self.naive.__doc__ or "").split())
 
 

@@ -24,11 +24,11 @@ class SecondThoughts(Node):
         self.state["tickets"] = {}
         for key, t in list(self.state["open"].items()):
             if self.state["outcomes"].get(key) is None and t["coordinator"] == self.id:
-                self.finish(key, ABORT)  # it died before it decided
+                self.finish(key, ABORT)  # the coordinator crashed before it decided
         self.set_timer("ask", ASK)
 
     def keep(self) -> None:
-        """All that must survive."""
+        """Persists all that must survive a crash."""
         self.persist({k: self.state[k] for k in ("count", "open", "outcomes")})
 
     def on_propose(self, value: str | bytes, ticket: int) -> None:
@@ -47,7 +47,7 @@ class SecondThoughts(Node):
             return
         if key not in self.state["open"]:
             if self.random.random() < 0.1:
-                self.finish(key, ABORT)  # before it has voted it may
+                self.finish(key, ABORT)  # a participant may abort until it has voted
                 self.send(sender, ["no", key])
                 return
             self.state["open"][key] = {"coordinator": sender, "yes": [], "age": 0}
@@ -99,7 +99,7 @@ class SecondThoughts(Node):
         self.set_timer("ask", ASK)
 
     def waited(self, key: int, t: Any) -> None:
-        """A participant has voted yes, and still knows nothing."""
+        """A participant has voted yes, and still has no decision."""
         if t["age"] > 3:
             self.finish(key, ABORT)
         else:
@@ -107,7 +107,9 @@ class SecondThoughts(Node):
 
 
 class SteadyCommit(SecondThoughts):
-    """The same, but yes means yes: it asks until it knows, however long that takes."""
+    """The same, but a yes vote is binding: the participant asks until it has the decision, however long that
+    takes.
+    """
 
     def waited(self, key: int, t: Any) -> None:
         self.send(t["coordinator"], ["ask", key])

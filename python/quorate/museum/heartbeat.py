@@ -18,7 +18,7 @@ class SendersClock(Node):
     trusted long after it died, and a node whose clock is late is never trusted at all."""
 
     judged_by = ""
-    # It is about clocks: what is late, repeated or held back would excuse it.
+    # The exhibit is about clocks. Late, duplicated or paused heartbeats would hide the real cause.
     fault_model = {"synchrony": True, "reorder": False, "duplicates": False, "pause": False}  # noqa: RUF012
 
     def on_start(self) -> None:
@@ -32,7 +32,7 @@ class SendersClock(Node):
         return self.wall
 
     def heard_at(self, message: float) -> float:
-        """When the sender was last heard of."""
+        """The time that counts as the sender's last sign of life."""
         return message
 
     def on_message(self, sender: int, message: float) -> None:
@@ -49,7 +49,7 @@ class SendersClock(Node):
 
 
 class OwnClock(SendersClock):
-    """The same by the receiver's own clock, which never jumps, and is read when the heartbeat comes in."""
+    """The same with the receiver's monotonic clock, which is read when the heartbeat arrives."""
 
     def clock(self) -> float:
         return self.now
@@ -59,9 +59,7 @@ class OwnClock(SendersClock):
 
 
 def completeness(run: SeedRun) -> str:
-    """A node that has been down for BOUND seconds is suspected by every node that was at work all that
-    time.
-    """
+    """A node that has been down for BOUND seconds is suspected by every node that was running all that time."""
     spans = _spans(run)
     for node, began, ended in spans["down"]:
         for other, since, until in spans["work"]:
@@ -77,7 +75,7 @@ def completeness(run: SeedRun) -> str:
 
 
 def _spans(run: SeedRun) -> dict[str, list[tuple[int, float, float]]]:
-    """When each node was down, and when it was at work: up and not paused."""
+    """The intervals in which each node was down, and in which it was running: up and not paused."""
     found: dict[str, list[tuple[int, float, float]]] = {"down": [], "work": []}
     now: dict[int, tuple[str, float]] = {}
     after = {"start": "work", "resume": "work", "pause": "paused", "crash": "down"}

@@ -1,4 +1,4 @@
-"""One value for all, by acceptors: naive, and as in the part-time parliament (Lamport 1998)."""
+"""Consensus on one value by acceptors: naive, and as in Paxos (Lamport 1998)."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class FirstValue(Node):
         self.set_timer("retry", RETRY)
 
     def on_timer(self, name: str) -> None:
-        """Messages may have been lost: say it again."""
+        """Sends the value again, because messages may have been lost."""
         if self.state["decided"] is None and self.state["accepted"] is not None:
             self.send_all(self.state["accepted"])
             self.set_timer("retry", RETRY)
@@ -83,7 +83,7 @@ class Synod(Node):
             self.on_timer("retry")
 
     def on_timer(self, name: str) -> None:
-        """A new ballot, higher than any that was seen, and this node's own."""
+        """Starts a new ballot, which is unique to this node and higher than any that it has seen."""
         s = self.state
         if s["decided"] is not None or not s["waiting"]:
             return
@@ -99,14 +99,14 @@ class Synod(Node):
         getattr(self, "on_" + message[0])(sender, *message[1:])
 
     def tell(self, to: int, *message: Any) -> None:
-        """Sends, to itself as well."""
+        """Sends a message, also to this node itself."""
         if to == self.id:
             self.on_message(to, list(message))
         else:
             self.send(to, message)
 
     def keep(self) -> None:
-        """What an acceptor must not forget."""
+        """Persists the acceptor's promise and its accepted value."""
         self.persist([self.state["promised"], self.state["ballot"], self.state["value"]])
 
     def on_prepare(self, sender: int, ballot: int) -> None:

@@ -1,4 +1,4 @@
-"""A ring of virtual nodes on which two of them may meet."""
+"""A hash ring on which two virtual nodes may collide."""
 
 from __future__ import annotations
 

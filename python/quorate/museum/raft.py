@@ -30,11 +30,11 @@ class ElectedBlind(Node):
     # --- elections ---
 
     def rest(self) -> None:
-        """Waits for a leader, a while that differs from node to node."""
+        """Restarts the election timer with a random timeout."""
         self.set_timer("election", TIMEOUT * (1 + self.random.random()))
 
     def keep(self) -> None:
-        """Term, vote and log are one record."""
+        """Persists term, vote and log as one record."""
         self.persist([self.state["term"], self.state["vote"], self.state["log"]])
 
     def last(self) -> list[int]:
@@ -73,7 +73,7 @@ class ElectedBlind(Node):
         self.rest()
 
     def up_to_date(self, last: list[int]) -> bool:
-        """Whether a candidate's log will do (section 5.4.1)."""
+        """Whether a candidate's log is at least as up to date as this node's (section 5.4.1)."""
         return True
 
     def on_vote(self, sender: int, term: int, last: list[int]) -> None:
@@ -158,12 +158,12 @@ class ElectedBlind(Node):
             self.commit(reached)
 
     def commit(self, index: int) -> None:
-        """Decides every entry up to there."""
+        """Decides every entry up to that index."""
         s = self.state
         while s["commit"] < index:
             s["commit"] += 1
             term, value = s["log"][s["commit"] - 1]
-            if value != "":  # a new leader's first entry is nobody's proposal
+            if value != "":  # a new leader's first entry is a no-op
                 self.decide(s["commit"], value, ballot=term)
             ticket = s["tickets"].pop(s["commit"], None)
             if ticket is not None:
@@ -171,8 +171,8 @@ class ElectedBlind(Node):
 
 
 class ElectedByLog(ElectedBlind):
-    """The same with the line: a vote goes only to a candidate whose log is at least as good as the
-    voter's.
+    """The same with the log check: a node votes only for a candidate whose log is at least as up to date as
+    its own.
     """
 
     def up_to_date(self, last: list[int]) -> bool:

@@ -33,20 +33,20 @@ class SmallerValue(Node):
         self.count()
 
     def on_timer(self, name: str) -> None:
-        """Messages may have been lost: say it again."""
+        """Sends the value again, because messages may have been lost."""
         self.send_all(self.state["value"])
         if self.state["decided"] is None:
             self.set_timer("retry", RETRY)
 
     def vote(self, value: Any) -> None:
-        """This is the node's value now."""
+        """Adopts the value, persists it and sends it."""
         self.state["value"] = self.state["votes"][self.id] = value
         self.persist(value)
         self.on_timer("retry")
         self.count()
 
     def count(self) -> None:
-        """Does a majority say the same?"""
+        """Decides if a majority has voted for this node's value."""
         same = sum(v == self.state["value"] for v in self.state["votes"].values())
         if self.state["decided"] is None and 2 * same > len(self.peers) + 1:
             self.state["decided"] = self.state["value"]
