@@ -75,7 +75,9 @@ class Watched(Cluster):
 
 
 class Clusters:
-    """The fixture `cluster`. Calling it makes a cluster with the test's seed, unless the call gives a seed."""
+    """The fixture `cluster`. Calling it makes a cluster with the test's seed, unless the call
+    gives a seed.
+    """
 
     def __init__(self, seed: int) -> None:
         self.begin(seed)

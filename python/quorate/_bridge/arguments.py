@@ -1,4 +1,6 @@
-"""After a call has failed, finds the argument that does not match its annotation, and names it in an error."""
+"""After a call has failed, finds the argument that does not match its annotation, and names it
+in an error.
+"""
 
 from __future__ import annotations
 

@@ -30,7 +30,9 @@ def watch(module: ModuleType, names: Iterable[str]) -> None:
 
 
 def watch_class(one: type) -> None:
-    """Wraps the public methods of a class and of its Quorate bases, except the handlers that users override."""
+    """Wraps the public methods of a class and of its Quorate bases, except the handlers that
+    users override.
+    """
     for cls in one.__mro__:
         if not cls.__module__.startswith("quorate") or "_wrapped" in vars(cls):
             continue

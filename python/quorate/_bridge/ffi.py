@@ -1,4 +1,6 @@
-"""The only module that touches cffi: it converts text and statuses, and owns handles and views of C memory."""
+"""The only module that touches cffi: it converts text and statuses, and owns handles and views
+of C memory.
+"""
 
 from __future__ import annotations
 
@@ -71,7 +73,9 @@ def encode(text: str | bytes | bytearray | memoryview) -> bytes:
 
 
 def c_text(text: str | bytes | bytearray | memoryview) -> bytes:
-    """Encodes a name, a path or a document as a C string. Refuses a zero byte, at which C would cut it off."""
+    """Encodes a name, a path or a document as a C string. Refuses a zero byte, at which C
+    would cut it off.
+    """
     data = encode(text)
     if b"\0" in data:
         raise ArgumentError(f"a name, path or document must not hold a zero byte: {text[:60]!r}")

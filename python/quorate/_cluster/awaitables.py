@@ -73,7 +73,9 @@ class AwaitableCluster:
                 return done
 
     async def wait_leader(self, timeout: Seconds | None = None, other_than: int | None = None) -> int:
-        """Runs until there is a leader, and returns its id. With `other_than`, waits for a different leader."""
+        """Runs until there is a leader, and returns its id. With `other_than`, waits for a
+        different leader.
+        """
         c = self._cluster
         condition = "leader" if other_than is None else f"leader != {int(other_than)}"
         try:

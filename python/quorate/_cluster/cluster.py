@@ -497,7 +497,9 @@ class Cluster(Faults):
         return self.load_report()
 
     def stop_load(self) -> LoadReport:
-        """Tells every client of a workload to stop after its current operation. Returns the results so far."""
+        """Tells every client of a workload to stop after its current operation. Returns the
+        results so far.
+        """
         self._call(lib.qrt_cluster_load_stop)
         return self.load_report()
 
@@ -799,7 +801,9 @@ class Cluster(Faults):
 
 
 def _notebook_view(cluster: ref[Cluster], events: int) -> str:
-    """The run's view as HTML for a notebook. Empty if the cluster was closed or has run on since the check."""
+    """The run's view as HTML for a notebook. Empty if the cluster was closed or has run on
+    since the check.
+    """
     judged = cluster()
     if judged is None or judged._handle.closed:
         return ""

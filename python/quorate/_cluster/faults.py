@@ -23,7 +23,9 @@ class Faults(Verbs):
 
 
 def _signature_stub(fields: list[Mapping[str, Any]]) -> Any:
-    """An empty function with the verb's signature, for ``help`` and editors. This avoids loading `inspect`."""
+    """An empty function with the verb's signature, for ``help`` and editors. This avoids
+    loading `inspect`.
+    """
     words = ["self"]
     for field in fields:
         if not field["positional"] and "*" not in words:

@@ -172,7 +172,9 @@ def all_committed(outcomes: list[Committed | QuorateError]) -> list[Committed]:
 
 
 def committed(result: Any, error: QuorateError | None) -> Committed:
-    """Converts the result of a proposal that was executed, whatever its answer. Otherwise raises the error."""
+    """Converts the result of a proposal that was executed, whatever its answer. Otherwise
+    raises the error.
+    """
     if error is not None and result.status not in (lib.QRT_ECAS, lib.QRT_ENOTFOUND):
         raise error
     answer = bytes_at(result.data, result.size)

@@ -44,7 +44,9 @@ class CaptureReplay(Report, kind="text"):
 
     @property
     def ok(self) -> bool:
-        """Whether every step that could be compared matched, nothing is missing, and no property is violated."""
+        """Whether every step that could be compared matched, nothing is missing, and no property
+        is violated.
+        """
         return self.verdict == "ok"
 
     @property

@@ -181,7 +181,9 @@ watchdog.HANDLERS |= {_Loading.__call__.__code__}
 
 
 def _load_submission(file: str | os.PathLike[str]) -> tuple[type[Node], str]:
-    """Loads the class of a submitted file. If that fails, returns a class that does nothing, and the reason."""
+    """Loads the class of a submitted file. If that fails, returns a class that does nothing,
+    and the reason.
+    """
     where, loading = os.fspath(file), _Loading()
     checked_path(where.partition(":")[0])
     watchdog.watch(loading)

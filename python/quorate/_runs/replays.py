@@ -91,7 +91,9 @@ def replay_begun(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
 ) -> tuple[Handle, OwnRuns | None]:
-    """Opens a run file for a replay, without running it. Also returns the object that calls user code in it."""
+    """Opens a run file for a replay, without running it. Also returns the object that calls
+    user code in it.
+    """
     if bug is not None:
         raise ArgumentError("bug= is for captures: a run file has its own mistake")
     if record is not None:

@@ -372,7 +372,9 @@ def _run(handle: Handle) -> None:
 def _run_in_executor(
     handle: Handle, executor: Executor, work: Callable[[range], Any], longest: int = 0
 ) -> None:
-    """Lets an executor measure the missing rows, at most `longest` in a task, and stores them in the table."""
+    """Lets an executor measure the missing rows, at most `longest` in a task, and stores them
+    in the table.
+    """
     hashes, _, _ = table_of(handle)
     rows = int(handle.json(lib.qrt_sweep_report)["rows"])
     missing = [i for i in range(rows) if not hashes[i]]

@@ -35,7 +35,9 @@ class OwnRuns:
         return {"protocol": self.kind.__name__, **code} if self.kind else code
 
     def repeats(self, spec: Mapping[str, Any]) -> None:
-        """Prepares for a grade, which repeats seeds of this specification to check determinism and sharing."""
+        """Prepares for a grade, which repeats seeds of this specification to check determinism
+        and sharing.
+        """
         assert self.kind is not None and self.scripts is not None
         self.scripts.quiet = True
         self._spec = {name: value for name, value in spec.items() if name in _RUN_FIELDS}

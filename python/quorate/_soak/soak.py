@@ -150,7 +150,9 @@ AGAIN = 0.05  # seconds between two attempts to change the members
 
 
 def _next_change(c: Cluster, leaving: int) -> Wait:
-    """The next change of members: removes `leaving`. If that is 0, promotes the learners, or else adds one."""
+    """The next change of members: removes `leaving`. If that is 0, promotes the learners, or
+    else adds one.
+    """
     learners = [node for node, part in c.members.items() if part == "learner"]
     if leaving:
         return lambda form: form(c).remove(leaving)
@@ -160,7 +162,9 @@ def _next_change(c: Cluster, leaving: int) -> Wait:
 
 
 def change_members(c: Cluster, choose: random.Random, grows: bool) -> Generator[Wait, Any, None]:
-    """Adds or removes one voter, even if nodes are killed meanwhile. A cancelled change is requested again."""
+    """Adds or removes one voter, even if nodes are killed meanwhile. A cancelled change is
+    requested again.
+    """
     voters = [node for node, part in c.members.items() if part == "voter"]
     leaving = 0 if grows else choose.choice(voters)
     end = c.now + PATIENCE
@@ -207,7 +211,9 @@ class Soak:
 
     @property
     def ok(self) -> bool:
-        """Whether nothing was lost or violated, and the replay of the capture, if any, matched at every step."""
+        """Whether nothing was lost or violated, and the replay of the capture, if any, matched
+        at every step.
+        """
         return not self.lost and self.result.verdict == "ok" and (self.replay is None or self.replay.ok)
 
     def __str__(self) -> str:

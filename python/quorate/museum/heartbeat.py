@@ -59,7 +59,9 @@ class OwnClock(SendersClock):
 
 
 def completeness(run: SeedRun) -> str:
-    """A node that has been down for BOUND seconds is suspected by every node that was running all that time."""
+    """A node that has been down for BOUND seconds is suspected by every node that was running
+    all that time.
+    """
     spans = _spans(run)
     for node, began, ended in spans["down"]:
         for other, since, until in spans["work"]:
