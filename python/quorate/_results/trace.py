@@ -188,7 +188,7 @@ class Trace:
         if events and wide:
             wrong = f"not the events {first} to {last}"
             raise ArgumentError(f'a slide takes times, such as between=("10ms", "40ms"), {wrong}')
-        with self._user_code.retold() if self._user_code else nullcontext():
+        with self._user_code.silent_rerun() if self._user_code else nullcontext():
             if events:
                 return self._handle.text(lib.qrt_trace_svg_between, first, last)
             number = 2**64 - 1 if around is None else around
@@ -212,7 +212,7 @@ class Trace:
             for own in {
                 id(t._user_code): t._user_code for t in (self, beside) if t is not None and t._user_code
             }.values():
-                stack.enter_context(own.retold())
+                stack.enter_context(own.silent_rerun())
             other = stack.enter_context(beside._handle.held()) if beside is not None else ffi.NULL
             return self._handle.text(draw, other, number, events)
 

@@ -269,7 +269,7 @@ class Searched(Scripts):
         return "\n".join(parts).encode("utf-8", "surrogatepass")
 
     def describe(self, node: Node) -> bytes:
-        form = Form([node], as_it_is=True)
+        form = Form([node], for_people=True)
         named = [(name, value) for name, value in attributes(node).items() if name not in Node.__slots__]
         parts = [f"{name}={form.of(value)}" for name, value in named if name != "state" or value is not None]
         return encode(", ".join(parts))

@@ -12,8 +12,9 @@ from quorate.errors import ArgumentError, WrongTypeError
 
 
 class Mixed(ABCMeta):
-    """The type of a class that ``byzantine=`` has derived from yours. Such a class is in no module, so it is
-    pickled and saved as its parts."""
+    """The metaclass of a class that ``byzantine=`` derives from a user's class. Such a class is in no module,
+    so it is pickled and saved as its parts.
+    """
 
 
 def classes_of(given: Any) -> dict[int, type[Node]]:
@@ -30,7 +31,7 @@ def classes_of(given: Any) -> dict[int, type[Node]]:
 
 
 def mixed(kind: Any, byzantine: Mapping[int, type[Node]]) -> Any:
-    """The protocol `kind` with these Byzantine nodes."""
+    """Derives a class from the protocol `kind` that has these Byzantine nodes."""
     if not _is_node(kind):
         raise ArgumentError(
             f"byzantine needs a protocol of your own, not {kind!r:.60}; "
@@ -42,7 +43,7 @@ def mixed(kind: Any, byzantine: Mapping[int, type[Node]]) -> Any:
 
 
 def honest(kind: Any) -> Any:
-    """The class that was given to `mixed`; any other class as it is."""
+    """Undoes `mixed`. Any other class is returned unchanged."""
     return kind.__base__ if isinstance(kind, Mixed) else kind
 
 
@@ -50,8 +51,8 @@ def _is_node(kind: Any) -> bool:
     return isinstance(kind, type) and issubclass(kind, Node)
 
 
-def _parts(kind: Any) -> tuple[Any, ...]:
+def _reduce(kind: Any) -> tuple[Any, ...]:
     return mixed, (honest(kind), kind.byzantine)
 
 
-copyreg.pickle(Mixed, _parts)
+copyreg.pickle(Mixed, _reduce)

@@ -1,4 +1,4 @@
-"""What state machines and protocols of the user's own have in common: C calls them back."""
+"""What users' state machines and protocols have in common: C calls them back."""
 
 from __future__ import annotations
 
@@ -19,8 +19,10 @@ _PACKAGE = os.path.dirname(os.path.dirname(__file__))
 
 
 class Callbacks:
-    """Those of one cluster and its forks. Until C has returned, `interrupted` holds what a callback raised
-    that is no error of its own, such as SystemExit; `tracebacks` has the errors.
+    """The state of the callbacks of one cluster and its forks.
+
+    `tracebacks` has the errors that callbacks raised. An exception that is not an error, such as SystemExit,
+    is kept in `interrupted` until C has returned.
     """
 
     def __init__(self) -> None:
@@ -28,10 +30,10 @@ class Callbacks:
         self.tracebacks: list[str] = []
         self.last_error: BaseException | None = None
         self.apart = False  # this process is a live node
-        self.quiet = False  # nobody wants to hear what its code prints
+        self.quiet = False  # discard what the user's code prints
 
     def keep(self, error: BaseException) -> None:
-        """What a callback raised, in full; of a node, for its owner."""
+        """Keeps the traceback of a callback's error. A live node also sends it to the cluster's process."""
         self.last_error = error
         whole = "".join(traceback.format_exception(error))
         if len(self.tracebacks) < _TRACEBACKS_MAX:
@@ -40,8 +42,10 @@ class Callbacks:
             lib.qrt_node_traceback(encode(whole))
 
     @contextmanager
-    def retold(self) -> Iterator[None]:
-        """While C runs a simulation again, to show it: nothing of that is heard or stays."""
+    def silent_rerun(self) -> Iterator[None]:
+        """The context in which C repeats a simulation to draw it. Output is discarded, and the lists and
+        dicts of this object are restored afterwards.
+        """
         before = {name: value.copy() for name, value in vars(self).items() if type(value) in (dict, list)}
         with contextlib.redirect_stdout(io.StringIO()), self.called():
             yield
@@ -49,8 +53,10 @@ class Callbacks:
 
     @contextmanager
     def called(self) -> Iterator[None]:
-        """While C works. Ctrl-C waits until it has come back: a handler that it cut short would be a crash of
-        its node. A second one does not wait, for a handler may never come back.
+        """The context of a call of C that may call back.
+
+        Ctrl-C is deferred until C has returned, because an interrupted handler would crash its node. A second
+        Ctrl-C is not deferred, because a handler may never return.
         """
         came: list[Any] = []
         main = threading.current_thread() is threading.main_thread()
@@ -87,7 +93,9 @@ def _is_library(file: str) -> bool:
 
 
 def explain(method: str, error: BaseException) -> str:
-    """The error first, then where in the user's code: the core cuts long text at its end."""
+    """Describes an error, then its place in the user's code. The error comes first, because the core
+    truncates long text.
+    """
     frames = traceback.extract_tb(error.__traceback__)
     last = [frame for frame in frames if not _is_library(frame.filename)][-1:]
     where = f" ({last[0].filename.rsplit('/', 1)[-1]}, line {last[0].lineno}: {last[0].line})" if last else ""

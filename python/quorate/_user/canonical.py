@@ -1,7 +1,7 @@
-"""Any object as text, so that a search can compare the states of nodes.
+"""Writes any object as canonical text, its form, so that a search can compare the states of nodes.
 
-Objects have the same form if they have the same types and contents, and share the same parts: changing a list
-that two attributes refer to changes both.
+Two objects have the same form if they have the same types and contents, and share the same parts. Sharing
+matters: changing a list that two attributes refer to changes both.
 """
 
 from __future__ import annotations
@@ -16,12 +16,13 @@ from typing import Any
 from quorate._user.randomness import NodeRandom
 
 _SCALARS = {type(None), bool, int, float, complex, str, bytes, range}
-_HEAP_TYPE = 1 << 9  # a flag of types: a class statement may have made it
-_NAMED = (type, ModuleType, enum.Enum, logging.Logger, NodeRandom)  # whose insides are no node's state
+_HEAP_TYPE = 1 << 9  # Py_TPFLAGS_HEAPTYPE: set for classes that a class statement makes
+# Written by name: their contents are not a node's state.
+_OPAQUE = (type, ModuleType, enum.Enum, logging.Logger, NodeRandom)
 
 
 def attributes(value: object) -> dict[str, Any]:
-    """Those in its dict, and those in slots."""
+    """An object's attributes, from its dict and from its slots."""
     found = dict(getattr(value, "__dict__", {}))
     for kind in type(value).__mro__:
         for name, slot in vars(kind).items() if "__slots__" in vars(kind) else ():
@@ -31,55 +32,58 @@ def attributes(value: object) -> dict[str, Any]:
 
 
 class Form:
-    """Writes one object. `as_it_is`: for people, with dicts and sets in their own order; else sorted.
-    `known`: objects that are only referred to. Raises TypeError for what hides its state, like a generator.
+    """Writes the form of one object.
+
+    Dicts and sets are sorted, unless the form is `for_people`. Objects in `known` are only referred to by
+    number. Raises TypeError for an object that hides its state, such as a generator.
     """
 
-    def __init__(self, known: Iterable[object] = (), as_it_is: bool = False) -> None:
-        self._as_it_is = as_it_is
-        self._seen = {id(one): (number, one) for number, one in enumerate(known)}  # kept, so ids stay theirs
+    def __init__(self, known: Iterable[object] = (), for_people: bool = False) -> None:
+        self._for_people = for_people
+        # Keeps them alive, so ids are not reused.
+        self._seen = {id(one): (number, one) for number, one in enumerate(known)}
 
     def of(self, value: Any) -> str:
-        """Its form."""
+        """The form of a value."""
         kind = type(value)
         if kind in _SCALARS:
             return repr(value)
         if kind is tuple:
-            return f"({self._all(value)},)"
+            return f"({self._joined(value)},)"
         if id(value) in self._seen:
             return f"<object {self._seen[id(value)][0]}>"
         if kind is frozenset:
-            return f"frozenset({self._all(self._sorted(value))})"
-        if kind not in (list, dict, set) and isinstance(value, _NAMED):
+            return f"frozenset({self._joined(self._sorted(value))})"
+        if kind not in (list, dict, set) and isinstance(value, _OPAQUE):
             return "self.random" if kind is NodeRandom else repr(value)
         self._seen[id(value)] = len(self._seen), value
         if kind is list:
-            text = f"[{self._all(value)}]"
+            text = f"[{self._joined(value)}]"
         elif kind is dict:
             text = "{" + ", ".join([f"{self.of(k)}: {self.of(value[k])}" for k in self._sorted(value)]) + "}"
         elif kind is set:
-            text = "{" + self._all(self._sorted(value)) + "}" if value else "set()"
+            text = "{" + self._joined(self._sorted(value)) + "}" if value else "set()"
         else:
-            text = f"{kind.__qualname__}({self._all(_parts(value))})"
-        if self._as_it_is:  # people read a shared part twice; only a cycle is cut
+            text = f"{kind.__qualname__}({self._joined(_parts(value))})"
+        if self._for_people:  # for people, a shared part is written twice; only a cycle is cut
             del self._seen[id(value)]
         return text
 
-    def _all(self, values: Iterable[Any]) -> str:
+    def _joined(self, values: Iterable[Any]) -> str:
         return ", ".join([repr(one) if type(one) in _SCALARS else self.of(one) for one in values])
 
     def _sorted(self, values: Iterable[Any]) -> Iterable[Any]:
-        return values if self._as_it_is else sorted(values, key=self._alone)
+        return values if self._for_people else sorted(values, key=self._sort_key)
 
-    def _alone(self, value: Any) -> str:
-        """Its form, whatever is written next to it."""
+    def _sort_key(self, value: Any) -> str:
+        """The form of a value, independent of the order in which its neighbours are written."""
         return (
             repr(value) if type(value) in _SCALARS else Form(one for _, one in self._seen.values()).of(value)
         )
 
 
 def _parts(value: Any) -> list[Any]:
-    """All that an object holds."""
+    """Everything that an object holds."""
     parts: list[Any]
     kind: Any = type(value)
     named = attributes(value)  # first, because asking for them makes the dict of some objects
@@ -106,7 +110,7 @@ def _parts(value: Any) -> list[Any]:
 
 
 def _pickled(value: Any) -> list[Any]:
-    """What pickle would write of an object that C has made."""
+    """The parts that pickle would write for an object of a C type."""
     try:
         reduced = value.__reduce_ex__(4)
     except TypeError:

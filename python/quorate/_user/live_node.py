@@ -1,11 +1,12 @@
-"""Nodes of a live cluster that run a protocol or machine of your own: each is an interpreter of its own.
+"""Runs a user's protocol or machine in a live cluster of processes, where each node is its own interpreter.
 
-The cluster's process packs the class once (`pack`). Every interpreter that it starts, the first time and
-after each crash, unpacks it and becomes the node (`main`). A class of a module that can be imported is sent
-as its name, and the module is imported again. A class of ``__main__`` or of a notebook has no such name; it
-is sent by value, with the functions and globals that it uses. cloudpickle does that (Dask, Spark and joblib
-use it): ``pip install quorate[live]``. Reading the source by `inspect` would lose the globals, and running
-``__main__`` a second time would run the experiment a second time.
+The cluster's process packs the class once (`pack`). Each interpreter that it starts, at first and after every
+crash, unpacks the class and becomes the node (`main`).
+
+A class of an importable module is sent by name, and the module is imported again. A class of ``__main__`` or
+of a notebook is sent by value, with the functions and globals that it uses. That needs cloudpickle:
+``pip install quorate[live]``. Reading the source with `inspect` would lose the globals, and running
+``__main__`` again would run the whole experiment again.
 """
 
 from __future__ import annotations
@@ -46,9 +47,9 @@ class Launch:
 
 
 def pack(kind: Callable[..., Any]) -> bytes:
-    """The class, or what makes machines, as bytes that another interpreter can unpack with pickle."""
+    """Pickles a class, or a factory of machines, for another interpreter."""
     home, name = getattr(kind, "__module__", "__main__"), getattr(kind, "__qualname__", type(kind).__name__)
-    module, said = sys.modules.get(home), name.rpartition(".")[2]
+    module, short_name = sys.modules.get(home), name.rpartition(".")[2]
     importable = name.isidentifier() and getattr(module, name, None) is kind and _importable(module)
     if importable:
         return pickle.dumps(kind)
@@ -56,7 +57,7 @@ def pack(kind: Callable[..., Any]) -> bytes:
         import cloudpickle
     except ImportError:
         raise UnsupportedError(
-            f"the class {said} of {home} cannot be imported by the interpreters of a "
+            f"the class {short_name} of {home} cannot be imported by the interpreters of a "
             "live cluster's nodes: put it into a module, or install the package that sends it: "
             'pip install "quorate[live]"'
         ) from None
@@ -64,18 +65,18 @@ def pack(kind: Callable[..., Any]) -> bytes:
     if by_value:
         cloudpickle.register_pickle_by_value(module)
     try:
-        return _packed(cloudpickle.CloudPickler, kind)
+        return _pack_by_value(cloudpickle.CloudPickler, kind)
     except Exception as error:
         raise UsageError(
-            f"the class {said} cannot be handed to the interpreters of a live cluster: {error}"
+            f"the class {short_name} cannot be handed to the interpreters of a live cluster: {error}"
         ) from error
     finally:
         if by_value:
             cloudpickle.unregister_pickle_by_value(module)
 
 
-def _packed(pickler: Any, kind: Callable[..., Any]) -> bytes:
-    """By value, with the names of files, for tracebacks: not every cloudpickle keeps them."""
+def _pack_by_value(pickler: Any, kind: Callable[..., Any]) -> bytes:
+    """Pickles by value, and keeps the file names for tracebacks, which some versions of cloudpickle drop."""
     reduce = pickler.dispatch_table[CodeType]
 
     def with_file(code: CodeType) -> Any:
@@ -123,7 +124,7 @@ def _unpack() -> Any:
 
 
 def main() -> None:
-    """Makes this interpreter a node; it is one until the cluster's process ends it."""
+    """Runs this interpreter as a node, until the cluster's process ends it."""
     from quorate._user.machine import Machines
     from quorate._user.scripts import Scripts, is_script
 

@@ -1,4 +1,4 @@
-"""Finds your own code again when a run of it is repeated: its class and its properties."""
+"""Finds a user's class and properties again when a saved run is repeated."""
 
 from __future__ import annotations
 
@@ -20,9 +20,10 @@ from quorate._user.byzantine import honest, mixed
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, NotFoundError, ParseError
 
-_AS_LOADED = "__quorate_hash__"  # of a module's file, when it was loaded here
+_AS_LOADED = "__quorate_hash__"  # an attribute of a module loaded here: the hash of its file at that time
 
-# "name", and where it stands in a file "file", "module", "hash" (of the file's bytes)
+# Where a class or function is: "name"; and if it is in a file, also "file", "module" and "hash" (of the
+# file).
 Place = Mapping[str, str]
 
 
@@ -37,15 +38,20 @@ def place_of(what: Callable[..., Any]) -> dict[str, str]:
 
 
 def code_of(kind: type | None, properties: Iterable[Callable[..., Any]]) -> dict[str, Any]:
-    """The entry about your own code in a run file."""
+    """The entry "code" of a run file, which locates the user's code."""
     places = [place_of(function) for function in properties]
     code = {"language": "python", "protocol": place_of(honest(kind)) if kind else None, "properties": places}
     if kind is honest(kind):
         return code
-    liars: dict[type, list[str]] = {}
-    for node, liar in vars(kind)["byzantine"].items():
-        liars.setdefault(liar, []).append(str(node))
-    return {**code, "byzantine": [{**place_of(liar), "nodes": " ".join(ids)} for liar, ids in liars.items()]}
+    byzantine: dict[type, list[str]] = {}
+    for node, other_class in vars(kind)["byzantine"].items():
+        byzantine.setdefault(other_class, []).append(str(node))
+    return {
+        **code,
+        "byzantine": [
+            {**place_of(other_class), "nodes": " ".join(ids)} for other_class, ids in byzantine.items()
+        ],
+    }
 
 
 def _is_place(given: Any) -> bool:
@@ -58,10 +64,10 @@ def _hash(path: str) -> str:
 
 
 def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
-    """The object at a place, and whether its file is unchanged.
+    """Returns the object at a place, and whether its file is unchanged.
 
-    A module of this process that comes from the file is used as it is. A file that is gone is also looked for
-    `beside` the run file. Raises NotFoundError if it is not found, or has nothing of that name any more.
+    If this process has already imported the file, that module is used. A missing file is also looked for
+    `beside` the run file. Raises NotFoundError if the file or the name is not found.
     """
     name, file = place["name"], place.get("file")
     if file is None:
@@ -93,22 +99,24 @@ def _resolve(module: ModuleType | None, name: str) -> Any:
 
 
 def loaded(path: str, name: str = "") -> ModuleType:
-    """The module of a file, which is loaded unless this process has it; `name`: what it was called."""
+    """The module of a file. It is loaded unless this process already has it. `name` is its earlier module
+    name.
+    """
     same = os.path.abspath(path)
     for module in list(sys.modules.values()):
         file = getattr(module, "__file__", None)
         if isinstance(file, str) and os.path.abspath(file) == same:
             stale = vars(module).get(_AS_LOADED, "") not in ("", _hash(path))
-            return _load(path) if stale else module  # what others have imported is theirs
+            return _load(path) if stale else module  # a module that the user imported is never reloaded
     if "." in name and importlib.util.find_spec(name.partition(".")[0]):
-        module = importlib.import_module(name)  # of a package, whose modules may import each other
+        module = importlib.import_module(name)  # by name, because modules of a package may import each other
         if os.path.abspath(module.__file__ or "") == same:
             return module
     return _load(path)
 
 
 def _load(path: str) -> ModuleType:
-    """A Python file as a module. Raises ArgumentError, with the line, where it fails."""
+    """Loads a Python file as a module. If that fails, raises ArgumentError with the line."""
     checked_path(path)
     spec = importlib.util.spec_from_file_location(Path(path).stem, path)
     if spec is None or spec.loader is None:
@@ -128,7 +136,7 @@ def _load(path: str) -> ModuleType:
 
 
 def class_of(where: str) -> type[Node]:
-    """The class derived from Node of a file, or FILE:CLASS."""
+    """Loads the class derived from Node in a file, or FILE:CLASS."""
     path, _, name = where.partition(":")
     if path.endswith(".lua"):
         raise ArgumentError(
@@ -151,31 +159,32 @@ def class_of(where: str) -> type[Node]:
     return found[name or next(iter(found))]
 
 
-def _with_liars(kind: type, places: Any, beside: Path | None) -> tuple[type, bool]:
+def _with_byzantine_nodes(kind: type, places: Any, beside: Path | None) -> tuple[type, bool]:
     """The protocol with the Byzantine nodes of a run file, and whether their files are unchanged."""
     if not isinstance(places, list) or not all(
         _is_place(place) and place.get("nodes", "").replace(" ", "").isdecimal() for place in places
     ):
         raise ParseError('the run file\'s "code" does not say which nodes are Byzantine')
     found = [(place["nodes"].split(), *find(place, beside)) for place in places]
-    liars = {int(node): liar for nodes, liar, _ in found for node in nodes}
-    return mixed(kind, liars), all(same for *_, same in found)
+    byzantine = {int(node): other_class for nodes, other_class, _ in found for node in nodes}
+    return mixed(kind, byzantine), all(same for *_, same in found)
 
 
 def recall(
     text: str, beside: Path | None, kind: type | None, judges: Iterable[Callable[..., Any]] | None
 ) -> tuple[str, type | None, Iterable[Callable[..., Any]]]:
-    """From a run file: its text, its protocol if it is your own, and the properties that judge it, from the
-    files that it names or, if given, from the arguments.
+    """Returns a run file's text, its protocol if that is a user's class, and its properties. They come from
+    the arguments if given, otherwise from the files that the run names.
 
-    If the code has changed, this warns, and the text has no hash to compare the new run with.
+    If the code has changed, this warns, and removes the hash from the text, so that the new run is not
+    compared with it.
     """
     try:
         run = json.loads(text)
         code = run.get("code") or {}
         language, protocol, places = (code.get(name) for name in ("language", "protocol", "properties"))
     except (ValueError, AttributeError):
-        return text, None, ()  # the core says what is wrong with it
+        return text, None, ()  # the core will report the malformed text
     if language not in (None, "python"):
         raise ArgumentError(f"the run needs code in {language}: replay it from {language}")
     places = places or []
@@ -188,7 +197,7 @@ def recall(
             told = "the protocol has changed since this run was saved: the replay may differ"
             warnings.warn(told, stacklevel=2)
     if kind is not None and code.get("byzantine") and not getattr(kind, "byzantine", None):
-        kind, unchanged = _with_liars(kind, code["byzantine"], beside)
+        kind, unchanged = _with_byzantine_nodes(kind, code["byzantine"], beside)
         same = same and unchanged
     if judges is None:
         judges = [find(place, beside)[0] for place in places]

@@ -1,4 +1,4 @@
-"""The randomness of a script's node: its own stream, which forks with it and replays."""
+"""The random numbers of a user's node: a stream that forks and replays with the node."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from typing import Any
 
 
 class NodeRandom(random.Random):
-    """All of random.Random, over the 64-bit draws of the node's stream in C; one draw for each number.
+    """A random.Random that draws from the node's stream in C, with one 64-bit draw for each number.
 
     It cannot be seeded. ``random()`` and whole numbers (randrange, choice, shuffle, ...) are the same on
-    every machine; what goes through the machine's logarithm (gauss and its like) is not promised to be.
+    every machine. Functions that use the machine's logarithm, such as gauss, may differ.
     """
 
     _node: Any = None
@@ -23,7 +23,7 @@ class NodeRandom(random.Random):
         return float(self._node._bits() >> 11) * 2.0**-53
 
     def getrandbits(self, k: int) -> int:
-        """`k` bits."""
+        """An integer of `k` random bits."""
         if k < 0:
             raise ValueError("a number of bits must not be negative")
         bits = 0
@@ -32,7 +32,7 @@ class NodeRandom(random.Random):
         return bits & ((1 << k) - 1)
 
     def _randbelow(self, n: int) -> int:
-        """What random.Random draws whole numbers by: multiply and shift, as base/random.h does."""
+        """The source of whole numbers in random.Random. Multiplies and shifts, as base/random.h does."""
         if n <= 0:
             raise ValueError(f"the limit of a random number must be above 0, not {n}")
         if n > 1 << 64:
@@ -40,13 +40,15 @@ class NodeRandom(random.Random):
         return int(self._node._below(n % (1 << 64)))
 
     def gauss(self, mu: float = 0.0, sigma: float = 1.0) -> float:
-        """As normalvariate: without the second number that random.Random keeps for the next call."""
+        """The same as normalvariate. random.Random would keep a second number for the next call, outside the
+        stream.
+        """
         return self.normalvariate(mu, sigma)
 
     def getstate(self) -> Any:
-        """Refused: the state is the cluster's."""
+        """Raises NotImplementedError: the state belongs to the cluster."""
         raise NotImplementedError("the stream belongs to the cluster, whose seed and fork decide it")
 
     def setstate(self, state: Any) -> None:
-        """Refused, likewise."""
+        """Raises NotImplementedError: the state belongs to the cluster."""
         self.getstate()

@@ -1,6 +1,4 @@
-"""The other side of the callbacks of a script: the nodes of one cluster and its forks, and what they
-raise.
-"""
+"""The callbacks through which C runs a protocol that a user wrote as a class derived from Node."""
 
 from __future__ import annotations
 
@@ -21,7 +19,7 @@ from quorate.errors import WrongTypeError
 
 _CALLBACKS = ("create", "destroy", "save", "load", "describe", "start", "message", "timer", "propose")
 
-_nodes: dict[int, Node] = {}  # of all clusters of this process, by the number that C knows them by
+_nodes: dict[int, Node] = {}  # the nodes of all clusters in this process, by their number in C
 _numbers = itertools.count(1)
 
 
@@ -31,7 +29,7 @@ def node_of(number: int) -> Node:
 
 
 def is_script(protocol: object) -> bool:
-    """Whether that is a protocol of the user's own."""
+    """Whether a protocol is a user's class."""
     return inspect.isclass(protocol) and issubclass(protocol, Node)
 
 
@@ -43,7 +41,7 @@ class Scripts(Callbacks):
         if not is_script(kind):
             raise WrongTypeError(f"a protocol is a name, or a class derived from quorate.Node, not {kind!r}")
         self.kind = kind
-        self.nodes: dict[int, Node] = {}  # made last, by id
+        self.nodes: dict[int, Node] = {}  # the latest instance for each id
         self.values: dict[int, Any] = {}  # what was decided, by its hash
         self._handle = ffi.new_handle(self)
         self.byzantine = classes_of(kind.byzantine)
@@ -59,28 +57,28 @@ class Scripts(Callbacks):
         self.struct.context = self._handle
         for name in _CALLBACKS:
             setattr(self.struct, name, getattr(lib, f"script_{name}"))
-        if any(_has(one, "on_opinion") for one in (kind, *self.byzantine.values())):
+        if any(_overrides(one, "on_opinion") for one in (kind, *self.byzantine.values())):
             self.struct.opinion = lib.script_opinion
         watchdog.watch(self)
 
     @property
     def time_limit(self) -> float:
-        """As its class has it now."""
+        """The class's present limit."""
         return self.kind.time_limit
 
     def launch(self) -> None:
-        """Lets a live cluster start its nodes."""
+        """Prepares the command and the packed class with which a live cluster starts its nodes."""
         self._launch = Launch(self.kind)
         self.struct.launch = self._launch.argv
         self.struct.cargo, self.struct.cargo_size = self._launch.cargo, len(self._launch.bytes)
 
     def forget(self) -> None:
-        """Before another run of the same class."""
+        """Clears what one run has left, before another run of the same class."""
         for known in (self.nodes, self.values, self.tracebacks):
             known.clear()
 
     def create(self, node: int, nodes: int) -> int:
-        """A new node's number; 0 where its constructor raises."""
+        """Makes a node, and returns its number. Returns 0 if its constructor raises an error."""
         if len(self._ids) != nodes:
             self._ids = list(range(1, nodes + 1))  # the nodes' lists of peers share these numbers
         kind, peers = self.byzantine.get(node, self.kind), self._ids[: node - 1] + self._ids[node:]
@@ -104,36 +102,40 @@ class Scripts(Callbacks):
         return save(node)
 
     def describe(self, node: Node) -> bytes:
-        """The same for people."""
+        """The node's state as text for people."""
         return encode(repr(node.state))
 
     def raised(self, method: str, error: BaseException) -> bytes:
-        """Keeps what a handler raised; in words."""
+        """Keeps the exception of a handler, and returns its description."""
         if not isinstance(error, Exception | watchdog.EndlessLoop):
             self.interrupted = error
         self.keep(error)
         return explain(method, error).encode("utf-8", "replace")
 
     def raise_interrupt(self) -> None:
-        """Also what interrupted a callback outside of its handler."""
+        """Also raises what interrupted a callback outside of its handler."""
         if self.interrupted is None and _escaped:
             self.interrupted = _escaped.pop()
         super().raise_interrupt()
 
 
-def _has(kind: type[Node], handler: str) -> bool:
+def _overrides(kind: type[Node], handler: str) -> bool:
     return getattr(kind, handler) is not getattr(Node, handler)
 
 
 def _serves(kind: type[Node], operation: str) -> bool:
-    """Without a ticket, a method of that name is the class's own, for example for a kind of message."""
-    if _has(kind, "on_propose") or not _has(kind, operation):
+    """Whether the class implements a register operation. A method of that name without a parameter `ticket`
+    is the class's own, for example for a kind of message.
+    """
+    if _overrides(kind, "on_propose") or not _overrides(kind, operation):
         return False
     return "ticket" in inspect.signature(getattr(kind, operation)).parameters
 
 
 def _judged_by(kind: type[Node], operations: list[str]) -> str:
-    """The history judges a register; checkers of decisions do only if its class names them."""
+    """The checkers for a class. A register is judged by its history; checkers of decisions apply only if the
+    class names them.
+    """
     if not operations:
         return kind.judged_by
     named = any("judged_by" in vars(base) for base in kind.__mro__ if base is not Node)
@@ -141,7 +143,7 @@ def _judged_by(kind: type[Node], operations: list[str]) -> str:
 
 
 def save(node: Node) -> bytes:
-    """The node's state as bytes. Raises TypeError, naming the field, where there is more than can be
+    """The node's state as bytes. Raises TypeError, naming the field, if the node has state that cannot be
     saved.
     """
     for name in vars(node):
@@ -158,7 +160,7 @@ def _run(node: Node, x: Any, method: str, *args: Any) -> None:
     node._x = x
     try:
         if node._scripts.interrupted is not None:
-            raise node._scripts.interrupted  # C has not come back yet: nothing long begins
+            raise node._scripts.interrupted  # start no more handlers until C has returned
         getattr(node, method)(*args)
     except BaseException as error:
         lib.qrt_ctx_raise(x, node._scripts.raised(method, error))
@@ -166,7 +168,7 @@ def _run(node: Node, x: Any, method: str, *args: Any) -> None:
         node._x = None
 
 
-def _give(node: Node, reply: Any, function: Any, *args: Any) -> None:
+def _reply_with(node: Node, reply: Any, function: Any, *args: Any) -> None:
     try:
         data = function(node, *args)
         if data:
@@ -180,11 +182,11 @@ def _load(node: Node, data: bytes) -> None:
     node.state = plain.decode(data)
 
 
-_escaped: list[BaseException] = []  # of callbacks that belong to no node's step
+_escaped: list[BaseException] = []  # exceptions of callbacks outside any node's step
 
 
 def on_error(_: Any, error: BaseException, trace: Any) -> None:
-    """What a callback raised outside of its handler: a Ctrl-C between two lines of this file."""
+    """Handles an exception that a callback raised outside of its handler, such as a Ctrl-C in this file."""
     found = trace.tb_frame.f_locals if trace is not None else {}
     node = _nodes.get(found.get("node", 0))
     if node is not None and "x" in found:
@@ -226,17 +228,17 @@ def script_destroy(context: Any, node: int) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_save(context: Any, node: int, reply: Any) -> None:
-    _give(_nodes[node], reply, _nodes[node]._scripts.save)
+    _reply_with(_nodes[node], reply, _nodes[node]._scripts.save)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_load(context: Any, node: int, state: Any, size: int, reply: Any) -> None:
-    _give(_nodes[node], reply, _load, bytes_at(state, size))
+    _reply_with(_nodes[node], reply, _load, bytes_at(state, size))
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_describe(context: Any, node: int, reply: Any) -> None:
-    _give(_nodes[node], reply, _nodes[node]._scripts.describe)
+    _reply_with(_nodes[node], reply, _nodes[node]._scripts.describe)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
@@ -255,7 +257,7 @@ def script_message(context: Any, node: int, x: Any, sender: int, data: Any, size
     try:
         try:
             message = plain.decode(ffi.buffer(data, size)[:])
-        except ValueError:  # what a node that lies has made of it
+        except ValueError:  # a Byzantine node has falsified the message
             lib.qrt_ctx_reject(x)
         else:
             own.on_message(sender, message)

@@ -1,9 +1,9 @@
-"""Whether the nodes of a protocol of one's own share what they must not.
+"""Finds out whether the nodes of a user's protocol share variables.
 
-Each node stands for a machine. In one process, though, a variable of their class, of its module or of a
-function around it is the same for all, and what one writes there another can read, past the network. So a
-seed runs once more, and now every node has copies of its own. Where the run goes otherwise, nodes did share
-something; a cache, or a constant, makes no difference.
+Each node models a separate machine. In one process, however, all nodes see the same variables of their class,
+its module and its closures, so they can communicate past the network. To detect that, a seed runs again with
+private copies of these variables for every node. If the run differs, the nodes shared something. A cache or a
+constant makes no difference.
 """
 
 from __future__ import annotations
@@ -19,13 +19,16 @@ from typing import Any
 from quorate._user.node import OPERATIONS, Node
 
 HANDLERS = ("__init__", "on_start", "on_message", "on_timer", "on_propose", "on_opinion", *OPERATIONS)
-SETTINGS = {"state", "judged_by", "fault_model", "time_limit", "byzantine"}  # which the library reads
+# Class attributes that the library reads.
+SETTINGS = {"state", "judged_by", "fault_model", "time_limit", "byzantine"}
 ABSENT = object()
 
 
 @dataclass(frozen=True, eq=False)
 class Place:
-    """Where a variable is: a name of a class or of a module, a closure's cell, a function's defaults."""
+    """The location of a variable: an attribute of a class or a module, a closure's cell, or a function's
+    defaults.
+    """
 
     name: str
     holder: Any
@@ -51,7 +54,7 @@ class Place:
 
 
 def _names(code: CodeType) -> set[str]:
-    """Of all that a function looks up beside its own variables; also within functions that it defines."""
+    """The global and attribute names that a function uses, including those of its nested functions."""
     inner = (_names(part) for part in code.co_consts if isinstance(part, CodeType))
     return set(code.co_names).union(*inner)
 
@@ -60,7 +63,7 @@ def _is_data(value: object) -> bool:
     return not callable(value) and not isinstance(value, ModuleType | property | classmethod | staticmethod)
 
 
-class _Search:
+class _PlaceFinder:
     """Finds every place that the handlers of a class can reach by name."""
 
     def __init__(self, kind: type[Node]) -> None:
@@ -75,7 +78,7 @@ class _Search:
         self.places.setdefault((id(holder), key), Place(name, holder, key))
 
     def _visit(self, thing: Any) -> None:
-        """A function or a class of the user's own."""
+        """Visits a user's function or class."""
         if isinstance(thing, property | classmethod | staticmethod):
             thing = getattr(thing, "fget", None) or getattr(thing, "__func__", None)
         if id(thing) in self._seen or not isinstance(thing, type | FunctionType):
@@ -115,44 +118,45 @@ class _Search:
 
 def places_of(kind: type[Node]) -> list[Place]:
     """Every variable that the handlers of a class can reach by name."""
-    return list(_Search(kind).places.values())
+    return list(_PlaceFinder(kind).places.values())
 
 
 class Sharing:
-    """The variables of a class as they are before its first run."""
+    """Keeps copies of a class's variables from before its first run, and tests whether its nodes share them."""
 
     def __init__(self, kind: type[Node]) -> None:
         self._kind = kind
-        self._first: dict[Place, Any] = {}
+        self._initial: dict[Place, Any] = {}
         memo: dict[int, Any] = {}
         for place in places_of(kind):
             try:
                 value = place.get()
-                self._first[place] = value if value is ABSENT else copy.deepcopy(value, memo)
-            except Exception:  # a file, a lock: there is no second one
+                self._initial[place] = value if value is ABSENT else copy.deepcopy(value, memo)
+            except Exception:  # it cannot be copied: a file or a lock
                 continue
 
     def explain(self, run: Callable[[], str]) -> str:
-        """Which variable nodes share, or "". `run` runs a seed, and gives its hash."""
-        places = list(self._first)
+        """Names the variable that nodes share, or returns "". `run` runs a seed, and returns its hash."""
+        places = list(self._initial)
 
-        def hashed(apart: list[Place]) -> str:
-            with self._anew(places), self._apart(apart):
+        def hashed(private: list[Place]) -> str:
+            with self._reset(places), self._private_copies(private):
                 return run()
 
         if not places:
             return ""
         first = hashed([])
-        if hashed(places) == first or hashed([]) != first:  # the last: it differs whatever nodes share
+        # The second test: the run is not deterministic anyway.
+        if hashed(places) == first or hashed([]) != first:
             return ""
-        held = [place for place in places if self._first[place] is not ABSENT]
+        held = [place for place in places if self._initial[place] is not ABSENT]
         name = next((place.name for place in held if hashed([place]) != first), "")
         which = f"the variable {name}" if name else "variables"
         return f"nodes share {which}: keep what a node knows in self.state"
 
     @contextmanager
-    def _anew(self, places: list[Place]) -> Iterator[None]:
-        """Begins with the variables as they were before the first run."""
+    def _reset(self, places: list[Place]) -> Iterator[None]:
+        """Resets the variables to their values from before the first run, and restores them afterwards."""
         before = [place.get() for place in places]
         for place, value in zip(places, self._copies(places), strict=True):
             place.set(value)
@@ -163,9 +167,10 @@ class Sharing:
                 place.set(value)
 
     @contextmanager
-    def _apart(self, places: list[Place]) -> Iterator[None]:
-        """Lets every node have its own, for as long as this lasts."""
-        held: dict[int, tuple[Node, list[Any]]] = {}  # by id(): the node is kept, so that nobody else gets it
+    def _private_copies(self, places: list[Place]) -> Iterator[None]:
+        """Gives every node its own copies of the variables, for the duration of the block."""
+        # By id(); the node is kept alive, so that its id is not reused.
+        held: dict[int, tuple[Node, list[Any]]] = {}
 
         def wrap(handler: Callable[..., Any]) -> Callable[..., Any]:
             @wraps(handler)
@@ -195,4 +200,4 @@ class Sharing:
 
     def _copies(self, places: list[Place]) -> list[Any]:
         memo: dict[int, Any] = {}
-        return [v if v is ABSENT else copy.deepcopy(v, memo) for v in (self._first[p] for p in places)]
+        return [v if v is ABSENT else copy.deepcopy(v, memo) for v in (self._initial[p] for p in places)]
