@@ -21,6 +21,7 @@ __all__ = [
     "Seconds",
     "bytes_at",
     "c_text",
+    "check",
     "checked_path",
     "encode",
     "error_of",
@@ -117,6 +118,12 @@ def error_of(status: int, pointer: Any = ffi.NULL) -> QuorateError:
     """
     message = text_at(lib.qrt_last_error(pointer)) or text_at(lib.qrt_strerror(status))
     return error_from(status, message)
+
+
+def check(status: int) -> None:
+    """Raises the error of a call without a handle, if its status says that it failed."""
+    if status < 0:
+        raise error_of(status)
 
 
 def library_text(pointer: Any) -> str:

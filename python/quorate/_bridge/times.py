@@ -11,19 +11,13 @@ from collections.abc import Sequence
 from typing import Any
 
 from quorate._bridge.arrays import InputArray, OutputArray
-from quorate._bridge.ffi import c_text, error_of, ffi, lib
+from quorate._bridge.ffi import c_text, check, ffi, lib
 from quorate.errors import ArgumentError, WrongTypeError
 
 Time = Any  # a number, or a datetime or duration of Python, NumPy or pandas
 
 _MISSING = -(2**63)  # NumPy's and pandas' NaT
 _EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
-
-
-def check(status: int) -> None:
-    """Raises the error of a failed call that has no handle."""
-    if status < 0:
-        raise error_of(status)
 
 
 def time_ns(time: Time, unit: str = "s") -> int:

@@ -128,35 +128,15 @@ class Cluster(Faults):
             self._repair, repair = repair, "ask"
         if repair != "none":
             given["repair"] = repair
-        own: Machines | Scripts | None = None
-        if not isinstance(machine, str):
-            from quorate._user.machine import Machines
-
-            own = machines = Machines(machine)
-        elif machine != "kv":
+        if isinstance(machine, str) and machine != "kv":
             given["machine"] = machine
-        array = option_array(self._take_merge_function(given))
-        # Each node is an interpreter.
         in_processes = runtime == "live" and options.get("transport") in ("ipc", "tcp")
-        if isinstance(protocol, str):
-            make: tuple[Any, ...] = (lib.qrt_cluster_new, c_text(protocol), array, len(array), ffi.NULL)
-            if own is not None:
-                if in_processes:
-                    machines.launched()
-                make = (lib.qrt_cluster_new_machine, *make[1:4], machines.struct, machines.launch)
-        else:
-            if machine != "kv":
-                raise ArgumentError("a protocol of your own has no state machine: leave out machine")
-            from quorate._user.scripts import Scripts
-
-            scripts = own = Scripts(protocol)
-            if in_processes:
-                scripts.launch()
-            make = (lib.qrt_cluster_new_script, scripts.struct, array, len(array))
+        array = option_array(self._take_merge_function(given))
+        own, constructor = _constructor(protocol, machine, array, in_processes)
         self._user_code = own
         try:
             with own.called() if own else nullcontext():
-                handle = Handle.make("cluster", lib.qrt_cluster_free, *make, keep=(own, array))
+                handle = Handle.make("cluster", lib.qrt_cluster_free, *constructor, keep=(own, array))
         except ScriptError as error:
             if own is None or (raised := own.last_error) is None:
                 raise
@@ -362,13 +342,8 @@ class Cluster(Faults):
         cancelled or another node was elected; NodeDownError, NoLeaderError; UnsupportedError if the protocol
         cannot transfer leadership.
         """
-        return self._transfer(node_id(to), self._deadline(timeout))
-
-    def _transfer(self, to: int, deadline: int) -> int:
         leader = ffi.new("uint16_t *")
-        with self._handle.held():
-            while self._call(lib.qrt_cluster_transfer, to, deadline, leader) == lib.QRT_MORE:
-                pass
+        self._call_until_done(lib.qrt_cluster_transfer, node_id(to), self._deadline(timeout), leader)
         return int(leader[0])
 
     # --- proposals ---
@@ -568,9 +543,7 @@ class Cluster(Faults):
 
     def _change(self, what: int, nodes: tuple[int, ...], timeout: Seconds | None) -> int:
         (ids, count, node), deadline = self._change_arguments(nodes), self._deadline(timeout)
-        with self._handle.held():
-            while self._call(lib.qrt_cluster_change, what, ids, count, deadline, node) == lib.QRT_MORE:
-                pass
+        self._call_until_done(lib.qrt_cluster_change, what, ids, count, deadline, node)
         return int(node[0])
 
     # --- checkpoints ---
@@ -583,9 +556,7 @@ class Cluster(Faults):
         no checkpoints.
         """
         index, deadline = ffi.new("uint64_t *"), self._deadline(timeout)
-        with self._handle.held():
-            while self._call(lib.qrt_cluster_checkpoint, deadline, index) == lib.QRT_MORE:
-                pass
+        self._call_until_done(lib.qrt_cluster_checkpoint, deadline, index)
         return int(index[0])
 
     # --- verdicts and records of the run ---
@@ -766,6 +737,12 @@ class Cluster(Faults):
             answer(self._handle, self._repair)
         return status
 
+    def _call_until_done(self, function: Any, *args: Any) -> None:
+        """Repeats a long call of the core, slice after slice, while this thread holds the cluster."""
+        with self._handle.held():
+            while self._call(function, *args) == lib.QRT_MORE:
+                pass
+
     def _number(self, function: Any, ctype: str) -> int:
         """Calls a function of the core that writes one number."""
         place = ffi.new(f"{ctype} *")
@@ -798,6 +775,33 @@ class Cluster(Faults):
         with self._exclusive(), Progress("run", total) as progress:
             while self._call(lib.qrt_cluster_run, until, condition) == lib.QRT_MORE:
                 progress.update((self._now_ns() - start) / 1e9)
+
+
+def _constructor(
+    protocol: str | type[Node], machine: str | MachineFactory, options: Any, in_processes: bool
+) -> tuple[Machines | Scripts | None, tuple[Any, ...]]:
+    """Returns the user's code, if any, and the C function that makes the cluster, with its arguments.
+
+    `in_processes`: each node is its own interpreter, so the user's class must be packed for it.
+    """
+    if not isinstance(protocol, str):
+        if machine != "kv":
+            raise ArgumentError("a protocol of your own has no state machine: leave out machine")
+        from quorate._user.scripts import Scripts
+
+        scripts = Scripts(protocol)
+        if in_processes:
+            scripts.launch()
+        return scripts, (lib.qrt_cluster_new_script, scripts.struct, options, len(options))
+    arguments = (c_text(protocol), options, len(options))
+    if isinstance(machine, str):
+        return None, (lib.qrt_cluster_new, *arguments, ffi.NULL)
+    from quorate._user.machine import Machines
+
+    machines = Machines(machine)
+    if in_processes:
+        machines.launched()
+    return machines, (lib.qrt_cluster_new_machine, *arguments, machines.struct, machines.launch)
 
 
 def _notebook_view(cluster: ref[Cluster], events: int) -> str:

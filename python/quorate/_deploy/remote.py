@@ -61,9 +61,7 @@ class Remote(KeyValue, Cluster):
         from quorate._deploy.backups import read_backup
 
         progress = ffi.new("uint64_t *")
-        with self._handle.held():
-            while self._call(lib.qrt_backup, c_text(os.fspath(file)), progress) == lib.QRT_MORE:
-                pass
+        self._call_until_done(lib.qrt_backup, c_text(os.fspath(file)), progress)
         return read_backup(file)
 
     def stop(self, node: int) -> None:

@@ -7,8 +7,8 @@ from math import inf
 from typing import Any
 
 from quorate._bridge.arrays import InputArray
-from quorate._bridge.ffi import Seconds, ffi, lib, to_seconds
-from quorate._bridge.times import check, times_ns
+from quorate._bridge.ffi import Seconds, check, ffi, lib, to_seconds
+from quorate._bridge.times import times_ns
 from quorate.errors import ArgumentError
 
 

@@ -9,8 +9,8 @@ from typing import Any
 
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import several
-from quorate._bridge.ffi import NEVER, Handle, ffi, lib, warn
-from quorate._bridge.times import Time, check, same_zones, time_ns, times_ns
+from quorate._bridge.ffi import NEVER, Handle, check, ffi, lib, warn
+from quorate._bridge.times import Time, same_zones, time_ns, times_ns
 from quorate._models.detectors import Detector
 from quorate._results.catalogue import Table
 from quorate.errors import ArgumentError, WrongTypeError

@@ -14,7 +14,7 @@ from typing import Any
 
 from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
-from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, text_at
+from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at
 from quorate._results.catalogue import Table
 from quorate._results.display import html_table
 
@@ -304,7 +304,7 @@ def jump_many(keys: Any, buckets: int) -> Any:
     """Like :func:`jump` for many keys. Returns an array of uint32."""
     given = _numbers(keys)
     made = OutputArray("I", given.count)
-    _check(lib.qrt_jump_many(given.pointer, given.count, max(0, buckets), made.pointer))
+    check(lib.qrt_jump_many(given.pointer, given.count, max(0, buckets), made.pointer))
     return made.result()
 
 
@@ -316,7 +316,7 @@ def maglev(names: Sequence[str] | Mapping[str, float], size: int = 65537) -> Any
     """
     texts, made = StringArray(several("maglev takes a list of names", names)), OutputArray("I", max(0, size))
     weights = _weights(names)
-    _check(lib.qrt_maglev_weighted(texts.pointer, weights.pointer, texts.count, made.pointer, max(0, size)))
+    check(lib.qrt_maglev_weighted(texts.pointer, weights.pointer, texts.count, made.pointer, max(0, size)))
     return made.result()
 
 
@@ -331,14 +331,9 @@ def rendezvous_many(nodes: Sequence[str] | Mapping[str, float], keys: Any) -> An
     texts = StringArray(several("rendezvous hashing takes a list of nodes' names", nodes))
     weights, given = _weights(nodes), _numbers(keys)
     made = OutputArray("I", given.count)
-    _check(
+    check(
         lib.qrt_rendezvous_many(
             texts.pointer, weights.pointer, texts.count, given.pointer, given.count, made.pointer
         )
     )
     return made.result()
-
-
-def _check(status: int) -> None:
-    if status < 0:
-        raise error_of(status)
