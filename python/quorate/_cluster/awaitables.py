@@ -292,7 +292,7 @@ class AwaitableCampaign:
 
     async def run(self) -> CampaignResult:
         """Runs every seed on the campaign's threads, and returns the result."""
-        if self._campaign._own:  # user code must be called on this thread
+        if self._campaign._user_runs:  # user code must be called on this thread
             for _ in self._campaign.steps():
                 await asyncio.sleep(0)
             return self._campaign._result()

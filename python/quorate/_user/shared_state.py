@@ -122,7 +122,7 @@ def places_of(kind: type[Node]) -> list[Place]:
 
 
 class Sharing:
-    """Keeps copies of a class's variables from before its first run, and tests whether its nodes share them."""
+    """Keeps copies of the variables of a class from before its first run, and tests if nodes share them."""
 
     def __init__(self, kind: type[Node]) -> None:
         self._kind = kind
