@@ -30,7 +30,7 @@ from pathlib import Path
 from typing import Any
 
 import quorate as q
-from quorate._ffi import ffi, lib
+from quorate._bridge.ffi import ffi, lib
 
 ROOT = Path(__file__).resolve().parents[1]
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev"))

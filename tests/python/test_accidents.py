@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate.accidents import Trial, accidents, compare, drawn
+from quorate._soak.hosts import UnmendedError
+from quorate._soak.operator import Trial, accidents, compare, drawn
+from quorate._soak.operator_mistakes import MISTAKES
 from quorate.cli import main
-from quorate.hosts import UnmendedError
-from quorate.mistakes import MISTAKES
 from quorate.remote import node_command
 
 

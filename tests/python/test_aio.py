@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate.awaits import AwaitableClient, AwaitableCluster
+from quorate._cluster.awaitables import AwaitableClient, AwaitableCluster
 
 WAITING = {
     "run", "run_until", "step", "wait_leader", "propose", "propose_many", "elect", "transfer", "checkpoint",

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 import quorate as q
-from quorate.proposals import all_committed
+from quorate._cluster.pending import all_committed
 
 
 @pytest.mark.parametrize("machine", ["kv", "register", "counter", "lock"])

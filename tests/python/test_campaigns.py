@@ -2,7 +2,7 @@
 
 import pytest
 import quorate as q
-from quorate.campaigns import run_file
+from quorate._runs.campaigns import run_file
 
 
 def test_a_mistake_is_caught_by_its_property_and_its_run_replays():

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate import progress
+from quorate._bridge import progress
 from quorate.cli import main
 from quorate.remote import node_command
 from test_readme import lua_environment

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate.campaigns import run_file
+from quorate._runs.campaigns import run_file
 
 ROOT = Path(__file__).resolve().parents[2]
 PROTOCOLS = ["paxos", "floodset", "benor"]

@@ -10,7 +10,7 @@ from typing import ClassVar
 import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, eventually
-from quorate._ffi import lib
+from quorate._bridge.ffi import lib
 from quorate.remote import node_command
 from test_capture import live, quorate, whole
 

@@ -8,7 +8,7 @@ import threading
 import pytest
 import quorate as q
 from quorate import errors
-from quorate._ffi import lib, text_at
+from quorate._bridge.ffi import lib, text_at
 
 OPTIONS = [
     ({"nodez": 3}, q.OptionError, "nodes"),

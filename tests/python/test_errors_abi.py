@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from quorate._ffi import ffi, lib
+from quorate._bridge.ffi import ffi, lib
 
 FUNCTIONS = sorted(name for name in dir(lib) if name.startswith("qrt_") and callable(getattr(lib, name)))
 NOT_CALLED = {"qrt_node_main"}  # makes the process a node

@@ -7,7 +7,7 @@ import sys
 
 import pytest
 import quorate as q
-from quorate.campaigns import run_file
+from quorate._runs.campaigns import run_file
 
 HISTORY = """{:process 0, :type :invoke, :f :write, :value 1}
 {:process 0, :type :ok, :f :write, :value 1}

@@ -5,7 +5,7 @@ import signal
 
 import pytest
 import quorate as q
-from quorate import progress
+from quorate._bridge import progress
 from quorate.cli import main
 
 LONG = {"proposals": ["a", "b"], "timeouts": 2}  # far more states than a test could wait for

@@ -11,11 +11,11 @@ from typing import Any, ClassVar
 
 import pytest
 import quorate as q
-from quorate import progress
+from quorate._bridge import progress
+from quorate._user.canonical import Form
+from quorate._user.locate import class_of, loaded
 from quorate.cli import main
-from quorate.forms import Form
 from quorate.museum.paxos import FirstValue, Synod
-from quorate.owncode import class_of, loaded
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 RIVALS = ["a", "b"]

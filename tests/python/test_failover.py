@@ -1,6 +1,6 @@
 """The fail-over bench: the same script live and simulated."""
 
-from quorate.failover import failover
+from quorate._bench.failover import failover
 
 
 def test_failover():

@@ -14,8 +14,8 @@ import pytest
 import quorate as q
 from live_protocols import Notebook
 from live_support import eventually
-from quorate import livenode
-from quorate.owncode import class_of
+from quorate._user import live_node as livenode
+from quorate._user.locate import class_of
 from test_live_processes import own_things, pids, state
 
 try:

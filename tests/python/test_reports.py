@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate.display import report_html, report_text
+from quorate._results.display import report_html, report_text
 
 ROOT = Path(__file__).resolve().parents[2]
 SCRIPTS = sorted((ROOT / "tests/scenarios/reports").glob("*.py"))

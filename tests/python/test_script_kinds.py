@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate.byzantine import mixed
-from quorate.owncode import loaded
+from quorate._user.byzantine import mixed
+from quorate._user.locate import loaded
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 abd, bracha, gossip = (loaded(str(EXAMPLES / f"{name}.py")) for name in ("register", "bracha", "push_gossip"))

@@ -191,7 +191,7 @@ def test_limits_and_mistakes_in_a_handler():
 
 
 def _nodes_of(kind):
-    from quorate.scripts import Scripts
+    from quorate._user.scripts import Scripts
 
     scripts = Scripts(kind)
     scripts.create(1, 3)

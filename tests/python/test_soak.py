@@ -9,10 +9,9 @@ from types import SimpleNamespace
 
 import pytest
 import quorate as q
+from quorate._soak.growth import SPARE, Amounts, Growth, growth
+from quorate._soak.soak import FAULTS, PATIENCE, _write, choose_faults, soak, trouble
 from quorate.cli import main
-from quorate.growth import SPARE, Amounts, Growth, growth
-from quorate.soak import PATIENCE, _write, soak
-from quorate.trouble import FAULTS, choose_faults, trouble
 
 
 def live() -> None:

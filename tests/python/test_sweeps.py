@@ -271,7 +271,7 @@ def test_campaigns_take_options():
     assert result.ok
     options = {"election_timeout": ["50ms", "100ms"], "snapshot_threshold": "20"}
     spec = {"protocol": "raft", "options": options}
-    from quorate.campaigns import run_file
+    from quorate._runs.campaigns import run_file
 
     runs = [run_file(spec, seed)["options"] for seed in range(1, 13)]
     assert {run["election_timeout"] for run in runs} == {"50ms", "100ms"}

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate._ffi import shown
+from quorate._bridge.ffi import shown
 from quorate.cli.output import typed
 
 ODD = "\x1b]0;title\x07red\x9b31m\u202e<b>&"

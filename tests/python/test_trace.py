@@ -6,7 +6,7 @@ import sys
 
 import pytest
 import quorate as q
-from quorate.trace import COLUMNS
+from quorate._results.trace import COLUMNS
 
 np = pytest.importorskip("numpy")
 

@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 import quorate as q
 from browser import Browser
+from quorate._results.trace import COLUMNS
 from quorate.cli import main
-from quorate.trace import COLUMNS
 
 PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
 
