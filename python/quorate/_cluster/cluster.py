@@ -94,6 +94,10 @@ class Cluster(Faults):
     "hand-over" or None. Every other keyword is an option; ``q.options("raft")`` lists them. Times are
     seconds, or text with a unit: ``delay="2ms"``.
 
+    Each fault has a method, such as ``crash`` or ``loss``; ``q.verbs()`` lists them. Without `link`, a link
+    fault applies to every link. With ``link=(1, 2)`` it applies to messages from n1 to n2, and with
+    ``both=True`` in both directions. Link faults last until ``heal()``.
+
     Raises OptionError for an unknown option (the message names the nearest one), WrongTypeError and
     RangeError for a bad value, and NotFoundError for an unknown protocol, machine or bug. Threads can share a
     live cluster; a simulated one raises BusyError if two threads use it at the same time. ``close()``, or the

@@ -15,11 +15,7 @@ else:
 
 
 class Faults(Verbs):
-    """The faults of a cluster, as methods; :func:`quorate.verbs` lists them.
-
-    A link verb without `link` applies to every link; with ``link=(1, 2)`` to messages from n1 to n2, and with
-    ``both=True`` in both directions. Link faults last until ``heal()``.
-    """
+    """The base of Cluster that holds the generated methods."""
 
 
 def _signature_stub(fields: list[Mapping[str, Any]]) -> Any:

@@ -46,7 +46,17 @@ _METHODS = ("apply", "query", "snapshot", "restore")
 
 
 class StateMachine:
-    """A base class that saves its fields, which must be plain data; see the module."""
+    """The base class of a replicated state machine of your own: ``q.Cluster("raft", machine=Stack)``.
+
+    Override `apply`, and `query` for reads. Both must be deterministic, and must not call the cluster. An
+    error in a method crashes its node.
+
+    A snapshot has ``self.state``, and every other field that has changed since ``__init__``. These must be
+    plain data: None, bool, int, finite float, str, lists, and dicts with str keys. For other data, override
+    `snapshot` and `restore`.
+
+    In a deployed cluster, increase `version` whenever the meaning of commands changes; see `migrate`.
+    """
 
     state: Any = None
     _begun: dict[str, bytes | None] | None = None  # the fields beside `state`, as __init__ left them
@@ -63,34 +73,39 @@ class StateMachine:
         raise NotImplementedError(f"{type(self).__name__} has no query(command)")
 
     def migrate(self, version: int) -> None:
-        """Turns the state of an earlier `version` (0: it had none) into that of this one. Every node by hand
-        calls it at the same place in the log, once all of them run this version. Until then `apply` must do
-        what it did in the earlier version. By default the state stays as it is."""
+        """Converts the state of an earlier `version` to this version; 0 means that it had no version.
+
+        Every node of a deployed cluster calls it at the same place in the log, once all nodes run this
+        version. Until then, `apply` must behave as in the earlier version. By default the state stays as it
+        is.
+        """
 
     def snapshot(self) -> bytes:
-        """The state as bytes: canonical JSON of ``self.state``; then, after a line end, that of the other
-        fields that have changed, if any."""
+        """Returns the state as bytes: canonical JSON of ``self.state``. Other fields that have changed follow
+        on a second line.
+        """
         begun = self._begun
         others = {} if begun is None else fields_beside(self)
         changed = {name: vars(self)[name] for name, data in others.items() if data != (begun or {}).get(name)}
         return _json(self.state, "state") + (b"\n" + _json(changed, "self") if changed else b"")
 
     def restore(self, data: bytes) -> None:
-        """Restores the state from these bytes."""
+        """Restores the state from the bytes of `snapshot`."""
         state, _, others = data.partition(b"\n")
         self.state = json.loads(state)
         vars(self).update(json.loads(others or b"{}"))
 
 
 def fields_beside(machine: StateMachine) -> dict[str, bytes | None]:
-    """The fields except `state`, each as bytes by which a change shows; None: of a lock, a file or the
-    like."""
+    """The fields except `state`, each pickled so that a change can be detected. None for a field that cannot
+    be pickled, such as a lock or a file.
+    """
     found: dict[str, bytes | None] = {}
     for name, value in vars(machine).items():
         if name not in ("state", "_begun"):
             try:
                 found[name] = pickle.dumps(value)
-            except Exception:  # whatever a user's class raises
+            except Exception:  # a user's class may raise anything
                 found[name] = None
     return found
 
@@ -125,7 +140,7 @@ def check_plain(value: Any, place: str) -> None:
 
 
 class Machines(Callbacks):
-    """The machines of one cluster and its forks: the other side of the C callbacks."""
+    """The instances of a user's machine in one cluster and its forks, which C calls back."""
 
     def __init__(self, factory: MachineFactory) -> None:
         super().__init__()
@@ -156,7 +171,7 @@ class Machines(Callbacks):
         self.launch = ffi.new("qrt_launch *")
 
     def launched(self) -> None:
-        """Lets a live cluster start its nodes."""
+        """Prepares the command and the packed class with which a live cluster starts its nodes."""
         self._launch = Launch(self._factory)
         self.launch.argv = self._launch.argv
         self.launch.cargo, self.launch.cargo_size = self._launch.cargo, len(self._launch.bytes)
@@ -198,7 +213,9 @@ class Machines(Callbacks):
             lib.qrt_reply_raise(reply, explain(method, error).encode("utf-8", "replace"))
 
     def snapshot(self, machine: int, reply: Any) -> None:
-        """Writes plain data in a process of its own, if it is large: the node goes on meanwhile."""
+        """Writes a snapshot. A large one of plain data is written by a forked process, so that the node keeps
+        running.
+        """
         plain = getattr(type(self._machines.get(machine)), "snapshot", None) is StateMachine.snapshot
         if plain and lib.qrt_reply_forks(reply):
             child = _fork()
@@ -209,7 +226,7 @@ class Machines(Callbacks):
 
 
 def _fork() -> int:
-    """As os.fork(); -1 if the system refuses. The child calls plain Python code only, on this thread."""
+    """Like os.fork(), but returns -1 on failure. The child runs only plain Python code, on this thread."""
     with warnings.catch_warnings():  # Python warns of all forks of processes with threads
         warnings.simplefilter("ignore")
         try:

@@ -56,11 +56,24 @@ _START = {
 
 
 class Node:
-    """A node of a protocol of your own; see the module. `id` counts from 1, `peers` are the ids of the other
-    nodes.
+    """The base class of a protocol of your own. Every node of a cluster runs one instance
+    (docs/guides/scripts.md).
 
-    In `on_start`, `how` is "format" (the first start), "recovered", "wiped" (its disk is gone) or "damaged"
-    (a part of it is), and `stored` is the last persisted value that survived, or None.
+    Override the handlers ``on_start``, ``on_message``, ``on_timer`` and ``on_propose``. `id` counts from 1,
+    and `peers` are the ids of the other nodes. Keep what a node knows in ``self.state``, as plain data: None,
+    bool, int, float, str, bytes, lists and dicts. A crash loses it, so `persist` what must survive. Messages
+    are plain data too.
+
+    A handler must be deterministic. Its only randomness is ``self.random``, its only clocks are ``self.now``
+    and ``self.wall``, and it must not depend on the order of a set. It must not call the cluster. An error in
+    a handler crashes its node.
+
+    In `on_start`, `how` is "format" (the first start), "recovered", "wiped" (the disk is gone) or "damaged"
+    (a part of it is gone). `stored` is the last persisted value that survived, or None.
+
+    Class attributes: `judged_by` names the checkers, separated by spaces. `fault_model` says what the
+    protocol does not tolerate, such as ``{"loss": False}``. `time_limit` limits the seconds of one handler.
+    `byzantine` maps node ids to other classes.
     """
 
     __slots__ = {
@@ -69,8 +82,8 @@ class Node:
         "how": 'In `on_start`: "format" (the first start), "recovered", "wiped" or "damaged".',
         "id": "Its number, from 1.",
         "peers": "The other members' ids, ascending.",
-        "random": "Its only randomness: a stream of its own; see :class:`quorate.randomness.NodeRandom`.",
-        "stored": "In `on_start`: what was persisted last and came back, else None.",
+        "random": "Its only randomness: a random.Random with a stream of its own, which cannot be seeded.",
+        "stored": "In `on_start`: the last persisted value that survived, or None.",
     }
 
     judged_by: ClassVar[str] = "consensus"  # checkers that judge its decisions, separated by spaces
@@ -84,21 +97,21 @@ class Node:
     random: NodeRandom
     how: str
     stored: Any
-    _scripts: Any  # the cluster's, and while a handler runs the C side of this node
+    _scripts: Any  # the cluster's Scripts; and below, this node's C context while a handler runs
     _x: Any
 
-    # --- what you write ---
+    # --- handlers, which you override ---
 
     def on_start(self) -> None:
-        """The node starts or restarts."""
+        """Called when the node starts or restarts."""
 
     def on_message(self, sender: int, message: Any) -> None:
-        """A message from another node has arrived."""
-        _unheard(self, "on_message", "a message came")
+        """Called when a message from another node arrives."""
+        _warn_missing_handler(self, "on_message", "a message came")
 
     def on_timer(self, name: str) -> None:
-        """The timer of that name has expired."""
-        _unheard(self, "on_timer", f"the timer {name!r} rang")
+        """Called when the timer of that name expires."""
+        _warn_missing_handler(self, "on_timer", f"the timer {name!r} rang")
 
     def on_propose(self, value: str | bytes, ticket: int) -> None:
         """A client proposes a value (text, or bytes if they are not UTF-8); `reply` ends the proposal.
@@ -122,20 +135,20 @@ class Node:
         self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_cas(self, expected: str | bytes | None, value: str | bytes, ticket: int) -> None:
-        """A client writes the value if the register has `expected`: `reply` with whether it had."""
+        """A client asks to write the value if the register has `expected`. `reply` with whether it had."""
         self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
     def on_opinion(self, peer: int, suspected: bool, suspicion: float) -> None:
-        """The failure detector (option `detector`) starts or stops suspecting a peer."""
+        """Called when the failure detector (option `detector`) starts or stops suspecting a peer."""
 
-    # --- what it may ask for ---
+    # --- effects and clocks, which handlers use ---
 
     def send(self, to: int, message: Any, *, at_once: bool = False) -> None:
         """Sends plain data to another node, once everything persisted before is durable (with `at_once`:
         without waiting for that)."""
         x = self._x
         if x is None:
-            raise _outside("send")
+            raise _outside_handler_error("send")
         data = plain.encode(message)
         if at_once:
             lib.qrt_ctx_send_now(x, to, data, len(data))
@@ -143,7 +156,7 @@ class Node:
             lib.qrt_ctx_send(x, to, data, len(data))
 
     def send_all(self, message: Any, *, at_once: bool = False) -> None:
-        """Sends the same to all other nodes."""
+        """Sends the same message to all other nodes; see `send`."""
         self.send(0, message, at_once=at_once)
 
     def set_timer(self, name: str, seconds: Seconds) -> None:
@@ -152,7 +165,7 @@ class Node:
         lib.qrt_ctx_timer(self._ctx("set_timer"), c_text(name), to_ns(seconds))
 
     def clear_timer(self, name: str) -> None:
-        """Cancels the timer."""
+        """Cancels the timer of that name."""
         lib.qrt_ctx_timer(self._ctx("clear_timer"), c_text(name), NEVER)
 
     def persist(self, value: Any) -> None:
@@ -206,8 +219,9 @@ class Node:
 
     @staticmethod
     def hash(value: Any) -> int:
-        """The 64-bit hash that stands for a value in events: of text and bytes as they are, of plain data
-        encoded."""
+        """The 64-bit hash that represents a value in events. Text and bytes are hashed as they are, other
+        plain data after encoding.
+        """
         data = encode(value) if isinstance(value, str | bytes) else plain.encode(value, "the value")
         return int(lib.qrt_hash(data, len(data)))
 
@@ -231,11 +245,11 @@ class Node:
         """Seconds since 1970 by the node's wall clock, which may be wrong, and may jump."""
         return float(lib.qrt_ctx_wall(self._ctx("wall")) / 1e9)
 
-    # --- for the other side of the callbacks ---
+    # --- used by the library ---
 
     def _ctx(self, call: str) -> Any:
         if self._x is None:
-            raise _outside(call)
+            raise _outside_handler_error(call)
         return self._x
 
     def _answer(self, ticket: int, status: int, leader: int, term: int, index: int, data: bytes) -> None:
@@ -251,15 +265,15 @@ class Node:
         return f"<{type(self).__name__} n{self.id}: {self.__dict__.get('state')!r}>"
 
 
-def _unheard(node: Node, handler: str, what: str) -> None:
+def _warn_missing_handler(node: Node, handler: str, what: str) -> None:
     """Warns of a misspelt handler: such a protocol does nothing, and so violates nothing."""
     warnings.warn(f"{what}, and {type(node).__name__} has no {handler}: is its name misspelt?", stacklevel=2)
 
 
-def _outside(call: str) -> UsageError:
+def _outside_handler_error(call: str) -> UsageError:
     return UsageError(f"{call}() can be called only by a handler, while the cluster runs it")
 
 
 def how_text(how: int) -> str:
-    """What `how` says."""
+    """The name of a kind of start, for `Node.how`."""
     return _START[how]
