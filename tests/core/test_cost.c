@@ -22,8 +22,8 @@ static struct buffer ping_of(struct sim *s) {
     struct buffer frame = {0};
     sim_class.propose(s, 1, (struct bytes){0}, &ticket);
     for (size_t i = 0; i < s->heap.count && !frame.size; i++) {
-        const struct slot *at = slot_at(s, heap_slot(s->heap.keys[i]));
-        if (at->type == SLOT_FRAME) buffer_append(&frame, slot_frame(at), at->size);
+        const struct queued_event *at = queued_event_at(s, heap_slot(s->heap.keys[i]));
+        if (at->type == QUEUED_FRAME) buffer_append(&frame, queued_event_frame(at), at->size);
     }
     sim_run(s, SECOND, NULL, 0);
     return frame;
@@ -165,7 +165,7 @@ static void test_cost_waiting_messages_are_lost_or_late(void **unused) {
         const char *verb = i % 4 < 2 ? "lose" : "postpone", *delay = i % 4 < 2 ? "" : ", \"delay\": \"3ms\"";
         if (slot == UINT32_MAX) continue;
         scenario_fault(c, "{\"do\": \"%s\", \"message\": %llu%s}", verb,
-                       (unsigned long long)wire_id(slot_frame(slot_at(s, slot))), delay);
+                       (unsigned long long)wire_id(queued_event_frame(queued_event_at(s, slot))), delay);
         uint64_t received = scenario_node(c, leader).counts.received;
         scenario_run(c, 5 * MS);
         assert_true(scenario_node(c, leader).counts.received > received + 4);
