@@ -9,6 +9,8 @@ endif()
 # Release keeps the assertions, so it must not define NDEBUG.
 set(CMAKE_C_FLAGS_RELEASE "-O3 -g1" CACHE STRING "Flags for Release builds")
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g" CACHE STRING "Flags for RelWithDebInfo builds")
+# Dev compiles fast and runs fast enough for tests. For a debugger, use RelWithDebInfo or Debug.
+set(CMAKE_C_FLAGS_DEV "-O1 -g1 -pipe -DQRT_HASH_ONCE" CACHE STRING "Flags for Dev builds")
 enable_language(C)
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "Build type" FORCE)

@@ -89,7 +89,7 @@ if(missing)
                       "Then configure again in a fresh build folder.")
 endif()
 
-# xxHash is used as a header only (base/hash.h asks it to inline everything).
+# xxHash is used as a header only (see base/hash.h).
 add_library(quorate_dependencies INTERFACE)
 target_include_directories(quorate_dependencies SYSTEM INTERFACE ${XXHASH_INCLUDE_DIRS})
 find_package(Threads REQUIRED)

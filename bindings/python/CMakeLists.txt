@@ -20,9 +20,10 @@ target_link_options(_quorate PRIVATE -Wl,--version-script=${CMAKE_CURRENT_SOURCE
 set_target_properties(
   _quorate PROPERTIES C_VISIBILITY_PRESET hidden INSTALL_RPATH "$ORIGIN/../quorate.libs"
                       LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
-install(TARGETS _quorate COMPONENT python LIBRARY DESTINATION quorate)
+# Installed only where the component is named: its destination is a folder of Python packages, not a prefix.
+install(TARGETS _quorate LIBRARY DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)
 # The node program lies beside the extension, which looks for it there.
 if(QUORATE_LIVE)
   set_target_properties(quorate-node PROPERTIES INSTALL_RPATH "$ORIGIN/../quorate.libs")
-  install(TARGETS quorate-node COMPONENT python RUNTIME DESTINATION quorate)
+  install(TARGETS quorate-node RUNTIME DESTINATION quorate COMPONENT python EXCLUDE_FROM_ALL)
 endif()

@@ -3,6 +3,7 @@
 #if defined(__x86_64__) && defined(__GNUC__) && !defined(__clang__)
 
 #pragma GCC target("avx2")
+#undef QRT_HASH_ONCE /* this file needs its own copy */
 #include "base/hash.h"
 
 uint64_t hash_long_avx2(const void *data, size_t size, uint64_t seed) {
