@@ -1,13 +1,17 @@
-# make build   everything that use and tests need; afterwards .venv/bin/quorate works
-# make test    build, then the C, Python and Lua tests
-# make demo    the Python package, then the demo
-# make play    the page of `quorate play` too: needs a compiler for WebAssembly
-# make site    README.md and docs/ as a website: build/site/index.html
-# make lint | sanitize | tsan | fuzz | wheel | rock | bench | hostile | format | clean
+# make demo       the Python package, then the demo
+# make build      everything that use and tests need; afterwards .venv/bin/quorate works
+# make quick      the tests that find most mistakes: style, recorded hashes, transcripts, short simulated tests
+# make test       the C, Python and Lua tests; also one by one: test-c, test-python, test-lua
+# make test-long  the same tests, with more seeds and larger searches
+# make play       the page of `quorate play` too: needs a compiler for WebAssembly
+# make site       README.md and docs/ as a website: build/site/index.html
+# make bench      the simulator's speed, in a build that is optimised like a wheel
+# make lint | format | sanitize | tsan | fuzz | hostile | wheel | rock | clean
 #
 # All of it is repeatable, and quick when nothing changed: what is done is remembered below build/stamps.
-# The Python package is an editable install, so a change in python/ needs no build. The Lua files and module are
-# installed into the prefix .venv (share/lua/5.4 and lib/lua/5.4), where `quorate run script.lua` looks for them.
+# One CMake tree, build/dev, compiles the core once for the library, both bindings and the C tests. It optimises little.
+# .venv imports the package from python/, so a change there needs no build; the extension is copied into that folder.
+# The Lua files and module are installed into the prefix .venv, where `quorate run script.lua` looks for them.
 
 .DEFAULT_GOAL := build
 .NOTPARALLEL:
@@ -19,65 +23,82 @@ PYTHON ?= $(shell test -x /usr/bin/python3 && echo /usr/bin/python3 || echo pyth
 JOBS ?= $(shell nproc)
 # Continuous integration sets CI; others may have a newer compiler with newer warnings.
 WERROR ?= $(if $(CI),ON,OFF)
-CMAKE ?= cmake
 
-# Where things are built; another pair gives a second, independent build of the same checkout.
 VENV ?= .venv
 BUILD ?= build
 BIN := $(VENV)/bin
 DEV := $(BUILD)/dev
 STAMPS := $(BUILD)/stamps
-CMAKE_DEV := -G Ninja -DQUORATE_TESTS=ON -DQUORATE_LUA=ON -DQUORATE_STATIC=ON -DQUORATE_WERROR=$(WERROR)
+# From PyPI: the extension needs a newer CMake than Debian 12 has.
+CMAKE ?= $(BIN)/cmake
+CTEST ?= $(BIN)/ctest
+# Python compiles the few modules that are imported; pip would compile all, which takes most of its time.
+INSTALL := $(BIN)/python -m pip install -q --disable-pip-version-check --no-compile
+unexport PYTHONDONTWRITEBYTECODE
 
-extension_sources := pyproject.toml CMakeLists.txt core/include/quorate.h \
-  $(shell find cmake bindings/python core/src core/program -type f 2>/dev/null)
+.PHONY: demo build quick test test-long test-c test-python test-lua play site bench hostile lint format sanitize tsan \
+  fuzz wheel rock clean system python libraries c
 
-.PHONY: build play site test demo bench hostile lint format sanitize tsan fuzz wheel rock clean system python c test-c test-python test-lua
+build: c $(STAMPS)/test-tools
 
-build: python c
+demo: python
+	$(BIN)/quorate demo
 
-# --- System packages, virtual environment, Python package -----------------------------------------------------
+# --- System packages and the virtual environment ----------------------------------------------------------------
 
 system: $(STAMPS)/system
 $(STAMPS)/system: packages.txt .ci/install-packages
 	.ci/install-packages packages.txt
 	@mkdir -p $(@D) && touch $@
 
+# pip installs the package's metadata, its command and a path to python/. It compiles nothing.
+editable = $(INSTALL) --no-build-isolation \
+  $(addprefix --config-settings=,wheel.cmake=false wheel.platlib=true editable.mode=inplace) -e
+
 $(STAMPS)/venv: $(STAMPS)/system pyproject.toml
 	@echo "== a virtual environment in $(VENV), with what building needs"
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 10) and "Quorate needs Python 3.10 or newer, \
 	this is " + sys.version.split()[0] + "; name another one: make PYTHON=...")'
 	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	$(BIN)/python -m pip install -q --disable-pip-version-check \
-	  'scikit-build-core>=0.10' 'cffi>=1.17' 'cmake>=3.26' 'ninja>=1.10'
+	$(INSTALL) 'scikit-build-core>=0.10' 'cffi>=1.17' 'cmake>=3.26'
+	$(editable) .
 	@touch $@
 
-# The C part goes to its own build folder, so that the next time only what changed is compiled.
-editable = CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(BIN)/python -m pip install -q --disable-pip-version-check \
-  --no-build-isolation --config-settings=build-dir=$(BUILD)/python \
-  --config-settings=cmake.define.QUORATE_WERROR=$(WERROR)
-
-python: $(STAMPS)/python
-$(STAMPS)/python: $(STAMPS)/venv $(extension_sources)
-	@echo "== the Python package: silent, and some minutes the first time"
-	$(editable) -e '.[test]'
-	$(BIN)/python -m compileall -q python/quorate # which pip leaves out where a package may be edited
+$(STAMPS)/test-tools: $(STAMPS)/venv
+	@echo "== the Python packages that the tests need"
+	$(editable) '.[test]'
 	@touch $@
 
-$(STAMPS)/dev-tools: $(STAMPS)/python pyproject.toml
-	$(editable) -e '.[test,dev]'
+$(STAMPS)/dev-tools: $(STAMPS)/test-tools
+	$(editable) '.[dev]'
 	@touch $@
 
-# --- The C library, its tests and the Lua module --------------------------------------------------------------
+# --- The core, its bindings and the C tests ---------------------------------------------------------------------
 
-$(STAMPS)/configured-$(WERROR): $(STAMPS)/system Makefile
-	$(CMAKE) -S . -B $(DEV) $(CMAKE_DEV) >$(STAMPS)/configure.log || { cat $(STAMPS)/configure.log; exit 1; }
+configured := $(STAMPS)/configured-$(WERROR)
+$(configured): $(STAMPS)/venv Makefile
+	$(CMAKE) -S . -B $(DEV) -G Ninja -DCMAKE_BUILD_TYPE=Dev -DQUORATE_WERROR=$(WERROR) -DQUORATE_TESTS=ON \
+	  -DQUORATE_STATIC=ON -DQUORATE_LUA=ON -DQUORATE_PYTHON=ON -DPython_EXECUTABLE=$(abspath $(BIN)/python) \
+	  >$(STAMPS)/configure.log || { cat $(STAMPS)/configure.log; exit 1; }
 	@rm -f $(STAMPS)/configured-*; touch $@
 
-c: $(STAMPS)/configured-$(WERROR) $(STAMPS)/venv
-	@echo "== the C library, its tests and the Lua module"
-	$(CMAKE) --build $(DEV) -j $(JOBS)
+compile = $(CMAKE) --build $(DEV) -j $(JOBS) --target
+
+# The package alone, so that the first look does not wait for tests.
+python: $(configured)
+	@echo "== the core and the Python extension"
+	$(compile) _quorate quorate-node
+	@$(CMAKE) --install $(DEV) --component python --prefix python >/dev/null
+	@$(BIN)/python -m compileall -q python/quorate
+
+libraries: python
+	@echo "== the C library and the Lua module"
+	$(compile) quorate quorate_static quorate_lua
 	@$(CMAKE) --install $(DEV) --component lua --prefix $(VENV) >/dev/null
+
+c: libraries
+	@echo "== the C tests"
+	$(compile) all
 
 # --- The page of `quorate play` ---------------------------------------------------------------------------------
 
@@ -88,15 +109,14 @@ $(page): $(STAMPS)/system $(shell find bindings/play core/src -type f 2>/dev/nul
 	JOBS=$(JOBS) bindings/play/make-page $(BUILD)/play $@ >$(BUILD)/play.log || { tail -50 $(BUILD)/play.log; exit 1; }
 
 # Once the page is built in, `make build` keeps it.
-play: build $(page)
-	$(editable) --config-settings=cmake.define.QUORATE_PLAY=$(page) -e .
+play: $(configured) $(page)
 	$(CMAKE) -DQUORATE_PLAY=$(page) $(DEV) >/dev/null
-	$(MAKE) --no-print-directory c
+	$(MAKE) --no-print-directory libraries
 
 # --- The docs as a website --------------------------------------------------------------------------------------
 
 $(STAMPS)/site-tools: $(STAMPS)/venv
-	$(BIN)/python -m pip install -q --disable-pip-version-check 'furo>=2024.8' 'myst-parser>=4'
+	$(INSTALL) 'furo>=2024.8' 'myst-parser>=4'
 	@touch $@
 
 # Pages of protocols link to runs in the page of `quorate play`. Without that page, the site has no such links.
@@ -110,33 +130,62 @@ site: $(STAMPS)/site-tools
 
 # --- Tests ----------------------------------------------------------------------------------------------------
 
-test: build test-c test-python test-lua
+# $(call run_c,OPTIONS), $(call run_python,OPTIONS), $(call run_lua,FILES)
+run_c = $(CTEST) --test-dir $(DEV) --output-on-failure --no-tests=error -j $(JOBS) $(1)
+run_python = QUORATE_BUILD=$(abspath $(DEV)) $(BIN)/python -m pytest -q --dist worksteal $(1)
+# The Lua files from the source, the module from the build, LuaUnit from Debian.
+run_lua = printf '%s\n' $(1) | LUA_PATH='lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;' LUA_CPATH='$(DEV)/lua/?.so;;' \
+  xargs -P $(JOBS) -I FILE bash -c 'output=$$(lua5.4 FILE 2>&1) && echo "passed: FILE" \
+    || { printf "%s\nFAILED: FILE\n" "$$output"; exit 1; }'
+
+# Runs the three languages' tests, each also after another has failed, and fails at the end if any did.
+define run_all
+@failed=; \
+echo "== C tests"; $(call run_c,$(1)) || failed+=" C"; \
+echo "== Python tests"; $(call run_python,$(2)) || failed+=" Python"; \
+echo "== Lua tests"; $(call run_lua,$(3)) || failed+=" Lua"; \
+[[ -z $$failed ]] || { echo "== FAILED:$$failed"; exit 1; }; echo "== all tests have passed"
+endef
+
+c_tests := $(wildcard tests/core/test_*.c)
+lua_tests := $(wildcard tests/lua/test_*.lua)
+# More workers than processors: tests of live clusters spend half of their time waiting.
+WORKERS ?= $(shell echo $$(($(JOBS) * 2)))
+
+test: build
+	$(call run_all,,-n $(WORKERS),$(lua_tests))
+
+test-long: export QUORATE_LONG = 1
+test-long: test
 
 test-c: c
-	ctest --test-dir $(DEV) --output-on-failure --no-tests=ignore -j $(JOBS)
+	$(call run_c)
 
-# Half of the time of these tests is spent waiting, for live clusters.
-test-python: python c
-	QUORATE_BUILD=$(abspath $(DEV)) $(BIN)/python -m pytest -q -n $$(($(JOBS) * 3 / 2)) --dist worksteal
+test-python: build
+	$(call run_python,-n $(WORKERS))
 
-# The Lua files from the source, the module from the build, LuaUnit from Debian.
-test-lua: c
-	@shopt -s nullglob; for file in tests/lua/test_*.lua; do \
-	  echo "lua5.4 $$file"; \
-	  LUA_PATH='lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;' LUA_CPATH='$(DEV)/lua/?.so;;' lua5.4 $$file; \
-	done
+test-lua: libraries
+	@$(call run_lua,$(lua_tests))
 
-# Without the C tests and the Lua module, so that the first look does not wait for them.
-demo: python
-	$(BIN)/quorate demo
+# A C or Lua file is quick unless it is named test_live* or says "Not in `make quick`". Python: tests/conftest.py.
+quick_of = $(shell grep -L 'Not in `make quick`' $(filter-out $(dir $(firstword $(1)))test_live%,$(1)))
+quick_c = $(basename $(notdir $(call quick_of,$(c_tests))))
+
+quick: libraries $(STAMPS)/test-tools
+	@$(compile) $(quick_c)
+	$(call run_all,-R '^($(subst $() ,|,$(quick_c)))$$',-n $(JOBS) --quick -rfE,$(call quick_of,$(lua_tests)))
 
 # A long storm of random frames from a peer with an allowed key; the tests have a short one.
 HOSTILE_FRAMES ?= 10000000
 hostile: c
 	QUORATE_HOSTILE_FRAMES=$(HOSTILE_FRAMES) $(DEV)/tests/test_live_hostile
 
-bench: build
-	$(BIN)/quorate bench sim
+# The package as `pip install .` builds it, with link-time optimisation, in a folder of its own.
+bench: $(STAMPS)/venv
+	@echo "== an optimised build in $(BUILD)/bench: silent, and some minutes the first time"
+	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(INSTALL) --no-build-isolation --no-deps --upgrade --target $(BUILD)/bench/site \
+	  --config-settings=build-dir=$(BUILD)/bench/cmake --config-settings=cmake.define.QUORATE_LTO=ON .
+	PYTHONPATH=$(BUILD)/bench/site $(BIN)/python -m quorate bench sim
 
 # --- Style ----------------------------------------------------------------------------------------------------
 
@@ -159,8 +208,8 @@ format: $(STAMPS)/dev-tools
 
 # --- Other builds ---------------------------------------------------------------------------------------------
 
-other_build = CC=$(1) $(CMAKE) -S . -B $(BUILD)/$(2) -G Ninja -DQUORATE_WERROR=$(WERROR) -DQUORATE_LUA=OFF $(3) >/dev/null \
-  && $(CMAKE) --build $(BUILD)/$(2) -j $(JOBS)
+other_build = CC=$(1) cmake -S . -B $(BUILD)/$(2) -G Ninja -DQUORATE_WERROR=$(WERROR) -DQUORATE_LUA=OFF $(3) >/dev/null \
+  && cmake --build $(BUILD)/$(2) -j $(JOBS)
 
 sanitize: system
 	$(call other_build,gcc,sanitize,-DQUORATE_TESTS=ON -DQUORATE_SANITIZE=address$(,)undefined)
@@ -192,6 +241,6 @@ rock: system
 	JOBS=$(JOBS) packaging/prove-rock $(BUILD)/rocks
 
 clean:
-	rm -rf $(BUILD) dist $(VENV)
+	rm -rf $(BUILD) dist $(VENV) python/quorate/_quorate*.so python/quorate/quorate-node
 
 , := ,
