@@ -54,7 +54,7 @@ static void test_campaign_is_the_same_with_one_and_two_jobs(void **unused) {
  * named condition was really exercised. */
 static void test_campaign_default_seeds_are_clean_and_exercise_everything(void **unused) {
     (void)unused;
-    json_t *report = campaigns_run("{\"protocol\": \"raft\", \"seeds\": 300, \"first\": 1}");
+    json_t *report = campaigns_run("{\"protocol\": \"raft\", \"seeds\": %d, \"first\": 1}", CAMPAIGNS_SEEDS(300));
     campaigns_expect_clean(report);
     for (size_t i = 0; coverage_name(i); i++) /* what is wanted is listed, and nothing else */
         assert_int_equal(json_object_get(json_object_get(report, "sometimes"), coverage_name(i)) != NULL,
@@ -288,10 +288,15 @@ static void test_campaign_breaks_every_protocol_outside_of_its_model(void **unus
     for (size_t i = 0; protocol_at(i); i++) {
         const struct protocol *p = protocol_at(i);
         if (!p->model || strcmp(p->model->liars, "0")) continue;
-        json_t *report =
-            campaigns_run("{\"protocol\": \"%s\", \"seeds\": 120, \"outside\": true, \"events\": 3000}", p->name);
-        json_t *violations = json_object_get(report, "violations");
-        if (!json_array_size(violations)) fail_msg("%s: nothing breaks it", p->name);
+        json_t *report = NULL, *violations = NULL;
+        for (int first = 1; !json_array_size(violations); first += 4) {
+            if (first > 120) fail_msg("%s: nothing breaks it", p->name);
+            json_decref(report);
+            report = campaigns_run(
+                "{\"protocol\": \"%s\", \"first\": %d, \"seeds\": 4, \"outside\": true, \"events\": 3000}", p->name,
+                first);
+            violations = json_object_get(report, "violations");
+        }
         json_t *broken = json_object_get(json_array_get(violations, 0), "assumption");
         assert_non_null(json_string_value(json_object_get(broken, "assumes")));
         assert_true(json_number_value(json_object_get(broken, "time")) > 0);

@@ -18,14 +18,11 @@
 #include "base/memory.h"
 #include "base/random.h"
 #include "check/check.h"
-#include "support/sanitized.h"
+#include "support/campaigns.h"
 
 enum { NODES = 5, LOG = 160, BAG = 32, WRITES = 6, EFFECTS = 64, HELD = 256, EVENTS = 4000 };
-enum {
-    RIGHT = SANITIZED ? 30 : 400,  /* seeds of the right protocol */
-    SEEDS = 100,                   /* of each mistake, */
-    ENOUGH = SANITIZED ? 2 : SEEDS /* until so many have caught it */
-};
+enum { SEEDS = 100 };                  /* the most that may be needed to catch a mistake */
+#define RIGHT (LONG_FORM ? 400u : 30u) /* seeds of the right protocol */
 
 enum mistake {
     NONE,
@@ -569,14 +566,14 @@ static void test_mistakes_are_caught(void **state) {
     (void)state;
     for (enum mistake mistake = NONE + 1; mistake < MISTAKES; mistake++) {
         unsigned caught = 0, seeds = 0;
-        while (seeds < SEEDS && caught < ENOUGH) {
+        while (seeds < SEEDS && !caught) {
             struct world *w = world_new(++seeds, mistake);
             while (w->events < 2 * EVENTS && !violated(w->checkers, must_fire[mistake])) play(w);
             caught += violated(w->checkers, must_fire[mistake]) != NULL;
             world_free(w);
         }
-        print_message("    mistake %d: %s in %u of %u seeds\n", mistake, must_fire[mistake], caught, seeds);
-        assert_true(caught > 0);
+        if (!caught) fail_msg("mistake %d: %s does not catch it within %u seeds", mistake, must_fire[mistake], seeds);
+        print_message("    mistake %d: %s at seed %u\n", mistake, must_fire[mistake], seeds);
     }
 }
 
@@ -595,7 +592,7 @@ static uint64_t properties_digest(const struct checkers *c, int64_t now) {
 /* A clone made at any point judges the rest as the original does, though both write on. */
 static void test_clones_judge_alike(void **state) {
     (void)state;
-    for (uint64_t seed = 1; seed <= (SANITIZED ? 10 : 40); seed++) {
+    for (uint64_t seed = 1; seed <= (LONG_FORM ? 40u : 10u); seed++) {
         struct world *w = world_new(seed, seed & 1 ? COMMIT_OLDER_TERM : HEARTBEAT_TRUNCATES);
         for (uint32_t i = draw(w, 3000); i-- > 0;) play(w);
         struct checkers *original = w->checkers, *copy = checkers_clone(original);

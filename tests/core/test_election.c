@@ -329,7 +329,7 @@ static json_t *campaign_of(const char *protocol, int seeds, const char *rest) {
 static void test_election_campaigns_are_clean(void **unused) {
     (void)unused;
     for (int i = 0; i < 3; i++) {
-        json_t *report = campaign_of(elections[i], 200, "");
+        json_t *report = campaign_of(elections[i], CAMPAIGNS_SEEDS(200), "");
         campaigns_expect_clean(report);
         json_decref(report);
     }
@@ -365,14 +365,8 @@ static void test_election_campaigns_outside_find_two_leaders(void **unused) {
 static void test_election_campaigns_catch_every_mistake(void **unused) {
     (void)unused;
     for (int i = 0; i < 3; i++)
-        for (const struct bug *b = protocol_find(elections[i])->campaign->bugs; b->name; b++) {
-            char rest[64];
-            snprintf(rest, sizeof rest, ", \"bug\": \"%s\"", b->name);
-            json_t *report = campaign_of(elections[i], 300, rest);
-            if (campaigns_hits(report, b->property) == 0)
-                fail_msg("%s, %s: %s never fired", elections[i], b->name, b->property);
-            json_decref(report);
-        }
+        for (const struct bug *b = protocol_find(elections[i])->campaign->bugs; b->name; b++)
+            campaigns_expect_caught(elections[i], b->name, b->property, 300);
 }
 
 /* A run file says what its run was measured in, where no option does: a failing run replays. */

@@ -195,7 +195,7 @@ static void test_full_disks_lose_nothing(void **state) {
         scenario_expect_sound(c, options);
         cluster_free(c);
     }
-    assert_true(SANITIZED || (refused > 50 && dropped > 500 && skipped > 0));
+    assert_true(SANITIZED || (refused > CAMPAIGNS_SEEDS(50) && dropped > CAMPAIGNS_SEEDS(500) && skipped > 0));
 }
 
 /* Every protocol with a store stands it: what it promises holds, and with room it goes on. */

@@ -298,18 +298,8 @@ static void test_multi_takes_over_what_comes_in_many_parts(void **unused) {
 static void test_multi_campaign_catches_every_mistake(void **unused) {
     (void)unused;
     if (SANITIZED) skip();
-    for (const struct bug *b = protocol_find("multi-paxos")->campaign->bugs; b->name; b++) {
-        json_int_t hits = 0, first = 1;
-        for (; !hits && first <= 1000; first += 20) {
-            json_t *report = campaigns_run("{\"protocol\": \"multi-paxos\", \"first\": %d, "
-                                           "\"seeds\": 20, \"bug\": \"%s\"}",
-                                           (int)first, b->name);
-            hits = campaigns_hits(report, b->property);
-            json_decref(report);
-        }
-        if (!hits) fail_msg("%s: %s never fired", b->name, b->property);
-        print_message("    %s: caught within %d seeds\n", b->name, (int)first - 1);
-    }
+    for (const struct bug *b = protocol_find("multi-paxos")->campaign->bugs; b->name; b++)
+        campaigns_expect_caught("multi-paxos", b->name, b->property, 1000);
 }
 
 /* Who wants a store by single decrees is told where there is one. */

@@ -11,6 +11,7 @@
 
 #include "fault/plan.h"
 #include "fault/verbs.h"
+#include "support/campaigns.h"
 
 #define MS ((int64_t)1000000)
 #define S ((int64_t)1000000000)
@@ -292,10 +293,10 @@ static void check_drawn_directive(const struct directive *d, const struct plan_p
 }
 
 /* A default seed has at least five faults, within its window and mask; everything ends by end_ns; and a
- * plan goes through JSON without a change. 10,000 drawn plans. */
+ * plan goes through JSON without a change. */
 static void test_plan_draw_keeps_its_promises(void **state) {
     (void)state;
-    for (uint64_t seed = 0; seed < 10000; seed++) {
+    for (uint64_t seed = 0; seed < CAMPAIGNS_SEEDS(10000); seed++) {
         struct random r = random_stream(seed, 0, RANDOM_PLAN);
         struct plan_profile f = profile_drawn(&r);
         struct plan p = {0};

@@ -399,12 +399,9 @@ static void test_primary_campaign_is_clean(void **unused) {
 /* BUGS: each mistake is caught by the property that it names. */
 static void test_primary_campaign_catches_every_mistake(void **unused) {
     (void)unused;
-    if (SANITIZED) skip(); /* 400 seeds a mistake; the clean campaign runs */
-    for (const struct bug *b = protocol_find("primary-backup")->campaign->bugs; b->name; b++) {
-        json_t *report = campaigns_run("{\"protocol\": \"primary-backup\", \"seeds\": 400, \"bug\": \"%s\"}", b->name);
-        if (!campaigns_hits(report, b->property)) fail_msg("%s: %s never fired", b->name, b->property);
-        json_decref(report);
-    }
+    if (SANITIZED) skip(); /* up to 400 seeds a mistake; the clean campaign runs */
+    for (const struct bug *b = protocol_find("primary-backup")->campaign->bugs; b->name; b++)
+        campaigns_expect_caught("primary-backup", b->name, b->property, 400);
 }
 
 int main(void) {

@@ -9,6 +9,7 @@
 
 #include "base/random.h"
 #include "store/store.h"
+#include "support/campaigns.h"
 #include "support/store_model.h"
 
 /* ---- checkpoints ------------------------------------------------------------------------- */
@@ -226,7 +227,7 @@ static struct store *reopen(struct disk *d, uint64_t seed, struct random *r) {
  * damage. */
 static void test_store_survives_random_crashes(void **state) {
     (void)state;
-    for (uint64_t seed = 1; seed <= 3000; seed++) {
+    for (uint64_t seed = 1; seed <= CAMPAIGNS_SEEDS(3000); seed++) {
         struct random r = random_stream(seed, 0, RANDOM_PROTOCOL);
         struct life m = {0};
         struct store *s = model_open(model_disk(seed), true);

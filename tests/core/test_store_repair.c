@@ -9,6 +9,7 @@
 
 #include "base/random.h"
 #include "store/store.h"
+#include "support/campaigns.h"
 #include "support/store_model.h"
 
 enum { RECORDS = 200, DEEP = 40 };
@@ -169,7 +170,7 @@ static void test_repair_keeps_the_sound_records(void **state) {
 static void test_repair_stands_any_damage(void **state) {
     (void)state;
     uint64_t marked = 0;
-    for (uint64_t seed = 1; seed <= 1500; seed++) {
+    for (uint64_t seed = 1; seed <= CAMPAIGNS_SEEDS(1500); seed++) {
         struct random r = random_stream(seed, 0, RANDOM_PROTOCOL);
         struct disk *d = disk_with((unsigned)(seed % 5), seed % 2);
         struct disk *copy = damaged_copy(d, &r);
@@ -185,14 +186,14 @@ static void test_repair_stands_any_damage(void **state) {
         goes_on(&o, seed);
         d->class->free(d);
     }
-    assert_true(marked > 300);
+    assert_true(marked > CAMPAIGNS_SEEDS(300));
 }
 
 /* The power fails at each operation of a repair, with each way to lose what is unsynced, and again in the repair after it. */
 static void test_repair_is_marked_at_every_crash_point(void **state) {
     (void)state;
     uint64_t cut_short = 0;
-    for (uint64_t seed = 1; seed <= 120; seed++) {
+    for (uint64_t seed = 1; seed <= CAMPAIGNS_SEEDS(120); seed++) {
         struct disk *d = disk_with((unsigned)(seed % 5), seed % 2);
         bool finished = false;
         for (uint64_t step = 0; !finished; step++) {
@@ -219,7 +220,7 @@ static void test_repair_is_marked_at_every_crash_point(void **state) {
         }
         d->class->free(d);
     }
-    assert_true(cut_short > 1000);
+    assert_true(cut_short > CAMPAIGNS_SEEDS(1000));
 }
 
 /* The damage was one of reading, and is not there any more when the store is opened after a crash: either nothing was

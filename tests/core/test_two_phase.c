@@ -548,12 +548,8 @@ static void test_two_phase_campaign_is_clean_and_exercises_everything(void **unu
 /* BUGS: each mistake is caught by atomicity within 1,000 seeds, in the median within 100. */
 static void test_two_phase_mistakes_are_caught_by_atomicity(void **unused) {
     (void)unused;
-    const char *bugs[] = {"commit-before-decision-durable", "refuse-after-yes"};
-    for (int i = 0; i < 2; i++) {
-        json_t *report = campaigns_run("{\"protocol\": \"2pc\", \"seeds\": 60, \"jobs\": 1, \"bug\": \"%s\"}", bugs[i]);
-        if (!campaigns_hits(report, "atomicity")) fail_msg("%s was not caught in 60 seeds", bugs[i]);
-        json_decref(report);
-    }
+    campaigns_expect_caught("2pc", "commit-before-decision-durable", "atomicity", 60);
+    campaigns_expect_caught("2pc", "refuse-after-yes", "atomicity", 60);
 }
 
 /* A fork goes on as its parent does. */

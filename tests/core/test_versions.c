@@ -216,16 +216,8 @@ static void test_versions_campaign_is_clean(void **unused) {
 
 static void test_versions_campaigns_catch_mistakes(void **unused) {
     (void)unused;
-    for (const struct bug *b = protocol_bugs(protocol_find("versions")); b->name; b++) {
-        json_int_t hits = 0;
-        for (int first = 1; first < 300 && !hits; first += 4) {
-            json_t *report = campaigns_run("{\"protocol\": \"versions\", \"first\": %d, \"seeds\": 4, \"bug\": \"%s\"}",
-                                           first, b->name);
-            hits = campaigns_hits(report, b->property);
-            json_decref(report);
-        }
-        if (!hits) fail_msg("%s is not caught by %s", b->name, b->property);
-    }
+    for (const struct bug *b = protocol_bugs(protocol_find("versions")); b->name; b++)
+        campaigns_expect_caught("versions", b->name, b->property, 300);
 }
 
 int main(void) {

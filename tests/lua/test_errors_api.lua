@@ -148,11 +148,18 @@ local OBJECTS = {
    end,
 }
 
+--- An empty table is sound, and asks for 48 runs with up to 128 clients. Only the long form of this test waits for them.
+local function short_curve(given, progress)
+   local empty = type(given) == "table" and next(given) == nil
+   local report = q.curve(empty and { seeds = 1, clients = { 1 } } or given, progress)
+   return report
+end
+
 function TestErrorsApi:test_functions()
    local found, tried = {}, 0
    for name, f in pairs(q) do
       if type(f) == "function" and not LEFT[name] then
-         try(found, name, f)
+         try(found, name, name == "curve" and not os.getenv "QUORATE_LONG" and short_curve or f)
          tried = tried + 1
       end
    end

@@ -46,3 +46,15 @@ void campaigns_expect_clean(const json_t *report) {
 json_int_t campaigns_hits(const json_t *report, const char *property) {
     return json_integer_value(json_object_get(json_object_get(report, "properties"), property));
 }
+
+void campaigns_expect_caught(const char *protocol, const char *bug, const char *property, int limit) {
+    enum { BATCH = 4 };
+    for (int first = 1; first <= limit; first += BATCH) {
+        json_t *report = campaigns_run("{\"protocol\": \"%s\", \"first\": %d, \"seeds\": %d, \"bug\": \"%s\"}",
+                                       protocol, first, BATCH, bug);
+        json_int_t hits = campaigns_hits(report, property);
+        json_decref(report);
+        if (hits) return;
+    }
+    fail_msg("%s, %s: %s does not catch it within %d seeds", protocol, bug, property, limit);
+}

@@ -2,16 +2,22 @@
 #pragma once
 
 #include <jansson.h>
+#include <stdlib.h>
 
 #include "support/sanitized.h"
 
-/* Of so many seeds, those that are run where a sanitizer watches: it looks for other mistakes, and each takes ten times as long. */
-#define CAMPAIGNS_SEEDS(count) (SANITIZED ? (count) / 5 : (count))
+/* Whether random tests run all their seeds: with QUORATE_LONG (make test-long), and never under a sanitizer, which looks
+ * for other mistakes and takes ten times as long. */
+#define LONG_FORM (!SANITIZED && getenv("QUORATE_LONG") != NULL)
+/* How many of `count` seeds a test runs. */
+#define CAMPAIGNS_SEEDS(count) (LONG_FORM ? (count) : (count) / 5)
 
 /* The report of the campaign of that spec (JSON), run to its end; the caller's, for json_decref. */
 json_t *campaigns_run(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* Nothing violated, nobody stuck, no error, and every condition met that such a campaign must meet; but for CAMPAIGNS_SEEDS, which are
- * too few for that. */
+/* No violation, no stuck run and no error. Every condition that such a campaign must meet was met; this is not asked
+ * under a sanitizer. */
 void campaigns_expect_clean(const json_t *report);
 /* How many seeds violated that property. */
 json_int_t campaigns_hits(const json_t *report, const char *property);
+/* The property catches the mistake within `limit` seeds. It stops at the first seeds that do. */
+void campaigns_expect_caught(const char *protocol, const char *bug, const char *property, int limit);

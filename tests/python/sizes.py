@@ -1,0 +1,10 @@
+"""Random tests have a short form, and a long one that `make test-long` runs."""
+
+import os
+
+LONG_FORM = "QUORATE_LONG" in os.environ
+
+
+def sized(short: int, long: int) -> int:
+    """A number of seeds or rounds. The short form must still reach what the test is about."""
+    return long if LONG_FORM else short
