@@ -1,0 +1,37 @@
+# Both jobs run what a maintainer runs by hand; the Makefile and .ci/run install what they need.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  check:
+    name: ${{ matrix.command }}
+    runs-on: ubuntu-latest
+    container:
+      image: debian:12
+      options: --init # reaps the nodes that tests kill
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        command: [make quick, .ci/run]
+    steps:
+      - name: Install git and make
+        run: |
+          apt-get -qq update
+          apt-get -qq install -y --no-install-recommends ca-certificates git make
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: ${{ matrix.command }}
