@@ -1,5 +1,6 @@
 /* Campaigns: many seeds, whatever the number of jobs the same; clean without a mistake, and with one caught by its property;
  * a failing run is a file that replays. */
+/* Not in `make quick`: it takes some seconds. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>

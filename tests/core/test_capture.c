@@ -1,6 +1,7 @@
 /* Captures and their replay. A simulated cluster is captured, which makes every case repeatable: the replay must do in every
  * step what the run did, under every fault, and must name the first step that it does not; and files that are cut, damaged or
  * another cluster's are seen. Live captures have the same files (test_live.c, tests/python/test_capture.py). */
+/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

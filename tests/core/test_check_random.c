@@ -2,6 +2,7 @@
  * order, or never; writes become durable one by one; a crash falls between any two effects of a step. Played
  * right it must raise no alarm, however long; with one of the published mistakes switched on, its property
  * must fire. */
+/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,6 @@
 /* Explanations of runs that mistakes broke: the two events are the ones that contradict each other, as the events themselves
  * prove, whatever the checker has noted. */
+/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

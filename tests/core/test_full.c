@@ -1,5 +1,6 @@
 /* Simulated clusters of which some disks are full: those take nothing on and go on voting, the others go on; nothing that was
  * acknowledged is lost, and whoever gets room takes part again by itself. */
+/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -168,7 +169,7 @@ static void break_at_random(struct cluster *c, struct random *r, uint16_t nodes)
 static void test_full_disks_lose_nothing(void **state) {
     (void)state;
     uint64_t refused = 0, dropped = 0, skipped = 0;
-    for (uint64_t seed = 1; seed <= CAMPAIGNS_SEEDS(60); seed++) {
+    for (uint64_t seed = 1; seed <= (SANITIZED ? 12 : 60); seed++) { /* fewer do not reach every case */
         struct random r = random_stream(seed, 0, RANDOM_PLAN);
         struct error e = {0};
         char options[96];
@@ -195,7 +196,7 @@ static void test_full_disks_lose_nothing(void **state) {
         scenario_expect_sound(c, options);
         cluster_free(c);
     }
-    assert_true(SANITIZED || (refused > CAMPAIGNS_SEEDS(50) && dropped > CAMPAIGNS_SEEDS(500) && skipped > 0));
+    assert_true(SANITIZED || (refused > 50 && dropped > 500 && skipped > 0));
 }
 
 /* Every protocol with a store stands it: what it promises holds, and with room it goes on. */

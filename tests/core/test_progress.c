@@ -1,4 +1,5 @@
 /* Progress under weak fairness (explore/progress.h): lassos in small graphs, and those of real protocols. */
+/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

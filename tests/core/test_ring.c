@@ -1,4 +1,5 @@
 /* Placement: the vectors of others, the statistics of theory, and what consistent hashing promises. */
+/* Not in `make quick`: it takes some seconds. */
 #include <math.h>
 #include <nettle/md5.h>
 #include <setjmp.h>

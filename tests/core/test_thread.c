@@ -1,4 +1,5 @@
 /* A mutex that a process may die with, or while it hands it on: nobody who waits is forgotten. */
+/* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>

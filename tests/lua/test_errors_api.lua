@@ -1,5 +1,6 @@
 -- Every public function and method with arguments that make no sense, found by introspection: what is raised says so
 -- at the place of the user's call, and never comes out of the middle of the library.
+-- Not in `make quick`: it takes some seconds.
 local lu = require "luaunit"
 local q = require "quorate"
 

@@ -1,4 +1,5 @@
 -- Grades: the same cases as in Python (tests/scenarios/grades.json), and hand-ins.
+-- Not in `make quick`: it takes some seconds.
 local core = require "quorate.core"
 local lu = require "luaunit"
 local q = require "quorate"
