@@ -1,7 +1,7 @@
 """Which Python tests `make quick` runs.
 
-With ``--quick``, a test is left out if it is marked ``slow``, opens a live cluster or starts a process. The last
-two need no mark: the test is skipped at the moment when it tries. A test that is marked ``quick`` may do both.
+With ``--quick``, a test is left out if it is marked ``slow``, opens a live cluster or starts a process.
+The last two need no mark: the test is skipped when it tries. A test that is marked ``quick`` may do both.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@
 #include "campaign/shrink.h"
 #include "protocol/protocol.h"
 #include "quorate.h"
-#include "support/sanitized.h"
+#include "support/campaigns.h"
 
 static struct runner *run_of(struct run_spec *spec) {
     struct error e = {0};
@@ -129,7 +129,7 @@ static void test_shrinker_keeps_the_harm(void **state) {
                                            {"primary-backup", "unclean-switch-over", "no-acknowledged-write-lost"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i += SANITIZED ? 3 : 1) {
         struct draw_request request = {protocol_find(known[i][0]), 0, known[i][1], NULL, 10000, false, false};
-        for (uint64_t seed = 1, found = 0; found < (SANITIZED ? 1 : 2); seed++) {
+        for (uint64_t seed = 1, found = 0; found < (LONG_FORM ? 2u : 1u); seed++) {
             struct run_spec spec;
             spec_draw(&spec, &request, seed);
             struct runner *r = run_of(&spec);
