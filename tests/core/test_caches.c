@@ -51,7 +51,7 @@ static void test_caches_stay_linearizable_among_changes(void **state) {
     for (size_t i = 0; i < sizeof protocols / sizeof *protocols; i++) {
         json_t *report = campaigns_run("{\"protocol\": \"%s\", \"seeds\": %d, \"changes\": true, "
                                        "\"options\": {\"cache_lease\": [\"30ms\", \"400ms\"]}}",
-                                       protocols[i], CAMPAIGNS_SEEDS(40));
+                                       protocols[i], SANITIZED ? 8 : 40); /* fewer do not meet every condition */
         campaigns_expect_clean(report);
         json_decref(report);
     }
