@@ -181,11 +181,12 @@ hostile: c
 	QUORATE_HOSTILE_FRAMES=$(HOSTILE_FRAMES) $(DEV)/tests/test_live_hostile
 
 # The package as `pip install .` builds it, with link-time optimisation, in a folder of its own.
+# -S hides the package in .venv, which would be found first.
 bench: $(STAMPS)/venv
 	@echo "== an optimised build in $(BUILD)/bench: silent, and some minutes the first time"
-	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(INSTALL) --no-build-isolation --no-deps --upgrade --target $(BUILD)/bench/site \
+	CMAKE_BUILD_PARALLEL_LEVEL=$(JOBS) $(INSTALL) --no-build-isolation --upgrade --target $(BUILD)/bench/site \
 	  --config-settings=build-dir=$(BUILD)/bench/cmake --config-settings=cmake.define.QUORATE_LTO=ON .
-	PYTHONPATH=$(BUILD)/bench/site $(BIN)/python -m quorate bench sim
+	PYTHONPATH=$(BUILD)/bench/site $(BIN)/python -S -m quorate bench sim
 
 # --- Style ----------------------------------------------------------------------------------------------------
 
