@@ -11,7 +11,7 @@ from sphinx.application import Sphinx
 project = html_title = "Quorate"
 extensions = ["myst_parser"]
 root_doc = "README"
-include_patterns = ["README.md", "CHANGELOG.md", "docs/*/*.md", "examples/*/README.md"]
+include_patterns = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*/*.md", "examples/*/README.md"]
 myst_heading_anchors = 4  # as many levels of headings can be linked to
 myst_enable_extensions = ["html_image"]
 html_theme = "furo"
@@ -28,7 +28,8 @@ def prepare(app: Sphinx, page: str, source: list[str]) -> None:
     """The list of an index page becomes its menu. Images that are centred with HTML become ordinary ones."""
     text = re.sub(r'<p align="center">(<img [^>]*>)</p>', r"\1", source[0])
     if page == root_doc:
-        text += menu([*re.findall(r"^\| \[\w+\]\((docs/\w+/README)\.md\)", text, re.M), "CHANGELOG"])
+        folders = re.findall(r"^\| \[\w+\]\((docs/\w+/README)\.md\)", text, re.M)
+        text += menu([*folders, "CHANGELOG", "CONTRIBUTING"])
     elif re.fullmatch(r"docs/\w+/README", page):
         text += menu(re.findall(r"^(?:\d+\.|-) \[[^]]+\]\(([\w./-]+)\.md\)", text, re.M))
     source[0] = text

@@ -13,7 +13,7 @@ import wording
 from test_style import FILES, read, report
 
 PAGES = [
-    p for p in FILES if p.endswith(".md") and p.startswith(("README", "CHANGELOG", "docs/", "examples/"))
+    p for p in FILES if p.endswith(".md") and ("/" not in p or p.startswith(("docs/", "examples/")))
 ]
 
 
