@@ -410,6 +410,29 @@ static void test_join_rules_members_that_came_later(void **state) {
     expect(false, JOIN_WAITS, JOIN_FEW, 3);
 }
 
+/* In a rolling restart a peer may answer a starting node, and end a moment later. Nobody waits for its next answer. */
+static void test_join_rules_nobody_waits_for_a_peer_that_has_ended(void **state) {
+    (void)state;
+    assert_true(join_answer_counts(&(struct join_answer){.doubled = true}, true));
+    assert_false(join_answer_counts(&(struct join_answer){.doubled = true}, false));
+    assert_true(join_answer_counts(&(struct join_answer){.misses = true}, false)); /* a witness stays one */
+    static const struct {
+        struct join_echo echo;
+        enum join_told patient, later;
+    } cases[] = {
+        {{.members = 3, .known = 2}, JOIN_TAKES_PART, JOIN_TAKES_PART},
+        {{.members = 3, .known = 1, .pending = 1}, JOIN_TELLS_ON, JOIN_TAKES_PART},
+        {{.members = 3, .known = 1, .ended = 1}, JOIN_TAKES_PART, JOIN_TAKES_PART},
+        {{.members = 3, .pending = 1, .ended = 1}, JOIN_TELLS_ON, JOIN_ASKS_AGAIN},
+        {{.members = 3, .ended = 2}, JOIN_ASKS_AGAIN, JOIN_ASKS_AGAIN},
+        {{.members = 5, .known = 1, .ended = 1}, JOIN_ASKS_AGAIN, JOIN_ASKS_AGAIN},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        assert_int_equal(join_judge_echo(&cases[i].echo, true), cases[i].patient);
+        assert_int_equal(join_judge_echo(&cases[i].echo, false), cases[i].later);
+    }
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_join_rules_new_cluster_meets_first),
@@ -420,6 +443,7 @@ int main(void) {
         cmocka_unit_test(test_join_rules_lost_data),
         cmocka_unit_test(test_join_rules_other_terms),
         cmocka_unit_test(test_join_rules_members_that_came_later),
+        cmocka_unit_test(test_join_rules_nobody_waits_for_a_peer_that_has_ended),
         cmocka_unit_test(test_join_rules_never_waits_for_ever),
         cmocka_unit_test(test_join_rules_after_lost_folders),
         cmocka_unit_test(test_join_rules_after_old_copies),

@@ -171,6 +171,17 @@ struct join_verdict join_judge(const struct join_facts *j, bool patient) {
     return old ? judge_old(j, patient) : judge_new(j, patient);
 }
 
+bool join_answer_counts(const struct join_answer *a, bool connected) {
+    return connected || !a->doubled;
+}
+
+/* A peer that was there may hang, so patience ends; and one connection that fails keeps nobody out. */
+enum join_told join_judge_echo(const struct join_echo *echo, bool patient) {
+    if (!echo->pending && !echo->ended) return JOIN_TAKES_PART;
+    if (echo->pending && patient) return JOIN_TELLS_ON;
+    return 2 * (echo->known + 1) > echo->members ? JOIN_TAKES_PART : JOIN_ASKS_AGAIN;
+}
+
 void join_founders(const struct join_facts *j, struct standing *own) {
     const struct standing *from = NULL;
     bool all = true;

@@ -68,6 +68,22 @@ struct join_verdict {
 
 /* patient: those who have not answered may still; else enough have had their time. */
 struct join_verdict join_judge(const struct join_facts *j, bool patient);
+/* Whether a peer's last answer still counts. An answer that makes this node wait for another process counts only while
+ * the peer is connected: a peer that has ended can never take it back. */
+bool join_answer_counts(const struct join_answer *a, bool connected);
+
+/* What the peers that have answered say of the start that this node has told them. */
+struct join_echo {
+    uint16_t members;
+    uint16_t known;   /* so many have taken it */
+    uint16_t pending; /* so many have not yet, and are connected */
+    uint16_t ended;   /* so many have not, and their connection has closed */
+};
+
+enum join_told { JOIN_TELLS_ON, JOIN_TAKES_PART, JOIN_ASKS_AGAIN };
+
+/* patient: as for join_judge. Nobody waits for a peer that has ended. */
+enum join_told join_judge_echo(const struct join_echo *echo, bool patient);
 /* The founders, as far as they are known: what is written down with JOIN_CONFIRMS, and before the node takes part. */
 void join_founders(const struct join_facts *j, struct standing *own);
 /* The number of the next start: above all that anybody knows of. random: so that no two starts have one number. */

@@ -434,7 +434,9 @@ static void look_at_peers(struct live *l, int64_t now) {
         uint8_t *state = &j->joining.state[i];
         if (!deploy_is_member(deploy_of(l)->config, i)) continue;
         enum reach_state reach = reach_state(s, i);
-        if (i == deploy_of(l)->self || (j->answered[i] && now - j->answered[i] < PATIENCE_NS)) continue;
+        bool recent = j->answered[i] && now - j->answered[i] < PATIENCE_NS;
+        if (i == deploy_of(l)->self || (recent && join_answer_counts(&j->joining.answers[i], reach != REACH_ABSENT)))
+            continue;
         pthread_mutex_lock(&deploy_of(l)->mutex);
         bool mute = j->mute[i];
         pthread_mutex_unlock(&deploy_of(l)->mutex);
@@ -621,10 +623,14 @@ static qrt_status ask(struct live *l, int64_t now, struct error *e) {
     return QRT_OK;
 }
 
+static bool has_ended(const struct live *l, uint16_t peer) {
+    return reach_state(&l->nodes[deploy_of(l)->self].actor.sockets, peer) == REACH_ABSENT;
+}
+
 /* What the others say of this start. */
 struct echo {
-    uint16_t members, known, refused; /* of those who are there: by so many it has been taken, or not yet */
-    uint16_t later, who;              /* so many have taken a later one, `who` among them */
+    struct join_echo own;
+    uint16_t later, who; /* so many have taken a later one, `who` among them */
 };
 
 static struct echo hear_echo(const struct live *l) {
@@ -633,12 +639,16 @@ static struct echo hear_echo(const struct live *l) {
     struct echo e = {0};
     for (uint16_t i = 1; i <= deploy_of(l)->config->last && own; i++) {
         if (!deploy_is_member(deploy_of(l)->config, i)) continue;
-        e.members++;
+        e.own.members++;
         if (i == deploy_of(l)->self) continue;
         if (j->known[i] > own) e.later++, e.who = i;
         if (j->joining.state[i] != JOIN_HEARD) continue;
-        if (j->known[i] == own) e.known++;
-        if (j->known[i] != own) e.refused++;
+        if (j->known[i] == own)
+            e.own.known++;
+        else if (has_ended(l, i))
+            e.own.ended++;
+        else
+            e.own.pending++;
     }
     return e;
 }
@@ -674,8 +684,7 @@ static qrt_status take_part(struct live *l, struct error *e) {
     return QRT_OK;
 }
 
-/* The others have not taken this start: it asks anew, as what it knows grows old. */
-static qrt_status ask_again(struct live *l) {
+static void say_unreached(const struct live *l) {
     struct join *j = deploy_of(l)->join;
     const struct deploy_config *c = deploy_of(l)->config;
     snprintf(j->why, sizeof j->why,
@@ -684,6 +693,13 @@ static qrt_status ask_again(struct live *l) {
              c->nodes[c->self].endpoint);
     if (!j->unreached) log_line(l->log, LOG_WARN, deploy_of(l)->self, "%s", j->why);
     j->unreached = true;
+}
+
+/* The others have not taken this start: it asks anew, as what it knows grows old. */
+static qrt_status ask_again(struct live *l) {
+    struct join *j = deploy_of(l)->join;
+    for (uint16_t i = 1; i <= deploy_of(l)->config->last; i++)
+        if (has_ended(l, i)) j->answered[i] = 0;
     j->joining.own.incarnation = j->folder.member.standing.incarnation; /* some may have taken it */
     pthread_mutex_lock(&deploy_of(l)->mutex);
     j->phase = ASKS;
@@ -692,11 +708,12 @@ static qrt_status ask_again(struct live *l) {
     return QRT_OK;
 }
 
-/* Who is there may have hung since, so that patience ends; and one connection that fails keeps nobody out. */
-static qrt_status tell(struct live *l, const struct echo *echo, int64_t now, struct error *e) {
-    if (!echo->refused) return take_part(l, e);
-    if (now - deploy_of(l)->join->told < PATIENCE_NS) return QRT_OK;
-    return 2 * (echo->known + 1) > echo->members ? take_part(l, e) : ask_again(l);
+static qrt_status tell(struct live *l, const struct join_echo *echo, int64_t now, struct error *e) {
+    enum join_told next = join_judge_echo(echo, now - deploy_of(l)->join->told < PATIENCE_NS);
+    if (next == JOIN_TELLS_ON) return QRT_OK;
+    if (next == JOIN_TAKES_PART) return take_part(l, e);
+    if (echo->pending) say_unreached(l);
+    return ask_again(l);
 }
 
 qrt_status join_tick(struct live *l, struct error *e) {
@@ -704,8 +721,8 @@ qrt_status join_tick(struct live *l, struct error *e) {
     int64_t now = live_now(l);
     if (j->phase == ASKS) return ask(l, now, e);
     struct echo echo = hear_echo(l);
-    if (2 * echo.later > echo.members) return superseded(l, echo.who, e);
-    if (j->phase == TELLS) return tell(l, &echo, now, e);
+    if (2 * echo.later > echo.own.members) return superseded(l, echo.who, e);
+    if (j->phase == TELLS) return tell(l, &echo.own, now, e);
     skips_tick(l);
     verify_save(l);
     if (now - j->synced < TELL_NS) return QRT_OK;

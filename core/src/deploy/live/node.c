@@ -313,7 +313,19 @@ enum deploy_state deploy_tick(void *runtime, struct error *e) {
     return dead ? DEPLOY_DEAD : h->stops && live_now(l) >= h->stops ? DEPLOY_STOPS : DEPLOY_RUNS;
 }
 
-#define LEAVE_NS INT64_C(2000000000)
+/* The node's thread. It looks at its connections only twice a second otherwise. */
+static void look_at_connections(struct actor *a, struct order *o) {
+    (void)o;
+    for (uint16_t i = 1; i <= live_there(a->live); i++) reach_look(&a->sockets, i);
+}
+
+static bool is_alone(struct live *l) {
+    uint16_t self = deploy_of(l)->self;
+    deploy_call(l, look_at_connections); /* for the next tick */
+    for (uint16_t i = 1; i <= live_there(l); i++)
+        if (i != self && reach_state(&l->nodes[self].actor.sockets, i) == REACH_OPEN) return false;
+    return true;
+}
 
 bool deploy_leaves(void *runtime) {
     struct live *l = runtime;
@@ -321,16 +333,17 @@ bool deploy_leaves(void *runtime) {
     struct node_view v;
     live_class.view(l, h->self, &v);
     const struct protocol_status *st = &v.status;
-    bool leads = v.up && !v.paused && st->role == QRT_ROLE_LEADER;
-    if (!h->leaves) {
-        if (!leads || deploy_wish(l, CHANGE_LEADER, NULL)) return false;
-        h->leaves = live_now(l) + LEAVE_NS;
-        return true;
-    }
-    if (!v.up || (leads && !st->changing) || live_now(l) >= h->leaves) return false; /* nobody could take over */
-    if (leads || !st->leader) return true;
-    if (!h->owes) h->owes = st->last;
-    return st->applied < h->owes;
+    const struct leave_facts facts = {.up = v.up,
+                                      .leads = v.up && !v.paused && st->role == QRT_ROLE_LEADER,
+                                      .changing = st->changing,
+                                      .has_leader = st->leader != 0,
+                                      .alone = is_alone(l),
+                                      .last = st->last,
+                                      .applied = st->applied};
+    enum leave_step step = leave_next(&h->leave, &facts, live_now(l));
+    if (step != LEAVE_TRANSFERS) return step == LEAVE_STAYS;
+    qrt_status status = deploy_wish(l, CHANGE_LEADER, NULL);
+    return !status || status == QRT_EBUSY || status == QRT_ENOTLEADER; /* other refusals are final */
 }
 
 /* ---- other keys ---- */

@@ -19,6 +19,7 @@
 #include <jansson.h>
 
 #include "deploy/config.h"
+#include "deploy/leave.h"
 #include "deploy/live/copy.h"
 #include "runtime/live/hosting.h"
 
@@ -75,8 +76,7 @@ struct deploy {
     size_t request_count;
     struct error death; /* why the node's thread has no sockets any more */
     int64_t stops;      /* when it ends, because an admin said so; 0: he did not */
-    int64_t leaves; /* until then at most another may take over from it before it ends; 0: it need not be waited for */
-    uint64_t owes;  /* it ends once it has applied so much, of which it may have clients to tell; 0: not known yet */
+    struct leave leave;
     struct join *join;     /* join.h */
     struct verify *verify; /* verify.h; NULL: its protocol does not promise that replicas are alike */
     struct deploy_sessions sessions;
