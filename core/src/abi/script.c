@@ -28,20 +28,36 @@ struct own_script {
     struct protocol_user code;
     uint16_t byzantine[SIM_NODES_MAX];
     struct own_launch launch;
-    struct error failed;                   /* the first state that could not be saved or loaded */
-    int64_t time_ns, spent_ns, entered_ns; /* that it may take in a run (0: any), has taken, and when it was called */
-    int64_t lost_ns;                       /* taken by calls that raised an error, in all runs */
-    char late[ERROR_TEXT_MAX];             /* why it has none left; "": it has */
+    struct error failed;       /* the first state that could not be saved or loaded */
+    int64_t time_ns;           /* processor time that its calls may take in a run; 0: any */
+    int64_t spent_ns, lost_ns; /* what they have taken in this run; and those that raised an error, in all runs */
+    int64_t away_ns;           /* real time in its calls without a processor, in this run, */
+    int64_t lost_away_ns;      /* and in those that raised an error, in all runs */
+    int64_t queued_ns;         /* stopwatch_queued_ns when the run began */
+    int64_t entered_ns;        /* when it was called */
+    char late[ERROR_TEXT_MAX]; /* why it has no time left; "": it has */
 };
 
 static _Thread_local char raised[ERROR_TEXT_MAX - 100]; /* last, in the call that goes on */
 
-/* ---- its time ---- */
+/* ---- its time ----
+ *
+ * The limit counts processor time, so a busy machine changes no grade. Code that sleeps or blocks takes none, and has a
+ * second limit: WAIT_FACTOR times as long, not counting the time in which it only lacked a processor.
+ *
+ * To read the processor time costs about as much as a small handler. So a call that is shorter than EXACT_NS counts
+ * with its real time, and a longer one with the processor time since a reading that is at most EXACT_NS older than it. */
+
+#define WAIT_FACTOR 10
+#define EXACT_NS 100000
+
+static _Thread_local struct { int64_t real_ns, work_ns; } reading;
 
 void own_script_time(struct own_script *s, int64_t time_ns) {
     if (!s) return;
     s->time_ns = time_ns;
-    s->spent_ns = 0;
+    s->spent_ns = s->away_ns = 0;
+    if (time_ns) s->queued_ns = stopwatch_queued_ns();
     *s->late = 0;
 }
 
@@ -56,20 +72,42 @@ static bool own_enter(struct own_script *s, struct script *x) {
     if (*s->late) return false;
     *raised = 0;
     s->entered_ns = stopwatch_ns();
+    if (s->entered_ns - reading.real_ns < EXACT_NS) return true;
+    reading.work_ns = stopwatch_work_ns();
+    reading.real_ns = s->entered_ns = stopwatch_ns();
     return true;
+}
+
+static void own_end(struct own_script *s, const char *how, int64_t ns, bool lost) {
+    text_format(s->late, sizeof s->late, "its code %s %.3g s in %s%s%.*s", how, (double)ns / 1e9,
+                lost ? "handlers that failed" : "one run", *raised ? "; at last " : "", (int)strcspn(raised, "\n"),
+                raised);
+}
+
+/* Of so much time without a processor in this run, its calls have slept or blocked at least this long. */
+static int64_t own_waited(const struct own_script *s, int64_t away_ns) {
+    int64_t waited = away_ns - (stopwatch_queued_ns() - s->queued_ns);
+    return waited > 0 ? waited : 0;
 }
 
 /* An endless loop may be stopped soon, and crash one node. So what fails has no more time in all runs than a run has. */
 static void own_leave(struct own_script *s) {
     if (!s->time_ns) return;
-    int64_t took = stopwatch_ns() - s->entered_ns;
-    s->spent_ns += took;
-    if (*raised) s->lost_ns += took;
-    bool lost = s->lost_ns >= s->time_ns;
-    if (!lost && s->spent_ns < s->time_ns) return;
-    text_format(s->late, sizeof s->late, "its code took %.3g s in %s%s%.*s",
-                (double)(lost ? s->lost_ns : s->spent_ns) / 1e9, lost ? "handlers that failed" : "one run",
-                *raised ? "; at last " : "", (int)strcspn(raised, "\n"), raised);
+    int64_t real = stopwatch_ns() - s->entered_ns, wait_max = WAIT_FACTOR * s->time_ns;
+    int64_t work = real < EXACT_NS ? real : stopwatch_work_ns() - reading.work_ns;
+    if (work > real) work = real;
+    s->spent_ns += work;
+    s->away_ns += real - work;
+    if (*raised) s->lost_ns += work;
+    if (*raised && real > work) s->lost_away_ns += own_waited(s, real - work);
+    if (s->lost_ns >= s->time_ns)
+        own_end(s, "took", s->lost_ns, true);
+    else if (s->spent_ns >= s->time_ns)
+        own_end(s, "took", s->spent_ns, false);
+    else if (s->lost_away_ns >= wait_max)
+        own_end(s, "waited", s->lost_away_ns, true);
+    else if (s->away_ns >= wait_max && real > work && own_waited(s, s->away_ns) >= wait_max)
+        own_end(s, "waited", own_waited(s, s->away_ns), false);
 }
 
 /* ---- the class, as protocol/script/script.c calls it ---- */

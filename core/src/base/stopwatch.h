@@ -12,3 +12,6 @@ int64_t stopwatch_sleepless_ns(void);
 /* The calling thread's processor time in nanoseconds. It excludes time when the thread was descheduled or the program
  * was stopped. Costs a system call. */
 int64_t stopwatch_work_ns(void);
+/* Nanoseconds that the calling thread was ready to work and had no processor; 0 if the system does not say. Reads a
+ * file. */
+int64_t stopwatch_queued_ns(void);

@@ -60,7 +60,7 @@ class StateMachine:
 
     state: Any = None
     _begun: dict[str, bytes | None] | None = None  # the fields beside `state`, as __init__ left them
-    time_limit: float = 10.0  # real seconds that a method may take in a live node
+    time_limit: float = 10.0  # seconds of processor time that a method may take in a live node
     version: int | str | None = None  # of nodes by hand: increase it when the same log means more
 
     def apply(self, index: int, command: bytes) -> bytes | str | None:

@@ -27,8 +27,8 @@ must survive a crash. Messages are plain data as well. A handler must be determi
 ``self.random``, its only clocks are ``self.now`` and ``self.wall``, and it must not depend on the order of a
 set. It must not call the cluster: that raises an error.
 
-Limits of one step: 10,000 effects, 4 MiB, 512 KiB a message, and `time_limit` seconds of real time, which
-stops endless loops. A node that exceeds a limit or raises an error crashes; the report says so, and
+Limits of one step: 10,000 effects, 4 MiB, 512 KiB a message, and `time_limit` seconds of processor time,
+which stops endless loops. A node that exceeds a limit or raises an error crashes; the report says so, and
 ``cluster.tracebacks`` has the traceback.
 """
 
@@ -88,7 +88,7 @@ class Node:
 
     judged_by: ClassVar[str] = "consensus"  # checkers that judge its decisions, separated by spaces
     fault_model: ClassVar[dict[str, Any]] = {}  # what it does not stand: {"loss": False, "crashes": "0"}
-    time_limit: ClassVar[float] = 10.0  # real seconds that a handler may take
+    time_limit: ClassVar[float] = 10.0  # seconds of processor time that a handler may take
     byzantine: ClassVar[Mapping[int, type[Node]]] = {}  # nodes that run other classes: {4: Liar}
 
     state: Any

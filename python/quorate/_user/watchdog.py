@@ -1,25 +1,35 @@
 """Ends a handler of a script that never comes back.
 
-A thread looks at the Python frames twice a second; a handler that is still the same call after its class's
-`time_limit` gets :class:`EndlessLoop` raised in it, which crashes its node as any exception does. So a step
-costs nothing to watch. Between two looks no more than 0.75 s counts: while a process is stopped, or its
-machine sleeps, no handler is at anything. A loop without end is cut at the same event on every run; a handler
-that merely takes about as long as the limit may or may not be. What waits inside a C function is cut when it
-comes back.
+A thread looks at the Python frames twice a second, so a step costs nothing to watch. If a handler stays in
+the same call for too long, :class:`EndlessLoop` is raised in it, which crashes its node as any exception
+does. There are two limits, and the load of the machine counts in neither:
+
+- its class's `time_limit`, in processor time of the handler's thread;
+- ten times as much, in time during which it slept or blocked. Between two looks no more than 0.75 s counts:
+  while a process is stopped, or its machine sleeps, no handler waits for anything.
+
+A loop without end is cut at the same event on every run; a handler that merely takes about as long as the
+limit may or may not be. A handler inside a C function is cut when that returns. On the main thread a signal
+makes calls such as `time.sleep` and `input` return.
 """
 
 from __future__ import annotations
 
 import ctypes
+import itertools
+import signal
 import sys
 import threading
 import time
 import weakref
+from pathlib import Path
 from types import CodeType, FrameType
-from typing import Any
+from typing import Any, NamedTuple
 
 _PERIOD = 0.5  # seconds between two looks
 _COUNTED = 0.75  # of what has passed between two, at most
+_WAIT_FACTOR = 10  # a handler may sleep or block so many times as long as it may work
+_WAKE = signal.SIGURG  # which programs ignore by default
 
 HANDLERS: frozenset[CodeType] = frozenset()  # of the callbacks under which handlers run
 _watched: weakref.WeakSet[Any] = weakref.WeakSet()
@@ -34,9 +44,19 @@ class EndlessLoop(BaseException):
         return "it took longer than time_limit"
 
 
+class _Times(NamedTuple):
+    """Seconds of a thread, each since some fixed moment."""
+
+    real: float
+    work: float  # on a processor
+    queued: float  # ready to work, without a processor
+
+
 def watch(scripts: Any) -> None:
     """Watches the handlers of this process for as long as that lives."""
     global _thread
+    if threading.current_thread() is threading.main_thread() and signal.getsignal(_WAKE) == signal.SIG_DFL:
+        signal.signal(_WAKE, _wake)
     with _lock:
         _watched.add(scripts)
         if _thread is None or not _thread.is_alive():
@@ -44,35 +64,84 @@ def watch(scripts: Any) -> None:
             _thread.start()
 
 
+def _wake(number: int, frame: FrameType | None) -> None:
+    """Python code, so that the interpreter raises a pending exception before it repeats a system call."""
+
+
 def _look() -> None:
     """Until there is nothing left to watch."""
-    since: dict[int, tuple[FrameType, float]] = {}
+    since: dict[int, tuple[FrameType, _Times]] = {}
     counted, looked = 0.0, time.monotonic()
     while True:
         time.sleep(_PERIOD)
         with _lock:
             if not len(_watched):
                 return
-            limit = min((s.time_limit for s in _watched), default=10.0)
         now = time.monotonic()
         counted, looked = counted + min(now - looked, _COUNTED), now
-        since = _judge(since, limit, counted)
+        since = _judge(since, counted)
 
 
-def _judge(since: dict[int, tuple[FrameType, float]], limit: float, now: float) -> dict[int, Any]:
+def _judge(since: dict[int, tuple[FrameType, _Times]], real: float) -> dict[int, tuple[FrameType, _Times]]:
     """Which call each thread is in, and since when; raises in those that are late."""
     found = {}
+    clocks = _clocks()
     for thread, frame in sys._current_frames().items():
         call = _callback(frame)
-        if call is None:
+        now = _times(clocks[thread], real) if call and thread in clocks else None
+        if call is None or now is None:
             continue
         began = since[thread][1] if thread in since and since[thread][0] is call else now
-        if now - began >= limit:
-            error = ctypes.py_object(EndlessLoop)
-            ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), error)
+        if began is not now and _is_late(began, now, _limit(call)):
+            _stop(thread, call)
             began = now
         found[thread] = (call, began)
     return found
+
+
+def _is_late(began: _Times, now: _Times, limit: float) -> bool:
+    work = now.work - began.work
+    waited = now.real - began.real - work - (now.queued - began.queued)
+    return work >= limit or waited >= _WAIT_FACTOR * limit
+
+
+def _limit(call: FrameType) -> float:
+    """That of the class whose callback this is."""
+    context = call.f_locals.get("context")
+    with _lock:
+        return min((s.time_limit for s in _watched if getattr(s, "_handle", None) == context), default=10.0)
+
+
+def _stop(thread: int, call: FrameType) -> None:
+    if _callback(sys._current_frames().get(thread)) is not call:
+        return  # it has returned while its times were read
+    ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), ctypes.py_object(EndlessLoop))
+    if thread == threading.main_thread().ident and signal.getsignal(_WAKE) is _wake:
+        signal.pthread_kill(thread, _WAKE)
+
+
+def _clocks() -> dict[int, int]:
+    """The clock of each thread's processor time. To ask for that of a thread that has ended may crash. These
+    iterators are lazy, so `dict` lists the threads and asks for their clocks without giving up the GIL.
+    """
+    threads, same = itertools.tee(itertools.chain.from_iterable(itertools.starmap(sys._current_frames, [()])))
+    try:
+        return dict(zip(threads, map(time.pthread_getcpuclockid, same), strict=True))
+    except OSError:
+        return {}
+
+
+def _times(clock: int, real: float) -> _Times | None:
+    """None if the thread has ended."""
+    task = ~(clock >> 3)  # Linux numbers the clock after its thread
+    try:
+        queued = int(Path(f"/proc/self/task/{task}/schedstat").read_bytes().split()[1]) / 1e9
+    except OSError:
+        queued = 0.0
+    try:
+        return _Times(real, time.clock_gettime(clock), queued)
+    except OSError:
+        return None
 
 
 def _callback(frame: FrameType | None) -> FrameType | None:
