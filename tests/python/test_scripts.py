@@ -8,11 +8,13 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
 import quorate as q
 from quorate import plain
+from quorate._user import watchdog
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -159,6 +161,47 @@ def test_an_endless_loop_is_cut():
             c.propose("x", node=1, timeout=1)
         assert "EndlessLoop" in c.status().nodes[0].why_down
         assert c.status().nodes[1].up
+
+
+class Waits(q.Node):
+    """Waits for as long as it is told to."""
+
+    time_limit = 0.1
+
+    def on_propose(self, value, ticket):
+        while value == "often":
+            time.sleep(0.01)
+        time.sleep(float(value))
+        self.reply(ticket, "done")
+
+
+@pytest.mark.parametrize("wait", ["often", "1e6"])
+def test_a_handler_that_sleeps_for_ever_is_cut(wait):
+    """After ten times its limit; also inside one call."""
+    with q.Cluster(Waits) as c:
+        c.propose_later(wait, node=1)
+        c.run(0.01)
+        assert re.search(r"longer than time_limit \(test_scripts.py", c.status().nodes[0].why_down)
+
+
+def test_the_time_limit_counts_processor_time():
+    """A handler that is held up for longer than its limit goes on; the limit of another class is not its."""
+
+    class Patient(Waits):
+        time_limit = 1.0
+
+    with q.Cluster(Waits), q.Cluster(Patient) as c:
+        assert c.propose("2.1", node=1).answer == b"done"
+
+
+@pytest.mark.parametrize(
+    ("real", "work", "queued", "late"),
+    [(10, 10, 0, True), (1000, 9, 990, False), (99, 0, 0, False), (100, 0, 0, True), (500, 5, 395, True)],
+)
+def test_a_busy_machine_makes_no_handler_late(real, work, queued, late):
+    """With a limit of 10 s. Time in the queue for a processor counts neither as work nor as waiting."""
+    began = watchdog._Times(7, 5, 3)
+    assert watchdog._is_late(began, watchdog._Times(7 + real, 5 + work, 3 + queued), 10) == late
 
 
 def test_limits_and_mistakes_in_a_handler():
