@@ -105,7 +105,7 @@ static void test_linear_published_verdicts(void **state) {
     assert_true(count >= 62);
 }
 
-/* The 50 etcd logs together take less than 0.1 s, reading included; sanitizers and -O0 get ten
+/* The 50 etcd logs together take less than 0.1 s of work, reading included; sanitizers and -O0 get ten
  * times that. */
 static void test_linear_etcd_logs_are_quick(void **state) {
     (void)state;
@@ -113,7 +113,7 @@ static void test_linear_etcd_logs_are_quick(void **state) {
     struct linear_options options = {.model = LINEAR_CAS_REGISTER};
     double times[5];
     for (int round = 0; round < 5; round++) {
-        int64_t start = stopwatch_ns();
+        int64_t start = stopwatch_work_ns();
         for (int i = 0; i < 50; i++) {
             char relative[64];
             struct history h;
@@ -123,7 +123,7 @@ static void test_linear_etcd_logs_are_quick(void **state) {
             linear_free(check_run(&h, &options, INT64_MAX));
             history_free(&h);
         }
-        double seconds = (double)(stopwatch_ns() - start) * 1e-9;
+        double seconds = (double)(stopwatch_work_ns() - start) * 1e-9;
         int at = round;
         for (; at > 0 && times[at - 1] > seconds; at--) times[at] = times[at - 1];
         times[at] = seconds;

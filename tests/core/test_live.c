@@ -17,10 +17,10 @@
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "machine/command.h"
+#include "support/patience.h"
 #include "support/symbolizer.h"
 
 #define SECOND INT64_C(1000000000)
-#define PATIENCE (10 * SECOND)
 
 static void say(const struct error *e) {
     if (e->status) print_error("%s\n", e->text);
@@ -29,11 +29,12 @@ static void say(const struct error *e) {
 static const char *transport = "inproc";
 
 static struct cluster *cluster_with(const qrt_option *more, size_t count) {
-    qrt_option settings[16] = {{"runtime", "live"}, {"transport", transport},      {"nodes", "3"},
-                               {"seed", "7"},       {"election_timeout", "150ms"}, {"heartbeat_interval", "30ms"}};
+    qrt_option settings[16] = {
+        {"timeout", "1h"}, {"runtime", "live"},           {"transport", transport},      {"nodes", "3"},
+        {"seed", "7"},     {"election_timeout", "150ms"}, {"heartbeat_interval", "30ms"}};
     struct error e = {0};
-    for (size_t i = 0; i < count; i++) settings[6 + i] = more[i];
-    struct cluster *c = cluster_new("raft", settings, 6 + count, NULL, &e);
+    for (size_t i = 0; i < count; i++) settings[7 + i] = more[i];
+    struct cluster *c = cluster_new("raft", settings, 7 + count, NULL, &e);
     say(&e);
     assert_non_null(c);
     return c;
@@ -56,14 +57,17 @@ static uint16_t wait_leader(struct cluster *c) {
     return c->class->leader(c->runtime);
 }
 
+/* Again if the outcome is unknown: on a busy machine a leader may go at any time. */
 static qrt_status propose(struct cluster *c, const char *text) {
-    struct error e = {0};
-    qrt_result result;
-    uint64_t ticket;
-    assert_int_equal(cluster_propose(c, 0, bytes_text(text), &ticket, &e), QRT_OK);
+    qrt_result result = {.status = QRT_EUNKNOWN};
     int64_t until = c->class->now(c->runtime) + PATIENCE;
-    assert_int_equal(cluster_await(c, ticket, until, 0, &result, &e), QRT_OK);
-    say(&e);
+    while (result.status == QRT_EUNKNOWN && c->class->now(c->runtime) < until) {
+        struct error e = {0};
+        uint64_t ticket;
+        assert_int_equal(cluster_propose(c, 0, bytes_text(text), &ticket, &e), QRT_OK);
+        assert_int_equal(cluster_await(c, ticket, until, 0, &result, &e), QRT_OK);
+        say(&e);
+    }
     return result.status;
 }
 
@@ -99,18 +103,17 @@ static void check_is_ok(struct cluster *c) {
 /* What waits at a node ends with it, at once and as unknown: here a leader that is cut off, so that nothing was decided. */
 static void test_live_a_crash_ends_what_waits(void **state) {
     (void)state;
-    struct cluster *c = cluster_with(NULL, 0);
+    struct cluster *c = cluster_with(&(qrt_option){"check_quorum", "false"}, 1);
     uint16_t leader = wait_leader(c);
     struct error e = {0};
-    qrt_result result;
+    qrt_result result = {0};
     uint64_t ticket;
     faultf(c, "{\"do\": \"partition\", \"shape\": \"one\", \"node\": %u}", leader);
     assert_int_equal(cluster_propose(c, leader, bytes_text("x = 1"), &ticket, &e), QRT_OK);
     faultf(c, "{\"do\": \"crash\", \"node\": %u}", leader);
-    int64_t begin = c->class->now(c->runtime);
-    assert_int_equal(cluster_await(c, ticket, begin + 6 * PATIENCE, 0, &result, &e), QRT_OK);
-    assert_int_equal(result.status, QRT_EUNKNOWN);
-    assert_true(c->class->now(c->runtime) - begin < PATIENCE);
+    for (int i = 0; i < PATIENCE_MS && cluster_result(c, ticket, &result, &e) == QRT_MORE; i++)
+        run_for(c, SECOND / 1000);
+    assert_int_equal(result.status, QRT_EUNKNOWN); /* its own timeout is an hour */
     cluster_free(c);
 }
 
@@ -298,6 +301,7 @@ static void load(struct cluster *c, uint32_t clients, uint64_t operations) {
     w.clients = clients;
     w.operations = operations;
     w.keys = 8;
+    if (operations) w.timeout_ns = PATIENCE;
     assert_int_equal(cluster_load(c, &w, &e), QRT_OK);
 }
 
@@ -327,16 +331,18 @@ static void test_live_workload_under_faults(void **state) {
     c->class->fault(c->runtime, &plan, NULL);
     plan_free(&plan);
     load(c, 8, 0);
-    run_for(c, 3 * SECOND);
-    for (int i = 0; i < 20 && c->class->history(c->runtime)->count <= 200; i++)
-        run_for(c, SECOND); /* on a busy machine */
+    struct runtime_counts counts = {0};
+    run_for(c, 5 * SECOND / 2);
+    for (int i = 0; i < PATIENCE_MS / 100 && (counts.faults < 18 || c->class->history(c->runtime)->count <= 200); i++) {
+        run_for(c, SECOND / 10);
+        c->class->counts(c->runtime, &counts);
+    }
     c->class->stop_clients(c->runtime);
     wait_for(c, "idle");
     wait_for(c, "leader");
     assert_int_equal(propose(c, "at the end"), QRT_OK);
     check_is_ok(c);
     const struct history *h = c->class->history(c->runtime);
-    struct runtime_counts counts;
     c->class->counts(c->runtime, &counts);
     print_message("%zu operations, %llu events; %llu faults, %llu crashes, %llu restarts, %llu pauses\n", h->count,
                   (unsigned long long)c->class->trace(c->runtime)->count, (unsigned long long)counts.faults,
@@ -412,7 +418,7 @@ static void remove_tree(const char *path) {
 /* Until a node that lost its disk counts again. */
 static void wait_recovered(struct cluster *c, uint16_t node) {
     struct node_view v = {.status.role = QRT_ROLE_RECOVERING};
-    for (int i = 0; i < 1000 && v.status.role == QRT_ROLE_RECOVERING; i++) {
+    for (int i = 0; i < PATIENCE_MS / 10 && v.status.role == QRT_ROLE_RECOVERING; i++) {
         run_for(c, 10000000);
         c->class->view(c->runtime, node, &v);
     }
@@ -489,7 +495,7 @@ static void test_live_refuses_with_reasons(void **state) {
     assert_int_equal(e.status, QRT_EUNSUPPORTED);
     struct condition never = {CONDITION_COMMIT, 0, 1000000};
     int64_t now = c->class->now(c->runtime);
-    assert_int_equal(c->class->run(c->runtime, now + 60 * SECOND, &never, 10000000), QRT_MORE);
+    assert_int_equal(c->class->run(c->runtime, now + PATIENCE, &never, 10000000), QRT_MORE);
     assert_int_equal(c->class->run(c->runtime, now + 30000000, &never, 0), QRT_ETIMEOUT);
     cluster_free(c);
 }

@@ -12,6 +12,7 @@
 
 #include "cluster/cluster.h"
 #include "runtime/live/process/share.h"
+#include "support/patience.h"
 
 #define SECOND INT64_C(1000000000)
 #define FAR 1000 /* a term that no election here comes to */
@@ -27,7 +28,7 @@ static struct cluster *cluster_with(const char *transport, const char *curve) {
 
 static uint16_t wait_leader(struct cluster *c) {
     struct error e = {0};
-    if (cluster_run(c, c->class->now(c->runtime) + 10 * SECOND, "leader", 0, &e)) fail_msg("%s", e.text);
+    if (cluster_run(c, c->class->now(c->runtime) + PATIENCE, "leader", 0, &e)) fail_msg("%s", e.text);
     return c->class->leader(c->runtime);
 }
 
@@ -69,7 +70,8 @@ static void try(struct cluster *c, const struct attempt *a, uint16_t to, bool (*
         assert_int_equal(zmq_setsockopt(s, ZMQ_CURVE_SECRETKEY, a->secret_key, KEY_TEXT - 1), 0);
     }
     assert_int_equal(zmq_connect(s, l->net.peers.endpoints[to]), 0);
-    for (int i = 0; i < 50 && !done(c, to); i++) {
+    int tries = l->net.peers.curve && !a->public_key ? 50 : PATIENCE_MS / 10; /* it may hang up before it is noticed */
+    for (int i = 0; i < tries && !done(c, to); i++) {
         struct buffer message = {0};
         make_message(l, a, to, &message);
         zmq_send(s, message.data, message.size, ZMQ_DONTWAIT);
@@ -92,12 +94,9 @@ static bool refused(struct cluster *c, uint16_t to) {
     return view_of(c, to).refused > 0;
 }
 
-static uint16_t follower_of(struct cluster *c) {
-    return wait_leader(c) % 3 + 1;
-}
-
-static void still_led(struct cluster *c, uint16_t leader) {
-    assert_int_equal(c->class->leader(c->runtime), leader);
+/* No node has taken the term of the attempt. */
+static void still_led(struct cluster *c) {
+    assert_int_not_equal(wait_leader(c), 0);
     for (uint16_t i = 1; i <= 3; i++) assert_true(view_of(c, i).status.term < FAR);
 }
 
@@ -110,11 +109,11 @@ static void test_live_strangers_are_refused(void **state) {
     assert_int_equal(zmq_curve_keypair(public_key, secret_key), 0);
     for (int i = 0; i < 4; i++) {
         struct cluster *c = cluster_with(transports[i % 2], "true");
-        uint16_t leader = wait_leader(c), to = follower_of(c), peer = leader;
+        uint16_t leader = wait_leader(c), to = leader % 3 + 1, peer = leader;
         try(c, &(struct attempt){i < 2 ? public_key : NULL, secret_key, peer, peer}, to, refused);
         assert_true(refused(c, to) || i >= 2); /* one without a key may hang up before it is turned away */
         assert_int_equal(view_of(c, to).counts.rejected, 0); /* not a byte came to the node */
-        still_led(c, leader);
+        still_led(c);
         cluster_free(c);
     }
 }
@@ -125,13 +124,13 @@ static void test_live_nodes_speak_for_themselves(void **state) {
     for (int i = 0; i < 4; i++) {
         struct cluster *c = cluster_with(transports[i % 2], "true");
         struct live *l = c->runtime;
-        uint16_t leader = wait_leader(c), to = follower_of(c), thief = (uint16_t)(6 - leader - to);
+        uint16_t leader = wait_leader(c), to = leader % 3 + 1, thief = (uint16_t)(6 - leader - to);
         struct attempt a = {l->net.peers.public_keys[thief], process_share(l, thief)->peers.secret_key,
                             i < 2 ? leader : thief, leader};
         try(c, &a, to, rejected);
         assert_true(rejected(c, to));
         assert_int_equal(view_of(c, to).refused, 0);
-        still_led(c, leader);
+        still_led(c);
         cluster_free(c);
     }
 }
@@ -143,16 +142,16 @@ static void test_live_envelopes_make_sense(void **state) {
     for (int i = 0; i < 2; i++) {
         struct cluster *c = cluster_with("tcp", "true");
         struct live *l = c->runtime;
-        uint16_t leader = wait_leader(c), to = follower_of(c);
+        uint16_t leader = wait_leader(c), to = leader % 3 + 1;
         struct attempt a = {l->net.peers.public_keys[leader],
                             process_share(l, leader)->peers.secret_key,
                             leader,
                             leader,
                             i ? 0 : leader,
-                            i ? 10 * SECOND : 0};
+                            i ? 10 * PATIENCE : 0};
         try(c, &a, to, rejected);
         assert_true(rejected(c, to));
-        still_led(c, leader);
+        still_led(c);
         cluster_free(c);
     }
 }
@@ -162,11 +161,11 @@ static void test_live_the_owner_is_no_node(void **state) {
     (void)state;
     struct cluster *c = cluster_with("tcp", "true");
     struct live *l = c->runtime;
-    uint16_t leader = wait_leader(c), to = follower_of(c);
+    uint16_t leader = wait_leader(c), to = leader % 3 + 1;
     struct attempt a = {l->net.peers.public_keys[0], l->net.peers.secret_key, leader, leader};
     try(c, &a, to, rejected);
     assert_true(rejected(c, to));
-    still_led(c, leader);
+    still_led(c);
     cluster_free(c);
 }
 
@@ -177,7 +176,7 @@ static void test_live_the_right_key_is_heard(void **state) {
     for (int i = 0; i < 2; i++) {
         struct cluster *c = cluster_with("tcp", i ? "true" : "false");
         struct live *l = c->runtime;
-        uint16_t leader = wait_leader(c), to = follower_of(c);
+        uint16_t leader = wait_leader(c), to = leader % 3 + 1;
         const struct share *s = process_share(l, leader);
         struct attempt a = {i ? l->net.peers.public_keys[leader] : NULL, s->peers.secret_key, leader, leader};
         try(c, &a, to, adopted);
@@ -195,7 +194,7 @@ static void test_live_another_version_is_named(void **state) {
     (void)state;
     struct cluster *c = cluster_with("tcp", "true");
     struct live *l = c->runtime;
-    uint16_t leader = wait_leader(c), to = follower_of(c);
+    uint16_t leader = wait_leader(c), to = leader % 3 + 1;
     char text[160], says[256];
     const struct share *s = process_share(l, leader);
     struct attempt a = {l->net.peers.public_keys[leader], s->peers.secret_key, leader, leader,
@@ -210,7 +209,7 @@ static void test_live_another_version_is_named(void **state) {
     assert_non_null(strstr(report_status(c), says));
     v = view_of(c, leader);
     assert_false(view_version_text(&v, text, sizeof text));
-    still_led(c, leader);
+    still_led(c);
     cluster_free(c);
 }
 

@@ -17,11 +17,11 @@
 #include "deploy/live/view.h"
 #include "machine/command.h"
 #include "runtime/live/net/guard.h"
+#include "support/patience.h"
 #include "support/raw_peer.h"
 
 #define NODES 3
 #define SECOND INT64_C(1000000000)
-#define PATIENCE (20 * SECOND)
 
 enum { ALICE = NODES, BOB, PEOPLE };
 
@@ -90,8 +90,8 @@ static struct cluster *start(struct rig *r, int who) {
 /* The nodes of a new cluster meet before they take part. */
 static void wait_until_up(struct cluster *c, uint16_t node) {
     struct node_view v = {0};
-    for (int end = 20000; end && !v.up; end--) {
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+    for (int end = PATIENCE_MS; end && !v.up; end--) {
+        nap();
         c->class->view(c->runtime, node, &v);
     }
     assert_true(v.up);
@@ -183,7 +183,7 @@ static void test_reload(void **state) {
     for (int i = 0; i < NODES; i++) reload(r, i, true);
     assert_int_equal(operate(alice, QRT_GET, "x", "", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     assert_string_equal(answer, "1");
-    assert_int_not_equal(operate(bob, QRT_GET, "x", "", answer, sizeof answer, PATIENCE / 40, &e), QRT_OK);
+    assert_int_not_equal(operate(bob, QRT_GET, "x", "", answer, sizeof answer, SECOND / 2, &e), QRT_OK);
     struct deploy_file *f = file_of(r, 0, true);
     f->config.node_count = 2;
     pthread_mutex_lock(&r->mutex);
@@ -362,7 +362,7 @@ static void test_a_status_is_whole(void **state) {
     struct node_view own, seen;
     struct cluster *alice = start(r, ALICE);
     assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
-    for (int i = 0; i < 2000; i++) { /* until it has heard of it */
+    for (int i = 0; i < PATIENCE_MS / 5; i++) { /* until it has heard of it */
         alice->class->view(alice->runtime, 1, &seen);
         if (seen.counts.flushes && seen.counts.applied) break;
         nanosleep(&(struct timespec){0, 5000000}, NULL);
@@ -379,11 +379,11 @@ static void test_a_status_is_whole(void **state) {
 static void wait_for_words(struct cluster *c, uint16_t node, bool up, const char *words) {
     struct node_view v;
     char warning[ERROR_TEXT_MAX];
-    for (int end = 20000; end; end--) {
+    for (int end = PATIENCE_MS; end; end--) {
         c->class->view(c->runtime, node, &v);
         view_warning_text(&v, warning, sizeof warning);
         if (v.up == up && (words ? strstr(up ? warning : v.why_down, words) != NULL : !*warning)) return;
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+        nap();
     }
     fail_msg("n%u: up %d, '%s', '%s'", node, v.up, v.why_down, warning);
 }
@@ -434,18 +434,18 @@ static void test_slow_disks_are_named(void **state) {
     char words[ERROR_TEXT_MAX] = "";
     struct node_view v = {0};
     struct cluster *alice = start(r, ALICE);
-    for (int end = 20000; end && v.sync < SECOND; end--) {
+    for (int end = PATIENCE_MS; end && v.sync < SECOND; end--) {
         hang(r, 1);
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+        nap();
         alice->class->view(alice->runtime, 1, &v);
     }
     assert_true(view_warning_text(&v, words, sizeof words));
     assert_non_null(strstr(words, "its disk is slow: a sync takes 3."));
     assert_false(cluster_slow(alice, words, sizeof words));
-    for (int end = 20000; end && !cluster_slow(alice, words, sizeof words); end--) {
+    for (int end = PATIENCE_MS; end && !cluster_slow(alice, words, sizeof words); end--) {
         hang(r, 1);
         hang(r, 3);
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+        nap();
     }
     assert_non_null(strstr(words, "slow disks delay every write: n1 (a sync takes 3."));
     assert_non_null(strstr(words, ", n3 (a sync takes 3."));
@@ -658,9 +658,9 @@ static void test_nonsense_from_an_allowed_key(void **state) {
     send_raw(s, control, "{\"ask\": \"fault\", \"plan\": 3}", 27);
     struct cluster *alice = start(r, ALICE);
     assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
-    for (int i = 0; i < 5000 && rejected(r) < before + bad; i++) {
+    for (int i = 0; i < PATIENCE_MS && rejected(r) < before + bad; i++) {
         operate(alice, QRT_GET, "x", "", answer, sizeof answer, PATIENCE, &e);
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+        nap();
     }
     assert_true(rejected(r) >= before + bad);
     assert_non_null(deploy_ask(alice->runtime, 1, "{\"ask\": \"status\"}", &e));
@@ -716,13 +716,12 @@ static void test_nodes_speak_for_themselves(void **state) {
     for (size_t i = 0; i < sizeof lies / sizeof *lies; i++) {
         uint64_t before = rejected(r);
         send_append(r, &third, lies[i][0], lies[i][1], lies[i][2]);
-        for (int end = 10000; end && rejected(r) == before; end--) nanosleep(&(struct timespec){0, 1000000}, NULL);
+        WAIT_UNTIL(rejected(r) != before);
         assert_true(rejected(r) > before);
         assert_true(view_of_first(r).status.term < FAR);
     }
     send_append(r, &third, 3, 3, 1);
-    for (int end = 10000; end && view_of_first(r).status.term < FAR; end--)
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+    WAIT_UNTIL(view_of_first(r).status.term >= FAR);
     assert_true(view_of_first(r).status.term >= FAR);
     raw_shut(&third);
 }
@@ -758,7 +757,7 @@ static void test_an_answer_to_nobody_is_counted(void **state) {
     struct cluster *alice = start(r, ALICE);
     assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     pause_first(alice, "pause");
-    while (!view_of_first(r).paused) nanosleep(&(struct timespec){0, 1000000}, NULL);
+    while (!view_of_first(r).paused) nap();
     m.as.client_request.number = 1;
     m.as.client_request.operation = CLIENT_STALE;
     buffer_append(&out, &head, sizeof head);
@@ -773,8 +772,7 @@ static void test_an_answer_to_nobody_is_counted(void **state) {
     raw_shut(&bob);
     nanosleep(&(struct timespec){0, 200000000}, NULL); /* until the node's ROUTER knows */
     pause_first(alice, "resume");
-    for (int end = 10000; end && dropped_by_first(r, QRT_DROP_DOWN) == before; end--)
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+    WAIT_UNTIL(dropped_by_first(r, QRT_DROP_DOWN) != before);
     assert_int_equal(rejected(r), bad);
     assert_int_equal(dropped_by_first(r, QRT_DROP_DOWN), before + 1);
     buffer_free(&out);
@@ -792,7 +790,7 @@ static void test_what_waits_for_a_paused_node_has_a_limit(void **state) {
     struct cluster *alice = start(r, ALICE);
     assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     pause_first(alice, "pause");
-    while (!view_of_first(r).paused) nanosleep(&(struct timespec){0, 1000000}, NULL);
+    while (!view_of_first(r).paused) nap();
     struct raw_peer peer = raw_to_first(r, 1);
     memcpy(message, &head, sizeof head);
     for (int i = 0; i < FRAMES; i++) {
@@ -800,8 +798,7 @@ static void test_what_waits_for_a_paused_node_has_a_limit(void **state) {
         assert_true(raw_flush(&peer));
         nanosleep(&(struct timespec){0, 10000000}, NULL); /* who sends more than the node takes is shut by the guard */
     }
-    for (int i = 0; i < 10000 && dropped_by_first(r, QRT_DROP_FULL) < FRAMES - LIVE_DELAYED_BYTES / SIZE; i++)
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+    WAIT_UNTIL(dropped_by_first(r, QRT_DROP_FULL) >= FRAMES - LIVE_DELAYED_BYTES / SIZE);
     assert_in_range(dropped_by_first(r, QRT_DROP_FULL), FRAMES - LIVE_DELAYED_BYTES / SIZE, FRAMES);
     pause_first(alice, "resume");
     assert_int_equal(operate(alice, QRT_GET, "x", "", answer, sizeof answer, PATIENCE, &e), QRT_OK);
@@ -833,10 +830,10 @@ static void test_who_reads_no_answers_is_shut(void **state) {
     for (int i = 0; i < 100; i++)
         assert_int_equal(operate(alice, QRT_PUT, "x", "1", answer, sizeof answer, PATIENCE, &e), QRT_OK);
     struct raw_peer bob = raw_to_first(r, BOB);
-    for (int i = 0; i < 10000 && !atomic_load(&l->net.shut); i++) {
+    for (int i = 0; i < PATIENCE_MS && !atomic_load(&l->net.shut); i++) {
         raw_frame(&bob, 0, &question, sizeof question.head + sizeof ask - 1);
         raw_flush(&bob);
-        nanosleep(&(struct timespec){0, 1000000}, NULL);
+        nap();
         uint64_t owed = most_owed(l);
         most = owed > most ? owed : most;
     }

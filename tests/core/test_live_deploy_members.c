@@ -15,10 +15,10 @@
 #include "deploy/deploy.h"
 #include "deploy/live/members.h"
 #include "support/folder.h"
+#include "support/patience.h"
 
 #define FOUNDERS 3
 #define ALL 4
-#define PATIENCE INT64_C(20000000000)
 
 struct rig {
     char path[96], key[96], old[96]; /* old: the cluster file as it was at first */
@@ -114,7 +114,7 @@ static qrt_status ask(struct rig *r, enum deploy_change what, const char *whom, 
 /* Until the list of members has that in it. */
 static void expect(struct rig *r, struct buffer *out, const char *words) {
     struct error e = {0};
-    for (int left = 400; left; left--) {
+    for (int left = PATIENCE_MS / 50; left; left--) {
         if (ask(r, DEPLOY_LIST, NULL, 0, out, &e)) fail_msg("%s", e.text);
         if (strstr(buffer_text(out), words)) return;
         nanosleep(&(struct timespec){0, 50000000}, NULL);
@@ -135,7 +135,7 @@ static void test_one_joins_and_one_leaves(void **state) {
     expect(r, &out, "\"node\": 4,\n  \"part\": \"voter\",\n  \"up\": true");
     if (ask(r, DEPLOY_REMOVE, NULL, 1, &out, &e)) fail_msg("%s", e.text);
     assert_null(strstr(buffer_text(&out), "\"node\": 1,"));
-    for (int left = 400; left; left--) {
+    for (int left = PATIENCE_MS / 50; left; left--) {
         r->nodes[1]->class->view(r->nodes[1]->runtime, 1, &v);
         if (!v.up) break;
         nanosleep(&(struct timespec){0, 50000000}, NULL);
@@ -155,7 +155,7 @@ static void stop(struct rig *r, int at) {
 
 /* Until it knows that it was removed: whom nobody knows by its key any more only waits. */
 static void expect_gone(struct rig *r, int at) {
-    for (int left = 400; left && !r->keyed; left--) {
+    for (int left = PATIENCE_MS / 50; left && !r->keyed; left--) {
         pthread_mutex_lock(&r->mutex);
         bool gone = members_gone(r->nodes[at]->runtime) != NULL;
         pthread_mutex_unlock(&r->mutex);

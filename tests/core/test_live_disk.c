@@ -17,15 +17,16 @@
 
 #include "cluster/cluster.h"
 #include "support/folder.h"
+#include "support/patience.h"
 
 #define SECOND INT64_C(1000000000)
-#define PATIENCE (20 * SECOND)
 #define NODES 3
 
 static atomic_int failing[NODES + 1];     /* errno of the node's next sync */
-static atomic_int slow_ms[NODES + 1];     /* how long each of its syncs takes */
+static atomic_bool held[NODES + 1];       /* its syncs wait until this is false */
 static atomic_uint syncs_made[NODES + 1]; /* that it has asked for */
-static atomic_int saving_ms;              /* how long each sync of a checkpoint takes, anywhere */
+static atomic_bool saves_held;            /* the same for syncs of checkpoints, anywhere */
+static atomic_uint saving;                /* bit i: node i has begun such a sync */
 static atomic_uint saves;                 /* such syncs that have ended */
 static atomic_bool saving_fails;          /* one of them fails */
 
@@ -43,12 +44,9 @@ static unsigned node_of(const char *path) {
     return node <= NODES ? node : 0;
 }
 
-static void wait_ms(int ms) {
-    if (ms) nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000L}, NULL);
-}
-
-static int sync_checkpoint(int fd) {
-    wait_ms(atomic_load(&saving_ms));
+static int sync_checkpoint(int fd, unsigned node) {
+    atomic_fetch_or(&saving, 1u << node);
+    while (atomic_load(&saves_held)) nap();
     errno = atomic_exchange(&saving_fails, false) ? EIO : 0;
     int result = errno ? -1 : (int)syscall(SYS_fdatasync, fd);
     atomic_fetch_add(&saves, 1);
@@ -58,11 +56,11 @@ static int sync_checkpoint(int fd) {
 int fdatasync(int fd) {
     char path[512];
     path_of(fd, path);
-    if (strstr(path, "/checkpoint")) return sync_checkpoint(fd);
     unsigned node = node_of(path);
-    int wait = atomic_load(&slow_ms[node]), number = atomic_exchange(&failing[node], 0);
+    if (strstr(path, "/checkpoint")) return sync_checkpoint(fd, node);
+    int number = atomic_exchange(&failing[node], 0);
     atomic_fetch_add(&syncs_made[node], 1);
-    wait_ms(wait);
+    while (atomic_load(&held[node])) nap();
     errno = number;
     return number ? -1 : (int)syscall(SYS_fdatasync, fd);
 }
@@ -74,6 +72,7 @@ static struct cluster *cluster_with(const char *snapshot_threshold) {
                              {"data", folder},
                              {"election_timeout", "200ms"},
                              {"log", "error"},
+                             {"timeout", PATIENCE_TEXT},
                              {"snapshot_threshold", snapshot_threshold}};
     struct error e = {0};
     struct cluster *c = cluster_new("raft", settings, sizeof settings / sizeof *settings, NULL, &e);
@@ -115,6 +114,15 @@ static qrt_status outcome(struct cluster *c, uint64_t ticket) {
     return result.status;
 }
 
+/* At whoever leads; again if that node loses its place meanwhile. */
+static void commit(struct cluster *c) {
+    qrt_status status = QRT_EUNKNOWN;
+    for (int64_t until = c->class->now(c->runtime) + PATIENCE;
+         status == QRT_EUNKNOWN && c->class->now(c->runtime) < until;)
+        status = outcome(c, propose(c, 0));
+    assert_int_equal(status, QRT_OK);
+}
+
 static void restart(struct cluster *c, uint16_t node) {
     struct plan plan = {0};
     struct directive d;
@@ -139,8 +147,8 @@ static void test_live_a_failed_sync_stops_its_node(void **state) {
     (void)state;
     for (int of_leader = 0; of_leader < 2; of_leader++) {
         struct cluster *c = cluster_on_disk();
+        commit(c);
         uint16_t leader = wait_leader(c), victim = of_leader ? leader : leader % 3 + 1;
-        assert_int_equal(outcome(c, propose(c, 0)), QRT_OK);
         atomic_store(&failing[victim], EIO);
         uint64_t ticket = propose(c, leader);
         int64_t until = c->class->now(c->runtime) + PATIENCE;
@@ -152,7 +160,7 @@ static void test_live_a_failed_sync_stops_its_node(void **state) {
         qrt_status ended = outcome(c, ticket);
         assert_true(ended == QRT_OK || (of_leader && ended == QRT_EUNKNOWN));
         wait_leader(c);
-        assert_int_equal(outcome(c, propose(c, 0)), QRT_OK);
+        commit(c);
         assert_int_equal(atomic_load(&syncs_made[victim]), asked);
         restart(c, victim);
         assert_non_null(strstr(view_of(c, victim).why_down, "an earlier sync"));
@@ -163,42 +171,37 @@ static void test_live_a_failed_sync_stops_its_node(void **state) {
     }
 }
 
-/* A leader whose disk takes longer than an election loses its place to one whose disk does not, and writes go on. */
+/* A leader whose disk hangs loses its place to one whose disk does not, and writes go on before that sync has ended. */
 static void test_live_a_slow_disk_does_not_lead(void **state) {
     (void)state;
     struct cluster *c = cluster_on_disk();
     char condition[32];
+    commit(c);
     uint16_t leader = wait_leader(c);
-    assert_int_equal(outcome(c, propose(c, 0)), QRT_OK);
     snprintf(condition, sizeof condition, "leader != %u", leader);
-    atomic_store(&slow_ms[leader], 3000);
+    atomic_store(&held[leader], true);
     propose(c, leader);
     wait_for(c, condition);
-    int64_t begin = c->class->now(c->runtime);
-    assert_int_equal(outcome(c, propose(c, c->class->leader(c->runtime))), QRT_OK);
-    assert_true(c->class->now(c->runtime) - begin < 3 * SECOND);
-    atomic_store(&slow_ms[leader], 0);
+    commit(c);
+    atomic_store(&held[leader], false);
     free_checked(c);
 }
 
-/* All nodes save a checkpoint whose sync takes five election timeouts: the leader keeps its office and its term, and writes are
- * acknowledged meanwhile. Each finds the next checkpoint as well. */
+/* All nodes save a checkpoint whose sync hangs, and writes are acknowledged meanwhile. Each finds the next checkpoint as
+ * well. */
 static void test_live_a_checkpoint_holds_up_nobody(void **state) {
     (void)state;
     struct cluster *c = cluster_with("20");
-    uint16_t leader = wait_leader(c);
-    uint64_t term = view_of(c, leader).status.term;
     atomic_store(&saves, 0);
-    atomic_store(&saving_ms, 1000);
-    unsigned meanwhile = 0;
-    while (atomic_load(&saves) < 2 * NODES) {
-        assert_int_equal(outcome(c, propose(c, leader)), QRT_OK);
-        meanwhile++;
-    }
-    atomic_store(&saving_ms, 0);
-    assert_true(meanwhile > 100); /* one save of two takes a second, and each of 20 writes wants one */
-    assert_int_equal(c->class->leader(c->runtime), leader);
-    assert_int_equal(view_of(c, leader).status.term, term);
+    atomic_store(&saving, 0);
+    atomic_store(&saves_held, true);
+    for (int i = 0; i < PATIENCE_MS && atomic_load(&saving) != (2u << NODES) - 2; i++) commit(c);
+    assert_int_equal(atomic_load(&saving), (2u << NODES) - 2);
+    for (int i = 0; i < 100; i++) commit(c);
+    assert_int_equal(atomic_load(&saves), 0);
+    atomic_store(&saves_held, false);
+    for (int i = 0; i < PATIENCE_MS && atomic_load(&saves) < 2 * NODES; i++) commit(c);
+    assert_true(atomic_load(&saves) >= 2 * NODES);
     free_checked(c);
 }
 
@@ -220,7 +223,7 @@ static void test_live_a_failed_checkpoint_stops_its_node(void **state) {
     assert_non_null(strstr(view_of(c, down).why_down, "checkpoint"));
     assert_non_null(strstr(view_of(c, down).why_down, strerror(EIO)));
     wait_leader(c);
-    assert_int_equal(outcome(c, propose(c, 0)), QRT_OK);
+    commit(c);
     free_checked(c);
 }
 

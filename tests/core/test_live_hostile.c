@@ -24,11 +24,11 @@
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
 #include "runtime/live/process/share.h"
+#include "support/patience.h"
 #include "support/raw_peer.h"
 #include "support/sanitized.h"
 
 #define SECOND INT64_C(1000000000)
-#define PATIENCE (20 * SECOND)
 #define NODES 3
 #define SILENT 200
 #define STRANGE_KEYS 40
@@ -64,9 +64,10 @@ static void run_for(struct cluster *c, int64_t ns) {
 static const char *transport = "tcp";
 
 static void siege_begin(struct siege *s, void (*attack)(struct siege *s)) {
-    qrt_option settings[] = {{"runtime", "live"},  {"nodes", "3"},     {"transport", transport},
-                             {"disk", "memory"},   {"record", "last"}, {"election_timeout", "1500ms"},
-                             {"sessions", "1000"}, {"timeout", "20"}};
+    qrt_option settings[] = {{"runtime", "live"},      {"nodes", "3"},
+                             {"transport", transport}, {"disk", "memory"},
+                             {"record", "last"},       {"election_timeout", "1500ms"},
+                             {"sessions", "1000"},     {"timeout", PATIENCE_TEXT}};
     struct error e = {0};
     *s = (struct siege){.attack = attack};
     s->c = cluster_new("raft", settings, sizeof settings / sizeof *settings, NULL, &e);
@@ -184,7 +185,7 @@ static struct dealer dealer_open(const struct siege *s, const char *public_key, 
     d.socket = zmq_socket(d.context, ZMQ_DEALER);
     assert_int_equal(zmq_curve_keypair(own_public, own_secret), 0);
     zmq_setsockopt(d.socket, ZMQ_LINGER, &(int){0}, sizeof(int));
-    zmq_setsockopt(d.socket, ZMQ_SNDTIMEO, &(int){5000}, sizeof(int));
+    zmq_setsockopt(d.socket, ZMQ_SNDTIMEO, &(int){PATIENCE_MS}, sizeof(int));
     if (name) zmq_setsockopt(d.socket, ZMQ_ROUTING_ID, name, strlen(name));
     if (heartbeat_ms) zmq_setsockopt(d.socket, ZMQ_HEARTBEAT_IVL, &heartbeat_ms, sizeof heartbeat_ms);
     zmq_setsockopt(d.socket, ZMQ_CURVE_SERVERKEY, s->live->net.peers.public_keys[s->target], KEY_TEXT - 1);
@@ -280,7 +281,7 @@ static size_t descriptors_of(int32_t pid) {
 }
 
 static bool few_descriptors(const struct siege *s, size_t most) {
-    for (int i = 0; i < 500; i++, wait_ms(10))
+    for (int i = 0; i < PATIENCE_MS / 10; i++, wait_ms(10))
         if (descriptors_of(process_share(s->live, s->target)->shown.view.pid) <= most) return true;
     return false;
 }
@@ -341,7 +342,7 @@ static void exhaust(struct siege *s) {
     few.rlim_cur = descriptors_of(pid);
     assert_int_equal(prlimit(pid, RLIMIT_NOFILE, &few, NULL), 0);
     for (int i = 0; i < 8; i++) fds[i] = connect_raw(s);
-    for (int i = 0; i < 500 && !view_of(s->c, s->target).unaccepted; i++) wait_ms(10);
+    WAIT_UNTIL(view_of(s->c, s->target).unaccepted);
     assert_int_equal(prlimit(pid, RLIMIT_NOFILE, &before, NULL), 0);
     for (int i = 0; i < 8; i++) close(fds[i]);
 }
@@ -364,7 +365,7 @@ static void strange_keys(struct siege *s) {
         struct dealer d = dealer_open(s, NULL, NULL, NULL, 0);
         zmq_setsockopt(d.socket, ZMQ_SNDTIMEO, &(int){0}, sizeof(int));
         send_parts(&d, 100);
-        for (int k = 0; k < 500 && view_of(s->c, s->target).refused == before; k++) wait_ms(5);
+        WAIT_UNTIL(view_of(s->c, s->target).refused != before);
         dealer_close(&d);
     }
 }
@@ -386,7 +387,7 @@ static void endless_with_key(struct siege *s) {
     struct dealer d = dealer_thief(s, NULL, 0);
     for (int i = 1; i <= MAD_MESSAGES; i++) {
         send_parts(&d, MANY_PARTS);
-        for (int k = 0; k < 1000 && view_of(s->c, s->target).shut < (uint64_t)i; k++) wait_ms(10);
+        WAIT_UNTIL(view_of(s->c, s->target).shut >= (uint64_t)i);
     }
     dealer_close(&d);
 }
@@ -513,9 +514,11 @@ static void storm_of(struct siege *s, size_t (*make)(struct siege *s, uint8_t *o
         if (random_u64(&s->random) % 64 == 0) zmq_send(d.socket, frame, size / 2, ZMQ_SNDMORE);
         s->frames += zmq_send(d.socket, frame, size, 0) >= 0;
     }
-    for (int i = 0; i < 500; i++) { /* until nothing more comes of it */
+    for (uint64_t idle = 0, rejected = 0; idle < 500; idle++) { /* until nothing more comes of it */
         struct node_view v = view_of(s->c, s->target);
         if (v.counts.rejected + v.counts.received >= s->frames) break;
+        if (v.counts.rejected > rejected) idle = 0;
+        rejected = v.counts.rejected;
         wait_ms(10);
     }
     dealer_close(&d);
@@ -588,7 +591,8 @@ static void test_live_heartbeats_of_a_peer_that_goes(void **state) {
         uint64_t before = view_of(s.c, s.target).counts.rejected;
         struct dealer d = dealer_thief(&s, NULL, 1);
         assert_true(zmq_send(d.socket, "hello", 5, 0) >= 0);
-        for (int k = 0; k < 500 && view_of(s.c, s.target).counts.rejected == before; k++) run_for(s.c, SECOND / 100);
+        for (int k = 0; k < PATIENCE_MS / 10 && view_of(s.c, s.target).counts.rejected == before; k++)
+            run_for(s.c, SECOND / 100);
         fault(&s, "pause");
         for (int k = 0; k < 4000; k++) {
             zmq_send(d.socket, frame, make_noise(&s, frame) % 64, ZMQ_DONTWAIT);
@@ -618,7 +622,8 @@ static void test_live_removed_peers_are_closed(void **state) {
     uint64_t before = atomic_load(&s.live->net.refused);
     memset(s.live->net.peers.public_keys[s.leader], 0, KEY_TEXT);
     auth_expel(&s.live->net, s.leader); /* the clients' inbox: the leader's answers no longer come */
-    for (int i = 0; i < 500 && atomic_load(&s.live->net.refused) == before; i++) run_for(s.c, SECOND / 100);
+    for (int i = 0; i < PATIENCE_MS / 10 && atomic_load(&s.live->net.refused) == before; i++)
+        run_for(s.c, SECOND / 100);
     assert_true(atomic_load(&s.live->net.refused) > before);
     siege_end(&s);
 }

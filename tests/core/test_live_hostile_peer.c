@@ -19,11 +19,11 @@
 #include "base/random.h"
 #include "runtime/live/net/guard.h"
 #include "support/live_inbox.h"
+#include "support/patience.h"
 #include "support/raw_peer.h"
 #include "support/sanitized.h"
 #include "support/symbolizer.h"
 
-#define PATIENCE_MS 10000
 #define THIEF 2 /* whose key it has */
 
 static int32_t transport = TRANSPORT_TCP;

@@ -11,6 +11,7 @@
 #include "bench/live/bare.h"
 #include "cluster/cluster.h"
 #include "runtime/live/net/parcel.h"
+#include "support/patience.h"
 
 #define SECOND INT64_C(1000000000)
 
@@ -20,7 +21,7 @@ static struct cluster *cluster_with(const char *transport, const char *disk) {
     struct error e = {0};
     struct cluster *c = cluster_new("raft", settings, sizeof settings / sizeof *settings, NULL, &e);
     if (!c) fail_msg("%s", e.text);
-    if (cluster_run(c, 30 * SECOND, "leader", 0, &e)) fail_msg("%s", e.text);
+    if (cluster_run(c, PATIENCE, "leader", 0, &e)) fail_msg("%s", e.text);
     return c;
 }
 
@@ -34,7 +35,7 @@ static qrt_status end(struct cluster *c, uint64_t number, struct load_report *r)
     struct condition answered = {CONDITION_TICKET, 0, number};
     struct ticket t;
     struct bytes data;
-    assert_int_equal(c->class->run(c->runtime, c->class->now(c->runtime) + 60 * SECOND, &answered, 0), QRT_OK);
+    assert_int_equal(c->class->run(c->runtime, c->class->now(c->runtime) + PATIENCE, &answered, 0), QRT_OK);
     assert_true(c->class->ticket(c->runtime, number, &t, &data));
     if (data.size == sizeof *r) memcpy(r, data.data, sizeof *r);
     return t.status;
@@ -53,7 +54,7 @@ static void loads(const char *transport, const char *disk, uint32_t count) {
     assert_true(0 < r.p50 && r.p50 <= r.p99 && r.p99 <= r.p999 && r.p999 <= r.max && r.max <= r.ns);
     char reached[32]; /* a node shows what it is at the end of its burst, a moment after the answer */
     snprintf(reached, sizeof reached, "commit >= %u", count);
-    assert_int_equal(cluster_run(c, c->class->now(c->runtime) + 10 * SECOND, reached, 0, &e), QRT_OK);
+    assert_int_equal(cluster_run(c, c->class->now(c->runtime) + PATIENCE, reached, 0, &e), QRT_OK);
     c->class->counts(c->runtime, &counts);
     assert_int_equal(counts.dropped, 0);
     while (cluster_check(c, 20, 0, 20000000, &e) == QRT_MORE) continue;

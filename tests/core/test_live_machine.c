@@ -10,9 +10,8 @@
 #include <cmocka.h>
 
 #include "quorate.h"
+#include "support/patience.h"
 #include "support/symbolizer.h"
-
-#define PATIENCE INT64_C(20000000000)
 
 struct shared { /* by all machines, and so atomic */
     _Atomic(qrt_cluster *) cluster;
@@ -96,8 +95,11 @@ static void fault(qrt_cluster *c, const char *directive) {
 static void test_live_machine_of_ones_own(void **state) {
     struct shared shared = {.cluster = NULL};
     qrt_machine m = {"sum", &shared, create, destroy, apply, query, snapshot, restore};
-    const qrt_option options[] = {
-        {"runtime", "live"}, {"nodes", "3"}, {"snapshot_threshold", "20"}, {"snapshot_keep", "2"}};
+    const qrt_option options[] = {{"runtime", "live"},
+                                  {"nodes", "3"},
+                                  {"snapshot_threshold", "20"},
+                                  {"snapshot_keep", "2"},
+                                  {"timeout", PATIENCE_TEXT}};
     qrt_cluster *c = NULL;
     uint16_t client;
     int64_t expected = 0;

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "cluster/cluster.h"
+#include "support/patience.h"
 #include "support/symbolizer.h"
 
 #define SECOND INT64_C(1000000000)
@@ -18,7 +19,7 @@ static void expect(qrt_status status, const struct error *e) {
 
 static void run_until(struct cluster *c, const char *condition) {
     struct error e = {0};
-    expect(cluster_run(c, c->class->now(c->runtime) + 20 * SECOND, condition, 0, &e), &e);
+    expect(cluster_run(c, c->class->now(c->runtime) + PATIENCE, condition, 0, &e), &e);
 }
 
 static void plan(struct cluster *c, const char *json) {
@@ -32,7 +33,7 @@ static void plan(struct cluster *c, const char *json) {
 /* The log may say it a moment before the cluster counts the node. */
 static void wait_for_part(struct cluster *c, uint16_t node, const char *part) {
     for (int tries = 0; strcmp(cluster_part(c, node), part) || c->config.options.nodes < node; tries++) {
-        assert_true(tries < 1000);
+        assert_true(tries < PATIENCE_MS / 10);
         struct error e = {0};
         expect(cluster_run(c, c->class->now(c->runtime) + SECOND / 100, NULL, 0, &e), &e);
         cluster_look(c);
@@ -40,10 +41,10 @@ static void wait_for_part(struct cluster *c, uint16_t node, const char *part) {
 }
 
 static void grow_and_shrink(const char *transport) {
-    const qrt_option settings[] = {
-        {"runtime", "live"}, {"transport", transport}, {"nodes", "3"}, {"spares", "2"}, {"seed", "7"}};
+    const qrt_option settings[] = {{"runtime", "live"}, {"transport", transport},     {"nodes", "3"}, {"spares", "2"},
+                                   {"seed", "7"},       {"election_timeout", "600ms"}};
     struct error e = {0};
-    struct cluster *c = cluster_new("raft", settings, 5, NULL, &e);
+    struct cluster *c = cluster_new("raft", settings, 6, NULL, &e);
     expect(c ? QRT_OK : e.status, &e);
     run_until(c, "settled");
     struct workload w;
@@ -51,18 +52,20 @@ static void grow_and_shrink(const char *transport) {
     w.clients = 3;
     w.operations = 0;
     expect(cluster_load(c, &w, &e), &e);
-    plan(c, "[{\"at\": 0.01, \"do\": \"add\"}, {\"at\": 0.4, \"do\": \"add\"}]");
-    wait_for_part(c, 4, "learner");
-    wait_for_part(c, 5, "learner");
+    for (uint16_t added = 4; added <= 5; added++) { /* a change is refused while another is in progress */
+        plan(c, "[{\"at\": 0.01, \"do\": \"add\"}]");
+        wait_for_part(c, added, "learner");
+        run_until(c, "settled");
+    }
     assert_int_equal(c->config.options.nodes, 5);
     plan(c, "[{\"at\": 0, \"do\": \"promote\", \"node\": [4, 5]}]");
     wait_for_part(c, 5, "voter");
     run_until(c, "settled");
     plan(c, "[{\"at\": 0.01, \"do\": \"crash\", \"node\": 4}, {\"at\": 0.05, \"do\": \"restart\", \"node\": 4}]");
     uint16_t node = 0;
-    expect(cluster_change(c, &(struct wish){CHANGE_REMOVE, 2, {1, 2}}, c->class->now(c->runtime) + 20 * SECOND, 0,
-                          &node, &e),
-           &e);
+    expect(
+        cluster_change(c, &(struct wish){CHANGE_REMOVE, 2, {1, 2}}, c->class->now(c->runtime) + PATIENCE, 0, &node, &e),
+        &e);
     wait_for_part(c, 4, "voter");
     cluster_load_stop(c);
     run_until(c, "idle");

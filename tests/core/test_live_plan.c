@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "cluster/cluster.h"
+#include "support/patience.h"
 
 #define SECOND INT64_C(1000000000)
 #define NODES 7
@@ -52,7 +53,7 @@ static bool whole(struct cluster *c) {
 
 static void await_all(struct cluster *c) {
     struct error e = {0};
-    int64_t until = c->class->now(c->runtime) + 60 * SECOND;
+    int64_t until = c->class->now(c->runtime) + PATIENCE;
     for (int64_t now; !whole(c);) {
         now = c->class->now(c->runtime);
         if (now > until) fail_msg("%s: not all nodes are back", c->class->name);

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "cluster/cluster.h"
+#include "support/patience.h"
 #include "support/symbolizer.h"
 
 #define SECOND INT64_C(1000000000)
@@ -24,7 +25,7 @@ static struct cluster *new_cluster(const char *transport) {
     struct error e = {0};
     struct cluster *c = cluster_new("raft", settings, 6, NULL, &e);
     expect(c ? QRT_OK : e.status, &e);
-    expect(cluster_run(c, 20 * SECOND, "settled", 0, &e), &e);
+    expect(cluster_run(c, PATIENCE, "settled", 0, &e), &e);
     return c;
 }
 
@@ -38,7 +39,7 @@ static struct node_view look(struct cluster *c, uint16_t node) {
 static void wait_for(struct cluster *c, uint16_t node, uint64_t restarts) {
     struct error e = {0};
     for (int tries = 0; !look(c, node).up || look(c, node).restarts < restarts; tries++) {
-        assert_true(tries < 2000);
+        assert_true(tries < PATIENCE_MS / 10);
         expect(cluster_run(c, c->class->now(c->runtime) + SECOND / 100, NULL, 0, &e), &e);
     }
 }
@@ -69,10 +70,10 @@ static void test_processes_that_others_killed_or_stopped(void **state) {
     assert_int_equal(kill(look(c, 1).pid, SIGKILL), 0);
     wait_for(c, 1, 1);
     struct error e = {0};
-    expect(cluster_run(c, c->class->now(c->runtime) + 20 * SECOND, "settled", 0, &e), &e);
+    expect(cluster_run(c, c->class->now(c->runtime) + PATIENCE, "settled", 0, &e), &e);
     int32_t pid = look(c, 2).pid;
     for (int tries = 0; look(c, 2).pid == pid; tries++) {
-        assert_true(tries < 1000);
+        assert_true(tries < PATIENCE_MS / 20);
         if (tries % 100 == 0) kill(pid, SIGSTOP); /* again, because an order that it just has wakes it */
         expect(cluster_run(c, c->class->now(c->runtime) + SECOND / 50, NULL, 0, &e), &e);
     }

@@ -17,9 +17,9 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
+#include "support/patience.h"
 #include "support/symbolizer.h"
 
-#define SECOND INT64_C(1000000000)
 #define STUCK 120000 /* signals without an end in sight */
 #define ELECTS 10    /* one cluster in so many does more than to open and to close */
 
@@ -61,7 +61,7 @@ static void live_once(const char *transport, bool elects) {
     for (uint16_t i = 1; i <= 3; i++)
         assert_non_null(report_inspect(c, i, &e)); /* an order, which must wake the node */
     if (elects) {
-        int64_t until = c->class->now(c->runtime) + 60 * SECOND;
+        int64_t until = c->class->now(c->runtime) + PATIENCE;
         assert_int_equal(cluster_run(c, until, "leader", 0, &e), QRT_OK);
         assert_int_equal(cluster_propose(c, 0, bytes_text("x"), &ticket, &e), QRT_OK);
         assert_int_equal(cluster_await(c, ticket, until, 0, &result, &e), QRT_OK);

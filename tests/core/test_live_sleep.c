@@ -1,62 +1,35 @@
-/* When a node looks on before it sleeps, and when not: seen by how often its thread gave its processor up. */
+/* When a node spins before it sleeps, and when not. The benchmark live/inproc-w1 measures what that gains. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-#include <dirent.h>
-#include <sched.h>
-#include <unistd.h>
 #include <cmocka.h>
 
-#include "bench/live/bare.h"
 #include "cluster/cluster.h"
 #include "runtime/live/live.h"
 #include "runtime/live/load.h"
+#include "support/patience.h"
 #include "support/sanitized.h"
 
 #define SECOND INT64_C(1000000000)
-enum { NODES = 3, COMMITS = 5000, ATTEMPTS = 20 };
-
-/* How often a node's thread has slept so far, by the kernel's account. */
-static uint64_t sleeps_of(uint16_t node) {
-    char path[64], line[128], wanted[16];
-    unsigned long long count = 0;
-    snprintf(wanted, sizeof wanted, "qrt-n%u\n", node);
-    DIR *tasks = opendir("/proc/self/task");
-    assert_non_null(tasks);
-    for (struct dirent *t; (t = readdir(tasks));) {
-        if (*t->d_name == '.') continue;
-        snprintf(path, sizeof path, "/proc/self/task/%.20s/status", t->d_name);
-        FILE *f = fopen(path, "r");
-        bool is_it = false;
-        while (f && fgets(line, sizeof line, f)) {
-            char *name = strchr(line, '\t');
-            if (!strncmp(line, "Name:", 5)) is_it = name && !strcmp(name + 1, wanted);
-            if (is_it) sscanf(line, "voluntary_ctxt_switches: %llu", &count);
-        }
-        if (f) fclose(f);
-    }
-    closedir(tasks);
-    return count;
-}
+#define US 1000
+enum { NODES = 3, COMMITS = 5000 };
 
 static const struct load_spec one_by_one = {.window = 1, .count = COMMITS, .size = 128};
 
-/* One proposal after the other at the leader; ns that they took. */
-static int64_t commit_some(struct cluster *c, uint16_t leader) {
+/* One proposal after the other at the leader. */
+static void commit_some(struct cluster *c, uint16_t leader) {
     uint64_t number;
     struct ticket t;
     struct bytes data;
-    struct load_report r;
     assert_int_equal(live_load(c->runtime, leader, &one_by_one, &number), QRT_OK);
     struct condition answered = {CONDITION_TICKET, 0, number};
-    assert_int_equal(c->class->run(c->runtime, c->class->now(c->runtime) + 20 * SECOND, &answered, 0), QRT_OK);
-    assert_true(c->class->ticket(c->runtime, number, &t, &data) && t.status == QRT_OK && data.size == sizeof r);
-    memcpy(&r, data.data, sizeof r);
-    return r.ns;
+    assert_int_equal(c->class->run(c->runtime, c->class->now(c->runtime) + PATIENCE, &answered, 0), QRT_OK);
+    assert_true(c->class->ticket(c->runtime, number, &t, &data) && t.status == QRT_OK);
 }
 
 static struct cluster *cluster_of_threads(uint16_t *leader) {
@@ -65,65 +38,63 @@ static struct cluster *cluster_of_threads(uint16_t *leader) {
     struct error e = {0};
     struct cluster *c = cluster_new("raft", settings, sizeof settings / sizeof *settings, NULL, &e);
     assert_non_null(c);
-    assert_int_equal(cluster_run(c, 20 * SECOND, "leader", 0, &e), QRT_OK);
+    assert_int_equal(cluster_run(c, PATIENCE, "leader", 0, &e), QRT_OK);
     *leader = c->class->leader(c->runtime);
     return c;
 }
 
-/* The processors that this process may use, at most two. */
-static int usable_cpus(int cpus[2]) {
-    cpu_set_t set;
-    int count = 0;
-    assert_int_equal(sched_getaffinity(0, sizeof set, &set), 0);
-    for (int i = 0; i < CPU_SETSIZE && count < 2; i++)
-        if (CPU_ISSET((size_t)i, &set)) cpus[count++] = i;
-    return count;
+/* The threads of a cluster, without sockets: times and processors are given. */
+struct threads {
+    struct net net;
+    struct sockets of[NODES + 1];
+    int64_t now;
+};
+
+static struct threads *threads_new(void) {
+    struct threads *t = mem_zero(1, sizeof *t);
+    t->net.nodes = NODES;
+    t->now = SECOND;
+    for (uint16_t i = 0; i <= NODES; i++) {
+        t->of[i].net = &t->net;
+        t->of[i].id = i;
+        t->net.all[i] = &t->of[i];
+    }
+    return t;
 }
 
-/* A follower that has its processor to itself does not sleep between the entries that it is sent one after the other. On a busy
- * machine the leader is not always there to keep it awake: so the best of some loads tells. */
+/* A hundred times, `period` apart, each node goes to sleep on its processor. */
+static void take_turns(struct threads *t, int64_t period, const int cpus[NODES]) {
+    for (int turn = 0; turn < 100; turn++) {
+        t->now += period;
+        for (uint16_t i = 1; i <= NODES; i++) sockets_note_pace(&t->of[i], t->now, cpus[i - 1]);
+    }
+}
+
+/* A node that has its processor to itself spins between inputs that come close together, and only then. */
 static void test_live_alone_on_a_processor_looks_on(void **state) {
     (void)state;
-    int cpus[2];
-    uint16_t leader;
-    uint64_t least = UINT64_MAX;
-    if (usable_cpus(cpus) < 2 || SANITIZED) skip();
-    struct cluster *c = cluster_of_threads(&leader);
-    uint16_t follower = leader % NODES + 1;
-    for (uint16_t i = 1; i <= NODES; i++) live_pin(c->runtime, i, cpus[i == follower]);
-    for (int i = 0; i < ATTEMPTS && least > COMMITS / 10; i++) {
-        uint64_t before = sleeps_of(follower);
-        commit_some(c, leader);
-        uint64_t sleeps = sleeps_of(follower) - before;
-        if (sleeps < least) least = sleeps;
-    }
-    cluster_free(c);
-    assert_in_range(least, 0, COMMITS / 10);
+    static const int cpus[NODES] = {1, 1, 2};
+    struct threads *t = threads_new();
+    take_turns(t, 30 * US, cpus);
+    assert_true(sockets_may_spin(&t->of[3], t->now));
+    take_turns(t, 100 * US, cpus);
+    assert_false(sockets_may_spin(&t->of[3], t->now));
+    take_turns(t, 30 * US, cpus);
+    assert_true(sockets_may_spin(&t->of[3], t->now));
+    t->net.apart = true; /* a process knows nothing of the others */
+    assert_false(sockets_may_spin(&t->of[3], t->now));
+    free(t);
 }
 
-/* Where all are on one processor nobody looks on, as no other could go on meanwhile: a commit takes no more than some times what
- * three bare threads take for a round, and not as long as a look. */
+/* Where all are on one processor no node spins, as no other could go on meanwhile; unless the others have gone idle. */
 static void test_live_on_one_processor_sleep_at_once(void **state) {
     (void)state;
-    int cpu[2];
-    uint16_t leader;
-    int64_t ours = INT64_MAX, bare = 0;
-    struct load_report r;
-    struct error e;
-    if (usable_cpus(cpu) < 1 || SANITIZED) skip();
-    const int cpus[NODES] = {cpu[0], cpu[0], cpu[0]};
-    struct cluster *c = cluster_of_threads(&leader);
-    struct bare *b = bare_new(false, 128, cpus, &e);
-    assert_non_null(b);
-    for (uint16_t i = 1; i <= NODES; i++) live_pin(c->runtime, i, cpu[0]);
-    for (int i = 0; i < ATTEMPTS && ours > 4 * bare; i++) {
-        assert_int_equal(bare_rounds(b, &one_by_one, &r, &e), QRT_OK);
-        bare = r.ns;
-        ours = commit_some(c, leader);
-    }
-    bare_free(b);
-    cluster_free(c);
-    assert_in_range(ours, 0, 4 * bare);
+    struct threads *t = threads_new();
+    take_turns(t, 30 * US, (const int[]){1, 1, 1});
+    for (uint16_t i = 1; i <= NODES; i++) assert_false(sockets_may_spin(&t->of[i], t->now));
+    for (int turn = 0; turn < 100; turn++) sockets_note_pace(&t->of[1], t->now += 30 * US, 1);
+    assert_true(sockets_may_spin(&t->of[1], t->now));
+    free(t);
 }
 
 /* With nothing to do nobody looks on: a second of idling takes little of the processors' time. */

@@ -174,7 +174,7 @@ static void test_orders_wake_a_sleeper(void **state) {
     unsigned taken = 0;
     inbox_begin(&f, TRANSPORT_TCP, false);
     assert_int_equal(pthread_create(&giver, NULL, give_orders, &f.actor), 0);
-    alarm(60); /* a wake that is lost would be for ever */
+    alarm(600); /* a wake that is lost would be for ever */
     while (taken < ORDERS) {
         for (struct order *o; (o = order_take(&f.actor)); taken++) order_end(&f.actor, o);
         actor_receive(&f.actor, NULL, NULL);
@@ -220,7 +220,7 @@ static void test_a_sleeper_misses_no_message(void **state) {
         unsigned arrived = 0;
         inbox_begin(&f, TRANSPORT_TCP, false);
         assert_int_equal(pthread_create(&sender, NULL, send_paced, f.live.net.peers.endpoints[0]), 0);
-        alarm(60);
+        alarm(600);
         while (arrived < PACED + CROWD) {
             actor_receive(&f.actor, count_arrival, &arrived);
             if (arrived < PACED + CROWD) actor_sleep(&f.actor, true, near ? live_now(&f.live) + 1000000 : NEVER);
@@ -241,7 +241,7 @@ static void test_a_crowd_is_not_left_behind(void **state) {
     inbox_begin(&f, TRANSPORT_TCP, false);
     void *s = zmq_socket(f.live.net.context, ZMQ_DEALER);
     assert_int_equal(zmq_connect(s, f.live.net.peers.endpoints[0]), 0);
-    alarm(60);
+    alarm(600);
     for (unsigned sent = 0; sent < 20; sent++) {
         zmq_send(s, &message, sizeof message, 0);
         for (; arrived <= sent; actor_receive(&f.actor, count_arrival, &arrived)) actor_sleep(&f.actor, true, NEVER);

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "quorate.h"
+#include "support/patience.h"
 
 enum { THREADS = 8, WRITES = 40 };
 
@@ -45,7 +46,7 @@ static qrt_status operate(qrt_cluster *c, uint8_t operation, const char *value, 
     const qrt_command command = {operation, (const uint8_t *)"k", (const uint8_t *)value, NULL, 1, strlen(value), 0};
     uint64_t ticket;
     qrt_status status = qrt_client_submit(c, 0, &command, &ticket);
-    return status ? status : qrt_cluster_await_for(c, ticket, 60 * QRT_SECOND, result);
+    return status ? status : qrt_cluster_await_for(c, ticket, PATIENCE, result);
 }
 
 static void *append(void *self) {
@@ -69,11 +70,11 @@ static int times_in(const char *text, const char *part) {
 /* Each write is executed once, also those that a leader's crash cuts short. */
 static void test_live_threads_write_once(void **state) {
     struct thread threads[THREADS] = {0};
-    qrt_cluster *c = make("60s");
+    qrt_cluster *c = make(PATIENCE_TEXT);
     qrt_result result;
     (void)state;
     start(threads, THREADS, c, append);
-    assert_int_equal(qrt_cluster_run_for(c, 60 * QRT_SECOND, "commit >= 100"), QRT_OK);
+    assert_int_equal(qrt_cluster_run_for(c, PATIENCE, "commit >= 100"), QRT_OK);
     assert_int_equal(qrt_cluster_fault(c, "{\"do\": \"crash\", \"node\": \"leader\"}"), QRT_OK);
     for (int i = 0; i < THREADS; i++) {
         pthread_join(threads[i].id, NULL);
@@ -104,7 +105,7 @@ static void *ask_now(void *self) {
 static void test_live_threads_wait_for_a_held_cluster(void **state) {
     atomic_bool released = false;
     struct thread t = {.free = &released};
-    qrt_cluster *c = make("60s");
+    qrt_cluster *c = make(PATIENCE_TEXT);
     int64_t now;
     (void)state;
     assert_int_equal(qrt_hold(c), QRT_OK);
@@ -140,7 +141,7 @@ static void *wait_long(void *self) {
 /* Who waits for a cluster that another thread closes is told so, and how its write ended. */
 static void test_live_threads_close_while_others_wait(void **state) {
     struct thread threads[THREADS] = {0};
-    qrt_cluster *c = make("60s");
+    qrt_cluster *c = make(PATIENCE_TEXT);
     (void)state;
     assert_int_equal(qrt_cluster_fault(c, "{\"do\": \"crash\", \"node\": \"all\"}"), QRT_OK);
     start(threads, THREADS, c, wait_long);

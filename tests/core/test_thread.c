@@ -15,8 +15,9 @@
 #include <cmocka.h>
 
 #include "base/thread.h"
+#include "support/patience.h"
 
-enum { KILLS = 300, THREADS = 2, PATIENCE_MS = 5000 };
+enum { KILLS = 300, THREADS = 2 };
 
 struct shared {
     pthread_mutex_t mutex;

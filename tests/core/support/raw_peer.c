@@ -14,6 +14,7 @@
 #include <sodium.h>
 
 #include "base/memory.h"
+#include "support/patience.h"
 
 #define GREETING 64
 #define COMMAND 4 /* flags of a frame */
@@ -99,7 +100,7 @@ static void say_hello(struct raw_peer *p, const uint8_t server[32]) {
 
 bool raw_hello(struct raw_peer *p, int fd, const uint8_t server[32]) {
     uint8_t greeting[GREETING], body[168], nonce[24], plain[128];
-    struct timeval patience = {10, 0};
+    struct timeval patience = {PATIENCE_MS / 1000, 0};
     *p = (struct raw_peer){.fd = fd};
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);

@@ -100,11 +100,9 @@ static void set_patience(struct sockets *s, int64_t ms) {
     zmq_setsockopt(s->inbox, ZMQ_RCVTIMEO, &patience, sizeof patience);
 }
 
-/* Called once before each sleep of a thread among threads. */
-static void note_pace(struct sockets *s, int64_t now) {
+void sockets_note_pace(struct sockets *s, int64_t now, int cpu) {
     struct pace *p = &s->pace;
     int64_t period = now - atomic_load_explicit(&p->active, memory_order_relaxed);
-    int cpu = sched_getcpu();
     p->mean += ((period < PACE_MAX_NS ? period : PACE_MAX_NS) - p->mean) / 8;
     atomic_store_explicit(&p->active, now, memory_order_relaxed);
     if (cpu == p->cpu) return;
@@ -123,9 +121,13 @@ static bool is_alone(const struct sockets *s, int64_t now) {
     return true;
 }
 
+bool sockets_may_spin(const struct sockets *s, int64_t now) {
+    return !s->net->apart && s->pace.mean <= SPIN_NS && is_alone(s, now);
+}
+
 /* True: something has come, and there is no need to sleep. */
 static bool spin(struct sockets *s, int64_t now) {
-    if (s->net->apart || s->pace.mean > SPIN_NS || !is_alone(s, now)) return false;
+    if (!sockets_may_spin(s, now)) return false;
     for (int64_t until = now + SPIN_NS; now < until; now = net_now(s->net)) {
         if (atomic_load(&s->pending)) return true;
         s->came_early = message_take(&s->early, s->inbox);
@@ -176,7 +178,7 @@ static void sleep_by_all(struct sockets *s, int64_t until) {
 void sockets_sleep(struct sockets *s, bool inputs, int64_t until) {
     if ((s->came_early && inputs) || atomic_load(&s->pending)) return;
     int64_t now = net_now(s->net), ms = until == NEVER ? INT64_MAX : until == 0 ? 0 : (until - now) / 1000000;
-    if (!s->net->apart) note_pace(s, now);
+    if (!s->net->apart) sockets_note_pace(s, now, sched_getcpu());
     if (s->net->hears)
         sleep_by_all(s, until);
     else if (!s->waker || !inputs || ms < SOON_MS)

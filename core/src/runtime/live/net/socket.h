@@ -94,6 +94,9 @@ static inline bool has_room(void *socket) {
 
 /* Until then (0: only a look), or something is pending, or a message has come where `inputs`. */
 void sockets_sleep(struct sockets *s, bool inputs, int64_t until);
+/* Parts of it. A thread among threads notes each sleep and its processor; from these follows whether it spins first. */
+void sockets_note_pace(struct sockets *s, int64_t now, int cpu);
+bool sockets_may_spin(const struct sockets *s, int64_t now);
 void sockets_wake(struct sockets *s); /* from another thread, one at a time: something is pending */
 /* inbox: an endpoint within the process to which the inbox is bound. */
 qrt_status waker_open(struct sockets *s, const char *inbox, struct error *e);
