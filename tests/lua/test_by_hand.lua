@@ -30,7 +30,8 @@ function TestByHand:setUp()
    os.remove(self.folder)
    assert(os.execute("mkdir " .. self.folder))
    self.file = self.folder .. "/cluster.toml"
-   local text = '[cluster]\nname = "lua"\n[client.alice]\nrole = "admin"\n[client.carol]\nrole = "read"\n'
+   local text = '[cluster]\nname = "lua"\ntimeout = "120s"\n'
+      .. '[client.alice]\nrole = "admin"\n[client.carol]\nrole = "read"\n'
    for i, port in ipairs(free_ports(3)) do
       text = text .. string.format('[node.%d]\nendpoint = "tcp://127.0.0.1:%s"\n', i, port)
    end
@@ -39,7 +40,7 @@ function TestByHand:setUp()
    for i = 1, 3 do
       assert(os.execute(string.format("%s format %s %d >/dev/null", program, self.file, i)))
       -- Whatever becomes of this test, none of them outlives it by much.
-      assert(os.execute(string.format("timeout 60 %s run %s %d 2>>%s/err &", program, self.file, i, self.folder)))
+      assert(os.execute(string.format("timeout 600 %s run %s %d 2>>%s/err &", program, self.file, i, self.folder)))
    end
 end
 
@@ -53,13 +54,13 @@ end
 function TestByHand:test_connect()
    local r <close> = assert(q.connect(self.file, { key = self.folder .. "/keys/alice.key" }))
    lu.assertEquals(#r.nodes, 3)
-   local leader = assert(r:wait_leader(20))
-   lu.assertTrue(r:put("x", "1", { timeout = 20 }))
+   local leader = assert(r:wait_leader())
+   lu.assertTrue(r:put("x", "1"))
    lu.assertEquals(r:append("x", "2"), 2)
    lu.assertEquals(r:get "x", "12")
-   lu.assertEquals(r:status().leader, leader)
+   assert(r:run_until(function() return r:status().leader == r:wait_leader() end))
    assert(r:fault("pause", { node = leader }))
-   lu.assertTrue(r:put("x", "3", { timeout = 20 }))
+   lu.assertTrue(r:put("x", "3"))
    assert(r:resume(leader))
    lu.assertTrue(#assert(r:last_events(leader, 10)) > 0)
 
@@ -68,7 +69,7 @@ function TestByHand:test_connect()
    lu.assertNil(done)
    lu.assertEquals(name, "denied")
    lu.assertStrContains(why, "carol has the role read")
-   lu.assertEquals(carol:get("x", { timeout = 20 }), "3")
+   lu.assertEquals(carol:get("x"), "3")
 
    -- A key that the nodes do not know is told so at once.
    local strange = self.folder .. "/strange"

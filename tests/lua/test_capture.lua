@@ -16,7 +16,7 @@ end
 -- A thread a node, a crash, a restart: every step comes out as it was; with a mistake switched on one does not.
 function TestCapture:test_replay()
    local given = { runtime = "live", nodes = 3, election_timeout = "150ms", heartbeat_interval = "30ms" }
-   given.capture = self.folder
+   given.capture, given.timeout = self.folder, 120
    local c <close> = q.cluster(given)
    local old = c:wait_leader()
    c:load { clients = 2, operations = 50 }

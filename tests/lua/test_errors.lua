@@ -177,7 +177,7 @@ end
 
 -- A live cluster cannot be stepped or forked, and says so (where this build has the live runtime).
 function TestErrors:test_live_refuses_what_it_cannot()
-   local made, c = pcall(q.cluster, { runtime = "live", nodes = 3 })
+   local made, c = pcall(q.cluster, { runtime = "live", nodes = 3, timeout = 120 })
    if not made then
       lu.assertStrContains(c, "no live runtime")
       return

@@ -22,7 +22,7 @@ end
 -- Each command counts once, whoever is killed, and who was wiped gets it all back by a snapshot.
 function TestLiveMachine:test_lives_dies_and_comes_back()
    local c <close>, why, what = q.cluster {
-      machine = Sum, runtime = "live", transport = "ipc", snapshot_threshold = 10, snapshot_keep = 2,
+      machine = Sum, runtime = "live", transport = "ipc", snapshot_threshold = 10, snapshot_keep = 2, timeout = 120,
    }
    lu.skipIf(what == "unsupported", why)
    local client = assert(c, why):client()
@@ -34,11 +34,12 @@ function TestLiveMachine:test_lives_dies_and_comes_back()
          c:crash("follower", { disk = "wiped" })
          c:restart "all"
       end
-      lu.assertEquals(tonumber(assert(client:call(tostring(i), { timeout = 20 }))), i * (i + 1) // 2)
+      lu.assertEquals(tonumber(assert(client:call(tostring(i)))), i * (i + 1) // 2)
    end
    lu.assertEquals(client:call("", { read = true }), "820 in 40")
    lu.assertTrue(assert(c:check()).ok)
-   c:propose("raise", { timeout = 1 })
+   c:propose_later "raise"
+   assert(c:run_until(function() return c.tracebacks[1] end))
    lu.assertStrContains(c.tracebacks[1], "it was told to")
    lu.assertStrContains(c.tracebacks[1], "stack traceback")
 end
@@ -76,7 +77,7 @@ function TestLiveMachine:test_by_hand()
    assert(os.execute("mkdir " .. folder))
    local file, script = folder .. "/cluster.toml", folder .. "/serve.lua"
    for path, text in pairs {
-      [file] = string.format('[cluster]\nname = "lua"\n[node.1]\nendpoint = "ipc://%s/n1"\n', folder),
+      [file] = string.format('[cluster]\nname = "lua"\ntimeout = "120s"\n[node.1]\nendpoint = "ipc://%s/n1"\n', folder),
       [script] = SERVE,
    } do
       local out <close> = assert(io.open(path, "w"))
@@ -84,7 +85,7 @@ function TestLiveMachine:test_by_hand()
    end
    assert(os.execute(string.format("%s format %s 1 >/dev/null", program, file)))
    local function serve(version)
-      return assert(io.popen(string.format("timeout 60 lua5.4 %s %s %d 2>&1", script, file, version)))
+      return assert(io.popen(string.format("timeout 600 lua5.4 %s %s %d 2>&1", script, file, version)))
    end
    local function stop(r, node)
       assert(r:stop(1))
@@ -94,9 +95,9 @@ function TestLiveMachine:test_by_hand()
    local node = serve(1)
    local r <close> = assert(q.connect(file))
    local client = r:client()
-   lu.assertEquals(client:call("one", { timeout = 20 }), "")
-   lu.assertEquals(client:call("two", { timeout = 20 }), "one")
-   local answer, message = client:call("odd", { timeout = 20 })
+   lu.assertEquals(client:call("one"), "")
+   lu.assertEquals(client:call("two"), "one")
+   local answer, message = client:call("odd")
    lu.assertNil(answer)
    lu.assertStrContains(message, "all nodes skipped this command")
    lu.assertEquals(client:call("", { read = true }), "two")
@@ -104,7 +105,7 @@ function TestLiveMachine:test_by_hand()
    stop(r, node)
    node = serve(2)
    repeat
-      answer = client:call("", { read = true, timeout = 20 })
+      answer = client:call("", { read = true })
    until answer ~= "two"
    lu.assertEquals(answer, "two1")
    stop(r, node)

@@ -7,7 +7,9 @@ TestLiveObserve = {}
 -- A line a role; the port of each process; the reason where an option makes no sense.
 function TestLiveObserve:test_log_and_metrics()
    local path = os.tmpname()
-   local c, why, what = q.cluster { runtime = "live", transport = "ipc", metrics = 0, log = "info:" .. path }
+   local c, why, what = q.cluster {
+      runtime = "live", transport = "ipc", metrics = 0, log = "info:" .. path, timeout = 120,
+   }
    lu.skipIf(what == "unsupported", why)
    local leader = assert(c:wait_leader())
    local seen = {}

@@ -73,7 +73,9 @@ function Notes:on_opinion(peer, suspected)
 end
 
 local function live(transport)
-   local c, why, what = q.cluster { protocol = Notes, runtime = "live", transport = transport, detector = "phi" }
+   local c, why, what = q.cluster {
+      protocol = Notes, runtime = "live", transport = transport, detector = "phi", timeout = 120,
+   }
    lu.skipIf(what == "unsupported", why)
    return assert(c, why)
 end

@@ -46,12 +46,14 @@ class NewSum(Sum):
 class Fragile(Sum):
     """Changes its state before it looks at the command."""
 
+    time_limit = 0.1  # so it may sleep for a second
+
     def apply(self, index: int, command: bytes) -> str:
         self.state[1] += 1
         if command == b"odd" and os.environ.get("MENDED"):
             command = b"1000"
-        if command == b"slow":
-            time.sleep(self.time_limit + 2)
+        while command == b"slow":
+            time.sleep(0.05)
         self.state[0] += int(command)
         return str(self.state[0])
 

@@ -1,4 +1,8 @@
-"""What tests of live clusters share: waiting for a condition, free ports, and nodes started by hand."""
+"""What tests of live clusters share: waiting for a condition, free ports, and nodes started by hand.
+
+No test asserts how long something takes in real time; such claims are benchmarks, in bench/. A test waits for
+a condition, with a limit that only a hang reaches, and asserts what has happened.
+"""
 
 from __future__ import annotations
 
@@ -11,12 +15,43 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
+from typing import Any
 
 import pytest
 import quorate as q
 from quorate.remote import node_command
 
-PATIENCE = 20.0
+PATIENCE = 120.0  # seconds; only a hang reaches this, however busy the machine is
+STEADY = {"election_timeout": "600ms"}  # for tests that need one leader throughout
+
+
+class PatientCluster(q.Cluster):
+    """If it is live, its calls and the operations of its loads wait for PATIENCE unless a test says
+    otherwise. A simulated one is unchanged.
+    """
+
+    _patient = False
+
+    def __init__(self, *args: Any, **options: Any) -> None:
+        self._patient = options.get("runtime") == "live"
+        super().__init__(*args, **({"timeout": PATIENCE} if self._patient else {}) | options)
+
+    def load(self, workload: q.Workload | None = None, *, wait: bool = True, **fields: Any) -> q.LoadReport:
+        if self._patient and wait and workload is None:
+            fields.setdefault("timeout", PATIENCE)
+        return super().load(workload, wait=wait, **fields)
+
+
+def transfer(c: q.Cluster, node: int) -> int:
+    """A leader cancels a transfer that takes longer than its election timeout; this asks again."""
+
+    def leads() -> bool:
+        with contextlib.suppress(q.FailedError, q.NoLeaderError, q.NodeDownError, q.BusyError):
+            return c.transfer(node) == node
+        return False
+
+    assert eventually(leads)
+    return node
 
 
 def eventually(holds: Callable[[], object]) -> bool:
@@ -50,7 +85,7 @@ class ByHand:
     def __init__(self, folder: Path, nodes: int = 3, more: tuple[str, ...] = ()) -> None:
         self.folder, self.file = folder, folder / "cluster.toml"
         self.running: dict[int, subprocess.Popen[bytes]] = {}
-        lines = ["[cluster]", 'name = "orders"', 'client_retry = "50ms"', *more]
+        lines = ["[cluster]", 'name = "orders"', 'client_retry = "50ms"', f'timeout = "{PATIENCE}s"', *more]
         for i, port in enumerate(ports(nodes), 1):
             lines += [f"[node.{i}]", *self.places(i, port)]
         for name, role in (("alice", "admin"), ("bob", "write"), ("carol", "read")):

@@ -2,13 +2,16 @@
 
 import asyncio
 import contextlib
+import gc
 import inspect
+import resource
 import statistics
 import time
 from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE
 from quorate._cluster.awaitables import AwaitableClient, AwaitableCluster
 
 WAITING = {
@@ -20,36 +23,40 @@ OPERATIONS = {
     "get", "get_bytes", "put", "delete", "append", "cas", "scan", "read", "write", "add", "acquire",
     "release", "call", "get_many", "transact",
 }  # fmt: skip
-LIVE = {"runtime": "live", "election_timeout": "60ms", "heartbeat_interval": "15ms"}
+LIVE = {"runtime": "live", "timeout": 1000}
 
 
 def awaited(coroutine):
-    """The answer of a coroutine, within a minute."""
-    return asyncio.run(asyncio.wait_for(coroutine, 60))
+    """The answer of a coroutine, unless it hangs."""
+    return asyncio.run(asyncio.wait_for(coroutine, 5 * PATIENCE))
 
 
 @contextlib.asynccontextmanager
 async def watched():
-    """The loop's other tasks wait for at most 50 ms of this thread's work, and seldom for anything else. Real
-    time alone would measure what else the machine does.
+    """The loop's other tasks wait for at most 50 ms of this thread's work, and the thread seldom sleeps
+    between two of their turns. Real time would measure what else the machine does.
     """
     work, waits, over = [], [], False
 
     async def watch():
-        then = time.thread_time(), time.perf_counter()
+        then = time.thread_time(), resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw
         while not over:
             await asyncio.sleep(0)
-            now = time.thread_time(), time.perf_counter()
+            now = time.thread_time(), resource.getrusage(resource.RUSAGE_THREAD).ru_nvcsw
             work.append(now[0] - then[0])
             waits.append(now[1] - then[1])
             then = now
 
     task = asyncio.create_task(watch())
-    yield
+    gc.freeze()  # to collect what earlier tests have left is no work of ours
+    try:
+        yield
+    finally:
+        gc.unfreeze()
     over = True
     await task
     assert len(work) > 100 and max(work) < 0.05, (len(work), max(work))
-    assert statistics.median(waits) < 0.01, statistics.median(waits)
+    assert statistics.median(waits) == 0, statistics.median(waits)
 
 
 @pytest.mark.parametrize(
@@ -159,12 +166,12 @@ def test_errors_are_the_same():
     awaited(work())
 
 
-@pytest.mark.parametrize("options", [{}, LIVE], ids=["sim", "live"])
+@pytest.mark.parametrize("options", [{"timeout": 1000}, LIVE], ids=["sim", "live"])
 def test_cancelling_stops_the_wait_alone(options):
     """A cancelled wait leaves the cluster usable; what was proposed can still be asked for."""
 
     async def work():
-        async with q.aio.cluster("raft", nodes=3, timeout=1000, **options) as c:
+        async with q.aio.cluster("raft", nodes=3, **options) as c:
             await c.aio.wait_leader()
             for condition in (None, lambda c: False, "commit >= 1000000"):
                 wait = c.aio.run_until(condition, 1e9) if condition else c.aio.run(1e9)
@@ -172,7 +179,7 @@ def test_cancelling_stops_the_wait_alone(options):
                 await asyncio.sleep(0.02)
                 task.cancel()
                 with pytest.raises(asyncio.CancelledError):
-                    await asyncio.wait_for(task, 60)  # instead of 1e9 s
+                    await asyncio.wait_for(task, PATIENCE)  # instead of 1e9 s
             for n in (1, 2):
                 c.crash(n)
             pending = c.propose_later("x")

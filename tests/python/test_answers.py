@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 from quorate._cluster.pending import all_committed
 
 
@@ -14,7 +15,7 @@ from quorate._cluster.pending import all_committed
 def test_a_proposed_value_is_no_command(machine: str, runtime: str) -> None:
     """Whatever its bytes are: they are agreed upon, and change no state behind the clients' back."""
     texts = [b"", b"\1\0\0\0k", b"\1\0\0\0k\1\0\0\0w", b"\1\0\0\0009", b"\1\0\0\0k\1\0\0\0w\1\0\0\0v"]
-    with q.Cluster("raft", nodes=3, seed=1, machine=machine, runtime=runtime) as c:
+    with PatientCluster("raft", nodes=3, seed=1, machine=machine, runtime=runtime) as c:
         c.wait_leader()
         client = c.client()
         kind = "put" if machine == "kv" else "acquire" if machine == "lock" else ""

@@ -6,6 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 from sharded import place, unfinished
 
 OPTIONS = {"nodes": 6, "shards": 3}
@@ -163,7 +164,7 @@ def test_workloads_that_are_refused(options, load, error, says):
 
 
 def test_live_with_kill_9():
-    with q.Cluster("raft", **OPTIONS, runtime="live", transport="tcp") as c:
+    with PatientCluster("raft", **OPTIONS, runtime="live", transport="tcp") as c:
         c.wait_leader()
         for kind in KINDS:
             c.load(transactions=kind, clients=3, operations=0, think="20ms", wait=False)

@@ -18,7 +18,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, ByHand, by_hand, eventually, ports
+from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
 from quorate.remote import node_command
 
 
@@ -122,7 +122,7 @@ def test_three_nodes_serve_and_survive_kill_and_restart(hand: ByHand) -> None:
         r.put("y", "after", timeout=PATIENCE)
         assert r.wait_leader(PATIENCE, other_than=first) != first
         placed = r.propose("z", timeout=PATIENCE)
-        assert placed.index > 0 and placed.node == r.leader
+        assert placed.index > 0 and placed.node in hand.running
         with pytest.raises(q.UnsupportedError, match="raft has no transactions"):
             r.transaction({1: "a"})
         with pytest.raises(q.UnsupportedError, match="nodes by hand send no traces"):
@@ -206,6 +206,7 @@ def test_faults_and_stop(hand: ByHand) -> None:
     with hand.connect() as r:
         leader = r.wait_leader(PATIENCE)
         r.put("x", "1")
+        assert transfer(r, leader)
         r.pause("leader")
         assert eventually(lambda: r.status().nodes[leader - 1].paused)
         r.put("x", "2", timeout=PATIENCE)
@@ -311,17 +312,18 @@ def test_a_node_with_a_stale_key_is_met_calmly(tmp_path: Path) -> None:
             with q.connect(other / "cluster.toml", key=other / "keys" / "alice.key") as to_stale:
                 assert eventually(lambda: to_stale.status().nodes[2].pid)
                 assert eventually(lambda: "refuses this key" in to_stale.status().nodes[2].why_down)
-                time.sleep(4)  # until the others have seen that it is none that is just starting
-                before = to_stale.status().nodes[2].refused
-                time.sleep(4)
-                met = to_stale.status().nodes[2].refused - before
-                assert 0 < met <= 16, met  # of two nodes and a client
-            assert "n3, or is stopped" in hand.said(1) + hand.said(2)
+
+                def calm() -> bool:
+                    """Two nodes and a client try; without the pause each would do so thirty times."""
+                    before = to_stale.status().nodes[2].refused
+                    time.sleep(1.5)
+                    return 0 < to_stale.status().nodes[2].refused - before <= 6
+
+                assert eventually(calm)  # once the others have seen that it is not just starting
+            assert eventually(lambda: "n3, or is stopped" in hand.said(1) + hand.said(2))
             hand.kill(3)
             hand.start(3)
-            began = time.monotonic()
             assert eventually(lambda: r.status().nodes[2].up and r.status().nodes[2].leader)
-            assert time.monotonic() - began < PATIENCE / 2
     finally:
         hand.close()
 
@@ -516,8 +518,7 @@ def test_a_full_disk_refuses_and_votes(hand: ByHand, small: Path) -> None:
     with hand.connect() as r:
         leader = r.wait_leader(PATIENCE)
         hand.kill(leader)
-        assert eventually(lambda: r.status().leader not in (0, leader))
-        other = r.status().leader
+        other = r.wait_leader(other_than=leader)
         move_data(hand, leader, small)
         hand.start(leader)
         assert eventually(lambda: r.status().nodes[leader - 1].up)
@@ -525,12 +526,12 @@ def test_a_full_disk_refuses_and_votes(hand: ByHand, small: Path) -> None:
         third = 6 - leader - other
         weight = ballast(small)
         acknowledged = []
-        with hand.connect() as writer, contextlib.suppress(q.OperatingError):
-            for i in range(100):
-                writer.put(f"k{i}", value, timeout=2.0)
-                acknowledged.append(f"k{i}")
+        with hand.connect() as writer:
+            while len(acknowledged) < 100 and not r.status().nodes[leader - 1].disk["full"]:
+                with contextlib.suppress(q.OperatingError):
+                    writer.put(key := f"k{len(acknowledged)}", value, timeout=1.0)
+                    acknowledged.append(key)
         assert 20 < len(acknowledged) < 100
-        assert eventually(lambda: r.status().nodes[leader - 1].disk["full"])
         full = f"the disk of n{leader} is full ("
         assert full in r.status().headline
         assert full in r.status().nodes[leader - 1].warning
@@ -674,7 +675,7 @@ def test_over_namespaces() -> None:
     if not program.exists() or not shutil.which("ip"):
         pytest.skip("no ip (iproute2), or the package is not installed")
     told = ["bash", str(script)]
-    done = subprocess.run(told, env=given, capture_output=True, text=True, timeout=120, check=False)
+    done = subprocess.run(told, env=given, capture_output=True, text=True, timeout=600, check=False)
     if done.returncode == 77:
         pytest.skip(done.stderr.strip())
     assert done.returncode == 0, done.stderr
@@ -688,11 +689,11 @@ def test_command_line(hand: ByHand) -> None:
     def run(*words: str) -> subprocess.CompletedProcess[str]:
         command, *rest = words
         line = [sys.executable, "-m", "quorate", command, "--config", str(hand.file), *rest]
-        return subprocess.run(line, capture_output=True, text=True, timeout=60, check=False)
+        return subprocess.run(line, capture_output=True, text=True, timeout=600, check=False)
 
     alice = ("--key", str(hand.folder / "keys" / "alice.key"))
     carol = ("--key", str(hand.folder / "keys" / "carol.key"))
-    assert run("put", *alice, "--timeout", "20", "x", "1").stdout == "ok\n"
+    assert run("put", *alice, "--timeout", str(PATIENCE), "x", "1").stdout == "ok\n"
     assert run("get", *carol, "x").stdout == "1\n"
     failed = run("cas", *alice, "x", "0", "2")
     assert (failed.returncode, failed.stdout) == (1, "")

@@ -4,6 +4,7 @@ import runpy
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 from quorate.cli import main
 from test_readme import ROOT
 
@@ -174,7 +175,7 @@ def test_a_comparison_reads_from_caches(capsys):
 
 @pytest.mark.parametrize(("protocol", "transport"), [("raft", "tcp"), ("multi-paxos", "inproc")])
 def test_live(protocol, transport):
-    with q.Cluster(protocol, runtime="live", transport=transport, cache_lease="300ms", timeout=30) as c:
+    with PatientCluster(protocol, runtime="live", transport=transport, cache_lease="300ms") as c:
         for _ in range(2):
             leader = c.wait_leader()
             c.load(clients=4, operations=600, keys=2, mix={"get": 20, "put": 1}, read="cached", timeout=30)

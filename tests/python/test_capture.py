@@ -13,18 +13,19 @@ from typing import Any
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 
 def quorate(*arguments: object) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "quorate", *map(str, arguments)]
-    return subprocess.run(command, capture_output=True, text=True, timeout=120)
+    return subprocess.run(command, capture_output=True, text=True, timeout=600)
 
 
 FAST = {"election_timeout": "150ms", "heartbeat_interval": "30ms"}
 
 
 def live(folder: Path, transport: str = "tcp", **more: Any) -> q.Cluster:
-    return q.Cluster(
+    return PatientCluster(
         "raft", nodes=3, seed=5, runtime="live", transport=transport, capture=str(folder), **{**FAST, **more}
     )
 
@@ -209,7 +210,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 def test_a_killed_owner_leaves_a_capture(tmp_path: Path) -> None:
     """With the owner every node dies at once, and nobody ends the files: what is in them replays."""
     folder = tmp_path / "capture"
-    done = subprocess.run([sys.executable, "-c", OWNER, str(folder)], timeout=60)
+    done = subprocess.run([sys.executable, "-c", OWNER, str(folder)], timeout=600)
     assert done.returncode == -signal.SIGKILL
     whole(folder, 3, 100)
 
@@ -217,7 +218,7 @@ def test_a_killed_owner_leaves_a_capture(tmp_path: Path) -> None:
 @pytest.mark.parametrize("protocol", ["paxos", "2pc", "primary-backup"])
 def test_other_protocols_replay_live(tmp_path: Path, protocol: str) -> None:
     """Timers, detectors, refusals, a crash and a restart of a protocol that is not Raft."""
-    with q.Cluster(
+    with PatientCluster(
         protocol, nodes=3, runtime="live", transport="ipc", capture=str(tmp_path / "it"), detector="timeout"
     ) as c:
         for step in range(4):
@@ -243,7 +244,7 @@ def test_a_captured_soak_replays(tmp_path: Path) -> None:
 
 def test_stale_reads_are_captured_as_such(tmp_path):
     """What they tell is no violation, live or replayed."""
-    with q.Cluster("raft", nodes=3, runtime="live", capture=str(tmp_path / "run")) as c:
+    with PatientCluster("raft", nodes=3, runtime="live", capture=str(tmp_path / "run")) as c:
         c.wait_leader()
         c.load(clients=6, operations=1000, keys=2, read={"stale": 1, "linearizable": 1})
         assert c.check().ok

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 
 def saved(c: q.Cluster) -> list[int]:
@@ -63,16 +64,16 @@ def test_drawn_checkpoints_among_crashes() -> None:
 
 @pytest.mark.parametrize("transport", ["inproc", "ipc"])
 def test_live(transport: str) -> None:
-    with q.Cluster("raft", nodes=3, runtime="live", transport=transport) as c:
+    with PatientCluster("raft", nodes=3, runtime="live", transport=transport) as c:
         c.wait_leader()
         client = c.client()
         client.put("x", "1")
-        assert c.checkpoint(timeout=20) > 0
+        assert c.checkpoint() > 0
         for node in c.nodes:
             c.crash(node)
         for node in c.nodes:
             c.restart(node)
-        c.wait_leader(timeout=20)
+        c.wait_leader()
         assert client.get("x") == "1"
 
 

@@ -20,7 +20,7 @@ LUA = Path(sys.prefix) / "lib" / "lua" / "5.4" / "quorate" / "core.so"
 def quorate(*arguments: object, cwd: Path | None = None) -> subprocess.CompletedProcess[str]:
     """Runs one command line."""
     command = [sys.executable, "-m", "quorate", *map(str, arguments)]
-    return subprocess.run(command, capture_output=True, text=True, cwd=cwd, timeout=120)
+    return subprocess.run(command, capture_output=True, text=True, cwd=cwd, timeout=600)
 
 
 def spoken(done: subprocess.CompletedProcess[str], code: int) -> dict:

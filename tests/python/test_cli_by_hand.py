@@ -22,7 +22,7 @@ def said(hand: ByHand, *words: str, given: bytes = b"", **environment: str) -> t
     named = {"QUORATE_KEY": "keys/alice.key", "LC_ALL": "en_US.UTF-8", "PYTHONUTF8": "0", **environment}
     named["PYTHONPATH"] = os.environ.get("PYTHONPATH", "")
     command = [sys.executable, "-m", "quorate", *words]
-    done = subprocess.run(command, cwd=hand.folder, env=named, input=given, capture_output=True, timeout=60)
+    done = subprocess.run(command, cwd=hand.folder, env=named, input=given, capture_output=True, timeout=600)
     return done.returncode, done.stdout, done.stderr.decode()
 
 
@@ -46,7 +46,7 @@ def test_values_of_any_bytes(hand: ByHand) -> None:
     assert said(hand, "get", "bytes") == (0, every + b"\n", "")
     assert said(hand, "append", "bytes", "--stdin", given=b"x") == (0, b"258 bytes\n", "")
     assert (
-        said(hand, "put", "dash", "--timeout", "9", "-") == (0, b"ok\n", "")
+        said(hand, "put", "dash", "--timeout", "99", "-") == (0, b"ok\n", "")
         and said(hand, "get", "dash")[1] == b"-\n"
     )
     assert said(hand, "cas", "dash", "-", "--stdin", given=b"new") == (0, b"ok\n", "")

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PatientCluster, eventually
 
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/diagnosis.py"))
 
@@ -48,8 +49,8 @@ def test_what_cannot_be_diagnosed_is_refused():
 
 
 def test_live_nodes_are_diagnosed():
-    with q.Cluster("raft", nodes=3, runtime="live", detector="timeout", detector_timeout="300ms") as c:
+    with PatientCluster("raft", nodes=3, runtime="live", detector="timeout", detector_timeout="300ms") as c:
         c.wait_leader()
         c.crash(2)
-        c.run(1)
-        assert ("dead", 2) in [(f.what, f.node) for f in c.diagnose()]  # a busy machine may add others
+        # A busy machine may add other findings.
+        assert eventually(lambda: ("dead", 2) in [(f.what, f.node) for f in c.diagnose()])

@@ -160,7 +160,7 @@ def test_nodes_by_hand_as_the_page_uses_them(
     """Its blocks in their order: the commands, Python, Lua; and how long clients wait when a leader goes."""
     monkeypatch.chdir(hand.folder)
     with hand.connect() as r:
-        r.wait_leader(20)
+        r.wait_leader()
     use = text(DEPLOY).split("## Using it")[1].split("\n## ")[0]
     [commands] = re.findall(r"^```sh\n(.*?)^```$", use, re.M | re.S)
     for line in commands.splitlines():

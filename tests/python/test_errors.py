@@ -250,7 +250,7 @@ def test_two_threads_at_once():
 
         def predicate(c: q.Cluster) -> bool:
             inside.set()
-            return leave.wait(10)
+            return leave.wait()
 
         def run() -> None:
             c.run_until(predicate)
@@ -258,7 +258,7 @@ def test_two_threads_at_once():
 
         thread = threading.Thread(target=run)
         thread.start()
-        inside.wait(10)
+        inside.wait()
         for call in (c.status, lambda: c.run(1), lambda: c.propose("x"), c.check, c.close):
             with pytest.raises(q.BusyError, match="another thread"):
                 call()

@@ -16,7 +16,7 @@ from quorate._bridge.ffi import ffi, lib
 FUNCTIONS = sorted(name for name in dir(lib) if name.startswith("qrt_") and callable(getattr(lib, name)))
 NOT_CALLED = {"qrt_node_main"}  # makes the process a node
 ENDLESS = {"qrt_cluster_step"}  # so many events take for ever, as was asked for
-PATIENCE = 60  # seconds
+PATIENCE = 300  # seconds
 LARGEST = {"uint8_t": 2**8 - 1, "uint16_t": 2**16 - 1, "uint32_t": 2**32 - 1, "int": 2**31 - 1}
 
 

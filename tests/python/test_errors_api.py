@@ -18,7 +18,7 @@ import numpy as np
 import pytest
 import quorate as q
 
-PATIENCE = 60.0  # seconds for one call on a loaded machine: then it hangs
+PATIENCE = 300.0  # seconds for one call on a loaded machine: then it hangs
 BAD: list[Any] = [
     None,
     "x",

@@ -84,7 +84,7 @@ def test_every_command_refuses_a_pipe(tmp_path, command):
     path = tmp_path / ("pipe.py" if command[0] == "run" else "pipe")
     os.mkfifo(path)
     line = [sys.executable, "-m", "quorate", *command, str(path)]
-    done = subprocess.run(line, capture_output=True, text=True, timeout=120, stdin=subprocess.DEVNULL)
+    done = subprocess.run(line, capture_output=True, text=True, timeout=600, stdin=subprocess.DEVNULL)
     assert done.returncode == 2 and SAYS["pipe"] in done.stderr, done.stderr
     assert done.stderr.count(str(path)) == 1 and "Traceback" not in done.stderr
 
@@ -128,7 +128,7 @@ def test_lua_says_the_same(tmp_path):
         body = "".join(f"print(select(2, {call}[[{path}]]), select(3, {call}[[{path}]]))\n" for call in calls)
         script.write_text(f'local q = require "quorate"\n{body}')
         line = [sys.executable, "-m", "quorate", "run", str(script)]
-        done = subprocess.run(line, capture_output=True, text=True, timeout=120)
+        done = subprocess.run(line, capture_output=True, text=True, timeout=600)
         assert done.returncode == 0, done.stderr
         said = done.stdout.splitlines()
         assert len(said) == len(calls) and all(says in one and one.endswith("io") for one in said), said

@@ -13,8 +13,8 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, PatientCluster, eventually
 
-PATIENCE = 30.0  # seconds
 HOLD = """
 import quorate as q
 print("begins", flush=True)
@@ -34,7 +34,7 @@ def live() -> None:
 
 def refused(error: type[q.QuorateError], says: str, **options: str) -> None:
     with pytest.raises(error, match=says):
-        q.Cluster("raft", runtime="live", log="off", **options)
+        PatientCluster("raft", runtime="live", log="off", **options)
 
 
 def test_a_folder_with_too_long_a_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -43,7 +43,7 @@ def test_a_folder_with_too_long_a_name(tmp_path: Path, monkeypatch: pytest.Monke
     long.mkdir()
     monkeypatch.setenv("TMPDIR", str(long))
     refused(q.RangeError, "too long for Unix sockets.*set TMPDIR to another", transport="ipc")
-    with q.Cluster("raft", runtime="live", transport="tcp", log="off") as c:
+    with PatientCluster("raft", runtime="live", transport="tcp", log="off") as c:
         assert c.wait_leader(PATIENCE)
     longer = long / ("y" * 200)
     longer.mkdir()
@@ -59,7 +59,9 @@ def test_a_folder_with_odd_letters(monkeypatch: pytest.MonkeyPatch, request: pyt
     odd = short / "a ü'\"\\ b"
     odd.mkdir()
     monkeypatch.setenv("TMPDIR", str(odd))
-    with q.Cluster("raft", runtime="live", transport="ipc", log=f"info:{odd}/", capture=str(odd / "c")) as c:
+    with PatientCluster(
+        "raft", runtime="live", transport="ipc", log=f"info:{odd}/", capture=str(odd / "c")
+    ) as c:
         c.wait_leader(PATIENCE)
         c.propose("x", timeout=PATIENCE)
     assert q.replay(odd / "c").ok
@@ -94,10 +96,7 @@ def test_an_owner_that_is_killed_while_it_starts_leaves_nothing(transport: str, 
         owner.send_signal(signal.SIGKILL)
         owner.wait(PATIENCE)
         owner.stdout.close()
-    end = time.monotonic() + PATIENCE
-    while list(tmp_path.iterdir()) and time.monotonic() < end:
-        time.sleep(0.01)
-    assert not list(tmp_path.iterdir())
+    assert eventually(lambda: not list(tmp_path.iterdir()))
 
 
 def test_output_that_nobody_reads() -> None:
@@ -116,4 +115,4 @@ def test_output_that_nobody_reads() -> None:
 def test_streams_that_are_closed() -> None:
     """Sockets and files get other descriptors than 0, 1 and 2."""
     script = f"exec {sys.executable} -m quorate soak --rounds 1 --nodes 3 <&- >&- 2>&-"
-    assert subprocess.run(["/bin/sh", "-c", script], check=False, timeout=120).returncode == 0
+    assert subprocess.run(["/bin/sh", "-c", script], check=False, timeout=600).returncode == 0

@@ -24,7 +24,7 @@ def test_example(script: Path, tmp_path: Path):
         command = [lua, str(script)]
         environment["LUA_PATH"] = f"{ROOT}/lua/?.lua;{ROOT}/lua/?/init.lua;;"
         environment["LUA_CPATH"] = f"{build}/lua/?.so;;"
-    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=60)
+    done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, done.stderr
     assert "ok" in done.stdout.split()
     assert "violated" not in done.stdout.split()

@@ -2,39 +2,46 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 import pytest
 import quorate as q
+from live_support import PATIENCE, STEADY, PatientCluster
 
 ROUTES = [{"runtime": "sim"}, {"runtime": "live"}, {"runtime": "live", "transport": "tcp"}]
 
 
 def cluster(**options: object) -> q.Cluster:
     if options.get("runtime") == "live":
-        options["election_timeout"] = "600ms"
-    return q.Cluster("raft", nodes=3, seed=5, machine="kv", **options)
+        options |= STEADY
+    return PatientCluster("raft", nodes=3, seed=5, machine="kv", **options)
+
+
+def until(c: q.Cluster, holds: Callable[[q.Status], object]) -> None:
+    c.run_until(lambda c: holds(c.status()), timeout=PATIENCE, every=0.02)
+
+
+def caught_up(status: q.Status) -> bool:
+    return len({(n.last, n.commit) for n in status.nodes}) == 1
 
 
 @pytest.mark.parametrize("options", ROUTES, ids=["sim", "live", "tcp"])
 def test_a_full_leader_makes_room(options: dict[str, object]) -> None:
     """Another one leads, writes go on, and with room the node has what the others have."""
     with cluster(**options) as c:
-        old = c.wait_leader(timeout=20)
-        c.propose("before", timeout=20)
-        c.run(1.0)
+        old = c.wait_leader(timeout=PATIENCE)
+        c.propose("before", timeout=PATIENCE)
+        until(c, caught_up)
         c.fill_disk(old)
-        c.run(3.0)
-        assert c.wait_leader(timeout=20) != old
+        assert c.wait_leader(timeout=PATIENCE, other_than=old) != old
         for i in range(20):
-            c.propose(f"while {i}", timeout=20)
+            c.propose(f"while {i}", timeout=PATIENCE)
         n = c.status().nodes[old - 1]
         assert n.up and n.disk["full"] and n.disk["reserve"] > 10_000
         assert f"the disk of n{old} is full (" in c.status().headline
         assert n.warning.endswith("free some space; the node still votes")
         c.free_disk(old)
-        c.run(2.0)
-        nodes = c.status().nodes
-        assert not nodes[old - 1].disk["full"]
-        assert len({n.commit for n in nodes}) == 1
+        until(c, lambda status: not status.nodes[old - 1].disk["full"] and caught_up(status))
         assert c.check().ok
 
 
@@ -43,23 +50,22 @@ def test_a_full_majority_acknowledges_nothing(options: dict[str, object]) -> Non
     """Writes are refused with the reason, reads are served; kill -9 changes none of it."""
     with cluster(**options) as c:
         client = c.client()
-        client.put("k", "v", timeout=20)
-        leader = c.wait_leader(timeout=20)
+        client.put("k", "v", timeout=PATIENCE)
+        leader = c.wait_leader(timeout=PATIENCE)
         first, second = (n for n in (1, 2, 3) if n != leader)
-        c.run(0.5)
+        until(c, caught_up)
         c.fill_disk(first)
         c.fill_disk(second)
-        c.run(2.0)
+        until(c, lambda status: all(status.nodes[n - 1].disk["full"] for n in (first, second)))
+        c.run(0.5)  # the leader learns of it
         with pytest.raises(q.FullError, match=rf"the disks of n{first}, n{second} are full: make room there"):
             c.propose("refused", timeout=2)
-        assert client.get("k", timeout=20) == "v"
+        assert client.get("k", timeout=PATIENCE) == "v"
         c.crash(first)
-        c.run(0.5)
         c.restart(first)
-        c.run(2.0)
-        assert c.status().nodes[first - 1].disk["full"]
-        assert c.client().get("k", timeout=20) == "v"
+        until(c, lambda status: (n := status.nodes[first - 1]).leader and n.disk["full"])
+        assert c.client().get("k", timeout=PATIENCE) == "v"
         c.free_disk()
-        c.run(2.0)
-        c.propose("after", timeout=20)
+        until(c, lambda status: status.writable and not any(n.disk["full"] for n in status.nodes))
+        c.propose("after", timeout=PATIENCE)
         assert c.check().ok

@@ -24,7 +24,7 @@ def data(relative: str) -> Path:
 
 
 def test_published_verdicts():
-    """Every history of verdicts.tsv; the fifty logs of etcd together in well under a second."""
+    """Every history of verdicts.tsv; the fifty logs of etcd together in well under a second of work."""
     folder = data("histories")
     rows = [line.split("\t") for line in (folder / "verdicts.tsv").read_text().splitlines()[1:] if line]
     spent = 0.0
@@ -33,9 +33,9 @@ def test_published_verdicts():
         assert match
         initial = None if match[2] == "nil" else match[2].strip("'")
         with q.History.load(folder / name) as history:
-            began = time.perf_counter()
+            began = time.process_time()
             verdict = history.check(match[1], initial)
-            spent += time.perf_counter() - began if name.startswith("etcd") else 0
+            spent += time.process_time() - began if name.startswith("etcd") else 0
         assert verdict.ok == (linearizable == "yes"), (name, str(verdict))
     assert spent < 1.0
 

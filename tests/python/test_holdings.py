@@ -6,6 +6,7 @@ from itertools import pairwise
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 
 class Counter(q.Node):
@@ -104,11 +105,11 @@ def test_a_script_has_a_state_and_no_log():
 
 def test_live_nodes_are_asked_too():
     options = {"nodes": 3, "runtime": "live", "transport": "ipc"}
-    with q.Cluster("raft", **options) as c:
+    with PatientCluster("raft", **options) as c:
         leader = c.wait_leader()
         c.client().put("x", "1")
         assert c.value(leader, "x") == "1" and "put x = 1" in str(c.log(leader))
-    with q.Cluster(Counter, **options) as c:
+    with PatientCluster(Counter, **options) as c:
         c.propose("a", node=2)
         assert c.state(2) == {"count": 1, "seen": ["a"]}
 

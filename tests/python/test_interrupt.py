@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import os
+import resource
 import shutil
 import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, eventually
 
-BUSY = 20.0  # seconds; an idle machine takes a tenth of one. What does not hear of it goes on for longer
+BUSY = 10.0  # seconds of processor time in all; a command takes one, and goes on if it misses the signal
 
 # The command line, which tells by closing a pipe that its interpreter has come so far.
 COMMAND = """
@@ -39,7 +40,7 @@ c:run(1e7)
 PYTHON_SCRIPT = """
 import quorate as q
 with q.Cluster(nodes=3, runtime="live", transport="tcp") as c:
-    c.wait_leader()
+    c.wait_leader(600)
     print("begun", flush=True)
     c.run(600)
 """
@@ -74,18 +75,14 @@ def session_of(pid: int) -> list[int]:
     return found
 
 
-def wait_for(condition: Callable[[], bool], seconds: float) -> bool:
-    """Whether it came true within that time."""
-    end = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > end:
-            return False
-        time.sleep(0.01)
-    return True
+def work_of_children() -> float:
+    """Seconds of processor time of the processes that have ended."""
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
 
 
 def interrupt(words: list[str], folder: Path, after: float) -> tuple[int, float, str]:
-    """Runs it in a session of its own, with Ctrl-C after a while: exit code, seconds, what it said."""
+    """Runs it in a session of its own, with Ctrl-C after a while: exit code, work, what it said."""
     environment = {**os.environ, "TMPDIR": str(folder / "tmp"), "QUORATE_LOG": "error"}
     (folder / "tmp").mkdir()
     begun, begins = os.pipe()
@@ -100,11 +97,11 @@ def interrupt(words: list[str], folder: Path, after: float) -> tuple[int, float,
         os.close(begun)
         time.sleep(after)
         assert process.poll() is None, process.stdout.read() if process.stdout else ""
-        began = time.monotonic()
+        before = work_of_children()
         os.killpg(process.pid, signal.SIGINT)
-        said, _ = process.communicate(timeout=60)
-        took = time.monotonic() - began
-        assert wait_for(lambda: not session_of(process.pid), BUSY), session_of(process.pid)
+        said, _ = process.communicate(timeout=PATIENCE)
+        took = work_of_children() - before
+        assert eventually(lambda: not session_of(process.pid)), session_of(process.pid)
         return process.returncode, took, said
     finally:
         for pid in session_of(process.pid):

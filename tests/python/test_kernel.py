@@ -3,10 +3,10 @@
 import contextlib
 import os
 import queue
-import time
 from pathlib import Path
 
 import pytest
+from live_support import PATIENCE, eventually
 
 jupyter_client = pytest.importorskip("jupyter_client")
 pytest.importorskip("ipykernel")
@@ -14,7 +14,7 @@ pytest.importorskip("ipykernel")
 # What a user's cells leave running: a cluster under load, a paused node, a task in the background.
 CELL = """
 import asyncio, os, quorate as q
-c = await q.aio.cluster("raft", nodes=3, runtime="live", transport="tcp")
+c = await q.aio.cluster("raft", nodes=3, runtime="live", transport="tcp", timeout=120)
 leader = await c.aio.wait_leader()
 await c.aio.propose("x = 1")
 c.load(clients=2, operations=0, wait=False)
@@ -79,7 +79,7 @@ def run(client, code: str) -> str:
 
     reply = {"content": {"status": "aborted"}}
     while reply["content"]["status"] == "aborted":  # for a moment after an error a kernel takes nothing
-        reply = client.execute_interactive(code, timeout=60, output_hook=hear)
+        reply = client.execute_interactive(code, timeout=PATIENCE, output_hook=hear)
     assert reply["content"]["status"] == "ok", reply["content"].get("traceback")
     return "".join(said)
 
@@ -93,7 +93,7 @@ def gone(folder: Path, taken: set[str]) -> bool:
 def test_the_end_of_a_kernel_leaves_nothing_behind(end, tmp_path):
     """Restarting (politely or at once), killing, shutting down: its nodes end, paused ones too."""
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
-    manager, client = jupyter_client.manager.start_new_kernel(kernel_name="python3", env=environment)
+    manager, client = jupyter_client.manager.start_new_kernel(PATIENCE, "python3", env=environment)
     try:
         run(client, CELL)
         shown = run(client, LATER)
@@ -102,17 +102,13 @@ def test_the_end_of_a_kernel_leaves_nothing_behind(end, tmp_path):
         ours = processes(tmp_path)
         taken = ports(ours)
         assert len(ours) >= 3 and len(taken) == 3 and list(tmp_path.glob("quorate*"))
-        began = time.monotonic()
         if end.startswith("restart"):
             manager.restart_kernel(now=end.endswith("now"), env=environment)
         elif end == "kill":
             manager.shutdown_kernel(now=True)
         else:
             manager.shutdown_kernel()
-        print(end, "took", time.monotonic() - began, "s")
-        while not gone(tmp_path, taken):
-            assert time.monotonic() - began < 30, (processes(tmp_path), list(tmp_path.iterdir()))
-            time.sleep(0.01)
+        assert eventually(lambda: gone(tmp_path, taken)), (processes(tmp_path), list(tmp_path.iterdir()))
     finally:
         client.stop_channels()
         if manager.has_kernel:
@@ -123,13 +119,14 @@ def test_the_end_of_a_kernel_leaves_nothing_behind(end, tmp_path):
 def test_an_interrupt_ends_the_wait_alone(wait, tmp_path):
     """The kernel's interrupt goes to its whole process group; the nodes are not in it, and live on."""
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
-    manager, client = jupyter_client.manager.start_new_kernel(kernel_name="python3", env=environment)
+    manager, client = jupyter_client.manager.start_new_kernel(PATIENCE, "python3", env=environment)
     try:
-        run(client, "import quorate as q; c = await q.aio.cluster('raft', runtime='live', transport='tcp')")
+        run(client, "import quorate as q")
+        run(client, "c = await q.aio.cluster('raft', runtime='live', transport='tcp', timeout=120)")
         run(client, "await c.aio.wait_leader()")
         ours = processes(tmp_path)
         asked = client.execute(f"print('waits', flush=True)\n{wait}")
-        while client.get_iopub_msg(timeout=60)["msg_type"] != "stream":
+        while client.get_iopub_msg(timeout=PATIENCE)["msg_type"] != "stream":
             pass
         # One that comes before the wait has begun changes nothing, one that comes after can cost the reply.
         for patience in (1, 5, 25, 125):

@@ -5,6 +5,7 @@ import random
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 from sharded import place
 
 ACCOUNTS = [f"account{i}" for i in range(6)]
@@ -209,7 +210,7 @@ def test_too_much_for_one_transaction():
 
 
 def test_live():
-    with q.Cluster("raft", **OPTIONS, runtime="live") as c:
+    with PatientCluster("raft", **OPTIONS, runtime="live") as c:
         c.wait_leader()
         first = c.client()
         for key in ACCOUNTS:

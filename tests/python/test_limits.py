@@ -4,6 +4,7 @@ import math
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 
 def filled(c, keys, size=1000):
@@ -88,7 +89,7 @@ def test_a_large_store_is_not_saved_whole_for_every_few_entries():
 
 
 def test_a_live_cluster_uses_clients_again_too():
-    with q.Cluster(seed=7, runtime="live", check=False) as c:
+    with PatientCluster(seed=7, runtime="live", check=False) as c:
         for _ in range(34):
             report = c.load(clients=1000, operations=1000, timeout=60)
         assert report.ok == 34_000
@@ -158,12 +159,12 @@ def test_a_wrong_large_value_is_still_found():
 
 
 def test_a_live_cluster_says_that_it_keeps_the_last_events():
-    with q.Cluster(runtime="live", record_last=64) as c:
+    with PatientCluster(runtime="live", record_last=64) as c:
         c.propose_many(["x = 1"] * 200)
         result = c.check()
         assert result.ok and result.events > len(c.trace)
         assert any("the trace keeps the last" in note and "record=all" in note for note in result.notes)
-    with q.Cluster(runtime="live", record="all") as c:
+    with PatientCluster(runtime="live", record="all") as c:
         c.propose_many(["x = 1"] * 200)
         assert not c.check().notes
         assert c.trace.first == 0

@@ -4,12 +4,13 @@ import time
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 
 def live(**options) -> q.Cluster:
     """A live cluster, or a skip where the build has none."""
     try:
-        return q.Cluster("raft", runtime="live", **options)
+        return PatientCluster("raft", runtime="live", **options)
     except q.UnsupportedError as error:
         pytest.skip(str(error))
 

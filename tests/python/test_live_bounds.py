@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 try:
     q.Cluster("raft", runtime="live").close()
@@ -37,7 +38,7 @@ def ask(c: q.Cluster) -> None:
 @pytest.mark.parametrize("protocol", BOUND)
 def test_a_process_that_was_stopped_is_named(protocol: str):
     """By a SIGSTOP from outside, which no plan knows of: what waited, or rang late, is named."""
-    with q.Cluster(protocol, nodes=3, runtime="live", transport="tcp", timeout=20, **BOUND[protocol]) as c:
+    with PatientCluster(protocol, nodes=3, runtime="live", transport="tcp", **BOUND[protocol]) as c:
         ask(c)
         pid = c.status().nodes[1].pid
         os.kill(pid, signal.SIGSTOP)
@@ -59,13 +60,13 @@ def test_a_process_that_was_stopped_is_named(protocol: str):
 def test_a_violation_beyond_the_bound_stays_one_and_is_explained(tmp_path: Path):
     """n1's messages are late: it alone knows its value in time, and decides another one than the rest."""
     folder = str(tmp_path / "run")
-    with q.Cluster(
-        "floodset", nodes=3, runtime="live", bound="50ms", timeout=20, capture=folder, capture_size="64MiB"
+    with PatientCluster(
+        "floodset", nodes=3, runtime="live", bound="50ms", capture=folder, capture_size="64MiB"
     ) as c:
-        c.delay("1s", (1, "any"))
+        c.delay("1h", (1, "any"))
         for node, value in ((1, "a"), (2, "b"), (3, "b")):
             c.propose_later(value, node=node)
-        c.run(1)
+        c.run_until("violated")
         result = c.check()
     assert result.verdict == "violated"
     assert result.assumption and result.assumption["broken_by"] == "a fault of the plan: delay"
@@ -79,7 +80,7 @@ def test_a_violation_beyond_the_bound_stays_one_and_is_explained(tmp_path: Path)
 
 def test_who_needs_no_bound_has_none_to_break():
     """Raft stands delays: nothing is said of them."""
-    with q.Cluster("raft", nodes=3, runtime="live") as c:
+    with PatientCluster("raft", nodes=3, runtime="live") as c:
         c.wait_leader()
         c.delay("100ms")
         c.run(0.3)
@@ -90,7 +91,7 @@ def test_who_needs_no_bound_has_none_to_break():
 def test_a_replay_names_what_was_broken_too(tmp_path: Path):
     """From the captured times: a message that a fault held up for longer than the bound."""
     folder = str(tmp_path / "run")
-    with q.Cluster("bully", nodes=3, runtime="live", reply_timeout="1s", timeout=20, capture=folder) as c:
+    with PatientCluster("bully", nodes=3, runtime="live", reply_timeout="1s", capture=folder) as c:
         c.delay("800ms", (1, "any"))
         c.propose_later("elect", node=1)
         c.run(2)

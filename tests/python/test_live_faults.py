@@ -6,16 +6,18 @@ troubled, and what went over it is looked at, one message after the other.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from itertools import pairwise
+from typing import NamedTuple
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, PatientCluster
 
 LOSS, PARTITION = 1, 2  # qrt_drop
 MS = 1_000_000
-PATIENCE = 30.0  # seconds
 
 
 @dataclass
@@ -33,7 +35,7 @@ def pair(request: pytest.FixtureRequest) -> Iterator[tuple[q.Cluster, int, int]]
     votes, because the third node does."""
     options = {"election_timeout": "1s", "heartbeat_interval": "10ms"}
     try:
-        c = q.Cluster("raft", nodes=3, runtime="live", transport=request.param, **options)
+        c = PatientCluster("raft", nodes=3, runtime="live", transport=request.param, **options)
     except q.UnsupportedError as error:
         pytest.skip(str(error))
     with c:
@@ -151,9 +153,14 @@ def test_corrupt(pair: tuple[q.Cluster, int, int]) -> None:
 def test_reorder(pair: tuple[q.Cluster, int, int]) -> None:
     """Some messages are overtaken by later ones."""
     c, leader, follower = pair
-    found = trouble(c, leader, follower, lambda: c.reorder(0.5, "100ms", (leader, follower)), 1)
-    arrivals = [m.received[0] for m in found]
-    assert arrivals != sorted(arrivals)
+    begin = c.now
+    trouble(c, leader, follower, lambda: c.reorder(0.5, "100ms", (leader, follower)), 1)
+
+    def overtaken() -> bool:
+        arrivals = [m.received[0] for m in messages(c, leader, follower, begin, c.now) if m.received]
+        return arrivals != sorted(arrivals)
+
+    eventually(c, overtaken)
 
 
 def test_a_partition_drops_at_both_ends(pair: tuple[q.Cluster, int, int]) -> None:
@@ -167,7 +174,7 @@ def test_a_partition_drops_at_both_ends(pair: tuple[q.Cluster, int, int]) -> Non
     eventually(c, lambda: messages(c, leader, follower, c.now - 0.3, c.now))
     c.partition([[leader], others], one_way=True)
     cut = c.now  # what was sent in the second before would arrive after it
-    c.run(1.2)
+    eventually(c, lambda: all(m.received or m.dropped for m in messages(c, leader, follower, begin, cut)))
     healed = c.now
     heal(c)
     assert_none_came(messages(c, leader, follower, max(begin, cut - 0.9), cut))
@@ -194,10 +201,26 @@ class Clock(q.Node):
         self.reply(ticket, f"{self.now} {self.wall}")
 
 
-def clocks(c: q.Cluster) -> tuple[float, float, float]:
-    """Of node 1: its clock that never jumps, its wall clock; and the true time."""
+class Reading(NamedTuple):
+    """The clocks of node 1, read at some true time between `earliest` and `latest`."""
+
+    mono: float  # which never jumps
+    wall: float
+    earliest: float
+    latest: float
+
+
+def clocks(c: q.Cluster) -> Reading:
+    earliest = c.now
     mono, wall = c.propose("?", node=1).answer.decode().split()
-    return float(mono), float(wall), c.now
+    return Reading(float(mono), float(wall), earliest, c.now)
+
+
+def assert_ran(first: Reading, then: Reading, rate: float, jump: float) -> None:
+    """Both clocks ran at that rate, and the wall clock jumped by so much."""
+    least, most = rate * (then.earliest - first.latest) - 0.001, rate * (then.latest - first.earliest) + 0.001
+    assert least <= then.mono - first.mono <= most
+    assert least <= then.wall - first.wall - jump <= most
 
 
 def least_time_between_rings(c: q.Cluster, begin: float) -> float:
@@ -206,37 +229,34 @@ def least_time_between_rings(c: q.Cluster, begin: float) -> float:
     rings = next(number for number, name in trace.kinds.items() if name == "timer")
     of_node = (trace["kind"] == rings) & (trace["node"] == 1) & (trace["time"] >= begin * 1e9)
     times = trace["time"][of_node].tolist()
-    return min(b - a for a, b in pairwise(times)) / 1e9
+    return min((b - a for a, b in pairwise(times)), default=math.inf) / 1e9
 
 
 def test_skew() -> None:
     """The wall clock jumps, the other never; drift makes both run faster, and so timers ring early."""
     try:
-        c = q.Cluster(Clock, nodes=2, runtime="live", transport="tcp", timeout=10)
+        c = PatientCluster(Clock, nodes=2, runtime="live", transport="tcp")
     except q.UnsupportedError as error:
         pytest.skip(str(error))
     with c:
-        mono, wall, time = clocks(c)
+        first = clocks(c)
         c.run(0.5)
+        eventually(c, lambda: least_time_between_rings(c, 0) < math.inf)
         assert least_time_between_rings(c, 0) >= 0.1
         c.skew(1, offset=-100)
-        mono_after, wall_after, time_after = clocks(c)
-        assert wall_after - wall == pytest.approx(time_after - time - 100, abs=1)
-        assert mono_after - mono == pytest.approx(time_after - time, abs=1)
+        assert_ran(first, clocks(c), 1, -100)
         c.skew(1, drift=500_000)
-        mono, wall, time = clocks(c)
-        c.run(1)
-        mono_after, wall_after, time_after = clocks(c)
-        assert (mono_after - mono) / (time_after - time) == pytest.approx(1.5, abs=0.2)
-        assert (wall_after - wall) / (time_after - time) == pytest.approx(1.5, abs=0.2)
-        eventually(c, lambda: least_time_between_rings(c, time) < 0.09)
+        first = clocks(c)
+        c.run(0.5)
+        assert_ran(first, clocks(c), 1.5, 0)
+        eventually(c, lambda: least_time_between_rings(c, first.latest) < 0.09)
 
 
 def test_a_cancelled_plan(pair: tuple[q.Cluster, int, int]) -> None:
     """What has begun ends, and nothing begins again."""
     c, leader, other = pair
     c.apply(q.Plan().every("20ms", "loss", link=(leader, other), probability=1, for_="10ms"))
-    c.run(0.1)
+    eventually(c, lambda: c.status().counts["faults"] > 1)
     c.cancel()
     cancelled = c.now
     c.run(0.2)

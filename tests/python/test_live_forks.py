@@ -16,6 +16,7 @@ HERE = Path(__file__).parent
 BEGIN = """
 import os, signal, sys, time
 import quorate as q
+from live_support import PatientCluster, eventually
 
 def forked(body):
     "A child that runs body to the end as a program does, with all that Python does on its way out."
@@ -36,7 +37,7 @@ def run(program: str, *arguments: str) -> str:
         [sys.executable, "-c", BEGIN + program, *arguments],
         capture_output=True,
         text=True,
-        timeout=240,
+        timeout=600,
         cwd=HERE,
     )
     assert done.returncode == 0, done.stderr
@@ -50,7 +51,7 @@ def test_a_child_neither_uses_nor_ends_its_parents_cluster(transport: str):
     printed = run(
         """
 transport = sys.argv[1]
-c = q.Cluster(nodes=3, runtime="live", transport=transport)
+c = PatientCluster(nodes=3, runtime="live", transport=transport)
 c.wait_leader()
 c.propose("before")
 
@@ -62,7 +63,7 @@ def child():
         print("refused:", error)
     c.close()
     c = None
-    with q.Cluster(nodes=3, runtime="live", transport=transport) as own:
+    with PatientCluster(nodes=3, runtime="live", transport=transport) as own:
         print("own:", own.propose("x = 1").index > 0, own.check().verdict)
 
 assert reaped(forked(child)) == 0
@@ -90,7 +91,7 @@ def test_a_child_that_stays_holds_nothing_up(transport: str):
     cluster(transport).close()
     printed = run(
         """
-c = q.Cluster(nodes=3, runtime="live", transport=sys.argv[1])
+c = PatientCluster(nodes=3, runtime="live", transport=sys.argv[1])
 c.wait_leader()
 stays = [forked(lambda: time.sleep(100)) for _ in range(3)]
 for node in c.nodes:
@@ -129,12 +130,10 @@ def inherited(pid):
 def children(c):
     return [int(pid) for pid in c.propose("two children", node=1).answer.split()]
 
-with q.Cluster(Parent, nodes=2, runtime="live", transport="tcp") as c:
+with PatientCluster(Parent, nodes=2, runtime="live", transport="tcp") as c:
     first = children(c)
-    end = time.monotonic() + 10  # execve lets the caller go on before it has closed what is to be closed
-    while (left := inherited(first[1])) and time.monotonic() < end:
-        time.sleep(0.01)
-    print("inherited:", left)
+    eventually(lambda: not inherited(first[1]))  # execve lets its caller go on before it has closed them
+    print("inherited:", inherited(first[1]))
     c.crash(1)
     print("down:", not c.status().nodes[0].up, all(os.path.exists(f"/proc/{pid}") for pid in first))
     c.restart(1)
@@ -164,7 +163,7 @@ def test_an_owner_that_leaves_no_exit_status(ignored: bool):
         """
 if sys.argv[1] == "True":
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
-c = q.Cluster(nodes=3, runtime="live", transport="tcp")
+c = PatientCluster(nodes=3, runtime="live", transport="tcp")
 c.wait_leader()
 for node in c.nodes:
     c.pause(node)
@@ -201,12 +200,12 @@ def test_a_child_does_not_keep_a_closed_clusters_folder(transport: str, tmp_path
     printed = run(
         """
 options = {"nodes": 3, "runtime": "live", "transport": sys.argv[1], "disk": "folder", "data": sys.argv[2]}
-with q.Cluster(**options) as c:
+with PatientCluster(**options) as c:
     c.wait_leader()
     kv = c.client()
     kv.put("x", "1")
     stays = forked(lambda: time.sleep(100))
-with q.Cluster(**options) as c:
+with PatientCluster(**options) as c:
     c.wait_leader()
     print(c.client().get("x"))
 os.kill(stays, signal.SIGKILL)

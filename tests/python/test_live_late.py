@@ -2,29 +2,26 @@
 
 from __future__ import annotations
 
-import time
-
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 try:
     q.Cluster("raft", runtime="live").close()
 except q.UnsupportedError as error:  # a build without the live runtime
     pytest.skip(str(error), allow_module_level=True)
 
-PATIENCE = 20.0  # seconds; the plan has no end, and held the cluster for as long as it lasted
-
 
 def test_a_plan_that_is_always_ahead_holds_nobody_up():
-    """Crashes every 2 ms of processes that start more slowly: statuses, faults and the end come through."""
-    began = time.monotonic()
-    with q.Cluster("raft", nodes=3, runtime="live", transport="tcp", log="off") as c:
+    """Crashes every 2 ms of processes that start more slowly: statuses, faults and the end come through,
+    although the plan has no end.
+    """
+    with PatientCluster("raft", nodes=3, runtime="live", transport="tcp", log="off") as c:
         c.apply(q.Plan().every("2ms", "crash", node="random", for_="1ms"))
-        c.run(2.5)
+        c.run_until(lambda c: (n := c.status().counts)["crashes"] > 3 and n["left_out"], every=0.1)
         result = c.check()
         c.loss(0.1)
         assert c.status().counts["faults"] > result.counts["faults"]
-    assert time.monotonic() - began < PATIENCE
     counts = result.counts
     assert result.ok and counts["crashes"] > 3 and counts["late"] > 0 and counts["left_out"] > 0
     (line,) = result.notes

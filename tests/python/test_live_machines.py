@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import signal
 import sys
-import time
 from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
 import quorate as q
 from live_machines import Sum
-from live_support import ByHand, eventually
+from live_support import PATIENCE, ByHand, PatientCluster, eventually
 from test_live_processes import pids, state
 
 try:
@@ -21,7 +20,7 @@ except q.UnsupportedError as error:  # a build without the live runtime
 
 
 def live(transport: str = "ipc", **options: object) -> q.Cluster:
-    return q.Cluster("raft", machine=Sum, runtime="live", transport=transport, timeout=10, **options)
+    return PatientCluster("raft", machine=Sum, runtime="live", transport=transport, **options)
 
 
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
@@ -74,7 +73,7 @@ def test_a_machine_that_is_not_deterministic_is_noticed():
 def test_threads_are_not_for_python():
     """What is refused says what to do."""
     with pytest.raises(q.UnsupportedError, match='use transport="tcp" or "ipc"'):
-        q.Cluster("raft", machine=Sum, runtime="live")
+        PatientCluster("raft", machine=Sum, runtime="live")
 
 
 class Served(ByHand):
@@ -95,6 +94,12 @@ class Stuck(Served):
     machine = "Stuck"
 
 
+def is_pending(pid: int, number: int) -> bool:
+    """Whether the process has not taken that signal yet."""
+    mask = Path(f"/proc/{pid}/status").read_text(encoding="utf-8").split("ShdPnd:")[1].split()[0]
+    return bool(int(mask, 16) >> (number - 1) & 1)
+
+
 def test_by_hand_a_second_ctrl_c_does_not_wait(tmp_path: Path):
     """The first ends the node once the machine has come back, which may be never."""
     hand = Stuck(tmp_path, nodes=1)
@@ -102,8 +107,9 @@ def test_by_hand_a_second_ctrl_c_does_not_wait(tmp_path: Path):
         with hand.connect() as r:
             r.client().start_call("1")
             assert eventually(lambda: "it waits" in hand.said(1))
-            hand.running[1].send_signal(signal.SIGINT)
-            time.sleep(0.2)  # two at once would be one
+            node = hand.running[1]
+            node.send_signal(signal.SIGINT)
+            assert eventually(lambda: not is_pending(node.pid, signal.SIGINT))  # two at once would be one
             assert hand.kill(1, signal.SIGINT) == 128 + signal.SIGINT
     finally:
         hand.close()
@@ -114,20 +120,20 @@ def test_by_hand_a_machine_is_served(tmp_path: Path):
     hand = Served(tmp_path)
     try:
         with hand.connect() as r:
-            r.wait_leader(20)
-            assert r.client().call("5", timeout=20) == b"5"
+            r.wait_leader(PATIENCE)
+            assert r.client().call("5", timeout=PATIENCE) == b"5"
             hand.kill(1)
             client = r.client()
-            assert client.call("6", timeout=20) == b"11"
+            assert client.call("6", timeout=PATIENCE) == b"11"
             hand.machine = "Stuck"
             hand.start(1)
-            assert hand.running.pop(1).wait(20) == 1
+            assert hand.running.pop(1).wait(PATIENCE) == 1
             assert "machine = Stuck, but the data" in hand.said(1)
             hand.machine = "OtherSum"
             hand.start(1)
             assert eventually(lambda: r.status().nodes[0].up)
-            assert client.call("", read=True, timeout=20) == b"11 in 2"
-            assert client.call("8", timeout=20) == b"19"
+            assert client.call("", read=True, timeout=PATIENCE) == b"11 in 2"
+            assert client.call("8", timeout=PATIENCE) == b"19"
             assert eventually(lambda: "differs from n" in r.status().nodes[0].why_down)
             assert hand.kill(2, signal.SIGTERM) == 0 and "stopped" in hand.said(2)
     finally:

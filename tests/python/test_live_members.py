@@ -8,13 +8,14 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PATIENCE, STEADY, PatientCluster
 
 
 def live(transport: str, **options: object) -> q.Cluster:
     """A live cluster with room to grow, or a skip where the build has none."""
-    settings = {"nodes": 3, "spares": 4, "runtime": "live", "transport": transport, **options}
+    settings = {"nodes": 3, "spares": 4, "runtime": "live", "transport": transport, **STEADY, **options}
     try:
-        return q.Cluster("raft", **settings)
+        return PatientCluster("raft", **settings)
     except q.UnsupportedError as error:
         pytest.skip(str(error))
 
@@ -26,7 +27,7 @@ def kill(c: q.Cluster, node: int) -> None:
         c.crash(node)
         return
     os.kill(pid, signal.SIGKILL)
-    c.run_until(lambda c: not c.status().nodes[node - 1].up, timeout=10, every=0.001)
+    c.run_until(lambda c: not c.status().nodes[node - 1].up, timeout=PATIENCE, every=0.001)
 
 
 @pytest.mark.parametrize("transport", ["inproc", "tcp"])
@@ -34,7 +35,7 @@ def test_three_grow_to_five_and_shrink_to_three_under_load_and_kills(transport: 
     """Then all restart one by one; every write that was acknowledged is there."""
     written: list[str] = []
 
-    with live(transport, timeout=20) as c:
+    with live(transport, timeout=PATIENCE) as c:
         kv = c.client()
 
         def write() -> None:
@@ -48,16 +49,16 @@ def test_three_grow_to_five_and_shrink_to_three_under_load_and_kills(transport: 
         write()
         victim = next(n for n in c.nodes if n != c.leader)
         kill(c, victim)
-        c.promote(4, 5, timeout=20)
+        c.promote(4, 5, timeout=PATIENCE)
         write()
         c.restart(victim)
         assert set(c.members.values()) == {"voter"} and len(c.members) == 5
-        kill(c, c.leader)
+        kill(c, c.wait_leader())
         write()
         for node in (n.node for n in c.status().nodes if not n.up):
             c.restart(node)
         c.wait_leader()
-        c.remove(1, 2, timeout=20)
+        c.remove(1, 2, timeout=PATIENCE)
         write()
         assert c.members == {3: "voter", 4: "voter", 5: "voter"}
         for node in (3, 4, 5):

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_protocols import Notebook
-from live_support import ByHand, ports
+from live_support import PATIENCE, STEADY, ByHand, PatientCluster, ports
 from prometheus_client.parser import text_string_to_metric_families
 
 try:
@@ -28,7 +28,7 @@ LINE = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z (error|warn|info|debu
 
 
 def live(transport: str = "tcp", kind: str | type[q.Node] = "raft", **options: object) -> q.Cluster:
-    return q.Cluster(kind, nodes=3, runtime="live", transport=transport, timeout=10, **options)
+    return PatientCluster(kind, nodes=3, runtime="live", transport=transport, **options)
 
 
 def lines(text: str) -> list[str]:
@@ -115,11 +115,11 @@ def test_what_is_wrong_is_said(capfd: pytest.CaptureFixture[str], tmp_path: Path
 def test_what_cannot_be_is_said(options: dict[str, object], reason: str):
     for transport in ("inproc",) if "runtime" in options else TRANSPORTS:
         with pytest.raises(q.QuorateError, match=reason):
-            q.Cluster("raft", **{"runtime": "live", "transport": transport, **options})
+            PatientCluster("raft", **{"runtime": "live", "transport": transport, **options})
 
 
 def page(port: int) -> str:
-    with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as answer:
+    with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=PATIENCE) as answer:
         assert answer.headers["Content-Type"].startswith("text/plain; version=0.0.4")
         return answer.read().decode()
 
@@ -137,7 +137,7 @@ def samples(port: int) -> dict[tuple[str, str], float]:
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_metrics(transport: str):
     """They agree with the status, are described, survive a restart; time without a leader."""
-    with live(transport, metrics=0, log="error") as c:
+    with live(transport, metrics=0, log="error", **STEADY) as c:
         c.load(clients=2, operations=50)
         leader = c.wait_leader()
         other = leader % 3 + 1
@@ -146,7 +146,7 @@ def test_metrics(transport: str):
         ports = {n.node: n.metrics_port for n in c.status().nodes}
         assert len(set(ports.values())) == (1 if transport == "inproc" else 3)
         with pytest.raises(ConnectionRefusedError):  # it listens on 127.0.0.1, and on no other address
-            socket.create_connection(("127.0.0.2", ports[leader]), timeout=5)
+            socket.create_connection(("127.0.0.2", ports[leader]), timeout=PATIENCE)
         seen = samples(ports[leader])
         name = str(leader)
         assert seen["quorate_leader", name] == seen["quorate_up", name] == 1
@@ -154,7 +154,7 @@ def test_metrics(transport: str):
         assert seen["quorate_commit_index", name] == c.status().nodes[leader - 1].commit > 0
         assert seen["quorate_messages_sent_total", name] > 50 < seen["quorate_messages_received_total", name]
         assert seen["quorate_sent_bytes_total", name] > 50 * seen["quorate_flushes_total", name] > 0
-        assert 0 < seen["quorate_leaderless_seconds_total", name] < 10
+        assert 0 < seen["quorate_leaderless_seconds_total", name] <= c.now
         names = {key[0] for key in seen}
         described = (ROOT / "docs/guides/observing.md").read_text()
         assert not [name for name in names if f"`{name}`" not in described]
@@ -181,7 +181,7 @@ def test_a_node_by_hand_has_both(tmp_path: Path):
     node = ByHand(tmp_path, 1, (f"metrics = {port}", f'log = "info:{tmp_path}/logs/"'))
     try:
         with node.connect() as r:
-            assert r.wait_leader(10) == 1
+            assert r.wait_leader(PATIENCE) == 1
             r.put("x", "1")
         seen = samples(port)
         assert seen["quorate_leader", "1"] == 1 and seen["quorate_applied_index", "1"] > 0
@@ -192,7 +192,7 @@ def test_a_node_by_hand_has_both(tmp_path: Path):
 
 
 def ask(port: int, request: bytes) -> bytes:
-    with socket.create_connection(("127.0.0.1", port), timeout=10) as s:
+    with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE) as s:
         answer = b""
         try:
             s.sendall(request)

@@ -14,17 +14,16 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import eventually
+from live_support import PATIENCE, PatientCluster, eventually
 from test_readme import FIRST_CLUSTER, ROOT, blocks, lua_environment
 
 APART = ("ipc", "tcp")
-PATIENCE = 10.0
 
 
 def cluster(transport: str, **options: object) -> q.Cluster:
     """A cluster of processes, or a skip where the build has no live runtime."""
     try:
-        return q.Cluster("raft", runtime="live", transport=transport, **options)
+        return PatientCluster("raft", runtime="live", transport=transport, **options)
     except q.UnsupportedError as error:
         pytest.skip(str(error))
 
@@ -63,7 +62,7 @@ def test_the_first_cluster(transport: str):
     changed = program.replace("seed=7)", f'seed=7, runtime="live", transport="{transport}")')
     assert changed != program
     cluster(transport).close()
-    printed = subprocess.run([sys.executable, "-c", changed], capture_output=True, text=True, timeout=60)
+    printed = subprocess.run([sys.executable, "-c", changed], capture_output=True, text=True, timeout=600)
     assert printed.returncode == 0, printed.stderr
     assert re.search(r"^n\d is down, n\d leads$", printed.stdout, re.M)
     assert "2 of 5 nodes are up, 3 are needed" in printed.stdout
@@ -79,7 +78,7 @@ def test_the_first_cluster_in_lua(transport: str):
     environment = {**os.environ, **lua_environment()}
     cluster(transport).close()
     printed = subprocess.run(
-        ["lua5.4", "-"], input=changed, capture_output=True, text=True, timeout=60, env=environment
+        ["lua5.4", "-"], input=changed, capture_output=True, text=True, timeout=600, env=environment
     )
     assert printed.returncode == 0, printed.stderr
     assert re.search(r"^n\d is down, n\d leads$", printed.stdout, re.M)
@@ -92,7 +91,7 @@ def test_examples():
     environment = {**os.environ, **lua_environment()}
     for command in ([sys.executable, "processes.py"], ["lua5.4", "processes.lua"]):
         done = subprocess.run(
-            command, capture_output=True, text=True, timeout=60, env=environment, cwd=ROOT / "examples"
+            command, capture_output=True, text=True, timeout=600, env=environment, cwd=ROOT / "examples"
         )
         assert done.returncode == 0, done.stderr
         assert "linearizability            ok" in done.stdout
@@ -132,8 +131,8 @@ def test_every_protocol_runs_in_processes(protocol: str):
     """With its options, detector and quorum rule handed over, and a node killed and started again."""
     cluster("tcp").close()
     options = {"quorum": "flexible:3,2"} if protocol in ("raft", "paxos") else q.protocols()[protocol]["busy"]
-    with q.Cluster(
-        protocol, nodes=4, runtime="live", transport="tcp", detector="phi", timeout=10, **options
+    with PatientCluster(
+        protocol, nodes=4, runtime="live", transport="tcp", detector="phi", timeout=PATIENCE, **options
     ) as c:
         try:
             c.load(clients=2, operations=50)
@@ -152,14 +151,14 @@ def test_nodes_say_what_they_take():
     cluster("tcp").close()
     budgets = []
     for nodes, pending in ((3, "64MiB"), (5, "64MiB"), (3, "128MiB")):
-        with q.Cluster(nodes=nodes, runtime="live", transport="tcp", max_pending_bytes=pending) as c:
+        with PatientCluster(nodes=nodes, runtime="live", transport="tcp", max_pending_bytes=pending) as c:
             c.wait_leader()
             for node in c.status().nodes:
                 assert 0 < node.memory < node.memory_budget
                 assert node.refused == node.shut == node.unaccepted == 0
             budgets.append(c.status().nodes[0].memory_budget)
     assert budgets[1] > budgets[0] and budgets[2] == budgets[0] + (64 << 20)
-    with q.Cluster(runtime="live") as c:
+    with PatientCluster(runtime="live") as c:
         assert c.status().nodes[0].memory_budget == 0
 
 
@@ -203,7 +202,11 @@ def test_a_killed_owner_leaves_nothing(transport: str, tmp_path: Path):
     cluster(transport).close()
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
     owner = subprocess.run(
-        [sys.executable, "-c", ORPHAN, transport], capture_output=True, text=True, env=environment, timeout=60
+        [sys.executable, "-c", ORPHAN, transport],
+        capture_output=True,
+        text=True,
+        env=environment,
+        timeout=600,
     )
     assert owner.returncode == -signal.SIGKILL, owner.stderr
     orphans = json.loads(owner.stdout)
@@ -269,11 +272,11 @@ def test_a_folder_that_cannot_be_opened_again_is_named(tmp_path: Path):
 def test_twenty_processes(transport: str):
     """More peers, keys and connections than any table of theirs begins with."""
     slow = {"election_timeout": 2.0, "heartbeat_interval": 0.2}  # twenty processes on few processors
-    with cluster(transport, nodes=20, timeout=30, **slow) as c:
-        old = c.wait_leader(timeout=60)
+    with cluster(transport, nodes=20, timeout=PATIENCE, **slow) as c:
+        old = c.wait_leader(timeout=PATIENCE)
         first = pids(c)
         c.crash(old)
-        c.wait_leader(timeout=60, other_than=old)
+        c.wait_leader(timeout=PATIENCE, other_than=old)
         c.restart(old)
         assert c.load(clients=4, operations=100).ok == 100
         assert [pid for n, pid in enumerate(pids(c), 1) if n != old] == [
@@ -313,7 +316,7 @@ def test_nobody_listens_beyond_this_host():
 def test_a_folder_goes_on_as_it_was_made(tmp_path):
     """Another protocol would take all of it for damage, and fewer nodes would forget what the others know."""
     folder = {"runtime": "live", "disk": "folder", "data": str(tmp_path)}
-    with q.Cluster("raft", nodes=3, **folder) as c:
+    with PatientCluster("raft", nodes=3, **folder) as c:
         c.client().put("x", "1")
     refused = {
         "protocol=raft, and this cluster has multi-paxos": {"protocol": "multi-paxos"},
@@ -323,11 +326,11 @@ def test_a_folder_goes_on_as_it_was_made(tmp_path):
     }
     for why, other in refused.items():
         with pytest.raises(q.ArgumentError, match=why):
-            q.Cluster(**{"protocol": "raft", "nodes": 3, **folder, **other})
-    with q.Cluster("raft", nodes=3, **folder) as c:
+            PatientCluster(**{"protocol": "raft", "nodes": 3, **folder, **other})
+    with PatientCluster("raft", nodes=3, **folder) as c:
         assert c.client().get("x") == "1"
     (tmp_path / "made-with").unlink()  # as 0.1.0 left it,
     (tmp_path / "made-with").mkdir()  # where there is no room for it now,
     shutil.rmtree(tmp_path / "n2")  # and with a disk that was lost
-    with q.Cluster("raft", nodes=3, **folder) as c:
+    with PatientCluster("raft", nodes=3, **folder) as c:
         assert c.client().get("x") == "1"

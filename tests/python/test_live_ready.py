@@ -7,6 +7,7 @@ from collections.abc import Callable
 import pytest
 import quorate as q
 from live_protocols import Notebook
+from live_support import PATIENCE, PatientCluster
 
 try:
     q.Cluster("raft", runtime="live").close()
@@ -28,7 +29,7 @@ FIRST: dict[str, Callable[[q.Cluster], object]] = {
 @pytest.mark.parametrize("transport", ["inproc", "ipc", "tcp"])
 def test_the_first_proposal_loses_no_message(protocol: str, transport: str):
     """Every link stood before the first message: none was dropped."""
-    with q.Cluster(protocol, nodes=5, runtime="live", transport=transport, timeout=30) as c:
+    with PatientCluster(protocol, nodes=5, runtime="live", transport=transport) as c:
         FIRST[protocol](c)
         c.run(0.05)
         assert c.check().counts["dropped"] == 0
@@ -37,11 +38,12 @@ def test_the_first_proposal_loses_no_message(protocol: str, transport: str):
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_the_first_proposal_of_a_script_is_heard(transport: str):
     """A script that sends once what it is told: all the others hear it, though interpreters start slowly."""
-    with q.Cluster(Notebook, nodes=3, runtime="live", transport=transport, timeout=30) as c:
+    with PatientCluster(Notebook, nodes=3, runtime="live", transport=transport) as c:
         for node in c.nodes:
             c.propose(f"from {node}", node=node)
         heard = [{f"'from {n}'" for n in c.nodes if n != node} for node in c.nodes]
         c.run_until(
-            lambda c: all(text in c.inspect(n)["state"] for n in c.nodes for text in heard[n - 1]), timeout=30
+            lambda c: all(text in c.inspect(n)["state"] for n in c.nodes for text in heard[n - 1]),
+            timeout=PATIENCE,
         )
         assert c.check().counts["dropped"] == 0

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from live_protocols import Notebook
-from live_support import eventually
+from live_support import PatientCluster, eventually
 from quorate._user import live_node as livenode
 from quorate._user.locate import class_of
 from test_live_processes import own_things, pids, state
@@ -25,7 +25,7 @@ except q.UnsupportedError as error:  # a build without the live runtime
 
 
 def live(kind: type[q.Node], transport: str = "ipc", **options: object) -> q.Cluster:
-    return q.Cluster(kind, runtime="live", transport=transport, timeout=10, **options)
+    return PatientCluster(kind, runtime="live", transport=transport, **options)
 
 
 def up(c: q.Cluster, node: int) -> bool:
@@ -101,7 +101,7 @@ def test_closing_leaves_nothing_even_of_a_node_that_never_comes_back(
 def test_a_detectors_opinion_reaches_the_script():
     """Live, and simulated."""
     for options in ({"runtime": "live", "transport": "ipc"}, {}):
-        with q.Cluster(Notebook, nodes=3, detector="phi", timeout=10, **options) as c:
+        with PatientCluster(Notebook, nodes=3, detector="phi", **options) as c:
             c.run(0.3)
             c.crash(3)
             c.run_until(lambda c: "'suspects': [3]" in heard(c, 1))
@@ -170,7 +170,7 @@ def test_what_cannot_be_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     before = own_things()
     with pytest.raises(q.UnsupportedError, match='use transport="tcp" or "ipc"'):
-        q.Cluster(Notebook, runtime="live")
+        PatientCluster(Notebook, runtime="live")
     with pytest.raises(q.UnsupportedError, match="cannot be forked"):
         c = live(Notebook)
         try:

@@ -102,7 +102,7 @@ def locales(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
 
 def run(command: list[str], environment: dict[str, str]) -> None:
     done = subprocess.run(
-        command, capture_output=True, text=True, env={**os.environ, **environment}, timeout=120
+        command, capture_output=True, text=True, env={**os.environ, **environment}, timeout=600
     )
     assert done.returncode == 0, done.stderr[-3000:]
 

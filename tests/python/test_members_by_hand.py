@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, ByHand, by_hand, eventually, ports
+from live_support import PATIENCE, ByHand, by_hand, eventually, ports, transfer
 from test_live_observe import page
 
 
@@ -34,7 +34,7 @@ class Growing(ByHand):
     def member(self, *words: str, code: int = 0) -> str:
         program = super().command("member", 1)[0]
         key = str(self.folder / "keys" / "alice.key")
-        command = [program, "member", str(self.file), *words, "--key", key, "--timeout", "10"]
+        command = [program, "member", str(self.file), *words, "--key", key, "--timeout", str(PATIENCE)]
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         assert done.returncode == code, done.stdout + done.stderr
         return done.stdout + done.stderr
@@ -180,7 +180,7 @@ def test_numbers_go_on_where_all_places_were_had(hand: Growing) -> None:
         r.put("x", "2", timeout=PATIENCE)
         hand.start(300)
         assert eventually(lambda: r.status().nodes[3].up)
-        assert r.transfer(300, timeout=PATIENCE) == 300 == r.leader
+        assert transfer(r, 300) == r.leader
         assert r.status().headline.startswith("n300 leads")
         assert r.inspect(300)["role"] == "leader" and r.log(300)[-1]["index"] > 0
         assert set(re.findall(r'node="(\d+)"', page(r.status().nodes[3].metrics_port))) == {"300"}

@@ -6,6 +6,7 @@ import asyncio
 
 import pytest
 import quorate as q
+from live_support import STEADY, PatientCluster
 
 BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 
@@ -53,7 +54,7 @@ def test_a_new_majority_decides_without_the_old_one(protocol: str) -> None:
 @BOTH
 def test_what_is_refused(protocol: str, runtime: str) -> None:
     try:
-        c = q.Cluster(protocol, nodes=3, spares=1, seed=1, runtime=runtime)
+        c = PatientCluster(protocol, nodes=3, spares=1, seed=1, runtime=runtime, **STEADY)
     except q.UnsupportedError as error:
         pytest.skip(str(error))
     with c:
@@ -80,7 +81,7 @@ def test_what_is_refused(protocol: str, runtime: str) -> None:
         assert len(c.members) == 3
         c.propose("x")
         assert c.check().ok
-    with q.Cluster(protocol, nodes=3, runtime=runtime) as c:
+    with PatientCluster(protocol, nodes=3, runtime=runtime) as c:
         c.wait_leader()
         with pytest.raises(q.UnsupportedError, match="spares=4"):
             c.remove(1)

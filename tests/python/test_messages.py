@@ -2,6 +2,7 @@
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 
 def heard(c: q.Cluster, since: int) -> set[tuple[int, int]]:
@@ -78,7 +79,7 @@ def test_a_plan_moves_messages():
 
 def test_live_messages_cannot_be_named():
     """But live links are cut."""
-    with q.Cluster("raft", nodes=3, runtime="live") as c:
+    with PatientCluster("raft", nodes=3, runtime="live") as c:
         with pytest.raises(q.UnsupportedError, match="'lose' needs a simulated cluster"):
             c.lose("#10000000005")
         leader = c.wait_leader()

@@ -2,6 +2,7 @@
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 
 def test_stale_reads_answer_without_a_leader():
@@ -137,7 +138,7 @@ def test_a_lease_is_at_most_an_election_timeout_long():
 
 
 def test_live_nodes_read_so_too():
-    with q.Cluster("raft", nodes=3, runtime="live", lease="150ms") as c:
+    with PatientCluster("raft", nodes=3, runtime="live", lease="150ms") as c:
         c.wait_leader()
         for read in ("leased", "follower", "stale"):
             assert c.load(clients=4, operations=200, keys=3, read=read).failed == 0

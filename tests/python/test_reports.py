@@ -18,7 +18,7 @@ BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build" / "dev"))
 
 def printed(*command: str, **environment: str) -> str:
     environment = {**os.environ, **environment}
-    done = subprocess.run(command, capture_output=True, text=True, env=environment, timeout=120)
+    done = subprocess.run(command, capture_output=True, text=True, env=environment, timeout=600)
     assert done.returncode == 0, done.stderr
     return done.stdout
 

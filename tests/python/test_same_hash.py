@@ -19,7 +19,7 @@ BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build" / "dev"))
 
 def printed(command: list[str], **environment: str) -> str:
     done = subprocess.run(
-        command, capture_output=True, text=True, env={**os.environ, **environment}, timeout=120
+        command, capture_output=True, text=True, env={**os.environ, **environment}, timeout=600
     )
     assert done.returncode == 0, f"{' '.join(command)} failed:\n{done.stdout}{done.stderr}"
     hash = done.stdout.strip()

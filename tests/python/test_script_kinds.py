@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 from quorate._user.byzantine import mixed
 from quorate._user.locate import loaded
 
@@ -82,7 +83,7 @@ def test_a_register_that_answers_nothing_makes_no_progress():
 
 
 def test_a_register_runs_live():
-    with q.Cluster(abd.Register, runtime="live", transport="ipc", byzantine={3: abd.Register}) as c:
+    with PatientCluster(abd.Register, runtime="live", transport="ipc", byzantine={3: abd.Register}) as c:
         assert c.load(clients=2, operations=20, timeout=30).ok == 20
         assert c.check()["linearizability"].verdict == "ok" and c.status().nodes[2].role == "byzantine"
 

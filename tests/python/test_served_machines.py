@@ -41,7 +41,7 @@ def test_a_command_that_fails_is_skipped_by_all(tmp_path: Path, command: str):
             with pytest.raises(
                 q.ScriptError, match="all nodes skipped this command, and it changed nothing: a"
             ):
-                client.call(command, timeout=3 * PATIENCE)
+                client.call(command, timeout=PATIENCE)
             assert client.call("6", timeout=PATIENCE) == b"11"
             assert client.call("", read=True, timeout=PATIENCE) == b"11 in 2"
             assert command != "slow" or any("held this node up" in hand.said(node) for node in hand.running)

@@ -2,6 +2,7 @@
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 from sharded import place
 
 
@@ -29,7 +30,7 @@ def test_a_crash_stops_only_the_shards_that_lose_a_majority(protocol):
 
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_slots_move_under_load(runtime):
-    with q.Cluster("raft", nodes=6, shards=3, seed=3, runtime=runtime) as c:
+    with PatientCluster("raft", nodes=6, shards=3, seed=3, runtime=runtime) as c:
         c.wait_leader()
         client = c.client()
         for i in range(40):
@@ -178,7 +179,7 @@ def test_live(transport, tmp_path):
         "disk": "folder",
         "data": tmp_path,
     }
-    with q.Cluster("raft", **options) as c:
+    with PatientCluster("raft", **options) as c:
         c.wait_leader()
         client = c.client()
         for i in range(12):
@@ -188,7 +189,7 @@ def test_live(transport, tmp_path):
         c.restart(1)
         c.wait_leader()
         assert c.check().ok
-    with q.Cluster("raft", **options) as c:
+    with PatientCluster("raft", **options) as c:
         c.wait_leader()
         client = c.client()
         assert [client.get(f"mine{i}") for i in range(12)] == [str(i) for i in range(12)]
@@ -196,12 +197,12 @@ def test_live(transport, tmp_path):
             place(c, f"mine{i}", 1)
             assert client.append(f"mine{i}", "!") == len(f"{i}!")
     with pytest.raises(q.QuorateError, match="created with shards=3, and this cluster has 2"):
-        q.Cluster("raft", **options | {"shards": 2})
+        PatientCluster("raft", **options | {"shards": 2})
 
 
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_a_move_to_the_same_shard_is_refused(runtime):
-    with q.Cluster("raft", nodes=3, shards=2, runtime=runtime) as c:
+    with PatientCluster("raft", nodes=3, shards=2, runtime=runtime) as c:
         c.wait_leader()
         c.move(0, to=2)
         c.run_until("idle")

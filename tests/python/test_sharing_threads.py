@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, ByHand, by_hand, eventually
+from live_support import PATIENCE, STEADY, ByHand, PatientCluster, by_hand, eventually
 
 THREADS = 8
 WRITES = 50
@@ -45,7 +45,9 @@ def test_threads_write_once_through_one_connection(hand: ByHand) -> None:
 
         threads = together(write)
         assert eventually(lambda: len(answers) > WRITES)
-        assert r.last_events(leader % 3 + 1, 5) and r.inspect(leader)["role"] == "leader"
+        assert r.last_events(leader % 3 + 1, 5)
+        assert eventually(lambda: r.inspect(r.wait_leader())["role"] == "leader")
+        leader = r.wait_leader()
         hand.kill(leader)
         assert r.wait_leader(PATIENCE, other_than=leader) != leader
         hand.start(leader)
@@ -134,7 +136,7 @@ def test_an_interrupt_ends_the_wait_of_one_thread(hand: ByHand) -> None:
 def test_threads_share_a_live_cluster(transport: str) -> None:
     """Each gets the results of its own proposals; a function that one of them runs may wait for another."""
     found: list[int] = []
-    with q.Cluster("raft", nodes=3, runtime="live", transport=transport) as c:
+    with PatientCluster("raft", nodes=3, runtime="live", transport=transport, **STEADY) as c:
         c.wait_leader(PATIENCE)
 
         def propose(thread: int) -> None:

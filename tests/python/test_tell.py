@@ -7,6 +7,7 @@ from itertools import groupby
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 from test_view import model_of
 
 
@@ -65,7 +66,7 @@ def test_messages_that_are_under_way():
 
 def test_a_live_run_is_followed():
     """In the words of its events; nobody knows where its messages are."""
-    with q.Cluster("raft", nodes=1, runtime="live") as c:
+    with PatientCluster("raft", nodes=1, runtime="live") as c:
         c.propose("x")
         assert any(r["says"].startswith("leads term") for r in c.tell())
         with pytest.raises(q.UnsupportedError, match='use runtime="sim"'):

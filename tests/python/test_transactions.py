@@ -2,6 +2,7 @@
 
 import pytest
 import quorate as q
+from live_support import PatientCluster
 
 
 def test_commit_and_abort():
@@ -133,7 +134,7 @@ def test_mistakes_are_caught(bug: str):
 def test_live():
     """The same over ZeroMQ threads."""
     try:
-        c = q.Cluster("2pc", nodes=3, runtime="live")
+        c = PatientCluster("2pc", nodes=3, runtime="live")
     except q.UnsupportedError:
         pytest.skip("built without the live runtime")
     with c:

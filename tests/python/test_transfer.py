@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 import signal
 import threading
-import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, ByHand
-from quorate.remote import node_command
+from live_support import PATIENCE, STEADY, ByHand, PatientCluster, by_hand, eventually, transfer
 
 BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 
@@ -90,7 +90,7 @@ def test_a_plan_says_it_as_well() -> None:
 
 @pytest.mark.parametrize("transport", ["inproc", "ipc"])
 def test_live(transport: str) -> None:
-    with q.Cluster("raft", nodes=3, runtime="live", transport=transport) as c:
+    with PatientCluster("raft", nodes=3, runtime="live", transport=transport, **STEADY) as c:
         old = c.wait_leader(PATIENCE)
         client = c.client()
         client.put("x", "1", timeout=PATIENCE)
@@ -104,41 +104,58 @@ def test_live(transport: str) -> None:
         assert c.check().ok
 
 
-def test_by_hand_a_leader_that_is_stopped_hands_over_first(tmp_path: Path) -> None:
-    """Every node is stopped and started in turn while a client writes; no write waits for an election."""
-    try:
-        node_command("run", "x", 1)
-    except q.QuorateError as error:
-        pytest.skip(str(error))
-    hand = ByHand(tmp_path)
-    slowest, done = 0.0, threading.Event()
+def restart(hand: ByHand, r: q.Remote, node: int) -> None:
+    """Starts a node that has ended, and waits until it has caught up. Until then the status may be that of
+    its earlier process.
+    """
+    hand.start(node)
+    assert eventually(lambda: (n := r.status().nodes[node - 1]).pid == hand.running[node].pid and n.ready)
+
+
+def forbid_elections(hand: ByHand, r: q.Remote) -> None:
+    """Afterwards there is a leader, and no node would stand for an hour."""
+    last = r.wait_leader()
+    new = hand.file.with_suffix(".new")
+    text = hand.file.read_text(encoding="utf-8")
+    new.write_text(f'{text}[options]\nelection_timeout = "1h"\n', encoding="utf-8")
+    new.replace(hand.file)
+    for node in (last % 3 + 1, (last + 1) % 3 + 1, last):
+        if node == last:
+            transfer(r, last % 3 + 1)
+        hand.kill(node)
+        restart(hand, r, node)
+
+
+@pytest.fixture
+def hand(tmp_path: Path) -> Iterator[ByHand]:
+    yield from by_hand(tmp_path)
+
+
+def test_by_hand_a_leader_that_is_stopped_hands_over_first(hand: ByHand) -> None:
+    """The leader is stopped and started three times while a client writes. No write waits for an election:
+    the election timeout is an hour.
+    """
+    written, done = 0, threading.Event()
 
     def write() -> None:
-        nonlocal slowest
+        nonlocal written
         with hand.connect("bob") as r:
-            for i in range(1 << 20):
-                if done.is_set():
-                    return
-                begun = time.monotonic()
-                r.put("x", str(i), timeout=PATIENCE)
-                slowest = max(slowest, time.monotonic() - begun)
+            while not done.is_set():
+                r.put("x", str(written + 1))
+                written += 1
 
-    try:
-        with hand.connect() as r:
-            old = r.wait_leader(PATIENCE)
-            assert r.transfer(old % 3 + 1, timeout=PATIENCE) == old % 3 + 1
-            writer = threading.Thread(target=write)
-            writer.start()
+    with hand.connect() as r, ThreadPoolExecutor(1) as pool:
+        forbid_elections(hand, r)
+        writer = pool.submit(write)
+        try:
             for _ in range(3):
-                leader = r.wait_leader(PATIENCE)
+                leader = r.wait_leader()
                 assert hand.kill(leader, signal.SIGTERM) == 0
-                assert r.wait_leader(PATIENCE, other_than=leader) != leader
-                hand.start(leader)
-                r.run_until(lambda r, n=leader: r.status().nodes[n - 1].up, PATIENCE)
+                before = written
+                assert r.wait_leader(other_than=leader) != leader
+                assert eventually(lambda before=before: written > before + 1)
+                restart(hand, r, leader)
+        finally:
             done.set()
-            writer.join()
-            print(f"the slowest write took {slowest * 1000:.0f} ms")
-            assert slowest < 2
-    finally:
-        done.set()
-        hand.close()
+        writer.result()
+        assert r.get("x") == str(written)

@@ -27,7 +27,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
 def test_health_of_full_disks(hand: ByHand) -> None:
     """One full disk harms nobody. With all of them full, reads are answered and writes are not."""
     with hand.connect() as r:
-        follower = next(n for n in (1, 2, 3) if n != r.wait_leader(PATIENCE))
+        follower = r.wait_leader(PATIENCE) % 3 + 1
         r.fill_disk(follower)
         assert eventually(lambda: r.status().nodes[follower - 1].disk["full"])
         assert r.status().writable and said(hand, "health")[0] == 0
@@ -49,7 +49,7 @@ def test_a_rolling_restart(hand: ByHand) -> None:
         assert code == 4 and f"n{node} is down: it does not answer: no process listens" in err
         before = hand.running[node]
         hand.start(node)
-        code, out, err = said(hand, "wait", "--timeout", "30")
+        code, out, err = said(hand, "wait", "--timeout", str(PATIENCE))
         assert code == 0 and b"all 3 members have caught up" in out, err + hand.said(node)
         assert before.wait(PATIENCE) == 0
     found = json.loads(said(hand, "wait", "--json")[1])
@@ -94,7 +94,7 @@ def test_two_admins_add_members_at_once(hand: ByHand) -> None:
     wrong: list[str] = []
 
     def add(folder: Path, port: int, *options: str) -> None:
-        words = ["member", "add", f"tcp://127.0.0.1:{port}", "--timeout", "60", *options]
+        words = ["member", "add", f"tcp://127.0.0.1:{port}", "--timeout", str(PATIENCE), *options]
         where = ["--config", str(folder / "cluster.toml"), "--key", str(folder / "keys/alice.key")]
         code, out, err = said(hand, *words, *where)
         wrong.extend([err] if code else [])

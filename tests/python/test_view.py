@@ -16,6 +16,7 @@ from typing import Any
 import pytest
 import quorate as q
 from browser import Browser
+from live_support import PatientCluster
 from quorate._results.trace import COLUMNS
 from quorate.cli import main
 
@@ -393,7 +394,7 @@ def test_members_that_change_have_words(browser: Browser, tmp_path: Path) -> Non
 
 def test_captured_run(tmp_path: Path) -> None:
     """A capture is replayed for what its events do not say, live ones too."""
-    with q.Cluster("raft", nodes=3, runtime="live", capture=str(tmp_path / "run")) as c:
+    with PatientCluster("raft", nodes=3, runtime="live", capture=str(tmp_path / "run")) as c:
         c.wait_leader()
         c.propose("x = 1")
     model = model_of(q.replay(tmp_path / "run", record=100_000).trace.html())

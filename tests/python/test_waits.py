@@ -16,13 +16,14 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from live_support import PatientCluster, eventually
 from test_readme import lua_environment
 
 
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_a_load_without_a_majority_ends(runtime: str) -> None:
     """Each operation fails after its patience, which counts from the first attempt; nothing was sent."""
-    with q.Cluster("raft", nodes=3, seed=7, runtime=runtime) as c:
+    with PatientCluster("raft", nodes=3, seed=7, runtime=runtime) as c:
         c.wait_leader()
         for n in (2, 3):
             c.crash(n)
@@ -79,19 +80,19 @@ def test_ctrl_c_is_no_crash_of_a_node(after: float) -> None:
     """Wherever a handler is; and the cluster goes on."""
     handler = signal.getsignal(signal.SIGINT)
     with q.Cluster(Busy, nodes=5, seed=1) as c:
-        threading.Thread(target=_interrupt, args=(after,), daemon=True).start()
         with pytest.raises(KeyboardInterrupt):
+            threading.Thread(target=_interrupt, args=(after,), daemon=True).start()
             c.run(1e5)
         assert all(n.up for n in c.status().nodes) and not c.tracebacks
-        threading.Thread(target=_interrupt, args=(after,), daemon=True).start()
         with pytest.raises(KeyboardInterrupt):
+            threading.Thread(target=_interrupt, args=(after,), daemon=True).start()
             c.step(10**9)
         c.run(0.1)
         assert all(n.up for n in c.status().nodes)
     with q.Cluster("raft", machine=Slow, seed=1) as c:
         c.wait_leader()
-        threading.Thread(target=_interrupt, args=(after,), daemon=True).start()
         with pytest.raises(KeyboardInterrupt):
+            threading.Thread(target=_interrupt, args=(after,), daemon=True).start()
             while True:
                 c.client().call("x")
         assert all(n.up for n in c.status().nodes) and not c.tracebacks
@@ -134,9 +135,7 @@ def test_an_interrupted_campaign_keeps_what_it_found(tmp_path: Path) -> None:
     command = [sys.executable, "-m", "quorate", *words]
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
     with subprocess.Popen(command, cwd=tmp_path, **pipes) as process:  # type: ignore[call-overload]
-        end = time.monotonic() + 60
-        while not list(tmp_path.glob("found/here/*.run.json")) and time.monotonic() < end:
-            time.sleep(0.01)
+        eventually(lambda: list(tmp_path.glob("found/here/*.run.json")))
         process.send_signal(signal.SIGINT)
         said, told = process.communicate()
     assert process.returncode == 130, told

@@ -1,0 +1,52 @@
+"""No test asserts real time, so a busy machine fails none. Claims about speed are benchmarks, in bench/.
+
+A test may read processor time. It waits with `eventually` (live_support.py) or WAIT_UNTIL (patience.h).
+"""
+
+from __future__ import annotations
+
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+sys.path.insert(0, str(Path(__file__).parent))
+from test_style import FILES, read, report
+
+REAL_TIME = re.compile(
+    r"\b(?:monotonic|perf_counter|time\.time)(?:_ns)?\(|\bos\.time\(|\bdatetime\.now\("
+    r"|\b(?:stopwatch_ns|stopwatch_sleepless_ns|gettimeofday)\(|\bCLOCK_(?:MONOTONIC|REALTIME|BOOTTIME)"
+)
+ALLOWED = {
+    "tests/python/live_support.py": "the limit that ends a hang",
+    "tests/python/live_machines.py": "a state machine that is not deterministic",
+    "tests/python/test_live.py": "a live run takes at least its time, which no load can change",
+    "tests/style/test_clocks.py": "these examples",
+}
+
+
+def test_no_test_reads_real_time() -> None:
+    tests = [
+        path for path in FILES if path.startswith("tests/") and path.endswith((".c", ".h", ".py", ".lua"))
+    ]
+    readers = {path for path in tests if REAL_TIME.search(read(path))}
+    report(
+        [f"{path} reads real time: assert events, counts or processor time" for path in readers - {*ALLOWED}]
+    )
+    report([f"{path} reads no real time any more: remove it from ALLOWED" for path in {*ALLOWED} - readers])
+
+
+@pytest.mark.parametrize(
+    ("line", "real"),
+    [
+        ("assert time.monotonic() - began < 2", True),
+        ("began = time.perf_counter_ns()", True),
+        ("int64_t start = stopwatch_ns();", True),
+        ("clock_gettime(CLOCK_MONOTONIC, &now);", True),
+        ("began = time.process_time()", False),
+        ("int64_t start = stopwatch_work_ns();", False),
+    ],
+)
+def test_the_rule_tells_real_time_from_processor_time(line: str, real: bool) -> None:
+    assert bool(REAL_TIME.search(line)) == real
