@@ -12,7 +12,7 @@ import quorate as q
 class Sum(q.StateMachine):
     """Adds up what it is told, and counts how often."""
 
-    time_limit = 1.0
+    time_limit = 0.2
 
     def __init__(self) -> None:
         self.state = [0, 0]
@@ -60,6 +60,8 @@ class Fragile(Sum):
 
 class Large(Sum):
     """Its snapshots take long enough to be written by another process."""
+
+    time_limit = 10.0
 
     def __init__(self) -> None:
         self.state = [0, 0, "x" * 3_000_000]

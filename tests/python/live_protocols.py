@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import signal
 import time
 
 import quorate as q
@@ -14,7 +15,7 @@ if os.environ.get("LIVE_PROTOCOLS_FAIL"):
 class Notebook(q.Node):
     """Persists what it is told, and shows how it began and what it suspects."""
 
-    time_limit = 1.0
+    time_limit = 0.2
 
     def on_start(self):
         self.state = {"how": self.how, "stored": self.stored, "heard": [], "suspects": []}
@@ -25,6 +26,7 @@ class Notebook(q.Node):
         while value == "loop":
             pass
         if value == "late":  # in a C function, where only the cluster's end reaches it
+            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG])  # by which its time limit would
             time.sleep(3600)
         if value == "much":
             self.send_all("x" * 1_000_000)

@@ -22,6 +22,7 @@ import quorate as q
 from quorate.remote import node_command
 
 PATIENCE = 120.0  # seconds; only a hang reaches this, however busy the machine is
+LONG_FORM = "QUORATE_LONG" in os.environ  # make test-long
 STEADY = {"election_timeout": "600ms"}  # for tests that need one leader throughout
 
 

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from quorate._user import watchdog
 from quorate.cli import main
 
 CASES = json.loads((Path(__file__).parents[1] / "scenarios/grades.json").read_text(encoding="utf-8"))["cases"]
@@ -45,7 +46,10 @@ def test_the_cases_of_every_language(case):
 HEAD = "import quorate as q\nclass Counter(q.Node):\n    judged_by = ''\n"
 HAND_INS = {  # its last lines, and its points
     "sound": ("    def on_propose(self, value, ticket): self.reply(ticket, value)\n", 3),
-    "loops": ("    def on_propose(self, value, ticket):\n        while True: pass\n", 0),
+    "loops": (
+        "    def on_propose(self, value, ticket):\n        while True: pass\n    time_limit = 0.02\n",
+        0,
+    ),
     "wrong": ("    def on_start(self)\n", 0),
     "empty": ("    def on_propse(self): pass\n", 0),
     "noisy": ("    def on_propose(self, value, ticket): print('got'); self.reply(ticket, value)\n", 3),
@@ -60,8 +64,9 @@ def hand_ins(tmp_path):
     return tmp_path
 
 
-def test_one_hand_in_keeps_no_other_from_its_marks(hand_ins, capsys):
+def test_one_hand_in_keeps_no_other_from_its_marks(hand_ins, capsys, monkeypatch):
     """An endless loop, a syntax error, nothing at all: each has a grade, and a reason."""
+    monkeypatch.setattr(watchdog, "_PERIOD", 0.02)
     files = [str(hand_ins / f"{name}.py") for name in HAND_INS]
     options = ["--seeds", "2", "--events", "300", "--json"]
     judged = ["--property", f"{hand_ins}/checks.py:calm", "--points", "calm=0"]

@@ -5,14 +5,13 @@ test_live_disk.c shows that writes go on meanwhile, and bench/stalls.py that the
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 import pytest
-from live_support import STEADY, PatientCluster
+from live_support import LONG_FORM, STEADY, PatientCluster
 
 VALUE = "v" * (255 * 1024)
-KEYS = 256 if os.environ.get("QUORATE_LONG") else 64  # 64 MiB, or 16
+KEYS = 256 if LONG_FORM else 64  # 64 MiB, or 16
 
 
 @pytest.mark.parametrize("transport", ["inproc", "tcp"])

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, PatientCluster, eventually
+from live_support import LONG_FORM, PATIENCE, PatientCluster, eventually
 from test_readme import FIRST_CLUSTER, ROOT, blocks, lua_environment
 
 APART = ("ipc", "tcp")
@@ -222,14 +222,14 @@ def test_processes_that_the_system_holds_up_go_on():
     with cluster("tcp", nodes=3, seed=4, election_timeout=0.06, heartbeat_interval=0.01, log="error") as c:
         c.wait_leader()
         everybody = pids(c)
-        for i in range(60):
+        for i in range(60 if LONG_FORM else 21):
             for _ in range(200):
                 c.propose_later(f"x = {i}")
             held = everybody[i % 3]
             os.kill(held, signal.SIGSTOP)
             time.sleep(0.025)
             os.kill(held, signal.SIGCONT)
-        assert c.propose("the end", timeout=PATIENCE).index > 0
+        c.client().put("the", "end")  # a client tries again if the leader changes
         assert c.metrics["dropped"] < 100_000
         assert c.check().ok
 

@@ -147,7 +147,7 @@ def test_an_endless_loop_is_cut():
     """A handler that never ends crashes its node, even where it swallows every exception."""
 
     class Endless(q.Node):
-        time_limit = 1.0
+        time_limit = 0.2
 
         def on_propose(self, value, ticket):
             while True:
@@ -209,6 +209,8 @@ def test_limits_and_mistakes_in_a_handler():
     asked: list[str] = []
 
     class Greedy(q.Node):
+        time_limit = 0.2
+
         def on_propose(self, value, ticket):
             asked.append(value)
             if value == "flood":

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 import quorate as q
+from live_support import LONG_FORM
 from quorate._soak.growth import SPARE, Amounts, Growth, growth
 from quorate._soak.soak import FAULTS, PATIENCE, _write, choose_faults, soak, trouble
 from quorate.cli import main
@@ -46,18 +47,19 @@ def test_every_protocol_has_its_soak(protocol: str, options: dict[str, str], tmp
     after each round, and what was captured replays.
     """
     live()
-    done = soak(3, protocol=protocol, nodes=3, clients=3, capture=str(tmp_path / "run"), **options)
+    rounds = 3 if LONG_FORM else 2  # the second kills a majority
+    done = soak(rounds, protocol=protocol, nodes=3, clients=3, capture=str(tmp_path / "run"), **options)
     assert done.ok, str(done)
     model = q.fault_model(protocol)
-    assert done.kills == (3 if model["synchrony"] else 4) and len(done.outages) == 3
+    assert done.kills == (rounds if model["synchrony"] else rounds + 1) and len(done.outages) == rounds
     others = tuple(fault for fault in FAULTS if fault != "damage" or model["crash_wipes"])
     assert done.faults == (SYNCHRONOUS.get(protocol, ("kill",)) if model["synchrony"] else others)
-    assert done.load.ok >= 9
+    assert done.load.ok >= 3 * rounds
     assert done.result.counts["crashes"] >= done.kills  # one more where a plan damages a disk
     # Those that have writes, and answer when they are safe.
     safe = protocol in ("multi-paxos", "primary-backup", "chain-replication") and not options
     assert ("every acknowledged write is there" in str(done)) == safe
-    assert f"\n{protocol}: 3 rounds of {', '.join(done.faults)}: " in str(done)
+    assert f"\n{protocol}: {rounds} rounds of {', '.join(done.faults)}: " in str(done)
 
 
 def test_a_soak_stays_inside_the_model():
