@@ -1,4 +1,4 @@
-/* See addresses.h. A book is a list of u16 node, u32 size, text. */
+/* See addresses.h. The blob is a list of u16 node, u32 size, text. */
 #include "node/addresses.h"
 
 #include "protocol/places.h"

@@ -10,7 +10,8 @@ void clock_set(struct node_clock *c, int64_t now, int64_t offset, double drift_p
 
 int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay) {
     if (delay == INT64_MAX) return INT64_MAX;
-    /* Never before its own clock says so: rounded up, or a timer of the last nanosecond would ring for ever. */
+    /* Rounded up: a timer must not fire early by the node's own clock, or a timer for the last nanosecond would fire
+     * for ever. */
     if (c->drift_ppm != 0) delay = (int64_t)((double)delay / (1 + c->drift_ppm / 1e6)) + 2;
     return now + (delay > 0 ? delay : 0);
 }

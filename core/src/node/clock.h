@@ -1,5 +1,5 @@
-/* A node's own clocks, made of the run's time: a monotonic one, which may run fast or slow, and a wall clock, which may be
- * wrong as well. */
+/* A node's own clocks, derived from the run's time: a monotonic clock, which may run fast or slow, and a wall clock,
+ * which may also have an offset. */
 #pragma once
 
 #include "node/host.h"
@@ -17,7 +17,7 @@ static inline int64_t clock_mono(const struct node_clock *c, int64_t now) {
     return c->mono_base + elapsed + (c->drift_ppm == 0 ? 0 : (int64_t)((double)elapsed * c->drift_ppm / 1e6));
 }
 
-/* For an input at that time of the run. */
+/* Sets the host's clocks for an input at that time of the run. */
 static inline void clock_read(const struct node_clock *c, int64_t now, struct host *h) {
     h->time = now;
     h->mono = clock_mono(c, now);
@@ -26,5 +26,6 @@ static inline void clock_read(const struct node_clock *c, int64_t now, struct ho
 
 /* The monotonic clock changes its rate, never its reading. */
 void clock_set(struct node_clock *c, int64_t now, int64_t offset, double drift_ppm);
-/* When a timer rings that the node sets: it counts by its own clock, so a fast one rings early. INT64_MAX: never. */
+/* When a timer that the node sets now will fire. The node counts by its own clock, so a fast clock fires early.
+ * INT64_MAX: never. */
 int64_t clock_due(const struct node_clock *c, int64_t now, int64_t delay);

@@ -10,8 +10,8 @@
 #define TIMER_BEAT 1  /* the next heartbeat is due */
 #define TIMER_PEER 16 /* + place of the peer: its detector's deadline */
 #define SUSPICION_MAX 1e12
-#define COMES_NS 1000000000 /* until one who took no part is looked at again */
-#define DRIFT 10000         /* two clocks part by one in so many at most: 100 ppm */
+#define RECHECK_NS 1000000000 /* until a peer that is no member is checked again */
+#define DRIFT 10000           /* two clocks drift apart by at most 1 / DRIFT: 100 ppm */
 
 /* The node so many steps after this one in the ring of the ids. */
 static uint16_t ring_node(const struct host *h, unsigned steps) {
@@ -40,7 +40,7 @@ static void set_deadline(struct host *h, const struct watched *w) {
     set_timer(h, TIMER_PEER + (uint32_t)(w - h->watch.peers), !waits ? INT64_MAX : left > 1 ? left : 1);
 }
 
-static void opine(struct host *h, struct watched *w, bool suspected) {
+static void set_opinion(struct host *h, struct watched *w, bool suspected) {
     double suspicion = detector_suspicion(w->detector, h->mono), sick = health_suspicion(&w->health);
     if (w->suspected == suspected) return;
     if (sick > suspicion) suspicion = sick;
@@ -72,15 +72,15 @@ bool detectors_wants_sample(const struct host *h, uint32_t id) {
     return id == TIMER_BEAT && h->config.watch && h->config.watch->health.on;
 }
 
-/* The clock numbers them: a timer that rings a little late each time, or a host that slept, must not look like a network that
- * became slower. */
+/* Heartbeats are numbered by the clock. Otherwise a timer that always fires a little late, or a host that slept,
+ * would look like a network that became slower. */
 static uint64_t next_number(const struct host *h) {
     int64_t interval = h->config.watch->interval_ns, since = h->mono - h->watch.begun;
     uint64_t due = since > 0 ? 1 + (uint64_t)((since + interval / 2) / interval) : 1;
     return due > h->watch.sent ? due : h->watch.sent + 1;
 }
 
-/* Of the places that successors may have few are taken: nobody is expected in the others. */
+/* With succession, most places are empty. No heartbeats are expected from an empty place. */
 static bool takes_part(const struct host *h, uint16_t node) {
     if (!h->config.succession) return true;
     struct protocol_status st;
@@ -169,27 +169,27 @@ static void note(const struct host *h, struct watched *w, uint64_t number) {
     w->latest[w->arrivals++ % DETECTORS_LATEST] = late;
 }
 
-/* A restarted peer counts from 1 again, and is a new one to detectors that go by numbers. */
-static void begin_anew(struct host *h, struct watched *w) {
+/* A restarted peer numbers its heartbeats from 1 again, so it needs a new detector: some detectors use the numbers. */
+static void reset_detector(struct host *h, struct watched *w) {
     struct error e;
     health_free(&w->health);
     detector_free(&w->detector);
     CHECK(detector_new(h->config.watch->kind, &h->config.watch->options, NULL, &w->detector, &e) == QRT_OK);
 }
 
-/* Of a heartbeat that is fresh. */
+/* Updates the peer's rate of proposals from a fresh heartbeat. */
 static void note_load(const struct host *h, struct watched *w, const struct wire_heartbeat *b) {
     double since = (double)(b->number - w->number) * (double)h->config.watch->interval_ns / 1e9;
     if (b->number > w->number && b->load >= w->load) w->rate += ((double)(b->load - w->load) / since - w->rate) / 8;
     w->load = b->load;
 }
 
-/* Of the latest heartbeat alone: a late one says nothing of now. */
+/* Only the sample of the latest heartbeat counts: an older one is out of date. */
 static void receive_sample(struct host *h, struct watched *w, const struct wire_sample *s) {
     struct vitals of = {{(int64_t)s->processor, (int64_t)s->memory, (int64_t)s->queue, (int64_t)s->disk}};
     if (s->number != w->number) return;
     health_observe(&w->health, &h->config.watch->health, h->mono, &of, w->rate);
-    opine(h, w, health_suspected(&w->health));
+    set_opinion(h, w, health_suspected(&w->health));
     set_deadline(h, w);
 }
 
@@ -201,19 +201,19 @@ void detectors_receive(struct host *h, const struct message *m) {
         if (w && h->config.watch->health.on) receive_sample(h, w, &m->as.sample);
         return;
     }
-    if (b->asks == 1) { /* whether or not this node watches anybody */
+    if (b->asks == 1) { /* a ping is answered even if this node monitors no peer */
         send(h, m->from, b->number, false);
         driver_carry_out(h, &h->instances[0], &h->instances[0].service);
         return;
     }
     if (!w) return;
-    if (b->number < w->number && b->number == 1) begin_anew(h, w);
+    if (b->number < w->number && b->number == 1) reset_detector(h, w);
     bool fresh = b->number > w->number || b->number == 1;
     if (fresh) note(h, w, b->number);
     if (fresh && h->config.watch->health.on) note_load(h, w, b);
     w->number = b->number;
     if (!fresh || detector_observe(w->detector, h->mono, (double)b->number, &e)) return;
-    opine(h, w, health_suspected(&w->health));
+    set_opinion(h, w, health_suspected(&w->health));
     set_deadline(h, w);
 }
 
@@ -225,10 +225,10 @@ void detectors_timer(struct host *h, uint32_t id) {
         struct watched *w = &h->watch.peers[place];
         bool suspected = detector_poll(w->detector, h->mono);
         if (!takes_part(h, w->node))
-            set_timer(h, id, COMES_NS);
+            set_timer(h, id, RECHECK_NS);
         else if (suspected)
-            opine(h, w, true);
-        else if (detector_suspected(w->detector, h->mono)) /* excused: it was this node that stood still */
+            set_opinion(h, w, true);
+        else if (detector_suspected(w->detector, h->mono)) /* no suspicion: this node itself was stalled */
             set_timer(h, id, h->config.watch->interval_ns);
         else
             set_deadline(h, w);

@@ -28,7 +28,7 @@ static inline void send_frame(struct host *h, struct instance *in, struct effect
     }
 }
 
-/* For the ticket just issued. */
+/* Makes room for the cookie of the ticket just issued. */
 static void grow_cookies(struct instance *in) {
     size_t capacity = in->cookies_capacity ? in->cookies_capacity * 2 : 16;
     struct cookie *grown = mem_alloc(capacity * sizeof *grown);
@@ -44,7 +44,7 @@ static inline void persist(struct host *h, struct instance *in, const struct eff
     if (__builtin_expect(ticket - in->told > in->cookies_capacity, 0)) grow_cookies(in);
     in->cookies[ticket & (in->cookies_capacity - 1)] = (struct cookie){e->index, e->term};
     h->counts.persisted++;
-    if (h->config.inline_store) return; /* kept nowhere: nothing to trace but the step that follows */
+    if (h->config.inline_store) return; /* nothing is written, so only the step that follows is traced */
     struct bytes data = {bytes, e->size};
     host_emit(h, in->group, QRT_KIND_PERSIST, 0, 0, e->term, e->index, ticket,
               host_told_hash(h, QRT_KIND_PERSIST, data, 0));
@@ -109,7 +109,7 @@ HOT static void carry_out_other(struct host *h, struct instance *in, struct effe
     if (e->blob) blob_unref(&e->blob);
 }
 
-/* One effect that is free to go, the commonest kinds first. bytes: its own (effect_bytes). */
+/* Carries out one effect that need not wait; the commonest kinds are tested first. bytes: its data (effect_bytes). */
 static inline __attribute__((always_inline)) void carry_out(struct host *h, struct instance *in, struct effect *e,
                                                             uint8_t *bytes) {
     if (e->kind == FX_SEND)
@@ -122,7 +122,7 @@ static inline __attribute__((always_inline)) void carry_out(struct host *h, stru
         carry_out_other(h, in, e, bytes);
 }
 
-/* Replies to clients are made by the service as sends and answers of its own, so they wait in their turn. */
+/* The service turns replies to clients into sends and answers, so they wait here like any other. */
 static inline bool must_wait(const struct instance *in, const struct effect *e) {
     if (in->durable == in->issued || (e->flags & FX_BEFORE_DURABLE)) return false;
     if (e->kind == FX_NOTE) return BINDING_NOTES >> e->a & 1;
@@ -134,7 +134,7 @@ HOT static void hold(struct instance *in, const struct effect *e, const uint8_t 
     struct held *held = &in->held[in->held_count++];
     *held = (struct held){*e, in->issued};
     held->effect.offset = (uint32_t)in->held_bytes.size;
-    if (!e->blob) buffer_append(&in->held_bytes, bytes, e->size); /* else it takes the reference along */
+    if (!e->blob) buffer_append(&in->held_bytes, bytes, e->size); /* else the queue keeps the blob */
 }
 
 static inline __attribute__((always_inline)) void carry_out_all(struct host *h, struct instance *in,
@@ -188,7 +188,7 @@ static inline __attribute__((always_inline)) void step_once(struct host *h, stru
     if (in->service.count) driver_carry_out(h, in, &in->service);
 }
 
-/* Tickets up to `synced` are durable: their effects go, then the protocol hears of each. */
+/* Tickets up to `synced` are durable: releases their held effects, then gives the protocol an event for each. */
 void driver_durable(struct host *h, struct instance *in) {
     uint64_t first = in->durable + 1;
     in->durable = in->synced;
@@ -196,7 +196,7 @@ void driver_durable(struct host *h, struct instance *in) {
     release(h, in);
     for (uint64_t t = first; t <= last && !h->dying; t++) {
         struct cookie c = in->cookies[t & (in->cookies_capacity - 1)];
-        in->told = t; /* its place is free: the step below may persist */
+        in->told = t; /* frees its cookie: the step below may persist */
         if (!h->config.inline_store) host_emit(h, in->group, QRT_KIND_STORED, 0, 0, c.term, c.index, t, 0);
         struct event event;
         event.kind = EVENT_STORED;

@@ -34,7 +34,7 @@ static qrt_status tell_log(const struct instance *i, uint64_t first, uint64_t la
     return QRT_OK;
 }
 
-/* The command that asks a built-in machine; a user's own takes the key as its command. */
+/* Encodes the query for a built-in machine. A user's machine takes the key as its command. */
 static bool command_for(const struct machine_class *m, struct bytes key, struct buffer *command) {
     struct command c = {.operation = strcmp(m->name, "kv") ? COMMAND_READ : COMMAND_GET, .key = key};
     if (machine_find(m->name) != m) {
@@ -67,7 +67,7 @@ static qrt_status tell_value(const struct instance *i, struct bytes key, struct 
         asked ? i->machine->query(i->machine_state, bytes_of(command.data, command.size), out, &e) : QRT_EUNSUPPORTED;
     buffer_free(&command);
     if (!s || !asked) return s;
-    buffer_clear(out); /* why not, in its place */
+    buffer_clear(out); /* the answer is the error's text instead */
     put(out, e.text, strlen(e.text));
     return s;
 }

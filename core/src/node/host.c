@@ -13,7 +13,7 @@
 #include "node/skip.h"
 #include "protocol/codec.h"
 
-/* Where groups come and go, there is room for all. */
+/* If shards change their members, room is reserved for all groups. */
 static struct instance *instances_new(const struct host *h) {
     return mem_zero(h->config.shards.change ? h->config.shards.count : h->instance_count, sizeof *h->instances);
 }
@@ -29,7 +29,7 @@ void host_init(struct host *h, const struct host_config *config, struct store *s
     uint16_t groups[SHARDS_MAX] = {0};
     h->instance_count = shards_of_node(&config->shards, config->node, groups);
     if (config->shards.change) {
-        h->instance_count = 0; /* each start finds out */
+        h->instance_count = 0; /* each start finds the node's groups */
         groups[0] = 0;
         h->news = mem_zero(config->shards.count + 1u, sizeof *h->news);
     }
@@ -103,7 +103,7 @@ static void instance_clone(struct instance *to, const struct instance *from) {
     to->out = (struct outbox){.node = from->out.node, .group = from->out.group};
     to->service = to->out;
     to->reply = (struct buffer){0};
-    to->skipping = NULL; /* what is cloned is simulated */
+    to->skipping = NULL; /* only simulated hosts are cloned, and they skip nothing */
     if (from->state) to->state = from->protocol->clone(from->state);
     to->cookies = mem_copy(from->cookies, from->cookies_capacity * sizeof *from->cookies);
     to->held = mem_copy_array(from->held, from->held_count, &to->held_capacity, sizeof *from->held);
@@ -126,7 +126,7 @@ void host_clone(struct host *to, const struct host *from, void *runtime, struct 
     to->runtime = runtime;
     to->trace = trace;
     to->store = from->store ? store_clone(from->store) : NULL;
-    to->capture = NULL; /* there is one run to capture */
+    to->capture = NULL; /* only the original run is captured */
     to->digests = NULL;
     to->lineage = NULL;
     if (from->news) to->news = mem_copy(from->news, (from->config.shards.count + 1u) * sizeof *from->news);
@@ -212,7 +212,7 @@ static void input_begin(struct host *h) {
     h->effects_done = 0;
 }
 
-/* What comes in is written down before anything becomes of it. */
+/* Captures an input before it has any effect. */
 static inline void capture(struct host *h, enum capture_kind kind, uint8_t flags, uint16_t group, uint64_t number,
                            struct bytes data) {
     if (__builtin_expect(h->capture == NULL, 1)) return;
@@ -220,7 +220,7 @@ static inline void capture(struct host *h, enum capture_kind kind, uint8_t flags
     capture_input(h->capture, kind, flags, h->crash_after, &in);
 }
 
-/* What became of it. A capture that has stopped is spared the fingerprint. */
+/* Captures the outcome of an input. The fingerprint is not computed for a capture that has stopped. */
 static void note_outcome(struct host *h) {
     uint64_t state = capture_why(h->capture) ? 0 : host_state_fingerprint(h);
     bool failed = h->store && store_stopped(h->store);
@@ -245,7 +245,7 @@ static void note_start(struct host *h, uint8_t how) {
 /* After every input: a step that met its armed crash is the last of this incarnation. */
 static inline void input_end(struct host *h) {
     if (__builtin_expect(h->config.cache.lease_ns != 0, 0)) leases_follow(h, h->instances);
-    /* An armed crash behind the last effect of a step falls here: what the step wrote is not yet synced. */
+    /* A crash armed after the last effect of a step happens here: the step's writes are not yet synced. */
     if (__builtin_expect(h->effects_done >= h->crash_after, 0) && h->effects_done) driver_die(h);
     if (__builtin_expect(h->capture != NULL, 0)) note_outcome(h);
     if (__builtin_expect(!h->dying, 1)) return;
@@ -307,7 +307,7 @@ static void reject(struct host *h, uint16_t from, uint8_t why, uint64_t id) {
     if (__builtin_expect(h->capture != NULL, 0)) note_outcome(h);
 }
 
-/* The head's first bytes mean the same in every version: the check, the version, and who sent it. */
+/* The header's first bytes mean the same in every version: checksum, version and sender. */
 static void see_version(struct host *h, struct bytes frame) {
     if (frame.size < WIRE_HEADER || frame.data[WIRE_VERSION_AT] == WIRE_VERSION) return;
     if (!wire_is_sealed(frame, h->config.cluster_id)) return; /* noise */
@@ -321,7 +321,7 @@ static void reject_corrupt(struct host *h, struct bytes frame) {
     reject(h, 0, QRT_DROP_CORRUPT, frame.size >= WIRE_HEADER ? wire_id(frame.data) : 0);
 }
 
-/* As if the network had lost it. */
+/* Drops a message because the disk is full, as if the network had lost it. */
 static void drop_for_room(struct host *h, const struct message *m) {
     h->counts.disk_dropped++;
     host_emit(h, m->group, QRT_KIND_DROP, QRT_DROP_DISK, m->from, 0, 0, m->id, 0);
@@ -358,7 +358,7 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
     }
     struct instance *in = host_instance(h, m.group);
     bool request = m.kind == WIRE_CLIENT_REQUEST, from_client = m.from > QRT_CLIENT;
-    bool for_clients = request || m.kind == WIRE_LEASE_RELEASE; /* only they may send it */
+    bool for_clients = request || m.kind == WIRE_LEASE_RELEASE; /* only clients may send these */
     bool sound = m.to == h->config.node && m.from != h->config.node && m.from != 0 && for_clients == from_client;
     if (__builtin_expect(!sound || !in || m.kind == WIRE_SHARD_MEMBERS, 0)) {
         if (sound && replicas_takes(h, &m))
@@ -477,7 +477,7 @@ void host_place_member(struct host *h, uint16_t node, struct bytes text) {
 
 void host_skip(struct host *h, uint64_t command, struct bytes why) {
     struct instance *in = &h->instances[0];
-    CHECK(!h->capture); /* of a user's own machine there is none */
+    CHECK(!h->capture); /* clusters with a user's machine have no capture */
     input_begin(h);
     service_propose(h, in, ENTRY_SKIP, 0, command, why, 0);
     input_end(h);
@@ -574,7 +574,8 @@ qrt_status host_flush_end(struct host *h, struct error *e) {
         return e->status;
     }
     input_begin(h);
-    /* The steps of one instance may begin the next flush, in which the others take part. */
+    /* A step of one instance may begin the next flush, which includes the others. So first note what this flush
+     * synced. */
     for (uint16_t i = 0; i < h->instance_count; i++) h->instances[i].synced = h->instances[i].flushing;
     for (uint16_t i = 0; i < h->instance_count && !h->dying; i++) {
         struct instance *in = &h->instances[i];

@@ -9,7 +9,7 @@
  *  1. Effects of an instance leave in outbox order; a send, reply, vote or acknowledgement leaves only when every
  *     record that its instance persisted before it is durable, unless flagged before_durable.
  *  2. Effects are counted (effects_done); an armed crash falls between two of them and nothing of the step is
- *     carried out behind it.
+ *     carried out after it.
  *  3. Whatever is volatile (instances, held effects, pending requests) dies with the incarnation; only the store stays.
  */
 #pragma once
@@ -40,8 +40,8 @@ struct answer {
     uint16_t leader; /* hint */
     uint64_t term, index;
     struct bytes data; /* the machine's reply; lives for the call */
-    bool unsent;       /* a client's operation: QRT_EFAILED, and no request of it ever left */
-    bool expired;      /* the same: QRT_EUNKNOWN, as the nodes no longer knew its session */
+    bool unsent;       /* a client's operation: QRT_EFAILED, and no request for it was ever sent */
+    bool expired;      /* a client's operation: QRT_EUNKNOWN, because its session had expired */
 };
 
 struct host_port {
@@ -50,16 +50,16 @@ struct host_port {
     void (*persist)(void *runtime, struct host *h); /* the store has something to flush, or a checkpoint was saved */
     void (*answer)(void *runtime, struct host *h, const struct answer *a);
     void (*died)(void *runtime, struct host *h, qrt_status why, const char *text); /* the incarnation is over */
-    /* A frame with memory of its own, behind OUTBOX_ROOM bytes that are the port's to write. It may take references; the
-     * frame does not change any more. Only frames of at least `large` bytes go this way; 0: none does. */
+    /* Sends a frame that has its own memory. The port may write the OUTBOX_ROOM bytes before the frame, and may keep
+     * references; the frame no longer changes. Used only for frames of at least `large` bytes; 0: for no frame. */
     void (*send_large)(void *runtime, struct host *h, uint16_t to, struct blob *frame);
     uint32_t large;
-    /* What the disk's thread was saving is durable, or this failed: host_saved is due. Called on that thread. NULL: the runtime looks
-     * by itself. */
+    /* The disk's thread has saved a checkpoint, or failed to: host_saved is due. Called on that thread. NULL: the
+     * runtime polls. */
     void (*saved)(void *runtime, struct host *h);
-    /* What a peer's message proves of it, where config.remembers. */
+    /* Reports what a message proves about the peer's term and log. Called only with config.remembers. */
     void (*proved)(void *runtime, struct host *h, uint16_t peer, const struct proof *p);
-    /* What the node's machine is like now; asked for before each heartbeat, where nodes tell each other. */
+    /* Measures the node's metrics. Called before each heartbeat if nodes send samples. */
     void (*sample)(void *runtime, struct host *h, struct vitals *s);
 };
 
@@ -90,8 +90,8 @@ struct instance {
     struct outbox service; /* replies made while applying */
 
     uint64_t issued, flushing, synced,
-        durable;            /* persist tickets; synced: the disk has them, and their effects may go */
-    uint64_t told;          /* the last whose completion the protocol was given; behind durable only within a step */
+        durable;   /* persist tickets; synced: the disk has them, and their effects may go */
+    uint64_t told; /* the last ticket whose completion the protocol has seen; below `durable` only within a step */
     struct cookie *cookies; /* of tickets told+1 .. issued, in a ring of power-of-two size */
     size_t cookies_capacity;
     struct held *held; /* [held_head, held_count) wait */
@@ -122,7 +122,7 @@ struct host_config {
     uint64_t cluster_id, seed;
     const uint16_t *members;
     uint16_t member_count, spares; /* see protocol_config */
-    bool succession;               /* the same; members then has who is in each place by now */
+    bool succession;               /* see protocol_config; `members` then has the current node of each place */
     const struct protocol *protocol;
     const void *protocol_options;
     uint64_t bugs;
@@ -131,7 +131,7 @@ struct host_config {
     uint32_t sessions_limit;
     bool inline_store;                    /* the store completes inline (memory) */
     bool bursts;                          /* see protocol_config */
-    bool remembers;                       /* what others have proved: the port is told */
+    bool remembers;                       /* report through port.proved what messages prove about their senders */
     const struct detectors_config *watch; /* NULL or off: no failure detector */
     const struct quorum_rule *quorum;     /* NULL: majority */
     struct shards shards;                 /* count 0: every node is a member of the one group */
@@ -142,7 +142,8 @@ struct host_config {
 
 struct host_counts {
     uint64_t sent, received, rejected, bytes_sent, persisted, flushes, applied, proposals, reads;
-    /* Among the rejected: sound frames of another WIRE_VERSION; what it was, and who sent the last. */
+    /* Rejected frames that are intact but have another WIRE_VERSION: their count, and the version and sender of the
+     * last. */
     uint64_t other_version;
     uint16_t their_version, their_node;
     uint64_t disk_refused, disk_dropped; /* proposals and messages that were not taken because its disk is full */
@@ -155,19 +156,20 @@ struct host {
     struct trace *trace;
     struct store *store;
     struct capture *capture;  /* every input is written into it; NULL: none */
-    struct digests *digests;  /* of group 0, to be compared with other replicas'; NULL: nobody compares */
-    struct lineage *lineage;  /* the same of its reigns (lineage.h) */
+    struct digests *digests;  /* of group 0, to be compared with other replicas'; NULL: no comparison */
+    struct lineage *lineage;  /* likewise for the terms of its log (lineage.h) */
     int64_t time, mono, wall; /* set by the runtime before every input: trace time and the node's own clocks */
     bool up;
-    bool starting;   /* its instances are: their first records share one commit, so that a crash keeps all or none */
+    bool starting;   /* instances are starting: their first records share one commit, so a crash keeps all or none */
     bool full;       /* its disk has no room: what would only add to the log is refused (host_room) */
     uint32_t saving; /* 1 + the group whose checkpoint the disk's thread saves; 0: none */
     uint32_t incarnation;
     uint64_t sends;        /* message ids are node << 40 | sends */
     uint64_t effects_done; /* in the current input */
-    uint64_t crash_after;  /* HOST_NO_CRASH: not armed; else the next input with more effects dies behind that many */
+    uint64_t crash_after;  /* the next input with more effects crashes after this many; HOST_NO_CRASH: not armed */
     bool dying;
-    /* One for each group that it is a member of. Without any, instances[0] is an idle one of group 0, which is not counted. */
+    /* One for each group that the node is a member of. Without any, instances[0] is an idle instance of group 0,
+     * which is not counted. */
     struct instance *instances;
     uint16_t instance_count;
     struct shard_news *news; /* by group: replicas.h; NULL: members never change */
@@ -175,7 +177,7 @@ struct host {
     struct host_counts counts;
 };
 
-/* Its instance of that group; NULL: it is no member. */
+/* The node's instance of that group; NULL: it is not a member. */
 static inline struct instance *host_instance(const struct host *h, uint16_t group) {
     if (__builtin_expect(!(group | h->config.shards.count), 1)) return h->instances;
     for (uint16_t i = 0; i < h->instance_count; i++)
@@ -190,10 +192,10 @@ void host_free(struct host *h);
 /* Into an uninitialised struct; runtime and trace are the clone's. */
 void host_clone(struct host *to, const struct host *from, void *runtime, struct trace *trace);
 uint64_t host_fingerprint(const struct host *h);
-/* The same without the store: what inputs alone decide. */
+/* The fingerprint without the store: the state that inputs alone determine. */
 uint64_t host_state_fingerprint(const struct host *h);
-/* All groups vote, and what they wrote about that is durable: a wiped member has caught up. Not within a step, whose
- * effects may never be carried out. */
+/* Whether a wiped member has caught up: it votes in all its groups, and its records of that are durable. Do not call
+ * within a step, whose effects may never be carried out. */
 bool host_caught_up(const struct host *h);
 
 /* Recovers from the store and starts the instances. how: qrt_start. */
@@ -201,55 +203,58 @@ qrt_status host_start(struct host *h, uint8_t how, struct error *e);
 /* The incarnation ends now: everything volatile is gone. */
 void host_stop(struct host *h);
 HOT void host_receive(struct host *h, struct bytes frame);
-/* The same for a frame that is, byte for byte, what a peer of this process sealed: its seal is not checked again. */
+/* As host_receive, for a frame that a peer in this process sealed and that is unchanged: the seal is not checked
+ * again. */
 HOT void host_receive_intact(struct host *h, struct bytes frame);
 void host_timer(struct host *h, uint16_t group, uint32_t id);
-/* The node's disk is full, or has room again. While it is full clients' proposals are refused, and messages that would make it
- * write values of clients are dropped before the protocol sees them (protocol_deployment.grows); the rest finds room in the store's
- * reserve. An input, so that a replay, which has no disk, does the same. */
+/* The node's disk is full, or has room again. While it is full clients' proposals are refused, and messages that
+ * would make it write values of clients are dropped before the protocol sees them (protocol_deployment.grows); the
+ * rest finds room in the store's reserve. An input, so that a replay, which has no disk, does the same. */
 void host_room(struct host *h, bool full);
-/* What the machine is like, for the next heartbeat. An input, so that a replay sends the same. */
+/* Sets the node's metrics for the next heartbeat. An input, so that a replay sends the same. */
 void host_sample(struct host *h, const struct vitals *s);
-/* People want the cluster itself changed (enum change), and this node leads, or a checkpoint. The protocol may refuse, which is no
- * input. */
+/* An operator's request (enum change): a change of the cluster, at its leader, or a checkpoint. The protocol may
+ * refuse; a refused request is not an input. */
 qrt_status host_change(struct host *h, const struct wish *w, struct error *e);
 /* The same for the members of one shard. */
 qrt_status host_change_shard(struct host *h, uint16_t group, const struct wish *w, struct error *e);
-/* Says so where the store has changed its mind. Cheap; to be called between inputs, after each flush at least. */
+/* Calls host_room if the store has become full, or has room again. Cheap; call it between inputs, at least after
+ * each flush. */
 static inline void host_look(struct host *h) {
     if (h->store && h->up && !h->dying && __builtin_expect(store_full(h->store) != h->full, 0)) host_room(h, !h->full);
 }
 /* A proposal from the API; its answer carries the ticket. */
 void host_propose(struct host *h, uint16_t group, struct bytes data, uint64_t ticket);
 void host_propose_repair(struct host *h, struct bytes why,
-                         uint64_t ticket); /* the same of an entry that no machine sees */
-/* Proposes that there may be so many client sessions from some entry on; nobody is answered. All members must know such entries. */
+                         uint64_t ticket); /* Proposes an entry that records a repair. No state machine sees it. */
+/* Proposes a new limit for client sessions, without an answer. All members must understand such entries. */
 void host_limit_sessions(struct host *h, uint32_t limit);
-/* The same for where a member is. Not while a capture is written, which has no word for it. */
+/* Proposes a member's address. Not allowed while a capture is written: captures cannot record this input. */
 void host_place_member(struct host *h, uint16_t node, struct bytes text);
-/* The same for a command that is skipped, and why. */
+/* Proposes to skip a command, with the reason. */
 void host_skip(struct host *h, uint64_t command, struct bytes why);
-/* The same for another version of the machine, from the name that it has now. */
+/* Proposes to upgrade the state from the machine version `from` to the version that this node runs. */
 void host_upgrade(struct host *h, const char *from);
 /* Ends the incarnation, as the user's own code has failed. */
 void host_fail(struct host *h, const char *why);
-/* The flush that the runtime began (host_flush_begin) is durable. */
+/* A flush has two halves: the runtime calls host_flush_begin, and later host_flush_end. */
 bool host_flush_begin(struct host *h, struct error *e);     /* writes, unsynced; false: nothing to do */
 qrt_status host_flush_end(struct host *h, struct error *e); /* syncs, releases, tells */
-/* What the disk's thread was saving is durable, or this failed, so that host_saved will not wait. */
+/* Whether the disk's thread has saved its checkpoint, or failed to, so that host_saved will not block. */
 static inline bool host_saving_ended(const struct host *h) {
     return h->saving && store_saved(h->store);
 }
-/* Ends the saving and tells the instance whose checkpoint it is. An error is the node's end, as one of a flush is. */
+/* Ends the saving and tells the instance that owns the checkpoint. An error ends the node, as an error of a flush
+ * does. */
 qrt_status host_saved(struct host *h, struct error *e);
-/* Within an input, by the watch: every instance hears of it. */
+/* Called by the detectors within an input. Every instance receives the opinion. */
 void host_opinion(struct host *h, uint16_t peer, bool suspected, double suspicion);
 
-/* driver.c and service.c, among themselves */
-/* A new instance, which has had no event yet. It, and host_drop, may move the others. */
+/* Internal to node/. */
+/* Adds an instance that has had no event yet. host_add and host_drop may move the other instances. */
 struct instance *host_add(struct host *h, uint16_t group);
 void host_drop(struct host *h, struct instance *in);
-/* A flush has to say that something is durable. */
+/* Whether the instance has records or a checkpoint that wait for a flush. */
 static inline bool host_wants_flush(const struct host *h, const struct instance *in) {
     return in->issued > in->flushing || (in->checkpoint_pending && h->saving != in->group + 1u);
 }
@@ -258,14 +263,14 @@ HOT void driver_durable(struct host *h, struct instance *in);
 HOT void driver_carry_out(struct host *h, struct instance *in, struct outbox *out);
 void driver_init(struct host *h, struct instance *in);
 void driver_clear(struct instance *in);
-/* FX_APPLY, FX_READ_READY or FX_CHECKPOINT, with its bytes: what needs the machine. */
+/* Carries out an effect that needs the state machine: FX_APPLY, FX_READ_READY or FX_CHECKPOINT. */
 void driver_machine(struct host *h, struct instance *in, const struct effect *e, struct bytes data);
 /* The incarnation ends here: nothing more of the input is carried out (invariant 2). */
 static inline void driver_die(struct host *h) {
     h->dying = true;
     h->crash_after = 0;
 }
-/* The user's own code on this node failed: the event that says so, and the end of the incarnation. */
+/* The user's code on this node failed: traces that, and ends the incarnation. */
 void driver_raise(struct host *h, const char *text);
 /* Counts an effect; false when the armed crash falls here, or the node is dying already. */
 static inline bool driver_alive(struct host *h) {
@@ -282,23 +287,23 @@ HOT void service_propose(struct host *h, struct instance *in, uint8_t kind, uint
 bool service_has_room(const struct host *h, const struct instance *in); /* for a proposal of a client */
 uint64_t service_pend(struct instance *in, uint8_t operation, uint16_t client, uint64_t number, struct bytes command);
 size_t service_waiting(const struct instance *in);             /* requests that are not answered yet */
-void service_begin(const struct host *h, struct instance *in); /* a machine, sessions and a book, all new */
-void service_end(struct instance *in);                         /* without them */
-/* One entry, whose answer is nobody's yet. False: the user's own code raised an error. */
+void service_begin(const struct host *h, struct instance *in); /* creates an empty machine, sessions and shard state */
+void service_end(struct instance *in);                         /* frees them */
+/* Executes one entry and fills in its answer, without sending it. False: the user's code raised an error. */
 bool service_execute(struct host *h, struct instance *in, const struct entry *entry, struct answer *a);
 HOT void service_apply(struct host *h, struct instance *in, uint64_t from, uint64_t to);
 void service_reply(struct host *h, struct instance *in, const struct effect *e, struct bytes decided);
 void service_read_ready(struct host *h, struct instance *in, uint64_t token);
 void service_checkpoint(struct host *h, struct instance *in, const struct effect *e, struct bytes meta);
 void service_restore(struct host *h, struct instance *in, const struct effect *e, struct bytes meta);
-/* No snapshot came of an image, which ends the node: why. */
+/* Finds out why no snapshot could be written from an image. That failure ends the node. */
 void service_explain(const struct instance *in, struct error *e);
-/* The snapshot of the checkpoint that is pending; takes the reference. */
+/* Sets the snapshot of the pending checkpoint; takes the reference. */
 void service_taken(struct instance *in, struct blob *snapshot);
 void service_checkpointed(struct host *h, struct instance *in);
 void service_clear(struct instance *in);
 bool service_load(struct instance *in, struct bytes snapshot, struct error *e);
-/* A hash that only events of that kind tell; 0 where nobody hears them. */
+/* A hash that only events of that kind carry; 0 if the trace ignores these events. */
 static inline uint64_t host_told_hash(const struct host *h, uint8_t kind, struct bytes data, uint64_t seed) {
     return trace_hears(h->trace, kind) ? hash_bytes(data.data, data.size, seed) : 0;
 }

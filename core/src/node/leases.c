@@ -1,4 +1,5 @@
-/* Caches under leases, the leader's side (Gray and Cheriton 1989). It stands in front of the protocol, and delays only proposals.
+/* Caches under leases, the leader's side (Gray and Cheriton 1989). This layer comes before the protocol, and delays
+ * only proposals.
  *
  *   reader                leader                  writer
  *     | -- read k -------> |                        |
@@ -9,20 +10,20 @@
  *     |                    | proposes, applies ---> |
  *
  * Invariants
- *  1. A write is proposed only when no client but its writer holds a lease on its key. What is in no log is visible to nobody,
- *     whoever leads later.
- *  2. No lease is granted on a key while a write to it waits here, or is in the log and not yet applied. So readers cannot starve a
- *     writer.
- *  3. A lease ends at its client before it ends here. The client counts from before its request left. The leader counts from its
- *     answer, and adds the drift of the protocol's model.
- *  4. A new leader proposes no write for the length of a lease. A lease comes only with a read that a quorum confirmed after the
- *     request had arrived. That quorum meets the one that elects the next leader, so the lease began before that election. Nothing
- *     about leases needs to be stored or replicated.
- *  5. A lease is named by the number of the request that asked for it. A release or a write of that client ends it only if it bears
- *     that number or a later one, so a late copy of either ends no newer lease.
+ *  1. A write is proposed only when no client except its writer holds a lease on its key. Until then it is in no
+ *     log, so no client can see it, under this leader or a later one.
+ *  2. No lease is granted on a key while a write to it waits here, or is in the log and not yet applied. So readers
+ *     cannot starve a writer.
+ *  3. A lease ends at its client before it ends here. The client counts from before it sent its request. The leader
+ *     counts from its answer, and adds the clock drift that the protocol's model allows.
+ *  4. A new leader proposes no write for the length of a lease. A lease is granted only with a read that a quorum
+ *     confirmed after the request had arrived. That quorum intersects the one that elects the next leader, so the
+ *     lease began before that election. Nothing about leases needs to be stored or replicated.
+ *  5. A lease is named by the number of the request that asked for it. A release or a write of that client ends it
+ *     only if it has that number or a later one, so a late copy of either ends no newer lease.
  *
- * The entries that a new leader inherits need no wait. Their leader proposed them under 1, and a leader between the two either had
- * applied them before its first read, or has committed an entry that rules them out. */
+ * The entries that a new leader inherits need no wait. Their leader proposed them under invariant 1. Any leader in
+ * between either applied them before its first read, or committed an entry that rules them out. */
 #include "node/leases.h"
 
 #include <stdlib.h>
@@ -97,7 +98,7 @@ static void holders_release(struct holders *of, struct asker by) {
     if (holder && holder->number <= by.number) *holder = of->all[--of->count];
 }
 
-/* When the last lease on a key ends; not after `now` if there is none. */
+/* When the last lease on a key ends; at most `now` if the key has no lease. */
 static int64_t leased_until(const struct leases *l, struct bytes key, int64_t now) {
     struct holders of = holders_load(&l->holders, key, now);
     int64_t until = l->barred;
@@ -107,7 +108,7 @@ static int64_t leased_until(const struct leases *l, struct bytes key, int64_t no
     return until;
 }
 
-/* Forgets the keys that nobody has asked for again. */
+/* Removes expired leases, which would otherwise stay for keys that are never read again. */
 static void sweep(struct leases *l, int64_t now) {
     struct tree kept = {0};
     struct tree_cursor cursor;
@@ -155,7 +156,7 @@ static void advance(struct host *h, struct instance *in) {
             i++;
             continue;
         }
-        /* First, as the step of the proposal may answer reads, which look at this list. */
+        /* Remove the write first: the proposal's step may answer reads, which look at this list. */
         memmove(&l->writes[i], &l->writes[i + 1], (--l->count - i) * sizeof w);
         propose(h, in, &w);
         blob_unref(&w.command);

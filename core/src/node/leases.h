@@ -23,11 +23,13 @@ void leases_free(struct leases *l);
 struct leases leases_clone(const struct leases *l);
 uint64_t leases_fingerprint(const struct leases *l);
 
-/* After every input: has the node begun or ceased to lead? */
+/* Call after every input: notices when the node begins or ceases to lead. */
 void leases_follow(struct host *h, struct instance *in);
-/* The read of a client's request `number` is answered now. The leader's term if the client may keep the answer, else 0. */
+/* The read of a client's request `number` is answered now. The leader's term if the client may keep the answer, else
+ * 0. */
 uint64_t leases_grant(struct host *h, struct instance *in, uint16_t client, uint64_t number, struct bytes command);
-/* At a leader: a client's pending write with that token. True: it is taken, and proposed as soon as its key is free. */
+/* At a leader: offers a client's pending write with that token. True: the write is held, and is proposed as soon as
+ * its key has no lease. */
 bool leases_hold(struct host *h, struct instance *in, const struct message *m, uint64_t token);
 void leases_on_release(struct host *h, struct instance *in, const struct message *m);
 void leases_on_timer(struct host *h, struct instance *in);

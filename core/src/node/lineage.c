@@ -44,8 +44,9 @@ uint64_t lineage_news(const struct lineage *l) {
     return l->term * (LINEAGE_HASHES + 1) + hashes;
 }
 
-/* Where `other` lacks that reign, which it should have, or had another one; 0: it need not have it, or has it. */
-static uint64_t parts_at(const struct reign *r, const struct lineage *other) {
+/* The index at which `other` contradicts the reign, by lacking it or by having a different one; 0: it has the same
+ * reign, or does not cover that index. */
+static uint64_t diverges_at(const struct reign *r, const struct lineage *other) {
     const struct reign *same = NULL;
     if (r->first <= other->from || r->first > other->to) return 0;
     for (uint64_t i = 0; i < other->count; i++)
@@ -56,13 +57,13 @@ static uint64_t parts_at(const struct reign *r, const struct lineage *other) {
     return 0;
 }
 
-static uint64_t first_part(const struct lineage *a, const struct lineage *b) {
+static uint64_t first_divergence(const struct lineage *a, const struct lineage *b) {
     uint64_t at = 0;
-    for (uint64_t i = 0; i < a->count && !at; i++) at = parts_at(&a->reigns[i], b);
+    for (uint64_t i = 0; i < a->count && !at; i++) at = diverges_at(&a->reigns[i], b);
     return at;
 }
 
 uint64_t lineage_parts(const struct lineage *a, const struct lineage *b) {
-    uint64_t one = first_part(a, b), other = first_part(b, a);
+    uint64_t one = first_divergence(a, b), other = first_divergence(b, a);
     return one && (!other || one < other) ? one : other;
 }

@@ -1,12 +1,13 @@
-/* What a replica has applied, told by its reigns: the stretches of its log that were written in one term. Replicas of one cluster have the
- * same reigns wherever both have applied something. Copies of a cluster that ran apart do not: the processes of a copy elect a leader of
- * their own, and what it writes differs.
+/* A summary of what a replica has applied, as reigns: a reign is a range of log entries that have the same term.
+ * Replicas of one cluster have the same reigns wherever both have applied entries. Copies of a cluster that ran
+ * separately do not: each copy elects its own leader, which writes different entries.
  *
- *   applied    1 ... 3000    3001 ... 5000          1 ... 3000    3001 ... 9000
- *   in term        2              2                     2              3          <- a reign from 3001 on that the other lacks
+ *   applied   1 ... 3000   3001 ... 5000        1 ... 3000   3001 ... 9000
+ *   in term       2             2                   2             3         <- a reign that the other copy lacks
  *
- * Two copies may begin the same term at the same entry. So each reign has the log's hash at some of its first entries, too. What was
- * applied is agreed upon for good; so nobody is accused for entries that a leader may still take back. */
+ * Two copies may begin the same term at the same entry. So each reign also has the log's hash at some of its first
+ * entries. Only applied entries count, which are final: entries that a leader may still overwrite raise no false
+ * alarm. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,7 +19,8 @@ struct entry;
 
 struct reign {
     uint64_t first, term;
-    uint64_t hashes[LINEAGE_HASHES]; /* the log's, up to entries first + 0, 1, 3, 7, 31, ...; 0: not known */
+    /* prefix hashes of the log up to entries first + 0, 1, 3, 7, 31, ...; 0: not known */
+    uint64_t hashes[LINEAGE_HASHES];
 };
 
 struct lineage {       /* zeroed: nothing was applied */
@@ -30,12 +32,12 @@ struct lineage {       /* zeroed: nothing was applied */
 
 /* The next entry was applied. */
 void lineage_note(struct lineage *l, const struct entry *entry);
-/* What it says of entries behind that one goes. */
+/* Forgets all entries after that index. */
 void lineage_cut(struct lineage *l, uint64_t index);
-/* The replica goes on from that entry, of that term: after a start it applies again what follows, and what others send may have passed
- * some over. */
+/* The replica continues from that entry, of that term. After a restart it applies the following entries again; a
+ * snapshot from a peer may skip entries. */
 void lineage_begin(struct lineage *l, uint64_t index, uint64_t term);
 /* Changes when a reign has begun, or one more of its hashes is known. */
 uint64_t lineage_news(const struct lineage *l);
-/* The first entry from which on the two cannot be of one cluster; 0: nothing stands against it. */
+/* The first index that proves that the two replicas have diverged; 0: nothing proves it. */
 uint64_t lineage_parts(const struct lineage *a, const struct lineage *b);

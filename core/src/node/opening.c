@@ -1,4 +1,5 @@
-/* See opening.h. A protocol that stands no lost disk has no way to take back what was lost: its node halts, and people decide. */
+/* See opening.h. A protocol that does not tolerate a lost disk cannot recover lost records: its node halts, and an
+ * operator decides. */
 #include "node/opening.h"
 
 #include <string.h>

@@ -8,7 +8,7 @@ uint8_t operations_admit(const struct host *h, const struct wire_client_request 
     *status = QRT_EUNSUPPORTED;
     if (!command_decode(r->data, &c) || c.key.size || !(protocol_operations(p) >> c.operation & 1)) return 0;
     if (command_is_read(c.operation) == (r->operation == CLIENT_WRITE)) return 0;
-    *status = QRT_ENOTLEADER; /* a client believes the node that it asks: it is sent on to an honest one */
+    *status = QRT_ENOTLEADER; /* clients trust the node that they ask, so a Byzantine node redirects them */
     return node_list_has(protocol_byzantine(p), h->config.node) ? 0 : c.operation;
 }
 

@@ -1,13 +1,13 @@
-/* Operations of a register that a protocol executes itself, without a machine (protocol_user.operations): which requests reach it,
- * and what its answers mean.
+/* Operations of a register that a protocol executes itself, without a machine (protocol_user.operations): which
+ * requests reach it, and what its answers mean.
  *
- * No table of sessions keeps such a protocol from executing a write twice. So its clients send a write again only after a refusal
- * (client_config.once), and their links duplicate nothing (faults_single_requests). */
+ * No table of sessions keeps such a protocol from executing a write twice. So its clients send a write again only
+ * after a refusal (client_config.once), and their links duplicate nothing (faults_single_requests). */
 #pragma once
 
 #include "node/host.h"
 
 /* The command (enum command_operation) that the protocol is to execute; 0: the node answers at once, with *status. */
 uint8_t operations_admit(const struct host *h, const struct wire_client_request *r, qrt_status *status);
-/* Makes the protocol's answer the one that a register gives to that command. Returns why there is no such answer, or NULL. */
+/* Converts the protocol's answer into a register's answer to that command. Returns why that is impossible, or NULL. */
 const char *operations_answer(uint8_t command, struct answer *a);

@@ -1,4 +1,5 @@
-/* The protocol reads the records, as nobody else can: an instance of it recovers, is looked at, and is thrown away. */
+/* Only the protocol can read its records. So a temporary instance recovers from them, is inspected, and is
+ * destroyed. */
 #include "node/recall.h"
 
 #include <stdlib.h>
@@ -12,8 +13,8 @@ struct reading {
     uint64_t checkpoint_term;
     void *state;
     struct outbox out;
-    struct instance *trial; /* NULL: what the snapshots are is no question; else they are loaded into it, */
-    struct error error;     /* and this says why one was not */
+    struct instance *trial; /* snapshots are loaded into it; NULL: they are not checked */
+    struct error error;     /* why a snapshot could not be loaded */
 };
 
 static void take(struct reading *r, const struct event *e) {
@@ -89,7 +90,7 @@ qrt_status recall_read(struct recall *r, struct store *s, const struct protocol 
     return read;
 }
 
-/* EINVAL is the answer to what is no command of this machine. Commands of the log that are not committed do no harm here. */
+/* A machine answers QRT_EINVAL to bytes that are not one of its commands. Uncommitted commands do no harm here. */
 static qrt_status try_commands(const struct reading *r, struct error *e) {
     const struct machine_class *machine = r->trial->machine;
     struct buffer reply = {0};
@@ -133,8 +134,8 @@ void recall_free(struct recall *r) {
     *r = (struct recall){0};
 }
 
-/* In a later term it has come after that. Within the term nobody took from its log what its leader had seen there; what stood before
- * the first entry is in a snapshot. */
+/* A later term supersedes the proof. Within one term, entries that the leader has seen in the log are never removed.
+ * Entries before the first are in a snapshot. */
 bool recall_holds(const struct recall *r, const struct proof *p) {
     if (p->term != r->term) return p->term < r->term;
     if (p->index < r->first) return true;

@@ -1,4 +1,5 @@
-/* What a node's store says that it had told others, before anybody starts from it: to be held against what they remember. */
+/* Reads the term and the log from a node's store before the node starts, to compare them with what its peers
+ * remember of it. */
 #pragma once
 
 #include "machine/machine.h"
@@ -8,20 +9,21 @@
 struct recall {                 /* zeroed: nothing */
     uint64_t term, first, last; /* of the log */
     uint64_t last_term;         /* of the last entry */
-    bool behind;                /* it was catching up */
-    /* The record that would end that, and with it whatever the log says of its members; empty: there can be none, or no need. */
+    bool behind;                /* the node was catching up */
+    /* A record that would end the catching up, and reset the log's membership. Empty: the protocol has no such
+     * record, or it is not needed. */
     struct buffer pardon;
-    uint16_t voters, voter[QUORUM_NODES_MAX]; /* where members have changed: who votes */
-    uint64_t *hashes;                         /* [i - first]: up to entry i */
+    uint16_t voters, voter[QUORUM_NODES_MAX]; /* the voters, if members have changed */
+    uint64_t *hashes;                         /* [i - first]: the prefix hash up to entry i */
 };
 
-/* config: as the instance will be made with it. A store that is not yet recovered. */
+/* config: the one that the instance will be created with. The store must not be recovered yet. */
 qrt_status recall_read(struct recall *r, struct store *s, const struct protocol *protocol,
                        const struct protocol_config *config, struct error *e);
 void recall_free(struct recall *r);
-/* Whether that machine, with so many sessions, can go on with what the store has: it takes the snapshot and, where there are commands,
- * knows one. */
+/* Whether that machine, with that limit of sessions, can use the store: it must load the snapshot, and accept at
+ * least one command if the log has any. */
 qrt_status recall_suits(struct store *s, const struct protocol *protocol, const struct protocol_config *config,
                         const struct machine_class *machine, uint32_t sessions, struct error *e);
-/* Whether it still has what was proved of it. */
+/* Whether the store still has the term and the entry that a peer's proof records. */
 bool recall_holds(const struct recall *r, const struct proof *p);

@@ -15,7 +15,7 @@ void replicas_begin(struct host *h, uint8_t how, bool stored) {
     uint16_t groups[SHARDS_MAX];
     uint16_t count = stored || start_forgot(how) ? 0 : shards_of_node(&h->config.shards, h->config.node, groups);
     for (uint16_t i = 0; i < count; i++) host_add(h, groups[i]);
-    if (!h->instance_count) host_emit(h, 0, QRT_KIND_START, how, 0, 0, 0, 0, 0); /* no protocol says that it runs */
+    if (!h->instance_count) host_emit(h, 0, QRT_KIND_START, how, 0, 0, 0, 0, 0); /* no protocol traces the start */
 }
 
 bool replicas_complete(const struct host *h) {
@@ -46,7 +46,7 @@ static void join(struct host *h, uint16_t group) {
     driver_step(h, host_add(h, group), &event);
 }
 
-/* A disk that is busy with the group puts it off until the next announcement. */
+/* Deletes the replica. If the disk is busy with the group, this waits for the next announcement. */
 static void leave(struct host *h, struct instance *in, const struct wire_shard_members *a) {
     struct protocol_status st;
     struct error e = {0};
@@ -69,7 +69,7 @@ static void on_announcement(struct host *h, const struct message *m) {
     bool named = a->nodes & shards_bit(h->config.node);
     if (a->commit < h->news[m->group].members.version) return;
     h->news[m->group] = (struct shard_news){{a->commit, a->nodes}, m->from};
-    if (h->full) return; /* both have to write */
+    if (h->full) return; /* joining and leaving both write to the disk */
     if (named && !in) join(h, m->group);
     if (!named && in) leave(h, in, a);
 }

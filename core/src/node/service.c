@@ -37,7 +37,7 @@ static uint32_t pending_take(struct instance *in) {
     return index;
 }
 
-/* Who does not lead writes nothing of a proposal, and its protocol says who does. */
+/* A follower only redirects a proposal, so it needs no disk space. */
 bool service_has_room(const struct host *h, const struct instance *in) {
     struct protocol_status st;
     if (__builtin_expect(!h->full, 1) || in->protocol->elects) return true;
@@ -109,7 +109,7 @@ static void answer_asker(struct instance *in, struct asker who, const struct ans
         answer_api(in, who.number, a);
 }
 
-/* Ends the request behind a token, if it still waits. */
+/* Ends the request that has this token, if it still waits. */
 HOT static void finish(struct instance *in, uint64_t token, const struct answer *a) {
     struct pending *p = pending_find(in, token);
     if (!p) return;
@@ -117,7 +117,7 @@ HOT static void finish(struct instance *in, uint64_t token, const struct answer 
     pending_done(in, p);
 }
 
-/* Of an entry that another node was asked for. */
+/* Answers for an entry whose request arrived at another node. */
 static void finish_elsewhere(struct instance *in, const struct entry *entry, struct answer *a) {
     struct protocol_status st;
     in->protocol->status(in->state, &st);
@@ -132,8 +132,8 @@ static bool reads_as_command(const struct instance *in, uint8_t kind, struct byt
            machine_find(in->machine->name) == in->machine;
 }
 
-/* What is proposed is agreed upon, and not executed behind the back of sessions and histories: with a zero before it, a value is
- * no command to any version. */
+/* A proposed value must not be executed as a command: it would bypass sessions and histories. With a leading zero
+ * byte, no version of Quorate reads it as a command. */
 static void propose_literally(struct host *h, struct instance *in, struct bytes data, uint64_t token) {
     struct buffer literal = {0};
     buffer_append(&literal, "", 1);
@@ -165,7 +165,7 @@ void service_propose(struct host *h, struct instance *in, uint8_t kind, uint64_t
     driver_step(h, in, &event);
 }
 
-/* The answer to a read is in in->reply. A stale one does not wait for transactions. */
+/* Writes the answer to a read into in->reply. A stale read does not wait for transactions. */
 static qrt_status query(struct instance *in, struct bytes command, bool stale) {
     struct error e = {0};
     qrt_status status;
@@ -183,14 +183,16 @@ static void stale_read(struct host *h, struct instance *in, const struct message
     driver_carry_out(h, in, &in->service);
 }
 
-/* Ends a request that never reached the protocol. leader: who will take it later; 0: another node may at once. */
+/* Refuses a request before it reaches the protocol. leader: the node to retry at later; 0: another node may take it
+ * at once. */
 static void refuse(struct host *h, struct instance *in, const struct message *m, qrt_status status, uint16_t leader) {
     struct answer a = {.status = status, .leader = leader};
     reply_to_client(in, m->from, m->as.client_request.number, &a);
     driver_carry_out(h, in, &in->service);
 }
 
-/* Of a protocol that executes operations itself. It keeps no sessions: a client's is its id. */
+/* A request to a protocol that executes operations itself. It keeps no sessions: a client's id serves as its
+ * session. */
 static void request_operation(struct host *h, struct instance *in, const struct message *m) {
     const struct wire_client_request *r = &m->as.client_request;
     uint64_t session = m->from;
@@ -277,7 +279,7 @@ void service_read_ready(struct host *h, struct instance *in, uint64_t token) {
     finish(in, token, &a);
 }
 
-/* False: the user's own code raised, which is the node's end where its log cannot skip the command. */
+/* False: the user's code raised an error. That ends the node, unless its log can skip the command. */
 static bool execute(struct host *h, struct instance *in, const struct entry *entry, struct answer *a) {
     struct error e;
     error_clear(&e);
@@ -319,7 +321,8 @@ static void place_member(const struct host *h, struct instance *in, const struct
     blob_unref(&old);
 }
 
-/* The state is of the machine that the book names. One that knows no earlier version has no such entries. */
+/* Whether this node's machine can use the state, whose version in->addresses names. A machine that was never
+ * upgraded has no such record. */
 static bool fits_machine(const struct instance *in, struct error *e) {
     char name[MACHINE_NAME_MAX];
     if (!addresses_machine(in->addresses, name) || !strcmp(name, in->machine->name)) return true;
@@ -329,7 +332,7 @@ static bool fits_machine(const struct instance *in, struct error *e) {
     return false;
 }
 
-/* From here on the state is that of a later version of the machine. The same may have been proposed twice. */
+/* From this entry on, the state belongs to a later version of the machine. The same upgrade may be in the log twice. */
 static bool upgrade(struct host *h, struct instance *in, const struct entry *entry) {
     char from[MACHINE_NAME_MAX], now[MACHINE_NAME_MAX] = "";
     struct reader r = reader_of(entry->data);
@@ -370,7 +373,7 @@ bool service_execute(struct host *h, struct instance *in, const struct entry *en
     case ENTRY_COMMAND: return apply_command(h, in, entry, a);
     case ENTRY_OPAQUE:
         if (!execute(h, in, entry, a)) return false;
-        if (a->status == QRT_EINVAL) a->status = QRT_OK; /* no command of this machine: agreed upon all the same */
+        if (a->status == QRT_EINVAL) a->status = QRT_OK; /* not a command of this machine, but committed anyway */
         break;
     }
     return true;
@@ -402,8 +405,8 @@ void service_apply(struct host *h, struct instance *in, uint64_t from, uint64_t 
     }
 }
 
-/* What an instance was when its checkpoint was asked for, as clones, which cost little: the snapshot is written from them on the
- * disk's thread, while the instance goes on. */
+/* Cheap clones of an instance's state at the time of a checkpoint. The disk's thread writes the snapshot from them
+ * while the instance continues. */
 struct image {
     const struct machine_class *machine;
     void *state;
@@ -412,7 +415,7 @@ struct image {
     struct shard_state *shard;
 };
 
-/* The instance itself, for as long as it does not change. */
+/* An image without clones: valid only while the instance does not change. */
 static struct image image_of(const struct instance *in) {
     return (struct image){in->machine, in->machine_state, in->sessions, in->addresses, in->shard};
 }
@@ -459,7 +462,7 @@ static struct image *image_new(struct host *h, const struct instance *in) {
     return mem_copy(&image, sizeof image);
 }
 
-/* On the disk's thread; the image is gone then. NULL: its process has ended. */
+/* Runs on the disk's thread, and frees the image. NULL: the process that held the image has ended. */
 static struct blob *image_take(void *taking) {
     struct image *image = taking;
     struct error e = {0};
@@ -511,7 +514,8 @@ static void saving_ended(void *host) {
     if (h->port->saved) h->port->saved(h->runtime, host);
 }
 
-/* Of another group, as the disk saves one at a time; its event follows with the next flush. */
+/* Ends the saving for another group, as the disk saves one checkpoint at a time. Its event follows with the next
+ * flush. */
 static void end_saving(struct host *h, struct error *e) {
     struct blob *snapshot = NULL;
     struct instance *in = host_instance(h, (uint16_t)(h->saving - 1));
@@ -520,8 +524,9 @@ static void end_saving(struct host *h, struct error *e) {
     if (snapshot) service_taken(in, snapshot);
 }
 
-/* Saves it; the event follows when the runtime (or, inline, the driver) says that it is durable. A disk with a thread of its own goes
- * on with it behind the step; then host_saved says so, else the next flush. Takes blob or image. */
+/* Saves a checkpoint. Its event follows when the runtime (or, inline, the driver) reports it durable. A disk with
+ * its own thread continues after the step, and host_saved reports it; otherwise the next flush does. Takes blob or
+ * image. */
 static void save(struct host *h, struct instance *in, const struct effect *e, struct bytes meta, struct blob *blob,
                  struct image *image) {
     struct error error = {0};
@@ -537,7 +542,7 @@ static void save(struct host *h, struct instance *in, const struct effect *e, st
         .term = e->term,
         .meta = bytes_of(in->checkpoint_meta.data, in->checkpoint_meta.size),
         .blob = blob,
-        .from_log = own && !lags, /* then the log still leads to it from the one before */
+        .from_log = own && !lags, /* the log still leads here from the previous checkpoint */
         .optional = own,
     };
     in->checkpoint_pending = true;
@@ -575,7 +580,8 @@ void service_restore(struct host *h, struct instance *in, const struct effect *e
     save(h, in, e, meta, blob_ref(e->blob), NULL);
 }
 
-/* The shards of a node share its log files, so one that is idle would keep them all. */
+/* The shards of a node share its log files. An idle shard would keep all files alive, so it is asked for a
+ * checkpoint. */
 static void hurry_laggard(struct host *h) {
     struct instance *in = host_instance(h, store_laggard(h->store));
     struct event event = {.kind = EVENT_CHANGE, .mono = h->mono, .wall = h->wall};

@@ -62,7 +62,7 @@ bool skipping_skips(struct instance *in, uint64_t command, struct buffer *reply)
 
 /* ---- the state as it was ---- */
 
-/* As it was behind entry `to`, without the commands that are skipped. False: that is not possible, which ends the node. */
+/* Rebuilds the state as it was after entry `to`, without skipped commands. False: that failed, which ends the node. */
 static bool remake(struct host *h, struct instance *in, uint64_t to) {
     struct skipping *s = in->skipping;
     struct entry entry;
@@ -92,7 +92,7 @@ static void defer(struct skipping *s, const struct effect *e, struct bytes data)
     buffer_append(&s->meta, data.data, data.size);
 }
 
-static void go_on(struct host *h, struct instance *in) {
+static void resume(struct host *h, struct instance *in) {
     struct skipping *s = in->skipping;
     struct effect *waiting = s->waiting;
     size_t count = s->waiting_count;
@@ -110,7 +110,7 @@ bool skipping_defers(struct host *h, struct instance *in, const struct effect *e
     if (!s || !s->halted) return false;
     defer(s, e, data);
     if (e->kind == FX_APPLY) skipping_read(in, e->a, e->b);
-    if (find(s, s->halted)) go_on(h, in);
+    if (find(s, s->halted)) resume(h, in);
     return true;
 }
 
