@@ -77,7 +77,7 @@ uint16_t seen_leader(const struct cluster_seen *s) {
     return seen_role(s, QRT_ROLE_LEADER, false);
 }
 
-/* Of rivals in one term, the last by its number. */
+/* Among candidates of one term, the node with the highest number. */
 uint16_t seen_candidate(const struct cluster_seen *s) {
     return seen_role(s, QRT_ROLE_CANDIDATE, true);
 }

@@ -1,21 +1,22 @@
 /* Conditions are data, evaluated in C at every event:
  *
- * In a sharded cluster they hold when they do in every shard; "commit" and "term" need one of them.
+ * In a sharded cluster they hold if they hold in every shard; for "commit" and "term" one shard is enough.
  *
- *   leader                someone leads (the leader of the highest term that is up)
- *   leader != 3           someone other than node 3 leads
+ *   leader                a node leads (the leader of the highest term that is up)
+ *   leader != 3           a node other than 3 leads
  *   commit >= 10          some node's commit index is at least 10
  *   applied >= 10         every up node has applied 10
  *   term >= 4             some node's term is at least 4
  *   events >= 1000        that many events have been recorded in all
  *   idle                  every client of the workload is done
  *   ticket 7              the proposal or operation with that ticket has ended
- *   settled               someone leads, has committed something, and changes nothing of the cluster itself
- *   replicated            settled, and all voters are up; where shards replace nodes, each has `replicas` voters and no learner
+ *   settled               a node leads, has committed an entry, and no change of the cluster is under way
+ *   replicated            settled, and all voters are up; if shards replace nodes, each has `replicas` voters and
+ *                         no learner
  *   replicated on 4       and node 4 has its share: no node has two replicas more
- *   saved                 no checkpoint that people asked for is under way
+ *   saved                 no checkpoint that was requested is under way
  *   violated              a property that is checked at every event is violated
- *   violated >= 2         so many are
+ *   violated >= 2         at least 2 are
  */
 #pragma once
 
@@ -42,7 +43,7 @@ struct condition {
     uint8_t kind;
     uint16_t except; /* leader != */
     uint64_t value;
-    /* CONDITION_VIOLATED: how many properties are, by those who judge; its asker's. */
+    /* CONDITION_VIOLATED: counts the violated properties. The caller sets both fields. */
     size_t (*violations)(const void *judges);
     const void *judges;
 };
@@ -51,33 +52,33 @@ qrt_status condition_parse(struct condition *c, const char *text, struct error *
 
 struct node_seen {
     bool up, paused;
-    bool elsewhere;                /* it is no member of the group that was asked for */
+    bool elsewhere;                /* it is not a member of the requested group */
     bool armed;                    /* a crash waits for its effect */
-    uint16_t slots;                /* that the group serves, as far as the node knows */
+    uint16_t slots;                /* how many slots the group serves, as far as the node knows */
     struct protocol_status status; /* applied: by its state machine */
 };
 
 struct cluster_seen {             /* what a runtime shows of its nodes, at one instant */
     uint16_t nodes, overseers;    /* overseers: the last ones, see struct protocol */
-    uint16_t groups;              /* how many there are, 0: one, whose number is 0 */
+    uint16_t groups;              /* how many there are; 0: one, whose number is 0 */
     uint16_t replicas;            /* of each group, where groups replace their members; else 0 */
-    struct shard_nodes announced; /* then: the newest announcement of the group that any node has, up or down */
+    struct shard_nodes announced; /* with `replicas`: the group's newest announcement at any node, up or down */
     struct node_seen node[SIM_NODES_MAX + 1]; /* [1..nodes] */
 };
 
-/* Of those that are up and not paused, the one of the highest term that leads, or stands for election; 0: none does. */
+/* The leader, or candidate, with the highest term among the nodes that are up and not paused; 0: no such node. */
 uint16_t seen_leader(const struct cluster_seen *s);
 uint16_t seen_candidate(const struct cluster_seen *s);
-/* A leader that has committed something and changes nothing; 0: there is none. */
+/* The leader, if it has committed an entry and no change is under way; else 0. */
 uint16_t seen_settled(const struct cluster_seen *s);
-/* How many vote at least, by what any of them knows; of a cluster that began with so many `founders` and may change (0: it may not),
- * also when the change under way has taken some away. */
+/* A lower bound on the number of voters, from all nodes' views. It allows for voters that a change under way
+ * removes. founders: the initial size of a cluster whose members may change; 0: they are fixed. */
 unsigned seen_voters(const struct cluster_seen *s, uint16_t founders);
 
-struct witness { /* how a runtime answers what conditions ask */
+struct witness { /* how a condition queries a runtime */
     void (*look)(void *runtime, uint16_t group, struct cluster_seen *out);
     uint64_t (*events)(void *runtime);
-    bool (*idle)(void *runtime); /* are all clients? */
+    bool (*idle)(void *runtime); /* whether all clients are idle */
     bool (*ended)(void *runtime, uint64_t ticket);
 };
 bool condition_holds(const struct condition *c, const struct witness *w, void *runtime);

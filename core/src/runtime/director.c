@@ -1,6 +1,6 @@
 #include "runtime/director.h"
 
-/* Would it change anything? A restart also calls off a crash that waits for its effect. */
+/* Whether the verb would change the node. A restart also cancels an armed crash. */
 static bool suits(const struct node_seen *n, uint8_t verb) {
     if (verb == FAULT_RESTART) return !n->up || n->armed;
     if (verb == FAULT_RESUME) return n->paused;
@@ -63,7 +63,7 @@ void director_act(const struct fault_action *a, const struct cluster_seen *seen,
         if (seen_leader(seen) || seen->groups) means->change(context, seen_leader(seen), &w);
         return;
     }
-    if (d->verb == FAULT_MOVE) { /* it takes a while, and goes on by itself */
+    if (d->verb == FAULT_MOVE) { /* a move takes time, so a client carries it out */
         struct client_job job = {.kind = JOB_MOVE, .slot = (uint16_t)d->slot, .shard = (uint16_t)d->shard};
         means->client(context, &job);
         return;

@@ -1,5 +1,6 @@
-/* What a plan does to nodes, in every runtime: whom a directive hits, and in which order. The runtime shows its nodes and
- * carries out; directives of links, clocks and disks are the fault engine's affair. */
+/* Applies a plan to nodes, in every runtime: decides which nodes a directive hits, and in which order. The runtime
+ * shows its nodes and carries the actions out. The fault engine itself handles directives for links, clocks and
+ * disks. */
 #pragma once
 
 #include "client/job.h"
@@ -8,30 +9,33 @@
 #include "runtime/condition.h"
 
 struct director_means {
-    /* Each tells the engine as well: faults_hit, before it is done, and faults_partition. */
+    /* Both also tell the fault engine: `hit` calls faults_hit before it acts, and `partition` calls
+     * faults_partition. */
     void (*hit)(void *context, const struct fault_action *a, uint16_t node);
     void (*partition)(void *context, const struct fault_action *a, uint16_t named);
-    /* The leader is to change the cluster itself (enum change). */
+    /* Asks the leader for a change of the cluster (enum change). */
     void (*change)(void *context, uint16_t leader, const struct wish *w);
-    /* One message is lost or late, or a step of an order is taken; NULL where time is real: nobody can name it before it arrives. */
+    /* Loses or delays one message, or takes one step of a given order. NULL in real time, where a message arrives
+     * before it can be named. */
     void (*move)(void *context, const struct directive *d);
-    void (*client)(void *context, const struct client_job *job); /* a client with work of its own begins */
+    void (*client)(void *context, const struct client_job *job); /* starts a client that has its own job */
 };
 
-struct places { /* for nodes: those that it began with, those that there are by now, and the spares behind them */
+struct places { /* numbers of nodes: at the start, now, and with all spares */
     uint16_t founders, there, all;
     bool sharded; /* no leader is asked: the shards find the new node by themselves */
 };
 
-/* Asks the leader to add the first that it takes, of those that were started for nothing and the next spare. Who is to be started now;
- * 0: nobody, and an error says why if it was refused. */
+/* Asks the leader to add a node: first those that were started but never added, then the next spare. Returns the
+ * node that must be started now, or 0; a refusal also sets the error. */
 uint16_t director_add(const struct places *p, qrt_status (*ask)(void *context, const struct wish *w, struct error *e),
                       void *context, struct error *e);
 
 /* For an action that the engine has not applied itself. */
 void director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
                   void *context);
-/* The trace's event of it. A cut or reconnected link is between node and peer (0: all of the node), a message is the value. */
+/* The trace event of an action. A cut or reconnected link is between node and peer (0: all links of the node);
+ * `value` names a message. */
 qrt_event director_event(const struct fault_action *a, int64_t time);
-/* Whom it hits, of the nodes as they are seen; returns how many. who has room for all of them. */
+/* Writes the nodes that the directive hits into `who`, which must have room for all nodes. Returns their number. */
 uint16_t director_targets(const struct directive *d, uint64_t random, const struct cluster_seen *seen, uint16_t *who);

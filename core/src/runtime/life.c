@@ -30,10 +30,10 @@ struct host_config life_config(const struct runtime_config *c, const uint16_t *m
 bool life_open(struct life *n, const struct runtime_config *c, struct store_identity id, uint16_t nodes, uint8_t *how) {
     struct disk *disk = n->disk;
     struct error e = {0};
-    *how = QRT_START_WIPED; /* as it is without a disk */
+    *how = QRT_START_WIPED; /* a node without a disk always starts empty */
     if (n->gone) return false;
     if (c->options.disk == DISK_MEMORY) return true;
-    if (!disk) return false; /* its store could not be opened before: that reason stands */
+    if (!disk) return false; /* its store failed to open before: keep that reason */
     n->disk = NULL;
     disk->class->fill(disk, n->filled);
     n->death = opening_store(&n->host->store, disk, id, c->protocol, nodes, how, &e);
@@ -72,7 +72,7 @@ void life_crash(struct life *n, uint8_t fate, bool guarded) {
     if (!h->up) return;
     if (guarded && disk_forgets(fate) && !n->means->may_forget(h->runtime, h->config.node))
         fate = QRT_DISK_UNSYNCED_LOST;
-    bool lags = life_lags(n); /* as long as it is up */
+    bool lags = life_lags(n); /* must be asked while the node is up */
     n->counts->crashes++;
     host_emit(h, 0, QRT_KIND_CRASH, fate, 0, 0, h->dying ? h->effects_done : 0, h->dying, 0);
     host_stop(h);

@@ -32,7 +32,7 @@ void link_carry(const struct passage *p, int64_t time, link_put *put, void *cont
     p->counts->reordered += fate->reorder;
     p->counts->duplicated += fate->duplicate;
     p->counts->corrupted += fate->corrupt;
-    if (fate->lie) tell_lie(p, copy); /* sealed anew, and so it arrives */
+    if (fate->lie) tell_lie(p, copy); /* sealed again, so the receiver accepts it */
     if (fate->corrupt) copy[fate->corrupt_bit / 8] ^= (uint8_t)(1u << fate->corrupt_bit % 8);
     put(context, p, copy, !fate->corrupt, time);
     if (fate->corrupt) copy[fate->corrupt_bit / 8] ^= (uint8_t)(1u << fate->corrupt_bit % 8);

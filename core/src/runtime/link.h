@@ -1,16 +1,16 @@
-/* A message's way over a link on which something stands. The fault engine says what becomes of it; here that is done, in every
- * runtime: it is dropped, or late by delays, a short bandwidth and a slow receiver; it keeps its place in the order, unless it
- * is reordered; a lie or a flipped bit changes it; and a copy may follow. */
+/* A message's way over a link that has faults, in every runtime. The fault engine decides its fate, and this file
+ * carries that out. The message is dropped, or delayed by a delay, low bandwidth or a slow receiver. It keeps its
+ * order unless it is reordered. A Byzantine sender or a flipped bit may change it, and a duplicate may follow. */
 #pragma once
 
 #include "fault/faults.h"
 #include "runtime/runtime.h"
 
 struct link {
-    uint64_t key;      /* of its own delays, where time is virtual */
-    uint64_t sequence; /* messages so far: the key of the engine's verdicts */
+    uint64_t key;      /* seeds the link's own delays, in virtual time */
+    uint64_t sequence; /* messages so far: the key for the engine's random decisions */
     int64_t last;      /* when the last one arrives, or leaves: first in, first out */
-    int64_t free;      /* until then the last one is leaving, where bandwidth is short */
+    int64_t free;      /* with limited bandwidth: when the last message has been sent */
 };
 
 struct passage { /* of one message */
@@ -22,12 +22,13 @@ struct passage { /* of one message */
     uint32_t size;
     const uint8_t *frame;
     struct fault_fate fate;
-    int64_t leaves; /* its sender, where that is later than now */
+    int64_t leaves; /* when it leaves its sender, if that is later than now */
 };
 
-/* Asks the engine. *time: when it would be there, and when it will. The answer is a qrt_drop, 0: it arrives. */
+/* Asks the engine for the message's fate. *time: its arrival, without faults on entry, with them on return. Returns
+ * a qrt_drop; 0: it arrives. */
 uint8_t link_judge(struct link *l, const struct faults *f, struct passage *p, int64_t *time);
-/* Sends what was judged. changed: NULL where it arrives as it is; else other bytes, for the call. sound: they are as they were
- * sealed. */
+/* Sends a message whose fate is decided. changed: the altered bytes, valid for the call; NULL: it is unchanged.
+ * sound: its seal is valid. */
 typedef void link_put(void *context, const struct passage *p, const uint8_t *changed, bool sound, int64_t time);
 void link_carry(const struct passage *p, int64_t time, link_put *put, void *context);

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#define BURST_SALT 0x6275727374732121u /* no other keyed draw of the run's seed meets ours */
+#define BURST_SALT 0x6275727374732121u /* keeps these draws apart from other keyed draws of the run's seed */
 #define PROBES 200                     /* draws of the jitter, of which the longest is taken as its upper end */
 
 struct network *network_ref(struct network *n) {
@@ -57,9 +57,10 @@ int64_t network_delay(const struct network *n, uint16_t from, uint16_t to, const
     return delay < FAULT_TIME_MAX_NS ? delay : FAULT_TIME_MAX_NS;
 }
 
-/* Gilbert and Elliott's link: good and bad periods of exponential length. That is the same as drawing the state anew, bad with
- * the chance lasts / (every + lasts), at random moments with the rate 1 / every + 1 / lasts. So only the last such moment
- * matters. Time is cut into cells with one moment in the mean, and the moments of a cell are drawn from its number. */
+/* The Gilbert-Elliott model: good and bad periods of exponential length. Equivalently, the state is redrawn at
+ * random moments with the rate 1 / every + 1 / lasts, and is bad with probability lasts / (every + lasts). So only
+ * the last such moment matters. Time is cut into cells with one moment on average, and the moments of a cell are
+ * drawn from its number. */
 static bool is_bad(const struct burst *b, uint64_t key, int64_t time) {
     double share = (double)b->lasts / ((double)b->every + (double)b->lasts);
     const struct distribution gap = {.kind = DIST_EXPONENTIAL, .a = (int64_t)((double)b->every * share)};

@@ -1,11 +1,11 @@
-/* A simulated network as its user describes it, in the option `network`: regions and the round trips between them, jitter, and
- * bursts of loss. docs/guides/networks.md explains the fields.
+/* A simulated network as its user describes it, in the option `network`: regions and the round trips between them,
+ * jitter, and bursts of loss. docs/guides/networks.md explains the fields.
  *
  *   {"regions": {"virginia": [1, 2], "tokyo": [3]}, "round_trips": {"virginia": {"tokyo": 160}}, "unit": "ms",
  *    "jitter": {"sample": [0.1, 0.4, 7]}, "bursts": [{"link": ["virginia", "tokyo"], "every": "10s", "lasts": 200}]}
  *
- * A network never changes and has no state: delay and loss are functions of their arguments. So clusters, their forks and their
- * threads share it. */
+ * A network never changes and has no state: delay and loss are functions of their arguments. So clusters, their
+ * forks and their threads share it. */
 #pragma once
 
 #include "fault/plan.h"
@@ -26,11 +26,11 @@ struct burst {
     double probability;   /* of each message's loss meanwhile */
 };
 
-/* Regions count from 1; 0 is none. */
+/* Regions count from 1; 0 means no region. */
 struct network {
     uint32_t references;
     char *text;
-    uint16_t nodes; /* the highest that is in a region */
+    uint16_t nodes; /* the highest node that is in a region */
     uint8_t region_count, client_count, burst_count;
     uint8_t region_of[NETWORK_NODES_MAX + 1];
     uint8_t clients[NETWORK_REGIONS_MAX];                              /* their regions, in turn */
@@ -48,9 +48,10 @@ qrt_status network_complete(const char *json, struct buffer *out, struct error *
 
 struct network *network_ref(struct network *n); /* NULL is allowed in both */
 void network_unref(struct network *n);
-/* Refuses a cluster of so many nodes if one of them is in no region. Spares above n->nodes begin again at node 1's region. */
+/* Refuses a cluster of so many nodes if one of them is in no region. Spares above n->nodes begin again at node 1's
+ * region. */
 qrt_status network_fits(const struct network *n, int64_t nodes, int64_t spares, struct error *e);
-/* The one-way delay that nearly all messages stay below, without the cluster's own. */
+/* The one-way delay that nearly all messages stay below, without the cluster's own delay. */
 int64_t network_longest(const struct network *n);
 /* own: the cluster's delay. bits: the message's own random bits. */
 int64_t network_delay(const struct network *n, uint16_t from, uint16_t to, const struct distribution *own,

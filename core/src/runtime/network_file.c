@@ -1,5 +1,5 @@
-/* A sample of jitter from a column of a CSV file (RFC 4180). It is read once, so that runs, their files and workers on other
- * machines have the values and need no file. */
+/* A sample of jitter from a column of a CSV file (RFC 4180). It is read once, so that runs, their files and workers
+ * on other machines have the values and need no file. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +37,8 @@ static bool find_column(const char **at, const char *name, struct buffer *cell, 
     return found;
 }
 
-/* Empty cells are left out: tools write them for lost probes. A number is in the network's unit; other text has its own. */
+/* Empty cells are left out: tools write them for lost probes. A number is in the network's unit; other text has its
+ * own. */
 static qrt_status read_cells(const char *at, const char *path, size_t column, json_t *sample, struct error *e) {
     struct buffer cell = {0};
     qrt_status status = QRT_OK;

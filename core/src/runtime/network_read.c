@@ -145,7 +145,7 @@ static qrt_status read_sample(const struct draft *d, const json_t *sample) {
     return QRT_OK;
 }
 
-/* A time alone is the most of a uniform jitter, as in the option of that name. */
+/* A plain time is the maximum of a uniform jitter, as in the option `jitter`. */
 static qrt_status read_jitter(const struct draft *d, const json_t *given) {
     const json_t *sample = json_object_get(given, "sample");
     if (json_object_get(given, "csv"))

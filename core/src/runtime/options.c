@@ -86,7 +86,7 @@ qrt_status options_absolute(char *path, size_t size, struct error *e) {
     return QRT_OK;
 }
 
-/* Who dies at once says nothing before: where samples are judged, silence is by a timeout. */
+/* A sudden crash shows in no sample. So detectors that judge samples also use a timeout. */
 static enum detector_kind kind_of(const char *detector) {
     enum detector_kind kind = DETECTOR_TIMEOUT;
     struct error e;
@@ -133,7 +133,7 @@ qrt_status detectors_configure(struct detectors_config *config, const struct clu
     config->options.timeout_ns = o->detector_timeout; /* 0: interval x nodes */
     config->options.threshold = o->detector_threshold;
     config->options.shift_ns = o->detector_timeout ? o->detector_timeout : 2 * o->detector_interval;
-    /* The standard figures are for heartbeats a second apart; here they go with the interval. */
+    /* The defaults are for heartbeats a second apart; here they scale with the interval. */
     config->options.pause_ns = o->detector_timeout;
     config->options.first_ns = o->detector_interval;
     if (config->options.interval_max_ns < o->detector_interval)

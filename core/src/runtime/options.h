@@ -1,5 +1,5 @@
-/* The options of a cluster, whatever its protocol: sizes, seed, network, disk, recording. The protocol's own options
- * stand in its own table beside this one. */
+/* The options that every cluster has: sizes, seed, network, disk, recording. Each protocol has a table of its own
+ * options. */
 #pragma once
 
 #include "base/option.h"
@@ -10,7 +10,7 @@
 enum runtime_kind { RUNTIME_SIM = 0, RUNTIME_LIVE = 1 };
 enum transport_kind { TRANSPORT_INPROC = 0, TRANSPORT_IPC = 1, TRANSPORT_TCP = 2 };
 enum record_kind { RECORD_ALL = 0, RECORD_LAST = 1, RECORD_NONE = 2 };
-#define DETECTOR_DEFAULT "timeout" /* of a cluster that needs some failure detector; a choice of the option */
+#define DETECTOR_DEFAULT "timeout" /* for a cluster that needs a failure detector and names none */
 enum disk_kind { DISK_SIM = 0, DISK_MEMORY = 1, DISK_FOLDER = 2 };
 
 struct cluster_options {
@@ -43,7 +43,7 @@ struct cluster_options {
 
 extern const struct option_table cluster_option_table;
 
-/* What frames and stores of this cluster are marked with. */
+/* The id that marks this cluster's frames and stores. */
 static inline uint64_t cluster_options_id(const struct cluster_options *o) {
     return (uint64_t)o->seed ^ 0x51554f52;
 }
@@ -53,7 +53,8 @@ static inline uint64_t cluster_options_keep(const struct cluster_options *o) {
     return o->record == RECORD_ALL ? UINT64_MAX : o->record == RECORD_LAST ? (uint64_t)o->record_last : 0;
 }
 
-/* Makes a path, of `size` bytes with its end, one that a later chdir does not change; "" stays. QRT_EIO, QRT_ERANGE. */
+/* Makes a path absolute, so that a later chdir does not affect it; "" stays. size: of the buffer. QRT_EIO,
+ * QRT_ERANGE. */
 qrt_status options_absolute(char *path, size_t size, struct error *e);
 
 static inline bool cluster_options_watch(const struct cluster_options *o) {
@@ -63,5 +64,5 @@ static inline bool cluster_options_watch(const struct cluster_options *o) {
 /* From detector, detector_interval, ...; an error says which of them is wrong. */
 qrt_status detectors_configure(struct detectors_config *config, const struct cluster_options *o, struct error *e);
 
-/* The link's delay as a distribution; a profile's figures stand where delay and jitter were left at 0. */
+/* The link's delay as a distribution. If delay or jitter is 0, the profile's figure is used. */
 struct distribution cluster_link_delay(const struct cluster_options *o);

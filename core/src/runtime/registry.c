@@ -1,4 +1,4 @@
-/* The runtimes that there are. */
+/* The runtimes of this build. */
 #include "runtime/runtime.h"
 
 const struct runtime_class *runtime_find(enum runtime_kind kind) {

@@ -8,46 +8,48 @@
 
 #define INTERVAL_NS INT64_C(20000000) /* between two looks */
 #define DECIDING_NS INT64_C(2000000)  /* the same while an entry is under way */
-/* With an entry, with a node that was started, with one that runs and is suspected. */
-#define PATIENCE_NS INT64_C(1000000000)
+/* How long to wait for an entry, for a restarted node, and for a node that runs but is suspected. */
+#define GRACE_NS INT64_C(1000000000)
 
-/* What an act costs its node, and between which figures it is left alone. */
+/* The penalty of one repair. A node is left alone from when its penalty exceeds CUT until it decays to REUSE. */
 #define PENALTY 1000
 #define PENALTY_CUT 3000
 #define PENALTY_REUSE 750
 
 #define NEVER INT64_MAX
 
-struct patient {
-    int64_t since; /* a majority has suspected it since then; NEVER: it does not */
-    int64_t again; /* not before */
+struct node_record {
+    int64_t since; /* since when a majority suspects it; NEVER: no majority does */
+    int64_t again; /* no repair before this time */
     int64_t penalty, penalty_at;
     bool damped;
-    bool begins;    /* it was started at the last look, and that may have taken long */
-    bool tried;     /* it was started, and is suspected still */
-    uint8_t advice; /* of the user; 0: not asked, or forgotten */
+    bool begins;    /* it was restarted at the last look, which may have taken long */
+    bool tried;     /* it was restarted, and is still suspected */
+    uint8_t advice; /* the user's answer; 0: not asked, or expired */
 };
 
 struct repairer {
     uint8_t policy;              /* qrt_repair */
     bool raised;                 /* the question is new */
-    bool relieves;               /* leaders that are ill hand on */
-    uint16_t places, there;      /* for nodes, with the spares; how many there are */
+    bool relieves;               /* unhealthy leaders transfer leadership */
+    uint16_t places, there;      /* numbers of nodes: with all spares, and now */
     int64_t half_life, interval; /* interval: between heartbeats */
-    /* A leader that is ill: since when (NEVER: it is not), whom the user wants relieved, and until when nobody is. */
+    /* worse: since when the leader is unhealthy (NEVER: it is healthy). rests: no transfer before this time.
+     * relieved: the leader that the user wants replaced. */
     int64_t worse, rests;
     uint16_t relieved;
     struct complaint question;
-    uint64_t voters, learners; /* bit i - 1: node i; 0, where members stay: all vote */
-    /* The act that is proposed. */
-    uint64_t ticket; /* 0: none is */
+    uint64_t voters, learners; /* bit i - 1: node i; 0 if members are fixed: all vote */
+    /* The proposed repair. */
+    uint64_t ticket; /* 0: nothing is proposed */
     int64_t proposed;
     uint16_t node, leader;
     uint8_t act;
-    /* The replacement under way: of whom (0: there is none), by whom (0: nobody yet), and who learned before. */
+    /* The replacement under way: the old node (0: no replacement), the new node (0: not yet added), and the learners
+     * that existed before. */
     uint16_t old, fresh;
     uint64_t others;
-    struct patient patients[FAULT_NODES_MAX + 1];
+    struct node_record records[FAULT_NODES_MAX + 1];
     struct replace_replicas shards;
 };
 
@@ -63,7 +65,7 @@ struct repairer *repair_new(const struct runtime_config *c) {
     m->worse = NEVER;
     m->half_life = o->repair_half_life;
     m->voters = c->founders ? UINT64_MAX >> (64 - c->founders) : 0;
-    for (size_t i = 0; i <= FAULT_NODES_MAX; i++) m->patients[i].since = NEVER;
+    for (size_t i = 0; i <= FAULT_NODES_MAX; i++) m->records[i].since = NEVER;
     return m;
 }
 
@@ -71,8 +73,8 @@ struct repairer *repair_clone(const struct repairer *m) {
     return m ? mem_copy(m, sizeof *m) : NULL;
 }
 
-/* Halved with every half-life, and in a straight line between. */
-static int64_t penalty_now(const struct repairer *m, const struct patient *p, int64_t now) {
+/* Halves with every half-life, and is interpolated linearly in between. */
+static int64_t penalty_now(const struct repairer *m, const struct node_record *p, int64_t now) {
     int64_t age = now - p->penalty_at, halvings = age / m->half_life;
     if (halvings >= 32) return 0;
     int64_t left = p->penalty >> halvings;
@@ -87,7 +89,7 @@ uint64_t repair_fingerprint(const struct repairer *m, int64_t now) {
     if (m->worse != NEVER) f = hash_fold(f, (uint64_t)(now - m->worse));
     if (m->rests > now) f = hash_fold(f, (uint64_t)(m->rests - now));
     for (uint16_t i = 1; i <= FAULT_NODES_MAX; i++) {
-        const struct patient *p = &m->patients[i];
+        const struct node_record *p = &m->records[i];
         if (p->since != NEVER) f = hash_fold(hash_fold(f, i), (uint64_t)(now - p->since));
         if (p->again > now) f = hash_fold(hash_fold(f, i), (uint64_t)(p->again - now));
         unsigned state = p->damped * 4u + p->begins * 2u + p->tried;
@@ -104,7 +106,7 @@ static bool is_in(uint64_t set, uint16_t node) {
 
 static void learn_members(struct repairer *m, const struct cluster_seen *seen, uint16_t leader) {
     const struct protocol_status *s = &seen->node[leader].status;
-    if (!leader || !s->voters) return; /* nobody says otherwise */
+    if (!leader || !s->voters) return; /* keep the last known members */
     m->voters = s->voting;
     m->learners = s->learning;
 }
@@ -119,7 +121,7 @@ static unsigned voter_count(const struct repairer *m, const struct cluster_seen 
 
 /* ---- who is ill ---- */
 
-struct opinions { /* who suspects a node, of those that vote */
+struct opinions { /* the voters that suspect a node */
     uint64_t who[2];
     unsigned count;
 };
@@ -139,13 +141,13 @@ static struct opinions opinions_of(const struct repairer *m, uint16_t node, cons
 static void examine(struct repairer *m, int64_t now, const struct cluster_seen *seen, const struct opinions *of) {
     unsigned voters = voter_count(m, seen);
     for (uint16_t i = 1; i <= seen->nodes; i++) {
-        struct patient *p = &m->patients[i];
+        struct node_record *p = &m->records[i];
         bool member = votes(m, i) || is_in(m->learners, i);
         if (!member || of[i].count * 2 <= voters)
             p->since = NEVER;
         else if (p->since == NEVER)
             p->since = now;
-        if (p->begins) p->again = now + PATIENCE_NS;
+        if (p->begins) p->again = now + GRACE_NS;
         p->begins = false;
         if (p->since == NEVER) {
             p->again = 0;
@@ -156,21 +158,21 @@ static void examine(struct repairer *m, int64_t now, const struct cluster_seen *
     }
 }
 
-/* Restarts do not help it. Who could not be started is down, and needs no patience. */
-static bool is_hopeless(const struct patient *p, const struct node_seen *n, int64_t now) {
+/* Whether restarts do not help the node. If it could not be started it is down, and there is no need to wait. */
+static bool is_hopeless(const struct node_record *p, const struct node_seen *n, int64_t now) {
     bool ill = p->since != NEVER && !p->begins;
     return ill && (p->damped || (p->tried && (now >= p->again || !n->up)));
 }
 
-/* What the rules have for it; 0: nothing now. */
+/* The repair that the rules choose for the node; 0: nothing now. */
 static uint8_t remedy(const struct repairer *m, uint16_t node, const struct cluster_seen *seen, int64_t now) {
-    const struct patient *p = &m->patients[node];
+    const struct node_record *p = &m->records[node];
     bool may = m->policy == QRT_REPAIR_REPLACE || m->policy == QRT_REPAIR_ASK;
     bool replaces = may && !m->old && votes(m, node) && seen->nodes < m->places;
     if (p->since == NEVER || p->begins || node == m->old) return 0;
     if (replaces && is_hopeless(p, &seen->node[node], now)) return QRT_REPAIR_REPLACE;
-    /* One that runs may be late, or cut off for a moment. */
-    bool waited = !seen->node[node].up || now - p->since >= PATIENCE_NS;
+    /* A node that runs may only be late, or cut off for a moment. */
+    bool waited = !seen->node[node].up || now - p->since >= GRACE_NS;
     return !p->damped && now >= p->again && waited ? QRT_REPAIR_RESTART : 0;
 }
 
@@ -197,24 +199,24 @@ qrt_status repair_answer(struct repairer *m, uint16_t node, uint8_t act, int64_t
         return error_set(e, QRT_EINVAL, "%s is no help: n%u %s", trace_repair_name(act), node,
                          act == QRT_REPAIR_HAND_OVER ? "does not lead"
                                                      : "is a working leader, so the only repair is hand-over");
-    int64_t *again = m->question.what == TROUBLE_DEAD ? &m->patients[node].again : &m->rests;
-    if (m->question.what == TROUBLE_DEAD) m->patients[node].advice = act;
+    int64_t *again = m->question.what == TROUBLE_DEAD ? &m->records[node].again : &m->rests;
+    if (m->question.what == TROUBLE_DEAD) m->records[node].advice = act;
     if (act == QRT_REPAIR_HAND_OVER) m->relieved = node;
-    if (!act) *again = now + PATIENCE_NS;
+    if (!act) *again = now + GRACE_NS;
     m->question.node = 0;
     return QRT_OK;
 }
 
-/* It has come to nothing: the node is trusted again, or leads no more. */
+/* Drops a question that is obsolete: the node is trusted again, or no longer leads. */
 static void drop_question(struct repairer *m, uint16_t leader) {
     struct complaint *q = &m->question;
-    bool ill = q->what == TROUBLE_DEAD ? m->patients[q->node].since != NEVER : q->node == leader && m->worse != NEVER;
+    bool ill = q->what == TROUBLE_DEAD ? m->records[q->node].since != NEVER : q->node == leader && m->worse != NEVER;
     if (!ill) q->node = 0;
 }
 
-/* What is to be done, by the rules or by what the user says. */
+/* Chooses the repair: by the rules, or by the user's answer. */
 static uint8_t decide(struct repairer *m, uint16_t node, uint8_t rules, uint8_t what, bool runs, const char *why) {
-    const struct patient *p = &m->patients[node];
+    const struct node_record *p = &m->records[node];
     uint8_t advice = what == TROUBLE_DEAD ? p->advice : m->relieved == node ? QRT_REPAIR_HAND_OVER : 0;
     if (m->policy != QRT_REPAIR_ASK || advice) return advice ? advice : rules;
     if (m->question.node) return 0;
@@ -254,7 +256,7 @@ static void treat(struct repairer *m, uint16_t node, uint16_t leader, const stru
     struct buffer why = {0};
     uint8_t act = remedy(m, node, seen, now);
     if (!act) return;
-    say_nodes(of, is_hopeless(&m->patients[node], &seen->node[node], now), &why);
+    say_nodes(of, is_hopeless(&m->records[node], &seen->node[node], now), &why);
     act = decide(m, node, act, TROUBLE_DEAD, seen->node[node].up, buffer_text(&why));
     if (act) propose(m, node, act, leader, buffer_text(&why), now, means, context);
     buffer_free(&why);
@@ -262,7 +264,7 @@ static void treat(struct repairer *m, uint16_t node, uint16_t leader, const stru
 
 #define FINDINGS 16
 
-/* The leader works, and so badly that the others notice: every operation waits for it. */
+/* Relieves a leader that works so badly that the others notice: every operation waits for it. */
 static void relieve(struct repairer *m, uint16_t leader, const struct cluster_seen *seen, int64_t now,
                     const struct repair_port *means, void *context) {
     struct node_report *reports = mem_zero((size_t)seen->nodes + 1, sizeof *reports);
@@ -275,7 +277,7 @@ static void relieve(struct repairer *m, uint16_t leader, const struct cluster_se
             ill = &found[i];
     if (!ill) m->worse = NEVER;
     if (ill && m->worse == NEVER) m->worse = now;
-    if (ill && now - m->worse >= PATIENCE_NS / 5 && !m->patients[leader].damped && now >= m->rests) {
+    if (ill && now - m->worse >= GRACE_NS / 5 && !m->records[leader].damped && now >= m->rests) {
         uint8_t act = decide(m, leader, QRT_REPAIR_HAND_OVER, ill->what, true, ill->text);
         if (act) propose(m, leader, act, leader, ill->text, now, means, context);
     }
@@ -283,7 +285,7 @@ static void relieve(struct repairer *m, uint16_t leader, const struct cluster_se
     free(reports);
 }
 
-static void punish(const struct repairer *m, struct patient *p, int64_t now) {
+static void add_penalty(const struct repairer *m, struct node_record *p, int64_t now) {
     p->penalty = penalty_now(m, p, now) + PENALTY;
     p->penalty_at = now;
     p->damped = p->penalty > PENALTY_CUT;
@@ -294,23 +296,23 @@ static void restart(struct repairer *m, int64_t now, const struct node_seen *n, 
                     void *context) {
     struct directive d = {
         .verb = FAULT_CRASH, .target = FAULT_NODE, .node = m->node, .disk = QRT_DISK_KEPT, .effect = -1};
-    struct patient *p = &m->patients[m->node];
+    struct node_record *p = &m->records[m->node];
     if (n->up) means->act(context, &d);
     d.verb = FAULT_RESTART;
     means->act(context, &d);
-    punish(m, p, now);
+    add_penalty(m, p, now);
     p->begins = p->tried = true;
 }
 
-/* Whether the entry is decided; what has healed meanwhile is left alone. */
+/* Carries out the repair once its entry is committed, unless the node has recovered meanwhile. */
 static void conclude(struct repairer *m, int64_t now, const struct cluster_seen *seen, const struct opinions *of,
                      const struct repair_port *means, void *context) {
     struct ticket t;
     bool known = means->ticket(context, m->ticket, &t);
-    if (known && !t.done && now - m->proposed < PATIENCE_NS) return;
+    if (known && !t.done && now - m->proposed < GRACE_NS) return;
     if (known) means->forget(context, m->ticket);
     m->ticket = 0;
-    bool healed = m->act == QRT_REPAIR_HAND_OVER ? m->worse == NEVER : m->patients[m->node].since == NEVER;
+    bool healed = m->act == QRT_REPAIR_HAND_OVER ? m->worse == NEVER : m->records[m->node].since == NEVER;
     if (!known || !t.done || t.status || healed) return;
     qrt_event e = {.node = m->node,
                    .kind = QRT_KIND_REPAIR,
@@ -325,14 +327,14 @@ static void conclude(struct repairer *m, int64_t now, const struct cluster_seen 
         restart(m, now, &seen->node[m->node], means, context);
     } else if (m->act == QRT_REPAIR_HAND_OVER) {
         means->act(context, &(struct directive){.verb = FAULT_TRANSFER, .effect = -1});
-        punish(m, &m->patients[m->node], now);
-        m->rests = now + PATIENCE_NS;
+        add_penalty(m, &m->records[m->node], now);
+        m->rests = now + GRACE_NS;
         m->relieved = 0;
     } else {
         m->old = m->node;
         m->fresh = 0;
         m->others = m->learners;
-        m->patients[m->node].advice = 0;
+        m->records[m->node].advice = 0;
     }
 }
 
@@ -353,7 +355,7 @@ static void replace(struct repairer *m, int64_t now, const struct cluster_seen *
     } else if (is_in(m->voters, m->fresh)) {
         d.verb = FAULT_REMOVE;
         d.node = m->old;
-    } else if (is_hopeless(&m->patients[m->fresh], &seen->node[m->fresh], now)) { /* the next one */
+    } else if (is_hopeless(&m->records[m->fresh], &seen->node[m->fresh], now)) { /* try the next spare */
         d.verb = FAULT_REMOVE;
         d.node = m->fresh;
         m->fresh = 0;

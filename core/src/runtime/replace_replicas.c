@@ -4,7 +4,7 @@
 #include "base/hash.h"
 
 struct shard {
-    uint16_t leader; /* 0: it has none, and nothing else is known */
+    uint16_t leader; /* 0: no leader, and the other fields are not known */
     bool settled;
     uint64_t term, commit;
     uint64_t voters, learners;
@@ -83,7 +83,7 @@ static void survey(struct survey *s, const struct cluster_seen *all, const struc
     }
 }
 
-/* The nodes that have been suspected for long enough. */
+/* The nodes that have been suspected for at least replace_after. */
 static uint64_t overdue(struct replace_replicas *t, const struct survey *s, int64_t now) {
     uint64_t suspected = 0, late = 0;
     for (uint16_t group = 1; group <= t->groups; group++) suspected |= s->shards[group].suspected;
@@ -98,7 +98,7 @@ static uint64_t overdue(struct replace_replicas *t, const struct survey *s, int6
 
 /* ---- what is done ---- */
 
-/* Of the nodes that every voter trusts, the one with the fewest replicas; 0: there is none. */
+/* Of the nodes that every voter trusts, the one with the fewest replicas; 0: no such node. */
 static uint16_t newcomer(const struct survey *s, const struct shard *g) {
     uint16_t best = 0;
     for (uint64_t left = s->roomy & ~(g->voters | g->learners | g->doubted); left; left &= left - 1)
@@ -122,7 +122,7 @@ static struct wish wish_of(uint8_t what, uint16_t node) {
     return (struct wish){.what = what, .count = node != 0, .nodes = {node}};
 }
 
-/* Rules 1 to 3. count 0: none applies, or the shard has to wait. */
+/* Rules 1 to 3. count 0: no rule applies, or the shard has to wait. */
 static struct wish next_step(const struct replace_replicas *t, const struct survey *s, const struct shard *g,
                              uint64_t away) {
     if (__builtin_popcountll(g->voters) > t->replicas) return wish_of(CHANGE_REMOVE, leaver(s, g));
@@ -141,7 +141,8 @@ static bool all_whole(const struct replace_replicas *t, const struct survey *s) 
     return true;
 }
 
-/* Rule 4: the shard in which a move evens out the most. Each move lowers the sum of the squares of `held`, so the moves end. */
+/* Rule 4: the shard in which a move evens out the most. Each move lowers the sum of the squares of `held`, so the
+ * moves end. */
 static uint16_t most_uneven(const struct replace_replicas *t, const struct survey *s) {
     uint16_t best = 0;
     int most = 1;
@@ -156,7 +157,8 @@ static uint16_t most_uneven(const struct replace_replicas *t, const struct surve
     return best;
 }
 
-/* Rule 5, which ends as rule 4 does. A successor must be trusted by all voters, and have room. */
+/* Rule 5. It terminates for the same reason as rule 4. A successor must be trusted by all voters, and have disk
+ * space. */
 static void spread_leaders(struct replace_replicas *t, const struct survey *s, int64_t now,
                            const struct repair_port *means, void *context) {
     uint16_t best = 0, successor = 0;

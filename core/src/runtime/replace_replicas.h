@@ -1,16 +1,17 @@
-/* Which nodes have the replicas of shards: the mender's rules for a sharded cluster (runtime/repair.h).
+/* Places the replicas of shards on nodes: the repairer's rules for a sharded cluster (runtime/repair.h).
  *
  * At each look, a shard whose leader is settled takes the first step that applies:
  *
- *   1. it has a voter too many        remove one: a voter that is away, else the one with the most replicas
- *   2. it has a learner               promote it when it has caught up; remove it if it is away itself, or its disk stays full
- *   3. a voter is away                add the node with the fewest replicas as a learner
- *   4. no shard has anything to do    the same, if a voter has two replicas more than that node; one shard at a time
- *   5. nor that                       its leader hands over, if it leads two shards more than another voter; one shard at a time
+ *   1. it has too many voters   remove one: a voter that is away, else the one with the most replicas
+ *   2. it has a learner         promote it once it has caught up; remove it if it is away, or its disk stays full
+ *   3. a voter is away          add the node with the fewest replicas as a learner
+ *   4. no shard needs 1 to 3    add that node if a voter has two replicas more than it; one shard at a time
+ *   5. no shard needs 1 to 4    a leader that leads two shards more than another voter transfers leadership;
+ *                               one shard at a time
  *
- * A member is away when a majority of the shard's voters have suspected it for `replace_after`. Each step is an entry in the shard's own
- * log, so a shard without its majority changes nothing. The next step follows from the members alone: after a restart of all nodes, a
- * replacement continues where it was. */
+ * A member is away when a majority of the shard's voters have suspected it for `replace_after`. Each step is an
+ * entry in the shard's own log, so a shard without its majority changes nothing. The next step follows from the
+ * members alone: after a restart of all nodes, a replacement continues where it was. */
 #pragma once
 
 #include "runtime/repair.h"

@@ -14,11 +14,11 @@
 struct complaint;
 struct hosting;
 
-#define CLIENTS_MAX (UINT16_MAX - QRT_CLIENT) /* that a cluster has at a time: so many ids there are */
+#define CLIENTS_MAX (UINT16_MAX - QRT_CLIENT) /* at one time: the number of client ids */
 
-/* How a node's process is started that is an interpreter: where protocol or machine is a script. */
+/* How to start a node's process as an interpreter, if the protocol or the machine is a script. */
 struct launch {
-    char **argv; /* program and arguments, ended by NULL; NULL: there is no way */
+    char **argv; /* program and arguments, ended by NULL; NULL: not known */
     struct bytes cargo;
 };
 
@@ -28,30 +28,30 @@ struct runtime_config {
     const void *protocol_options; /* owned by the cluster above; outlives the runtime */
     const struct machine_class *machine;
     uint64_t bugs;
-    struct acts *acts; /* simulated: numbers what they do (protocol/acts.h); else NULL */
+    struct acts *acts; /* simulated: numbers the acts of the bugs (protocol/acts.h); else NULL */
     struct detectors_config watch;
     struct quorum_rule quorum; /* of the members of one group */
     struct shards shards;
     struct network *network; /* simulated; NULL: none. The cluster above has a reference to it */
-    uint16_t founders;       /* how many it begins with, where options.spares may join them; 0: there are no spares */
-    uint64_t left;           /* of these, who was replaced since, bit i - 1: node i: clients ask them no more */
+    uint16_t founders;       /* the initial number of nodes, if options.spares may join them; 0: no spares */
+    uint64_t left;           /* nodes that were replaced, bit i - 1: node i; clients no longer ask them */
     const struct plan *plan; /* may be NULL */
     const struct hosting
         *hosting;      /* live: where its nodes are, when no option says it (runtime/live/hosting.h); else NULL */
-    const void *place; /* what the site wants to know of them; copied */
+    const void *place; /* the hosting's own settings for these nodes; copied */
     /* NULL: protocol and machine are built-in ones, or may be called anywhere; outlives the runtime. */
     const struct launch *launch;
 };
 
-/* How a proposal or operation that came through the API stands. Tickets count from 1. */
+/* The state of a proposal or operation that came through the API. Tickets count from 1. */
 struct ticket {
-    bool done, unsent, expired; /* the latter two as of struct answer */
-    bool lent;                  /* live: its client is nobody's own */
+    bool done, unsent, expired; /* unsent, expired: see struct answer */
+    bool lent;                  /* live: it uses a client from the shared pool */
     qrt_status status;
     uint16_t node, leader;
     uint64_t term, index;
     int64_t proposed, answered; /* ns */
-    struct blob *data;          /* of the answer; NULL: it has none */
+    struct blob *data;          /* of the answer; NULL: empty */
 };
 
 struct tickets { /* zeroed: none */
@@ -60,11 +60,11 @@ struct tickets { /* zeroed: none */
 };
 
 uint64_t tickets_add(struct tickets *t, uint16_t node, int64_t now);
-struct ticket *tickets_at(const struct tickets *t, uint64_t ticket); /* NULL: none of that number */
+struct ticket *tickets_at(const struct tickets *t, uint64_t ticket); /* NULL: no such ticket */
 void tickets_answer(struct tickets *t, const struct answer *a, int64_t now);
-/* A node died: what it had not answered may or may not come true. */
+/* A node died: the outcome of its unanswered tickets is unknown. */
 void tickets_orphan(struct tickets *t, uint16_t node, int64_t now);
-void tickets_forget(struct tickets *t, uint64_t ticket); /* nobody asks for it any more */
+void tickets_forget(struct tickets *t, uint64_t ticket); /* its result will not be asked for again */
 void tickets_clone(struct tickets *to, const struct tickets *from);
 void tickets_free(struct tickets *t);
 
@@ -74,7 +74,7 @@ struct runtime_counts {
     char why_raised[256]; /* the first time */
     /* Live: directives that were carried out more than 0.1 s after their time, and crashes and pauses that were left out. */
     uint64_t late, left_out;
-    int64_t late_most; /* ns, of which verb and node (0: more than one) */
+    int64_t late_most; /* the longest delay in ns, with its verb and node (0: more than one) */
     uint8_t late_verb;
     uint16_t late_node;
     uint64_t missed, missed_message; /* directives whose message was not under way; of the first, its id */
@@ -87,40 +87,40 @@ struct node_busy {
     int64_t processor, sending, receiving;
 };
 
-struct node_view { /* one node, as people see it */
+struct node_view { /* one node, as users see it */
     uint16_t node;
     bool up, paused;
     const void *state;             /* simulated: of its protocol, until its next step; NULL: it is down */
     int32_t pid;                   /* live: of the node's own process; 0: it has none, or is down */
     uint64_t captured, uncaptured; /* bytes written; inputs that were not, because the capture had stopped */
-    /* Live: connections that had no right to be there, that sent more than the node could take, that the system refused. */
+    /* Live: connections that were not authorised, that sent more than the node could take, that the system refused. */
     uint64_t refused, shut, unaccepted;
-    /* Live: its first timer to ring later than the protocol's bound, ns late, and when; 0: none. */
+    /* Live: the first timer that fired later than the protocol's bound: by how many ns, and when; 0: none. */
     int64_t late, late_at;
-    bool denied;  /* of a node by hand: it refuses the key of the client that asks */
-    uint8_t part; /* the same, where members have come and gone: enum deploy_part; 0: it votes */
-    /* Of its own process, in bytes: resident, and the most beside its data; 0: not known. */
+    bool denied;  /* by hand: the node refuses the key of the client that asks */
+    uint8_t part; /* by hand, if members have changed: enum deploy_part; 0: it votes */
+    /* Bytes of the node's process: resident memory, and the budget for memory beside its data; 0: not known. */
     uint64_t memory, memory_budget;
     uint16_t metrics_port; /* live: where its metrics are served; 0: nowhere */
     uint64_t restarts;     /* live: how often it was started again */
-    int64_t sync; /* live: what its disk takes for a sync, ns, as a mean of the latest; 0: it had none lately */
+    int64_t sync;          /* live: the mean time of its latest syncs, ns; 0: no recent sync */
     struct protocol_status status;
     struct host_counts counts;
-    /* Its disk is full: it takes on nothing new, and can still write so many bytes of its log; filled: by a fault. Checkpoints
-     * that it left out for want of room. */
+    /* full: its disk is full, and it accepts no new work. filled: a fault caused that. reserve: bytes that it can
+     * still write to its log. skipped: checkpoints that it skipped because the disk was full. */
     bool full, filled;
     uint64_t reserve, skipped;
     uint64_t suspects[SIM_NODE_WORDS];         /* bit i - 1: its failure detector suspects node i */
     struct node_busy busy;                     /* zeros where messages cost nothing */
-    struct vitals sample;                      /* what its last heartbeat said of its machine */
-    int64_t clock;                             /* its wall clock, ns before the time of the run */
-    struct hearing heard[FAULT_NODES_MAX + 1]; /* by its failure detector; without one nothing is written here */
-    /* Last, as a node that is well has nothing here and publishes its view after every burst. */
+    struct vitals sample;                      /* the metrics that it sent with its last heartbeat */
+    int64_t clock;                             /* how far its wall clock is ahead of the run's time, ns */
+    struct hearing heard[FAULT_NODES_MAX + 1]; /* by its failure detectors; not written without them */
+    /* The texts come last: a healthy node has none of them, and publishes its view after every burst. */
     char why_uncaptured[CAPTURE_WHY_MAX], why_down[ERROR_TEXT_MAX];
-    char damage[STORE_DAMAGE_MAX]; /* what its disk lost, while it takes that from its peers */
-    char unserved[128];            /* live: why its metrics are served nowhere, though they are wanted */
-    char differs[256];             /* by hand: another replica is not what this one is */
-    char injected[INJECTED_MAX];   /* by hand: the faults that people have injected, since when, and what ends each */
+    char damage[STORE_DAMAGE_MAX]; /* what its disk lost, while it recovers that from its peers */
+    char unserved[128];            /* live: why its metrics are not served although they were requested */
+    char differs[256];             /* by hand: how another replica differs from this one */
+    char injected[INJECTED_MAX];   /* by hand: the injected faults, since when, and what ends each */
     char machine[64];              /* by hand: its state machine; "": it has not said */
 };
 
@@ -128,47 +128,48 @@ struct node_view { /* one node, as people see it */
 
 /* "the disk of n2 is full ...: make room there"; false where it is not. */
 bool view_full_text(const struct node_view *v, char *out, size_t size);
-/* "messages of n2 are of another version (theirs 3, ours 4): upgrade one of them"; false where all speak this one. */
+/* "messages of n2 have another version (theirs 3, ours 4): upgrade one of them"; false if all versions match. */
 bool view_version_text(const struct node_view *v, char *out, size_t size);
-/* All that is wrong with one that is up: these, "damaged: wal-...; records of index 812 to 1000 are taken from the peers"; false where there is none. */
+/* All warnings about a node that is up: the two above, "damaged: wal-...; records of index 812 to 1000 are taken
+ * from the peers", and others. False: it has no warning. */
 bool view_warning_text(const struct node_view *v, char *out, size_t size);
 /* Fills in what a host shows by itself. death: why it is down. */
 void view_host(const struct host *h, const char *death, struct node_view *v);
-void view_report(const struct node_view *v, struct node_report *out); /* what a diagnosis wants to know of it */
+void view_report(const struct node_view *v, struct node_report *out); /* the part of a view that a diagnosis needs */
 
-/* Who is told a run again, from event `from` up to `to`. */
+/* Observes a rerun, from event `from` up to `to`. */
 struct onlooker {
     void *context;
     uint64_t from, to;
-    /* Of its mistake; where some are left out, it is another run from there on. NULL: it is as it was. */
+    /* The acts of the run's bug. If some are left out, the run differs from there on. NULL: the run is unchanged. */
     struct acts *acts;
-    /* Every event from the beginning on; false: it is not the run's, and the telling ends. */
+    /* Receives every event from the beginning. False: the event is not the original run's, and the rerun ends. */
     bool (*event)(void *context, const qrt_event *e, uint64_t number);
     /* A frame that leaves a node, or that comes from a client; its id is its send's link. */
     void (*frame)(void *context, struct bytes frame);
-    /* How a node stands behind the step that has that event; at the beginning, how all stand. NULL: it is down. */
+    /* A node's state after the step that has that event; at the beginning, every node's state. NULL: it is down. */
     void (*state)(void *context, uint64_t number, uint16_t node, const struct protocol *p, const void *state);
 };
-struct sim_rerun; /* what a run was: enough to run it again, whatever becomes of it */
+struct sim_rerun; /* all that is needed to repeat a run; independent of its cluster */
 
-/* A frame, and one that is under way. arrives: ns; -1: it waits until its receiver goes on. */
+/* Callbacks for a frame, and for a frame in flight. arrives: ns; -1: it waits until its receiver resumes. */
 typedef void frame_fn(void *context, struct bytes frame);
 typedef void passing_fn(void *context, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives);
 
-/* The one table through which the cluster layer drives simulator and live alike. */
-/* What people did to a run. */
-#define CALL_BETWEEN UINT64_MAX /* nothing was left to happen at that time */
+/* struct runtime_class, below, is the one table through which the cluster layer drives both runtimes. */
+/* A struct call records one thing that the user did to a run. */
+#define CALL_BETWEEN UINT64_MAX /* no event was left at that instant */
 enum call_kind { CALL_PROPOSE, CALL_CLIENT, CALL_SUBMIT, CALL_STOP_CLIENTS, CALL_FAULT, CALL_ADVISE };
 struct call {
     uint64_t events; /* of the simulation, before it */
     int64_t now;
     uint64_t amid; /* events of the same instant before it, and after the call before it; CALL_BETWEEN: all of them */
     uint64_t number;
-    uint32_t size; /* of its data, which stand one behind the other */
+    uint32_t size; /* of its data; the data of all calls is concatenated */
     uint16_t who;
     uint8_t kind, operation;
 };
-/* plan: of CALL_FAULT. False: that is enough. */
+/* plan: of CALL_FAULT. False: stop the iteration. */
 typedef bool call_fn(void *context, const struct call *call, struct bytes data, const struct plan *plan);
 
 struct runtime_class {
@@ -179,34 +180,36 @@ struct runtime_class {
     /* config: the clone's own, with pointers that outlive it. NULL where it cannot. */
     void *(*clone)(const void *runtime, const struct runtime_config *config, struct trace_sink sink);
     int64_t (*now)(void *runtime);
-    /* Until `until`, or the condition; QRT_MORE after slice_ns of wall time (0: never); QRT_ETIMEOUT with a condition. */
+    /* Until `until`, or the condition; QRT_MORE after slice_ns of wall time (0: never); QRT_ETIMEOUT with a
+     * condition. */
     qrt_status (*run)(void *runtime, int64_t until, const struct condition *condition, int64_t slice_ns);
     uint64_t (*step)(void *runtime, uint64_t count); /* events carried out; NULL where time is real */
     uint16_t (*leader)(void *runtime);               /* of the first group */
     /* What its nodes show of one group. */
     void (*look)(void *runtime, uint16_t group, struct cluster_seen *out);
-    uint16_t (*size)(void *runtime); /* how many nodes there are by now; NULL: as many as ever */
+    uint16_t (*size)(void *runtime); /* the current number of nodes; NULL: it never changes */
     void (*view)(void *runtime, uint16_t node, struct node_view *view);
-    bool (*cut)(void *runtime, uint16_t from, uint16_t to);                          /* by a standing partition */
+    bool (*cut)(void *runtime, uint16_t from, uint16_t to); /* whether a partition or a cut blocks that link */
     bool (*inspect)(void *runtime, uint16_t node, inspect_fn *field, void *context); /* false: the node is down */
     /* What a node holds: node/holdings.h. */
     qrt_status (*holds)(void *runtime, uint16_t node, struct bytes question, struct buffer *answer);
     qrt_status (*propose)(void *runtime, uint16_t node, struct bytes data, uint64_t *ticket);
     /* A copy, and the answer's bytes (valid until the next call on the runtime). False: no such ticket. */
     bool (*ticket)(void *runtime, uint64_t ticket, struct ticket *out, struct bytes *data);
-    void (*forget)(void *runtime, uint64_t ticket); /* nobody asks for it any more */
-    /* w NULL: manual. 0: all ids are taken by clients that are manual, or not yet done. */
+    void (*forget)(void *runtime, uint64_t ticket); /* its result will not be asked for again */
+    /* Adds a client; job NULL: a manual one. 0: all ids are taken by clients that are manual, or not yet done. */
     uint16_t (*client)(void *runtime, const struct client_job *job);
-    /* How many more there may be now, counted up to `wanted` at least. */
+    /* How many more clients can be added now; the count may stop at `wanted`. */
     size_t (*client_room)(void *runtime, size_t wanted);
-    /* client 0: live, one that is nobody's own and waits for nothing. */
+    /* client 0: live, any idle client from the shared pool. */
     qrt_status (*submit)(void *runtime, uint16_t client, uint8_t operation, struct bytes command, uint64_t *ticket);
-    /* Nobody waits for a client's operation any more: if nothing of it was sent it fails now, else it goes on. NULL where
-     * sending is certain. */
+    /* The caller no longer waits for a client's operation. If it was not sent yet it fails now; otherwise it
+     * continues. NULL if operations are always sent. */
     void (*withdraw)(void *runtime, uint64_t ticket);
     void (*stop_clients)(void *runtime);
-    /* From now on threads share it: run() and questions to nodes call recess(handle, false) before they wait, and with true
-     * behind it. And ends these waits, as if their time were up. NULL: only one thread can use it. */
+    /* share: from now on several threads use the runtime. run() and queries of nodes call recess(handle, false)
+     * before they wait, and recess(handle, true) afterwards. hurry: ends these waits as if they had timed out. NULL:
+     * only one thread can use the runtime. */
     void (*share)(void *runtime, void (*recess)(void *handle, bool back), void *handle);
     void (*hurry)(void *runtime);
     /* Times of the directives count from now; a directive at 0 takes effect at once. */
@@ -218,21 +221,21 @@ struct runtime_class {
     const struct history *(*history)(void *runtime);
     void (*counts)(void *runtime, struct runtime_counts *counts);
     uint64_t (*fingerprint)(void *runtime);
-    /* It began with an earlier cluster's data, so that its history has no known beginning. NULL: never. */
+    /* Whether it began with an earlier cluster's data, so that its history has no known beginning. NULL: never. */
     bool (*inherited)(void *runtime);
-    /* What the nodes' own code raised, in full, oldest first. NULL: whoever called it has that. */
+    /* The tracebacks of errors in the user's code, oldest first. NULL: the code ran in the caller, which has them. */
     void (*tracebacks)(void *runtime, void (*each)(void *context, const char *text), void *context);
-    /* Gives what nodes and clients have said since event `from`, in order, and keeps what they say from now on. False: it had not kept
-     * that from there on. NULL where time is real, as the next. */
+    /* Gives the frames that nodes and clients have sent since event `from`, in order, and keeps all frames from now
+     * on. False: they were not kept from that event on. NULL in real time, as is under_way. */
     bool (*overhear)(void *runtime, uint64_t from, frame_fn *each, void *context);
     void (*under_way)(void *runtime, passing_fn *each, void *context);
-    /* Of a run that can be told again, all that this takes; its protocol and machine must outlive it. NULL: it cannot, or its
-     * events are not all recorded. */
+    /* Returns all that is needed to repeat the run; its protocol and machine must outlive the result. NULL: the run
+     * cannot be repeated, or not all its events are recorded. */
     struct sim_rerun *(*retelling)(const void *runtime);
     bool (*retell)(struct sim_rerun *r,
-                   const struct onlooker *onlooker); /* false: it went another way, and ended there */
+                   const struct onlooker *onlooker); /* false: the rerun diverged, and ended there */
     void (*forget_rerun)(struct sim_rerun *r);
-    /* With what it began, and what was done to it. */
+    /* The run's initial configuration, and the user's calls. */
     const struct runtime_config *(*setup)(const struct sim_rerun *r);
     void (*calls)(const struct sim_rerun *r, call_fn *each, void *context);
 };

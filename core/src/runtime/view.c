@@ -1,4 +1,4 @@
-/* What people are told of a node's view. */
+/* Fills in a node's view, and words its warnings. */
 #include <stdio.h>
 #include <string.h>
 

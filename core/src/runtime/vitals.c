@@ -1,8 +1,8 @@
 #include "runtime/vitals.h"
 
-#define WORN_NS 500000000 /* that a sync takes longer on a disk that is about to fail */
+#define WORN_NS 500000000 /* added to a sync on a disk that is about to fail */
 
-/* A strain takes its part of what is free, too. */
+/* A fault takes its share of what is free. */
 static void add(struct vitals *v, enum metric m, int64_t taken) {
     if (v->of[m] >= 0) v->of[m] += (int64_t)((__int128)(SAMPLE_WHOLE - v->of[m]) * taken / FAULT_WHOLE);
 }
