@@ -46,7 +46,7 @@ const char *directive_breaks(const struct directive *d, const struct fault_model
     case FAULT_EXPIRE:
     case FAULT_PROPOSE:
     case FAULT_RESUME:
-    case FAULT_FILL: /* whoever has no room refuses, or stops when its reserve is used up too */
+    case FAULT_FILL: /* a node with a full disk refuses, or stops when its reserve is used up too */
     case FAULT_FREE:
     case FAULT_TRANSFER:
     case FAULT_ADD:

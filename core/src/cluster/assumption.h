@@ -1,4 +1,4 @@
-/* What a plan does beyond the fault model of a protocol: the assumption that a violation may rest on. */
+/* Finds where a plan exceeds a protocol's fault model: the broken assumption that may explain a violation. */
 #pragma once
 
 #include "fault/plan.h"
@@ -10,6 +10,6 @@ struct broken_assumption {
     int64_t at;          /* ns: when that takes effect */
 };
 
-/* What the model assumes and the directive does not keep to; NULL: it keeps to all. */
+/* The assumption of the model that the directive breaks; NULL: it breaks no assumption. */
 const char *directive_breaks(const struct directive *d, const struct fault_model *m);
 struct broken_assumption assumption_broken(const struct plan *plan, const struct fault_model *model);

@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 
-#define SENT_MAX 65536 /* messages on their way; of more the oldest are forgotten, and a delay may be missed */
+#define SENT_MAX 65536 /* messages in flight; beyond this the oldest are forgotten, and a delay may be missed */
 #define WRITES_MAX 64  /* of a node, at a time; likewise */
 
 static const char bounded[] = "messages and steps take no longer than a known bound";
@@ -85,7 +85,8 @@ static void on_stored(struct bounds *b, const qrt_event *e) {
            e->node, ms(e->time - w->due + b->bound));
 }
 
-/* By its verb: whom it hits, and for how long, does not matter. Of crashes the disk's fate does, which their events have. */
+/* Only the verb matters, not the target or the duration. Crashes depend on the disk's fate, which their own events
+ * carry. */
 static void on_fault(struct bounds *b, const qrt_event *e) {
     if (e->detail == FAULT_CRASH || e->detail == FAULT_RESTART) return;
     const char *assumes = directive_breaks(&(struct directive){.verb = e->detail}, b->model);

@@ -1,10 +1,12 @@
-/* What a live run did to the assumptions of a protocol that needs a bound on delays, found in its trace: a machine that is busy,
- * a long pause or a fault of the plan breaks them, and a violation then is no mistake of the protocol. The verdict stays what it
- * is, as in a campaign beyond the fault model; the report says which assumption was broken first, how, and when.
+/* Finds in the trace of a live run where it broke the assumptions of a protocol that needs bounded delays. A busy
+ * machine, a long pause or a planned fault can break them, and a violation is then not the protocol's fault. The
+ * verdict does not change, as in a campaign beyond the fault model; the report says which assumption was broken
+ * first, how, and when.
  *
- * Watched are: how long messages between nodes took from their sending to their step, with the write that begins in that step;
- * timers that rang late (the nodes tell, runtime.h); messages that a full queue or a missing link lost; and what plans did
- * beyond the model (assumption.h). Two delays that break a bound only together are not seen. */
+ * Monitored are: the time from sending a message between nodes to the step that receives it, including a write that
+ * begins in that step; timers that fired late (nodes report them, runtime.h); messages lost to a full queue or a
+ * missing link; and faults beyond the model (assumption.h). Two delays that break a bound only together are not
+ * detected. */
 #pragma once
 
 #include "cluster/assumption.h"
@@ -15,15 +17,15 @@ struct bounds;
 #define BOUNDS_TEXT_MAX 160
 
 struct breach {
-    int64_t at; /* ns; -1: there was none */
+    int64_t at; /* ns; -1: no breach */
     const char *assumes;
     char how[BOUNDS_TEXT_MAX]; /* "delay bound 50 ms, n2 to n3 took 71 ms" */
 };
 
-/* Sits before the checkers' sink. bound: ns, of a message and what it causes. */
+/* The monitor passes events on to the checkers' sink. bound: ns, for a message and the write that it causes. */
 struct bounds *bounds_new(const struct fault_model *model, uint16_t nodes, int64_t bound, struct trace_sink checkers);
 void bounds_free(struct bounds *b);
 struct trace_sink bounds_sink(struct bounds *b);
-/* A node's timer rang so late; such as are within the bound are passed over. */
+/* Reports that a node's timer fired `late` ns late. Delays within the bound are ignored. */
 void bounds_late(struct bounds *b, uint16_t node, int64_t late, int64_t at);
 const struct breach *bounds_first(const struct bounds *b);

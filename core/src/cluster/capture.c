@@ -1,4 +1,4 @@
-/* What a cluster says about itself in its capture: enough to make its nodes again. */
+/* The description of a cluster in its capture: enough to create its nodes again. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +26,7 @@ qrt_status cluster_capture(struct cluster *c, bool own, bool shared, struct erro
     add_options(options, &cluster_option_table, o, capture_has_option);
     add_options(options, &c->config.protocol->options, c->protocol_options, capture_has_option);
     json_object_del(options, "network");                          /* a replay has the inputs, and no links */
-    if (o->disk != DISK_MEMORY) json_object_del(options, "disk"); /* whichever it is */
+    if (o->disk != DISK_MEMORY) json_object_del(options, "disk"); /* the kind of disk does not matter */
     json_t *root =
         json_pack("{s:s, s:i, s:s, s:s, s:b, s:o}", "quorate", version_text(), "capture", CAPTURE_FORMAT, "protocol",
                   c->config.protocol->name, "runtime", c->class->name, "clients", !shared, "options", options);

@@ -1,4 +1,4 @@
-/* Options that are each in range: do their values go together, and does the protocol stand them? */
+/* Checks that options, each valid alone, fit each other and the protocol. */
 #include <string.h>
 
 #include "cluster/cluster.h"
@@ -21,7 +21,7 @@ static qrt_status spares_fit(const struct cluster *c, struct error *e) {
     return QRT_OK;
 }
 
-/* Who can decide about its own nodes: by entries of a log. */
+/* Whether the protocol can decide repairs, which takes a replicated log. */
 static bool repairs(const struct protocol *p) {
     return p->log && p->model->crash_recovers && !p->values && !p->elects && !protocol_overseers(p);
 }
@@ -92,7 +92,7 @@ qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
     return p->fits ? p->fits(c->protocol_options, (uint16_t)(o->shards ? o->replicas : o->nodes), e) : QRT_OK;
 }
 
-/* Where both figures of its links are set, none is left to the profile. */
+/* Whether delay and jitter are set so that the profile has no effect. */
 static bool sets_links(const struct cluster_options *o) {
     uint8_t kind = (uint8_t)(o->delay_kind + 1);
     return o->delay && (o->jitter || (kind != DIST_UNIFORM && kind != DIST_NORMAL));

@@ -1,7 +1,7 @@
-/* Checkpoints that people want: each node that is up saves what it has applied.
+/* Checkpoints on request: each node that is up saves what it has applied.
  *
- * Who has just been told that a value is committed expects it in the checkpoint, and followers hear of that a heartbeat later. So they
- * are waited for at first, though not for ever: one that is cut off saves what it has. */
+ * A user who has just seen a value committed expects it in the checkpoint, but followers learn of the commit a
+ * heartbeat later. So the call first waits for them, for a limited time: a node that is cut off saves what it has. */
 #include "cluster/cluster.h"
 
 #include <stdio.h>
@@ -16,9 +16,9 @@ static bool saves(const struct protocol *p) {
 
 struct saved {
     uint16_t nodes;   /* that are up */
-    uint64_t least;   /* all of them have a checkpoint up to there */
-    uint64_t commit;  /* and one of them knows as committed up to there */
-    uint64_t skipped; /* how many were left out because a disk was full, ever */
+    uint64_t least;   /* every such node has a checkpoint up to this index */
+    uint64_t commit;  /* the highest commit index among them */
+    uint64_t skipped; /* checkpoints skipped so far because a disk was full */
 };
 
 static struct saved look(struct cluster *c) {

@@ -76,14 +76,14 @@ static bool is_set(const qrt_option *settings, size_t count, const char *name) {
     return false;
 }
 
-/* A live cluster runs on while nobody looks: what nobody asked to have recorded whole has an end. */
+/* A live cluster keeps running unattended, so by default it records only its latest events. */
 static void keep_last(struct cluster_options *o, const qrt_option *settings, size_t count) {
     if (o->runtime != RUNTIME_LIVE || is_set(settings, count, "record")) return;
     o->record = RECORD_LAST;
     if (!is_set(settings, count, "record_last")) o->record_last = LIVE_RECORD_LAST;
 }
 
-/* Whoever tries another protocol brings the first one's options along. */
+/* Names the protocols that have the option: users often keep options when they switch protocols. */
 static qrt_status name_owners(const struct protocol *own, const char *option, struct error *e) {
     char owners[ERROR_TEXT_MAX / 2];
     size_t at = 0;
@@ -133,7 +133,7 @@ static qrt_status set_quorum(struct cluster *c, struct error *e) {
     uint32_t nodes = shards_voters(&c->config.shards, (unsigned)c->config.options.nodes);
     if (!protocol_votes(p) && strcmp(text, "majority"))
         return error_set(e, QRT_EUNSUPPORTED, "%s has no choice of quorums: leave out quorum=%s", p->name, text);
-    if (nodes > QUORUM_NODES_MAX) { /* nobody votes by this rule: only its sizes are asked for */
+    if (nodes > QUORUM_NODES_MAX) { /* no protocol of this size votes: only the rule's sizes are used */
         uint16_t majority = (uint16_t)(nodes / 2 + 1);
         c->config.quorum =
             (struct quorum_rule){.kind = QUORUM_MAJORITY, .nodes = (uint16_t)nodes, .size = {majority, majority}};
@@ -149,7 +149,7 @@ struct cluster *cluster_new(const char *protocol, const qrt_option *settings, si
     return cluster_new_with(protocol, settings, count, machine, &(struct cluster_extras){0}, e);
 }
 
-/* Code of the user's own runs in the nodes. A script's is called on the thread that its interpreter lends it, and on no other. */
+/* Checks that live nodes can run the user's code. A script may be called only on its interpreter's thread. */
 static qrt_status check_live_code(const struct cluster *c, const struct cluster_extras *extras, struct error *e) {
     bool threads = c->config.options.transport == TRANSPORT_INPROC;
     if (extras->launch && threads)
@@ -196,7 +196,7 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     }
     if ((extras->protocol || machine) && c->config.options.runtime == RUNTIME_LIVE && check_live_code(c, extras, e))
         goto fail;
-    if (extras->remote) *c->config.options.capture = 0; /* its nodes' affair */
+    if (extras->remote) *c->config.options.capture = 0; /* the nodes write their own captures */
     if (*c->config.options.capture && cluster_capture(c, extras->protocol || machine, extras->hosting, e)) goto fail;
     c->config.launch = extras->launch;
     c->config.acts = extras->acts;
@@ -266,7 +266,7 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
 }
 /* ---- running ---- */
 
-/* The same for who has: some protocols have none. */
+/* Says why there is no leader, also for protocols that need no leader. */
 static void say_leader_missing(struct cluster *c, char *out, size_t size) {
     char why[ERROR_TEXT_MAX - 192];
     cluster_no_leader(c, why, sizeof why);
@@ -300,14 +300,14 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
     }
 }
 
-/* A proposal that was refused, or never reached a leader, has not ended: it is sent on its way as when it is awaited. */
+/* A proposal that was refused, or never reached a leader, has not ended: it is retried, as cluster_await does. */
 static qrt_status run_ticket(struct cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, struct error *e) {
     qrt_result result;
     struct error ignored;
     qrt_status s = cluster_await(c, ticket, until, slice_ns, &result, e);
     if (s) return s;
     if (cluster_result(c, ticket, &result, &ignored) == QRT_MORE) return QRT_ETIMEOUT;
-    if (e) *e = (struct error){0}; /* how it ended is for cluster_result to say */
+    if (e) *e = (struct error){0}; /* cluster_result reports how it ended */
     return QRT_OK;
 }
 

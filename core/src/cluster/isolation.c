@@ -1,5 +1,5 @@
-/* Transactions of clients: where they can run, and whether they were isolated. The check of isolation levels judges all operations
- * together, since linearizability is judged key by key. */
+/* Transactions of clients: where they can run, and whether they were isolated. The check of isolation levels judges
+ * all operations together, since linearizability is judged key by key. */
 #include "cluster/cluster.h"
 
 #include <inttypes.h>
@@ -56,8 +56,8 @@ static bool uses_lists(const struct history_operation *op) {
     return false;
 }
 
-/* The operations on lists, or the others. They share no key, so each part is judged by itself. Operations keep their numbers. False:
- * none of the part has ended ok. */
+/* The operations on lists, or the others. They share no key, so each part is judged by itself. Operations keep their
+ * numbers. False: none of the part has ended ok. */
 static bool take_part(const struct history *h, bool lists, struct history *part) {
     bool answered = false;
     history_clone(part, h);

@@ -24,7 +24,7 @@ static bool leads(const struct census *t, uint16_t node) {
     return (t->led[node / 64] & ~t->gone[node / 64]) >> node % 64 & 1;
 }
 
-/* Whoever leads, is up and is not paused is a leader, as qrt_cluster_leader has it. */
+/* A node counts as a leader if it leads, is up and is not paused, as in qrt_cluster_leader. */
 static void on_change(struct census *t, const qrt_event *e) {
     bool before = leads(t, e->node);
     if (e->kind == QRT_KIND_ROLE) {
@@ -89,7 +89,7 @@ void serve_measure(const struct history *h, int64_t from, int64_t now, uint8_t f
     times_sort(s->latencies, s->ok);
     times_sort(ends, s->ok);
     s->time = h->count ? last - (h->operations[0].invoke_ns > from ? h->operations[0].invoke_ns : from) : 0;
-    ends[s->ok] = last; /* they went on asking until then */
+    ends[s->ok] = last; /* clients kept trying until then */
     for (size_t i = 1; i <= s->ok; i++)
         if (ends[i] - ends[i - 1] > s->gap) s->gap = ends[i] - ends[i - 1];
     free(ends);

@@ -1,7 +1,7 @@
-/* What a run comes to, in numbers: the columns of a sweep, and what a cluster says when it is asked.
+/* The measures of a run: the columns of a sweep, and a cluster's measures().
  *
- * Those of leaders and messages are counted from events, as they are emitted or as they were recorded; those of clients are
- * read off their history. */
+ * Measures of leaders and messages are counted from events, as they are emitted or from the recorded trace. Measures
+ * of clients come from their history. */
 #pragma once
 
 #include "cluster/cluster.h"
@@ -35,9 +35,9 @@ extern const char *const measure_names[MEASURES];
 struct census { /* from the first event on */
     struct trace_sink next;
     uint64_t led[SIM_NODE_WORDS], gone[SIM_NODE_WORDS]; /* by node; gone: down, or paused */
-    uint16_t leaders;                                   /* that are there */
-    int64_t since, without;                             /* when the last one went; time without any before that */
-    int64_t first;                                      /* when there was one; -1: never */
+    uint16_t leaders;                                   /* that are up and not paused */
+    int64_t since, without; /* when the last leader was lost; the time without a leader before that */
+    int64_t first;          /* when there first was a leader; -1: never */
     uint64_t elections, messages, writes;
 };
 
@@ -47,15 +47,15 @@ struct trace_sink census_wrap(void *context, struct trace_sink next);
 bool census_recorded(struct cluster *c, struct census *t, struct error *e);
 
 struct column {
-    uint8_t measure;  /* enum measure; MEASURES: somebody else measures it */
+    uint8_t measure;  /* enum measure; MEASURES: the caller measures it */
     uint8_t function; /* enum history_function: of these operations alone, as in "put.p99"; 0: of all */
 };
 qrt_status column_named(const char *name, struct column *column, struct error *e);
-/* A value for each column that is ours. What is not there, such as the latency where nobody was answered, is NaN. Operations that
- * ended before `from` do not count. */
+/* Fills in each column that has a measure. An undefined value, such as the latency if no operation succeeded, is
+ * NaN. Operations that ended before `from` do not count. */
 void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
                      size_t count, double *values);
-/* As JSON: null is what is not there. */
+/* As JSON; an undefined value is null. */
 const char *report_measures(struct cluster *c, struct error *e);
 
 struct served { /* what clients saw */

@@ -1,4 +1,4 @@
-/* Members that come and go while the cluster runs. */
+/* Membership changes while the cluster runs. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -176,7 +176,8 @@ static qrt_status add_to_shards(struct cluster *c, int64_t until, int64_t slice_
         *node);
 }
 
-/* A leader that is lost takes the wish with it, so the next one is asked again. Only additions are not repeated: each adds a node. */
+/* A request is lost with its leader, so the next leader is asked again. Only additions are not repeated: each adds a
+ * node. */
 qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until, int64_t slice_ns, uint16_t *node,
                           struct error *e) {
     if (w->what != CHANGE_ADD && cluster_refuses(c, FEATURE_MEMBER_CHANGES, e)) return e->status;

@@ -1,4 +1,4 @@
-/* Proposals and operations on their way: to a leader, again where a node refuses, and back with how they ended. */
+/* Proposals and operations: routing to a leader, retries after a refusal, and their results. */
 #include "cluster/cluster.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@
 
 #define FULL_PAUSE_NS 50000000 /* before a proposal that met a full disk is made again */
 
-/* Nodes by hand that all know of no such key answer nobody who has it: there is nothing to wait for. */
+/* Whether nodes by hand refuse this client's key and no node answers. Waiting would not help then. */
 static bool denied(struct cluster *c, struct error *e) {
     uint16_t who = 0;
     char why[ERROR_TEXT_MAX - 64] = "";
@@ -45,7 +45,7 @@ static void forget_oldest(struct cluster *c) {
     ledger_forget(&c->proposals, ticket);
 }
 
-/* The newest is kept, whatever its size. */
+/* Notes that a result was returned, and forgets old results. The newest is kept, whatever its size. */
 static void note_told(struct cluster *c, struct proposal *p, uint64_t ticket, size_t answer) {
     if (p->told) return;
     p->told = 1 + blob_bytes(p->data).size + answer;
@@ -97,7 +97,7 @@ qrt_status cluster_propose_many(struct cluster *c, uint16_t node, const uint8_t 
         struct bytes value = bytes_of(data, sizes[i]);
         qrt_status status = cluster_propose(c, node, value, &ticket, e);
         if (status && i)
-            status = cluster_propose(c, 0, value, &ticket, e); /* it went down: whoever leads takes the rest */
+            status = cluster_propose(c, 0, value, &ticket, e); /* the node went down: the leader takes the rest */
         if (status) return status;
         if (sizes[i]) data += sizes[i];
     }
@@ -157,7 +157,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     return QRT_OK;
 }
 
-/* Where nobody needs to lead, a node that refuses has lost its data, or has no part in proposing. */
+/* In a leaderless protocol, a node that refuses has lost its data, or is not a proposer. */
 static void say_refusal(const struct ticket *t, bool leaderless, struct error *e) {
     if (leaderless && t->leader)
         error_set(e, t->status, "n%u takes no proposals: it lost its data, or only accepts; propose at n%u", t->node,
@@ -214,7 +214,7 @@ static void say_unsent(struct cluster *c, const struct ticket *t, struct error *
               why, cluster_full_too(c, full, sizeof full));
 }
 
-/* A client's operation that nobody took, a read without an answer, or one that a node declined. */
+/* Explains an operation that no node took, a read without an answer, or an operation that a node declined. */
 static void say_not_executed(struct cluster *c, const struct ticket *t, struct error *e) {
     char why[ERROR_TEXT_MAX - 256] = "";
     char full[ERROR_TEXT_MAX / 2];
@@ -229,7 +229,7 @@ static void say_full(struct cluster *c, const struct ticket *t, struct error *e)
     if (cluster_full(c, full, sizeof full)) error_set(e, t->status, "n%u refused: %s", t->node, full);
 }
 
-/* What a client is told that was not answered. */
+/* Appends to the error of an unanswered operation: a shard without a leader, and full disks. */
 static void say_full_too(struct cluster *c, struct error *e) {
     char full[ERROR_TEXT_MAX / 2];
     size_t length = strlen(e->text);
@@ -238,7 +238,7 @@ static void say_full_too(struct cluster *c, struct error *e) {
     snprintf(e->text + length, sizeof e->text - length, "%s", cluster_full_too(c, full, sizeof full));
 }
 
-/* What a user's own code did to the node that was told. */
+/* Appends why the node that took the proposal is down, such as an error in the user's code. */
 static void say_why_down(struct cluster *c, const struct ticket *t, struct error *e) {
     size_t length = strlen(e->text);
     struct node_view v = cluster_view(c, t->node);
@@ -278,7 +278,7 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     if (!t.done || !p->inner) return QRT_MORE;
     /* Live, all that is answered within a burst has the time of its beginning. */
     int64_t latency = t.answered > p->made ? t.answered - p->made : 0;
-    uint16_t who = c->remote && t.leader ? t.leader : t.node; /* a client proposed it; people mean the node */
+    uint16_t who = c->remote && t.leader ? t.leader : t.node; /* a client proposed it, but users expect the node */
     *result = (qrt_result){t.status, who, t.leader, t.term, t.index, latency, data.data, data.size};
     say_result(&t, c->config.protocol, e);
     if (t.status == QRT_EFULL && !t.leader) say_full(c, &t, e);
@@ -338,7 +338,7 @@ static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until,
         if (s != QRT_MORE) return s;
         struct proposal *p = cluster_proposal(c, ticket, e);
         int64_t now = cluster_now(c);
-        bool waits = !p->inner && now < p->pause; /* until somebody may have room */
+        bool waits = !p->inner && now < p->pause; /* until a disk may have room again */
         uint16_t target = p->inner || waits ? 0 : proposal_target(c);
         bool again = target && p->tried == now;
         p->tried = target ? now : p->tried;
@@ -384,7 +384,8 @@ qrt_status cluster_await(struct cluster *c, uint64_t ticket, int64_t until, int6
     return s;
 }
 
-/* A client of nodes by hand hears from them which machine they run, as its cluster file cannot name a user's own. */
+/* A client of nodes by hand learns from them which machine they run, as its cluster file cannot name a user's
+ * machine. */
 static bool runs_own_machine(struct cluster *c) {
     for (uint16_t i = 1; c->remote && !*c->machine_name && i <= c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);

@@ -1,4 +1,4 @@
-/* Reads by name, and the clocks that leased and cached ones rest on. */
+/* Kinds of reads by name, and the clock assumptions of leased and cached reads. */
 #include "client/reading.h"
 #include "cluster/cluster.h"
 

@@ -1,4 +1,4 @@
-/* Why nothing comes to pass, in the user's terms: nobody leads, or the disks of nodes are full or slow. */
+/* Why a cluster makes no progress, in the user's terms: it has no leader, or disks are full or slow. */
 #include "cluster/cluster.h"
 
 #include <stdio.h>
@@ -35,12 +35,13 @@ static bool holds_quorum_to_elect(const struct cluster *c, const bool *usable, u
     return quorum_rule_met(&c->config.quorum, QUORUM_READ, set);
 }
 
-struct presence { /* of the nodes, for whoever asks why nobody leads */
+struct presence { /* the state of the nodes, to explain a missing leader */
     uint16_t up, paused, recovering;
     bool usable[SIM_NODES_MAX + 1];
     uint64_t term;
-    uint16_t followed;            /* by hand: who leads, say those that answer; 0: nobody, or one that answers too */
-    char why[ERROR_TEXT_MAX / 2]; /* "; n2: its disk failed": of the first that is not there; "": not known */
+    uint16_t followed; /* by hand: the leader that the answering nodes follow, if it does not answer itself; else 0 */
+    /* "; n2: its disk failed": of the first node that is down or damaged; "": not known */
+    char why[ERROR_TEXT_MAX / 2];
 };
 
 static void presence_take(struct cluster *c, struct presence *s) {

@@ -1,4 +1,4 @@
-/* Keys spread over groups of nodes: which options that needs, what it rules out, and how the shards are. */
+/* Sharded clusters: the options that they need or rule out, and the state of their shards. */
 #include <string.h>
 
 #include "cluster/cluster.h"
@@ -88,8 +88,8 @@ qrt_status cluster_moves(struct cluster *c, const struct directive *d, struct er
                      asked[0], asked[1]);
 }
 
-/* What the leader says of a shard's members; without a leader, the node that has come furthest. NULL: they have not changed, or no node
- * says so. */
+/* What the leader says of a shard's members; without a leader, the node that has come furthest. NULL: they have not
+ * changed, or no node says so. */
 static const struct protocol_status *changed_members(const struct cluster_seen *seen) {
     uint16_t leader = seen_leader(seen), best = leader;
     for (uint16_t i = 1; i <= seen->nodes && !leader; i++)

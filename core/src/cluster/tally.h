@@ -1,18 +1,18 @@
-/* How the operations of a history ended, kept from one look to the next: a look reads only what has come since. */
+/* Counts the outcomes of a history's operations incrementally: each look reads only new and pending operations. */
 #pragma once
 
 #include "base/percentile.h"
 #include "history/history.h"
 
 struct history_tally {
-    size_t seen;  /* operations of the history up to here */
+    size_t seen;  /* how many operations have been read */
     size_t *open; /* those of them that were pending then */
     size_t open_count, open_capacity;
     size_t outcomes[4],
         functions[HISTORY_TRANSACTION + 1]; /* by enum history_outcome and history_function; pending ones too */
     size_t committed, conflicts;            /* of transactions */
     struct ranked latencies;                /* of those that ended ok */
-    int64_t last;                           /* when the last of them ended, however it did */
+    int64_t last;                           /* when the last operation ended, with any outcome */
 };
 
 /* Always of the same history, which only grows. */

@@ -1,4 +1,4 @@
-/* Whether a cluster's election timeout fits its own messages: what its trace says of how long they take. */
+/* Compares a cluster's election timeout with the delays of messages in its trace. */
 #include "cluster/timeout_advice.h"
 
 #include <stdlib.h>
@@ -6,14 +6,14 @@
 
 #include "base/percentile.h"
 
-#define EVENTS 20000  /* the last ones, of which it is measured */
-#define PLACES 4096   /* of messages under way */
-#define MESSAGES 1000 /* that are enough */
-#define LEAST 20      /* of these: fewer say nothing */
+#define EVENTS 20000  /* how many of the latest events are read */
+#define PLACES 4096   /* size of the table of messages in flight */
+#define MESSAGES 1000 /* at most this many delays are measured */
+#define LEAST 20      /* with fewer delays there is no advice */
 #define FIT 4         /* round trips in an election timeout; fewer, and votes come too late */
 #define ADVISED 10
 
-/* From node to node, as a median; 0: too few are known. */
+/* The median delay between nodes; 0: too few delays are known. */
 static int64_t one_way(const struct trace *t) {
     struct sent {
         uint64_t link;
@@ -46,10 +46,10 @@ static int64_t election_timeout(const struct cluster *c) {
 }
 
 bool timeout_advice_note(const struct cluster *c, const struct trace *t, char *text, size_t size) {
-    int64_t timeout = election_timeout(c), there_and_back = timeout ? 2 * one_way(t) : 0;
-    if (there_and_back * FIT <= timeout) return false;
+    int64_t timeout = election_timeout(c), round_trip = timeout ? 2 * one_way(t) : 0;
+    if (round_trip * FIT <= timeout) return false;
     text_format(text, size,
                 "the election timeout is too short: %.4g ms, and a round trip takes %.3g ms; use at least %.4g ms",
-                (double)timeout / 1e6, (double)there_and_back / 1e6, (double)(there_and_back * ADVISED) / 1e6);
+                (double)timeout / 1e6, (double)round_trip / 1e6, (double)(round_trip * ADVISED) / 1e6);
     return true;
 }

@@ -3,5 +3,6 @@
 
 #include "cluster/cluster.h"
 
-/* False where it fits, or where the protocol has no such timeout, or the trace too few messages. */
+/* Writes advice if the election timeout is too short. False: it fits, the protocol has no such timeout, or the trace
+ * has too few messages. */
 bool timeout_advice_note(const struct cluster *c, const struct trace *t, char *text, size_t size);

@@ -9,8 +9,8 @@
 #include "cluster/json/values.h"
 #include "protocol/shared/transaction.h"
 
-#define LISTED_MAX 1000 /* times that somebody was blocked, in one report */
-#define LOOK_NS 1000000 /* how often it is looked whether all have decided */
+#define LISTED_MAX 1000 /* episodes of blocking in one report */
+#define LOOK_NS 1000000 /* between two checks whether all participants have decided */
 
 /* ---- beginning one ---- */
 
@@ -113,7 +113,7 @@ static struct atomic_part part_of(struct cluster *c, const struct view *v, uint1
     return part;
 }
 
-/* All that are up; who has left after a read-only vote decides nothing. */
+/* Whether all participants that are up have decided. A participant that voted read-only decides nothing. */
 static bool all_decided(struct cluster *c, const struct view *v) {
     for (uint16_t node = 1; node <= c->config.options.nodes; node++) {
         struct atomic_part part = part_of(c, v, node);
@@ -124,7 +124,7 @@ static bool all_decided(struct cluster *c, const struct view *v) {
     return true;
 }
 
-/* Who has voted yes and may not decide alone. */
+/* Counts the participants that have voted yes and may not decide alone. */
 static unsigned waiting(struct cluster *c, const struct view *v) {
     unsigned count = 0;
     for (uint16_t node = 1; node <= c->config.options.nodes; node++) {

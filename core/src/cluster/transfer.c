@@ -1,12 +1,12 @@
-/* Leadership, handed over when people want it: before a node is stopped for a while, or to have it where the clients are. */
+/* Leadership transfer on request: before a node is stopped, or to move the leader near the clients. */
 #include "cluster/cluster.h"
 
-/* What can be seen from here; the leader may still refuse. */
+/* Checks what the caller can see; the leader may still refuse. */
 static qrt_status check_successor(struct cluster *c, uint16_t to, struct error *e) {
     uint16_t place = cluster_place(c, to, e);
     if (!place) return QRT_ENOTFOUND;
     struct node_view v = cluster_view(c, place);
-    if (c->remote) return QRT_OK; /* it may not have been heard yet: its leader knows better */
+    if (c->remote) return QRT_OK; /* this client may not have heard from it yet: the leader decides */
     if (!v.up || v.paused)
         return error_set(e, QRT_EDOWN, "n%u is %s and cannot take over", to, v.up ? "paused" : "down");
     if (v.status.role == QRT_ROLE_RECOVERING)

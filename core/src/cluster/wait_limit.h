@@ -1,6 +1,7 @@
-/* Virtual time has no end, and waiting in it for what never comes takes more memory with every event. So a wait without an end
- * of its own is over after an hour of virtual time; one for commits after an hour without any. Real time passes by itself, and
- * a load without an end is refused, so that "idle" comes. */
+/* Limits waits in virtual time, where waiting for something that never happens would use more memory with every
+ * event. A wait without its own limit ends after an hour of virtual time; a wait for commits ends after an hour
+ * without a commit. Waits in real time need no limit. Nor does "idle": waiting for it is refused while a load
+ * without an end runs. */
 #pragma once
 
 #include <stdint.h>
@@ -10,11 +11,12 @@ struct condition;
 
 #define PATIENCE_NS INT64_C(3600000000000)
 
-struct wait_limit { /* zeroed: nobody waits */
+struct wait_limit { /* zeroed: no wait is under way */
     int64_t until, seen;
     uint64_t commit;
 };
 
-/* Where a wait until INT64_MAX ends, as things stand; another `until` stays. A wait goes on over calls that return QRT_MORE. */
+/* The current end of a wait until INT64_MAX; any other `until` is returned unchanged. A wait continues across calls
+ * that return QRT_MORE. */
 int64_t wait_limit_end(struct cluster *c, const struct condition *condition, int64_t until);
-void wait_limit_note(struct cluster *c, int status); /* behind each call */
+void wait_limit_note(struct cluster *c, int status); /* call after each slice of a wait */
