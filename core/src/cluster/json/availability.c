@@ -1,4 +1,5 @@
-/* For how much of the time, and of the operations, a cluster was there, beside what its nodes' failures predict. */
+/* A cluster's availability, as shares of time and of operations, and the availability that its nodes' failures
+ * predict. */
 #include <jansson.h>
 #include <string.h>
 
@@ -23,9 +24,9 @@ static double operations_share(struct cluster *c) {
     return c->tally.seen ? (double)c->tally.outcomes[HISTORY_OK] / (double)c->tally.seen : -1;
 }
 
-/* Nothing where the value is not known, which is below 0. */
-static size_t add(char *text, size_t size, size_t at, const char *before, double value, const char *behind) {
-    return value < 0 ? at : at + text_format(text + at, size - at, "%s%.4g%s", before, value, behind);
+/* Appends a figure, unless it is negative, which means not known. */
+static size_t add(char *text, size_t size, size_t at, const char *before, double value, const char *after) {
+    return value < 0 ? at : at + text_format(text + at, size - at, "%s%.4g%s", before, value, after);
 }
 
 json_t *availability_value(struct cluster *c, char *text, size_t size) {
@@ -35,7 +36,7 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
     if (!c->checkers || c->config.founders || c->config.shards.change || c->remote) return json_null();
     checkers_uptime(c->checkers, cluster_now(c), &m);
     double operations = operations_share(c);
-    /* Where no rule of quorums applies, leading is all that there is to go by. */
+    /* Without a quorum rule, available means that there is a leader. */
     bool votes = protocol_votes(p);
     double time = !votes ? m.led : cluster_has_leaders(c) ? m.served : m.quorum;
     if (!votes && !cluster_has_leaders(c)) time = -1;

@@ -1,7 +1,7 @@
 /* How load and data are spread over shards and nodes, and which moves of slots would even that out.
  *
- * Keys and bytes are counted by a member of each shard. Load is counted from what clients have asked, so it stays with a slot when the
- * slot moves or another node leads. */
+ * Keys and bytes are counted by a member of each shard. Load is counted from what clients have asked, so it stays
+ * with a slot when the slot moves or another node leads. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +18,7 @@ static const char *const measures[MEASURES] = {"load", "keys", "bytes"};
 
 struct spread {
     uint16_t groups;
-    uint16_t group[KEY_SLOTS]; /* that serves each slot; 0: none does now, or it does not answer */
+    uint16_t group[KEY_SLOTS]; /* the shard that serves each slot; 0: no shard does now, or it does not answer */
     uint64_t slot[KEY_SLOTS][MEASURES], shard[SHARDS_MAX + 1][MEASURES];
     uint64_t slots[SHARDS_MAX + 1], locked[SHARDS_MAX + 1], open[SHARDS_MAX + 1];
     bool answers[SHARDS_MAX + 1];
@@ -44,7 +44,8 @@ struct shard_held *cluster_shard_held(struct cluster *c, uint16_t group) {
 
 /* ---- counting ---- */
 
-/* A transaction counts once for each key that it reads, and for each that it writes. Returns how many operations were counted. */
+/* A transaction counts once for each key that it reads, and for each that it writes. Returns how many operations
+ * were counted. */
 static size_t count_load(const struct history *h, struct spread *s) {
     size_t count = h->count < LOAD_OPERATIONS ? h->count : LOAD_OPERATIONS;
     struct buffer scratch = {0};
@@ -120,7 +121,7 @@ static json_t *node_value(struct cluster *c, uint16_t node, const json_t *shards
     return with_measures(row, sum, true);
 }
 
-/* The largest shard, in times the mean. */
+/* The size of the largest shard, as a multiple of the mean. */
 static double excess(const struct spread *s, int by) {
     uint64_t sum = 0, most = 0;
     for (uint16_t g = 1; g <= s->groups; g++) {
@@ -130,7 +131,8 @@ static double excess(const struct spread *s, int by) {
     return sum ? (double)most * s->groups / (double)sum : 1;
 }
 
-/* To the smallest shard goes the slot that lowers the sum of the shards' squares most. No slot moves twice. NULL: none helps. */
+/* Moves to the smallest shard the slot that lowers the sum of the squares of the shards' sizes most. No slot moves
+ * twice. NULL: no move helps. */
 static json_t *next_move(struct spread *s, int by) {
     uint16_t to = 1, best = KEY_SLOTS;
     double gain = 0, mean = 0;
@@ -153,7 +155,7 @@ static json_t *next_move(struct spread *s, int by) {
     return with_measures(move, s->slot[best], true);
 }
 
-/* None while some slot is not counted. */
+/* Proposes no moves while a slot is not counted. */
 static void add_moves(json_t *root, struct spread *s, int by) {
     json_t *moves = json_array();
     int unserved = 0;

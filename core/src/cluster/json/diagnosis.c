@@ -1,5 +1,5 @@
-/* What is wrong with a cluster, as its nodes see it: their reports come from the views that they publish, and nothing else is
- * asked. Whoever is down or stands still gives none. */
+/* What is wrong with a cluster, as its nodes see it. Their reports come from the views that they publish; nothing
+ * else is asked. A node that is down or paused gives no report. */
 #include <jansson.h>
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-/* What is violated, explained: for reports, pictures and whoever asks. */
+/* Explanations of violations, for reports, pictures and the API. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -63,7 +63,7 @@ static void say_command(const struct command *c, struct buffer *out) {
 }
 
 static const struct {
-    const char *name, *says; /* says: NULL where its data does */
+    const char *name, *says; /* says: NULL if the entry's data is shown instead */
 } kinds[] = {
     [ENTRY_NOOP] = {"leader", "a leader begins"},
     [ENTRY_OPAQUE] = {"value", NULL},
@@ -167,7 +167,7 @@ json_t *cluster_proposed(struct cluster *c) {
         if (p && p->data) know(known, blob_bytes(p->data));
     }
     for (size_t i = 0; i < h->count; i++) know(known, h->operations[i].value);
-    if (c->config.options.runtime != RUNTIME_LIVE) know_decisions(c, known); /* live nodes have more to do */
+    if (c->config.options.runtime != RUNTIME_LIVE) know_decisions(c, known); /* do not burden live nodes */
     return known;
 }
 

@@ -1,9 +1,9 @@
-/* What people did to a run, as the page of `quorate play` has it in its address, so that they go on there:
+/* Encodes a run and the user's calls as an address for the page of `quorate play`, where the user can continue it:
  *
  *   protocol=...&nodes=3&seed=7&touch=propose~1~~~~x@12.345678,plan~~~~~{...}@20.000000~1
  *
- * A touch is what~node~to~message~by~value@ms. ~1: between it and the touch before it, one event of that instant happens; the
- * others come behind it. Its reader is bindings/play/page/touches.js. */
+ * A touch is one call: what~node~to~message~by~value@ms. The suffix ~1 means that one event of that instant happens
+ * between the previous touch and this one; the other events follow it. bindings/play/page/touches.js reads it. */
 #include <jansson.h>
 #include <string.h>
 
@@ -25,7 +25,7 @@ struct touches {
 
 /* ---- the setup ---- */
 
-/* The page has other standards for some. */
+/* The page has other defaults for these options. */
 static bool is_always_given(const char *name) {
     return text_lists("nodes seed delay jitter sync spares", name);
 }
@@ -92,7 +92,7 @@ static const char *disk_name(uint8_t fate) {
     return verb_field(i)->choices[fate];
 }
 
-/* What the page's own menus do, of one node or link and at once. */
+/* Encodes a fault that the page's menus offer: for one node or link, at once. False: it is another kind of fault. */
 static bool put_fault(struct touches *t, const struct call *call, const struct directive *d) {
     bool now = d->id == 1 && d->timing == FAULT_AT && !d->at && !d->hold;
     bool link = d->from && !d->one_way, node = d->target == FAULT_NODE && d->node;

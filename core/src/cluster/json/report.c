@@ -76,7 +76,7 @@ static void add_linearizability(struct cluster *c, json_t *list, const struct hi
     worsen(&c->verdict, r->verdict);
 }
 
-/* Only where somebody has read so. */
+/* Only if a client has made a stale read. */
 static void add_committed(struct cluster *c, json_t *list, const struct history *h) {
     struct committed r;
     committed_judge(h, &r);
@@ -142,7 +142,7 @@ static void add_lateness(struct cluster *c) {
 bool report_assumption(struct cluster *c, json_t *root, char *text, size_t size) {
     struct breach drifted = {c->drifted.at, c->drifted.assumes, "a fault of the plan: skew"};
     if (!c->bounds && !drifted.assumes) return false;
-    if (c->bounds && c->runtime) add_lateness(c); /* a replay has none */
+    if (c->bounds && c->runtime) add_lateness(c); /* a replay has no runtime */
     const struct breach *b = c->bounds ? bounds_first(c->bounds) : &drifted;
     if (b->at < 0) return false;
     text_format(text, size, "assumption broken: %s at %.4g s; %s assumes that %s", b->how, (double)b->at / 1e9,
@@ -153,7 +153,7 @@ bool report_assumption(struct cluster *c, json_t *root, char *text, size_t size)
     return true;
 }
 
-/* A live plan that could not be kept up with. */
+/* Notes that a live cluster could not keep up with its plan. */
 static bool say_late(const struct runtime_counts *n, char *text, size_t size) {
     char node[32] = "";
     if (!n->late && !n->left_out) return false;
@@ -169,7 +169,7 @@ static bool say_late(const struct runtime_counts *n, char *text, size_t size) {
     return true;
 }
 
-/* A plan for another run: ids of messages are those of one seed and one history. */
+/* Notes a plan that was made for another run: ids of messages depend on the seed and on all earlier calls. */
 static bool say_missed(const struct runtime_counts *n, char *text, size_t size) {
     if (!n->missed) return false;
     text_format(text, size,
@@ -178,7 +178,7 @@ static bool say_missed(const struct runtime_counts *n, char *text, size_t size) 
     return true;
 }
 
-/* A trace that was to be kept, and has lost its beginning. */
+/* Notes that a live trace has lost its beginning. */
 static bool say_forgotten(const struct cluster *c, const struct trace *t, char *text, size_t size) {
     uint64_t first = trace_first(t);
     if (c->config.options.runtime != RUNTIME_LIVE || c->config.options.record != RECORD_LAST || !first) return false;
@@ -242,13 +242,13 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
 
 /* ---- status ---- */
 
-/* It takes requests, or knows who does. */
+/* Whether the node takes requests, or knows the leader. */
 static bool is_ready(const struct cluster *c, const struct node_view *v) {
     bool votes = v->up && !v->paused && v->status.role != QRT_ROLE_RECOVERING;
     return votes && (v->status.leader || c->config.protocol->leaderless);
 }
 
-/* Where every member is as good as any other, nobody follows. */
+/* A protocol without leaders has no followers either. */
 static const char *role_word(const struct cluster *c, const struct node_view *v) {
     if (!v->up) return "down";
     if (node_list_has(protocol_byzantine(c->config.protocol), v->node)) return "byzantine";
