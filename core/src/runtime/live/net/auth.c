@@ -1,15 +1,16 @@
-/* Authentication: who may speak to a bound socket.
+/* Authentication of connections to a bound socket.
  *
- * With CURVE it answers ZeroMQ's authentication protocol (ZAP, RFC 27) on a thread of its own, from before the socket is
- * bound: it admits the keys of this run, and names the sender of every message by its key (User-Id). A stranger ends at the
- * handshake, and is counted by what the socket's monitor tells. Measured on libzmq 4.3.4: without a ZAP handler a CURVE
+ * With CURVE, a thread answers ZeroMQ's authentication protocol (ZAP, RFC 27). It starts before the socket is bound,
+ * admits the keys of this run, and names the sender of every message by its key (User-Id). An unknown key fails at the
+ * handshake, and is counted through the socket's monitor. Measured on libzmq 4.3.4: without a ZAP handler, a CURVE
  * socket accepts any key, even with a domain set.
  *
- * With keys libzmq 4.3.4 is not to tell of protocol errors: one behind the handshake, a message that is sent twice for example,
- * loses its errno to the telling and passes for a full queue. Then the connection is neither read nor closed any more, whatever
- * becomes of its peer, and keeps its descriptor. Strangers are counted as they are closed instead (guard_closed).
+ * With keys, the monitor must not report protocol errors. In libzmq 4.3.4, reporting an error after the handshake (a
+ * replayed message, for example) overwrites its errno, and the error is mistaken for a full queue. The connection is
+ * then never read or closed again, even if its peer goes, and its descriptor leaks. So unauthenticated connections are
+ * counted when they close (guard_closed).
  *
- * The same thread is the guard's (guard.c): every 20 ms it looks at what each connection makes the node hold. */
+ * The same thread runs the guard (guard.c): every 20 ms it checks how much memory each connection holds. */
 #include "runtime/live/net/auth.h"
 
 #include <stdio.h>
@@ -30,7 +31,8 @@ struct auth {
     struct guard *guard;
 };
 
-/* Whose key it is, as User-Id says it: a node's number, 0 for the owner's clients; else as `knows` says it. */
+/* Looks up a key, and writes its User-Id: a node's number, or 0 for the owner's clients. If `knows` is set, it
+ * decides. */
 static bool known_key(struct auth *a, zmq_msg_t *credentials, char user[USER_TEXT], int64_t *who) {
     struct net *n = a->net;
     char text[KEY_TEXT];
@@ -75,7 +77,7 @@ static void judge_key(struct auth *a) {
     for (size_t i = 0; i < count; i++) zmq_msg_close(&parts[i]);
 }
 
-/* An event has two parts: u16 kind and u32 value, then an address. False: it was the last (auth_stop). */
+/* An event has two parts: u16 kind and u32 value, then an address. False: this was the last event (auth_stop). */
 static bool hear_socket(struct auth *a) {
     uint8_t event[6];
     char address[ENDPOINT_MAX];
@@ -126,8 +128,7 @@ qrt_status auth_start(struct net *n, void *socket, struct error *e) {
     struct auth *a = n->auth = mem_zero(1, sizeof *a);
     int events = (n->peers.curve ? 0 : ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL) | ZMQ_EVENT_HANDSHAKE_FAILED_AUTH |
                  ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_ACCEPT_FAILED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CLOSED |
-                 ZMQ_EVENT_MONITOR_STOPPED |
-                 ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL; /* it went by itself, or took too long */
+                 ZMQ_EVENT_MONITOR_STOPPED | ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL; /* the peer left, or took too long */
     a->net = n;
     a->guard = guard_new(n);
     a->watch = zmq_socket(n->context, ZMQ_PAIR);
@@ -148,7 +149,7 @@ void auth_expel(struct net *n, int64_t who) {
 void auth_stop(struct net *n, void *socket) {
     struct auth *a = n->auth;
     if (!a) return;
-    zmq_socket_monitor(socket, NULL, 0); /* which is the last that its thread hears */
+    zmq_socket_monitor(socket, NULL, 0); /* the last event that the thread receives */
     if (a->running) pthread_join(a->thread, NULL);
     if (!a->running && a->zap) zmq_close(a->zap);
     if (!a->running && a->watch) zmq_close(a->watch);

@@ -1,16 +1,19 @@
-/* Who may speak to an inbox: the keys of this run, asked for at every handshake; and how much, see guard.h. */
+/* Admits only the keys of this run to an inbox, checked at every handshake. guard.h limits how much they may send. */
 #pragma once
 
 #include <zmq.h>
 
 #include "runtime/live/net/net.h"
 
-/* Says who may connect to the socket, which is about to be bound, and counts who was refused and who sent too much. */
+/* Starts authentication for a socket that is about to be bound. Counts the connections that are refused or send too
+ * much. */
 qrt_status auth_start(struct net *n, void *socket, struct error *e);
-/* Before its socket is closed in a life that goes on, from the socket's own thread: another may be started then. */
+/* Call this on the socket's own thread before closing it, if the process continues. auth_start may then be called
+ * again. */
 void auth_stop(struct net *n, void *socket);
-/* The thread that receives: this message, of so many bytes in all its parts, was taken; who: by its key, -1: not known. */
+/* Called by the receiving thread: it has taken this message, with `bytes` in all its parts. who: the sender's key; -1:
+ * unknown. */
 void auth_took(struct net *n, zmq_msg_t *m, size_t bytes, int64_t who);
-/* What a key that was taken away has open is closed; who: a peer, or, where keys are known by `knows`, guard_key. From any thread. Who
- * is refused does not come again by itself: libzmq takes "400" for final. */
+/* Closes the connections of a revoked key. who: a peer's number, or guard_key if `knows` is set. Any thread may call
+ * it. A refused peer does not reconnect by itself, because libzmq treats "400" as final. */
 void auth_expel(struct net *n, int64_t who);

@@ -1,30 +1,30 @@
-/* The guard: what one peer may make a node hold.
+/* The guard limits the memory that one peer can make a node hold.
  *
- * libzmq bounds the size of a frame and the number of complete messages that wait. Neither bounds a message of many frames
- * whose last one never comes: it is kept until it is complete (measured on 4.3.4: 600 MiB resident from one such peer).
- * Strangers end at the handshake, so this is about a peer with an allowed key that has gone mad, and about strangers that
- * connect and say nothing.
+ * libzmq bounds the size of a frame and the number of complete messages in a queue. Neither bounds a multipart message
+ * whose last frame never comes: it is buffered until it is complete (measured on 4.3.4: 600 MiB resident from one such
+ * peer). Unknown keys fail at the handshake, so the guard is for faulty peers with a valid key, and for unauthenticated
+ * connections ("strangers") that stay silent.
  *
- *   bytes that have come on the connection
- *   - bytes that the node has taken from it, message by message     = what is held for it
+ *   bytes held for a connection = bytes received on it - bytes that the node has taken from it, message by message
  *
- * That is summed over the connections of a key, and over those that have not said yet whose they are: the key is known with the
- * first message that the node takes. Where it is more than the limit, the connection that holds most is shut down; libzmq then
- * drops what it has kept. A key's connections and handshakes are counted too. Every message is counted with more overhead than
- * it has on the wire, and the two sums start anew whenever nothing is held, so neither that surplus nor a long life is a
- * credit. What is never taken by the node are ZeroMQ's own commands. Nodes send none once the handshake is over; a peer that
- * sends heartbeats all the same comes to its limit in hours, and its connection is renewed without being called an offender.
+ * This is summed over the connections of each key, and over all unidentified connections: a connection's key becomes
+ * known with the first message that the node takes. If a sum exceeds its limit, the connection that holds most is shut
+ * down, and libzmq drops its buffers. A key's connections and handshakes are limited too. A taken message is counted
+ * with more overhead than it has on the wire, and both counters restart whenever nothing is held, so neither that
+ * surplus nor a long life builds up credit. The node never takes ZeroMQ's own commands. Nodes send no commands after
+ * the handshake. A peer that does send heartbeats reaches its limit after hours; its connection is then reset, but not
+ * counted as an offender.
  *
- * What a node by hand owes to a client counts as held as well: answers that libzmq has not sent, because he does not read.
+ * For a node by hand, answers that libzmq has not sent because the client does not read also count as held.
  *
- * What has come over tcp says the kernel (TCP_INFO). A Unix socket has no such count, but an offset for those who peek
- * (SO_PEEK_OFF), which goes down by each byte that is taken from the socket. Nobody peeks here, so it is the count of what
- * libzmq has read; it begins when auth.c hears of the connection.
+ * For tcp, the kernel reports the bytes received (TCP_INFO). A Unix socket has no such counter, but its peek offset
+ * (SO_PEEK_OFF) decreases with each byte that is read. Nothing peeks here, so the offset counts the bytes that libzmq
+ * has read since auth.c learned of the connection.
  *
  * Invariants
- *  1. A connection is an inode. A descriptor that has come to stand for something else is never shut down: the duplicate
- *     that is shut down was seen to have the inode.
- *  2. `taken` of a descriptor only grows and has one writer, the node's thread; the rest is that of auth.c. */
+ *  1. A connection is identified by its inode. A descriptor that was reused is never shut down: the guard duplicates
+ *     it, checks the duplicate's inode, and shuts down the duplicate.
+ *  2. A descriptor's `taken` only grows and has one writer, the node's thread. All else belongs to auth.c's thread. */
 #include "runtime/live/net/guard.h"
 
 #include <arpa/inet.h>
@@ -42,36 +42,37 @@
 
 #include "base/hash.h"
 
-#define OVERHEAD 64     /* of a message on the wire: CURVE makes it 42 */
-#define QUIET_RATE 4096 /* bytes a second: slower, it is ZeroMQ's commands */
-#define CURVE_BYTES 500 /* a handshake has more; its first half has less */
+#define OVERHEAD 64     /* per message; on the wire, with CURVE, it is 42 */
+#define QUIET_RATE 4096 /* bytes a second; slower growth is only ZeroMQ's commands */
+#define CURVE_BYTES 500 /* more than half a handshake, less than a whole one */
 #define PLAIN_BYTES 80
 #define HANDSHAKE_NS INT64_C(3000000000) /* more than a handshake may take (socket.c) */
 #define UNNAMED 0
 #define PLACES 8            /* addresses of a key */
-#define COUNT_MAX INT32_MAX /* where a local connection's count begins, downwards */
+#define COUNT_MAX INT32_MAX /* a local connection's peek offset counts down from here */
 
 struct connection {
     bool used, local;
-    bool shaken; /* as much has come as a handshake has */
-    size_t key;  /* whose it is: a place among the keys; UNNAMED until its first message was taken */
+    bool shaken; /* enough bytes for a handshake have arrived */
+    size_t key;  /* an index into `keys`; UNNAMED until its first message is taken */
     uint64_t inode, order;
-    uint64_t held;            /* at the last look */
+    uint64_t held;            /* at the last check */
     uint64_t before;          /* local: bytes read before the count was last set to COUNT_MAX */
-    uint64_t received, taken; /* when nothing was held */
+    uint64_t received, taken; /* the counters when nothing was last held */
     int64_t since;            /* when that was */
-    int64_t seen;             /* the first time */
+    int64_t seen;             /* when it was first checked */
 };
 
-/* Connections that a key was let in with, and those of them that have said something and so are known to be its own. */
+/* admitted: connections admitted with this key. named: those that have sent a message, and so are known to be this
+ * key's. */
 struct key_count {
     int64_t who;
     uint64_t admitted, named;
-    int64_t next; /* a handshake is due then; many may come before they are due, and then no more (guard_admitted) */
-    /* Hashes of the addresses that it was let in from; of more than that, any address may be one. */
+    int64_t next; /* when the next handshake is due; a limited burst may come earlier (guard_admitted) */
+    /* Hashes of the addresses from which the key was admitted. Beyond PLACES addresses, every address matches. */
     uint64_t places[PLACES];
     size_t place_count;
-    /* at the last look: */
+    /* At the last check: */
     size_t open;
     uint64_t held;
 };
@@ -79,22 +80,23 @@ struct key_count {
 struct guard {
     struct net *net;
     uint64_t handshake_bytes, orders;
-    uint64_t unclaimed;   /* handshakes granted to whom has said nothing so far */
-    uint64_t turned_away; /* connections that are refused, counted, and still to be closed */
+    uint64_t unclaimed;   /* handshakes granted to connections that have not sent a message yet */
+    uint64_t turned_away; /* connections that were refused and counted, but not yet closed */
     int top;              /* descriptors below it are or were watched */
     struct connection connections[GUARD_DESCRIPTORS]; /* by descriptor */
     struct {
         atomic_uint_fast64_t taken;
         atomic_int_fast64_t who;
     } from[GUARD_DESCRIPTORS];
-    struct key_count *keys; /* the first for all connections that are UNNAMED */
+    struct key_count *keys; /* keys[0] is for all UNNAMED connections */
     size_t key_count, key_capacity;
-    pthread_mutex_t mutex; /* over the expelled */
+    pthread_mutex_t mutex; /* guards `expelled` */
     int64_t *expelled;
     size_t expelled_count, expelled_capacity;
 };
 
-/* May move the keys: C leaves open whether `g->keys[key_of(...)]` reads their place before or after. */
+/* May reallocate g->keys. Do not write `g->keys[key_of(...)]`: C leaves open whether the pointer is read before the
+ * call. */
 static size_t key_of(struct guard *g, int64_t who) {
     for (size_t i = 0; i < g->key_count; i++)
         if (g->keys[i].who == who) return i;
@@ -137,7 +139,7 @@ static bool bytes_read(struct connection *w, int fd, uint64_t *received) {
     if (getsockopt(fd, SOL_SOCKET, SO_PEEK_OFF, &left, &size) || left < 0) return false;
     *received = w->before + (uint64_t)(COUNT_MAX - left);
     if (left > COUNT_MAX / 2) return true;
-    w->before = *received; /* what is read meanwhile is not counted: once in a gigabyte */
+    w->before = *received; /* misses bytes read meanwhile, once per gigabyte */
     return !setsockopt(fd, SOL_SOCKET, SO_PEEK_OFF, &full, sizeof full);
 }
 
@@ -156,7 +158,7 @@ static uint64_t inode_of(int fd) {
     return fstat(fd, &about) ? 0 : (uint64_t)about.st_ino;
 }
 
-/* False: the descriptor has come to stand for something else, which is left alone. */
+/* False: the descriptor was reused for something else, which is left alone. */
 static bool shut(int fd, uint64_t inode) {
     int own = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     if (own < 0) return false;
@@ -171,7 +173,7 @@ static bool same_port(in_port_t number, const char *address) {
     return port && ntohs(number) == strtoul(port + 1, NULL, 10);
 }
 
-/* A name in the abstract namespace begins with a zero byte, which an address says as "@". */
+/* A name in the abstract namespace begins with a zero byte, which an address writes as "@". */
 static bool same_path(const struct sockaddr_un *own, const char *address) {
     if (strncmp(address, "ipc://", 6)) return false;
     const char *path = address + 6;
@@ -179,7 +181,8 @@ static bool same_path(const struct sockaddr_un *own, const char *address) {
     return path[0] == '@' && !strncmp(own->sun_path + 1, path + 1, sizeof own->sun_path - 1);
 }
 
-/* Is its own end what the monitor says it was accepted at? By now the number may be another connection's. */
+/* Whether the descriptor's local address is the one that the monitor reported. The descriptor may have been reused
+ * since. */
 static bool comes_to(int fd, const char *address, bool *local) {
     struct sockaddr_storage own = {0};
     socklen_t size = sizeof own;
@@ -196,12 +199,12 @@ void guard_accepted(struct guard *g, int fd, const char *address) {
     if (fd < 0) return;
     if (!comes_to(fd, address, &w.local)) {
         if (g->net->peers.curve && fd < GUARD_DESCRIPTORS)
-            g->connections[fd] = w; /* gone already: guard_closed is to hear of it */
+            g->connections[fd] = w; /* already closed: keep it for guard_closed */
         return;
     }
     if (w.local && setsockopt(fd, SOL_SOCKET, SO_PEEK_OFF, &full, sizeof full)) return;
     if (!bytes_received(&w, fd, &w.received)) return;
-    if (!w.local) w.received = 0; /* what came before this was heard of counts as well */
+    if (!w.local) w.received = 0; /* tcp also counts earlier bytes */
     w.inode = inode_of(fd);
     if (fd >= GUARD_DESCRIPTORS) {
         shut(fd, w.inode);
@@ -214,7 +217,7 @@ void guard_accepted(struct guard *g, int fd, const char *address) {
     if (fd >= g->top) g->top = fd + 1;
 }
 
-/* ---- whose they are ---- */
+/* ---- the connections' keys ---- */
 
 static bool comes_from(const struct key_count *k, uint64_t place) {
     for (size_t i = 0; i < k->place_count && i < PLACES; i++)
@@ -222,7 +225,8 @@ static bool comes_from(const struct key_count *k, uint64_t place) {
     return k->place_count > PLACES;
 }
 
-/* Whose handshake has come so far since the last look: one of them is about to be let in, and may be closed before the next. */
+/* Marks the connections whose handshake bytes have arrived since the last check. One of them is about to be admitted,
+ * and may close before the next check. */
 static void see_shaken(struct guard *g) {
     for (int fd = 0; fd < g->top; fd++) {
         uint64_t received;
@@ -247,8 +251,8 @@ bool guard_admitted(struct guard *g, int64_t who, struct bytes address, int64_t 
     return true;
 }
 
-/* The hash of a peer's address, as libzmq tells it to auth.c: without its port, but with who is at the other end of a Unix
- * socket. */
+/* The hash of a peer's address in the form that libzmq gives to auth.c: without the port, and for a Unix socket with
+ * the peer's uid, gid and pid. */
 static uint64_t place_of(int fd) {
     struct sockaddr_storage peer = {0};
     struct ucred other;
@@ -276,8 +280,8 @@ void guard_turned_away(struct guard *g) {
     g->turned_away++;
 }
 
-/* With keys, one that is closed, did not go by itself and was never let in is a stranger's. Which those are is not known of connections by which nothing
- * was said; how many of them were let in is. */
+/* With keys, a connection counts as refused if it was never admitted and its peer did not close it. For silent
+ * connections the guard does not know which ones were admitted, only how many. */
 void guard_closed(struct guard *g, int fd) {
     if (fd < 0 || fd >= GUARD_DESCRIPTORS) return;
     struct connection *w = &g->connections[fd];
@@ -293,7 +297,7 @@ void guard_closed(struct guard *g, int fd) {
         atomic_fetch_add(&g->net->refused, 1);
 }
 
-/* ---- looking ---- */
+/* ---- periodic checks ---- */
 
 static void measure(struct guard *g, int fd, uint64_t received, int64_t now) {
     struct connection *w = &g->connections[fd];
@@ -317,7 +321,7 @@ static void shut_offender(struct guard *g, int fd, int64_t now) {
     g->keys[w->key].held -= w->held;
 }
 
-/* The one of a key that holds most, or that is the oldest. -1: it has none. */
+/* The key's connection that holds most, or its oldest. -1: the key has no connection. */
 static int worst(const struct guard *g, size_t key, bool oldest) {
     int found = -1;
     for (int fd = 0; fd < g->top; fd++) {
@@ -328,7 +332,7 @@ static int worst(const struct guard *g, size_t key, bool oldest) {
     return found;
 }
 
-/* What all connections of each key make the node hold together, and how many they are. */
+/* Limits the memory and the number of each key's connections. */
 static void limit_keys(struct guard *g, int64_t now) {
     for (size_t i = 0; i < g->key_count; i++) g->keys[i].open = g->keys[i].held = 0;
     for (int fd = 0; fd < g->top; fd++) {
@@ -346,8 +350,8 @@ static void limit_keys(struct guard *g, int64_t now) {
     }
 }
 
-/* What the key has open. Where it was let in more often than it has spoken, a silent connection may be its own if it comes from
- * where the key did: such ones go as well, and those of others come again. */
+/* Closes the key's connections. If the key was admitted more often than its connections have spoken, silent connections
+ * from its addresses may be its own, so they are closed too. Those of other keys reconnect. */
 static void expel_key(struct guard *g, int64_t gone) {
     size_t key = key_of(g, gone);
     struct key_count *k = &g->keys[key];
@@ -367,7 +371,7 @@ static void expel(struct guard *g) {
     pthread_mutex_unlock(&g->mutex);
 }
 
-/* The oldest of those that have not finished their handshake, until so many are left as may be. */
+/* Closes the oldest connections that have not finished their handshake, until GUARD_STRANGERS are left. */
 static void thin_out(struct guard *g, const int *fds, size_t count) {
     for (size_t left = count; left > GUARD_STRANGERS; left--) {
         int oldest = -1;

@@ -4,30 +4,31 @@
 #include "base/bytes.h"
 #include "runtime/live/net/net.h"
 
-#define GUARD_LOOK_MS 20                     /* between two looks at every connection */
+#define GUARD_LOOK_MS 20                     /* between two checks of all connections */
 #define GUARD_STRANGERS 64                   /* connections that have not finished their handshake */
 #define GUARD_CONNECTIONS 64                 /* of one key, at once */
 #define GUARD_DESCRIPTORS 4096               /* a connection with a higher descriptor is closed */
 #define GUARD_HANDSHAKE_NS INT64_C(20000000) /* between two handshakes of one key, in the long run */
-#define GUARD_AHEAD 200                      /* so many may come sooner */
-#define LIVE_LINK_BYTES (8u << 20)           /* from a node, and not yet taken by the one that it was sent to */
-#define LIVE_HELD_COST 3                     /* bytes of memory for each of these, where messages are small */
-#define LIVE_OWNER_BYTES (32u << 20)         /* the same from the owner, who is all clients together */
+#define GUARD_AHEAD 200                      /* the burst of handshakes that may come sooner */
+#define LIVE_LINK_BYTES (8u << 20)           /* received from one node, and not yet taken */
+#define LIVE_HELD_COST 3                     /* bytes of memory per such byte, for small messages */
+#define LIVE_OWNER_BYTES (32u << 20)         /* the same for the owner, that is, all clients together */
 
 struct guard *guard_new(struct net *n);
 void guard_free(struct guard *g);
 
-/* The thread of auth.c: what the socket's monitor told, and a look at every connection. */
+/* Called by auth.c's thread: the events of the socket's monitor, and the periodic check of all connections. */
 void guard_accepted(struct guard *g, int fd, const char *address);
 void guard_closed(struct guard *g, int fd);
-void guard_turned_away(struct guard *g); /* one that is about to close is not to be counted */
+void guard_turned_away(struct guard *g); /* a connection that is about to close is already counted */
 void guard_look(struct guard *g);
-/* The thread of auth.c as well: a handshake is about to be granted; address: the peer's, as libzmq says it. False: the key has
- * had too many lately. */
+/* Also called by auth.c's thread, before granting a handshake. address: the peer's, as libzmq gives it. False: the key
+ * has made too many handshakes lately. */
 bool guard_admitted(struct guard *g, int64_t who, struct bytes address, int64_t now);
-/* Any thread: at the next look what this key has open is closed. */
+/* Closes this key's connections at the next check. Any thread may call it. */
 void guard_expel(struct guard *g, int64_t who);
-/* The node's thread: a message of this many bytes was taken from a connection; who: its sender by key, -1: not known. */
+/* Called by the node's thread: it has taken a message of this size from a connection. who: the sender's key; -1:
+ * unknown. */
 void guard_took(struct guard *g, int fd, size_t bytes, int64_t who);
-/* By hand a key is its own name, above all node numbers. */
+/* With nodes by hand, `who` is derived from the public key. It is higher than all node numbers. */
 int64_t guard_key(const char *public_key);

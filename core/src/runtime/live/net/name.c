@@ -1,9 +1,9 @@
-/* Where a peer is whose endpoint has its host by name.
+/* Resolves the host name in a peer's endpoint.
  *
- * Libzmq looks a name up before each attempt to connect, takes the first address that it has, and lets all connections of the
- * process wait meanwhile. So libzmq is only given addresses: a thread looks the name up, and what it finds is tried in turn, as
- * a name may have addresses of both families of which the peer, or this host, uses one. When all have failed the name is looked
- * up again, because the peer may have moved; without an answer the old addresses remain. */
+ * libzmq resolves a name before each attempt to connect, uses only the first address, and blocks all connections of the
+ * process meanwhile. So libzmq is only given addresses. A thread resolves the name, and its addresses are tried in
+ * turn, because a name may have IPv4 and IPv6 addresses of which only one works. When all have failed, the name is
+ * resolved again, because the peer may have moved. If the lookup fails, the old addresses remain. */
 #include "runtime/live/net/name.h"
 
 #include <net/if.h>
@@ -17,7 +17,7 @@
 
 #define AGAIN_NS INT64_C(1000000000) /* between two lookups of one name */
 
-struct lookup { /* belongs to its thread and to who asked; the last one frees it */
+struct lookup { /* shared by its thread and the requester; the last holder frees it */
     atomic_int holders;
     atomic_bool done;
     char endpoint[ENDPOINT_MAX];
@@ -27,15 +27,15 @@ struct lookup { /* belongs to its thread and to who asked; the last one frees it
 struct name {
     char endpoint[ENDPOINT_MAX];
     struct lookup *asked; /* NULL: nothing is being looked up */
-    int64_t again;        /* not before */
-    bool answered, stale; /* stale: all were tried in vain since the last answer */
+    int64_t again;        /* the earliest time for the next lookup */
+    bool answered, stale; /* stale: all addresses have failed since the last answer */
     struct addresses found;
     size_t at;
 };
 
 /* ---- finding ---- */
 
-/* "tcp://HOST:PORT"; false: it is none. */
+/* Splits "tcp://HOST:PORT"; false for any other form. */
 static bool split(const char *endpoint, char host[ENDPOINT_MAX], const char **port) {
     const char *colon = strrchr(endpoint, ':');
     if (strncmp(endpoint, "tcp://", 6) || colon <= endpoint + 6) return false;
@@ -44,7 +44,7 @@ static bool split(const char *endpoint, char host[ENDPOINT_MAX], const char **po
     return true;
 }
 
-/* False: it is an address, or one of this host's interfaces, which libzmq knows to listen on. */
+/* False if the host is an address or one of this host's interfaces, which libzmq can listen on by itself. */
 static bool has_name(const char *endpoint) {
     char host[ENDPOINT_MAX];
     const char *port;
@@ -91,7 +91,7 @@ static void *look_up(void *self) {
     return NULL;
 }
 
-/* A thread that nobody waits for: a name server may take its time, and closing a cluster should not. */
+/* Starts a lookup on a detached thread, so that a slow name server cannot delay closing the cluster. */
 static void ask(struct name *n, int64_t now) {
     pthread_t thread;
     struct error e = {0};
@@ -101,7 +101,7 @@ static void ask(struct name *n, int64_t now) {
     atomic_init(&l->holders, 2);
     n->again = now + AGAIN_NS;
     if (thread_start(&thread, &running, look_up, l, "qrt-name", &e)) {
-        free(l); /* tried again, as a name server is that does not answer */
+        free(l); /* retried later, like a lookup without an answer */
         return;
     }
     pthread_detach(thread);
@@ -135,7 +135,7 @@ bool name_tried(const struct name *n) {
     return n->answered && (n->stale || n->found.count == 1);
 }
 
-/* True: there are other addresses than before. */
+/* Takes the result of a finished lookup. True: the addresses have changed. */
 static bool answer(struct name *n) {
     struct lookup *l = n->asked;
     if (!l || !atomic_load(&l->done)) return false;

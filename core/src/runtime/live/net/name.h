@@ -1,4 +1,4 @@
-/* Where a peer is whose endpoint has its host by name. */
+/* Resolves the host name in a peer's endpoint. */
 #pragma once
 
 #include "runtime/live/net/net.h"
@@ -10,16 +10,17 @@ struct addresses { /* as endpoints */
     char text[ADDRESSES_MAX][ENDPOINT_MAX];
 };
 
-/* Waits for the name server. None: its host has no name but is an address, a path or an interface, or nobody knows the name. */
+/* Blocks until the name server answers. Finds no address if the name is unknown, or if the endpoint has an address, a
+ * path or an interface instead of a name. */
 void addresses_find(const char *endpoint, struct addresses *out);
 
 struct name;
 struct name *name_new(const char *endpoint); /* NULL: there is no name to look up */
 void name_free(struct name *n);
-/* The one to connect to now; NULL: none is known. */
+/* The address to connect to now; NULL: no address is known. */
 const char *name_address(const struct name *n);
-/* Now and then. missed: nobody was there. True: there is another one to connect to. */
+/* Call this periodically. missed: the current address failed. True: there is another address to connect to. */
 bool name_turn(struct name *n, bool missed, int64_t now);
-bool name_unknown(const struct name *n); /* nobody knows an address for it */
-/* Since it was looked up no address has been left untried. */
+bool name_unknown(const struct name *n); /* the name does not resolve */
+/* Whether every address has been tried since the lookup. */
 bool name_tried(const struct name *n);

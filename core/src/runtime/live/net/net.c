@@ -11,7 +11,7 @@
 
 #include "base/file.h"
 
-#define BUFFER (256 << 10) /* what the kernel keeps of a connection; it takes twice as much */
+#define BUFFER (256 << 10) /* a connection's kernel buffer; the kernel doubles it */
 
 void net_init(struct net *n, const struct cluster_options *o, int64_t epoch) {
     n->nodes = (uint16_t)(o->nodes + o->spares);
@@ -21,8 +21,9 @@ void net_init(struct net *n, const struct cluster_options *o, int64_t epoch) {
     n->epoch = epoch;
 }
 
-/* A ROUTER names peers that give no name by a number that it counts up from rand(), and takes such a name from a peer as well: when
- * the count comes to one that is taken, the process ends. The context has set rand() by the clock; so it is set anew. */
+/* A ROUTER gives anonymous peers routing ids that count up from rand(), and also accepts such an id from a peer. If the
+ * count reaches an id in use, the process aborts. The context has seeded rand() from the clock, which is predictable,
+ * so it is reseeded. */
 static void reseed(void) {
     unsigned seed;
     if (getrandom(&seed, sizeof seed, 0) == (ssize_t)sizeof seed) srand(seed);
@@ -34,12 +35,13 @@ static void *pass(void *held) {
     return NULL;
 }
 
-/* libzmq makes its threads with the first socket, and ends the process where the system gives it none: so they are tried out. */
+/* libzmq creates its threads with the first socket, and aborts if the system refuses. So test first that threads can be
+ * created. */
 static qrt_status threads_exist(int wanted, struct error *e) {
     pthread_t made[2];
     pthread_mutex_t held = PTHREAD_MUTEX_INITIALIZER;
     int count = 0, number = 0;
-    pthread_mutex_lock(&held); /* all of them at a time */
+    pthread_mutex_lock(&held); /* keeps them all alive at once */
     while (count < wanted && !(number = pthread_create(&made[count], NULL, pass, &held))) count++;
     pthread_mutex_unlock(&held);
     while (count) pthread_join(made[--count], NULL);
@@ -57,7 +59,7 @@ qrt_status net_open(struct net *n, int sockets, struct error *e) {
     return error_set(e, QRT_EIO, "ZeroMQ cannot create a context: %s", zmq_strerror(zmq_errno()));
 }
 
-static int reuse(int fd) { /* whatever closed connections are still remembered of its port */
+static int reuse(int fd) { /* ignores closed connections that linger on its port */
     return setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
 }
 
@@ -68,7 +70,7 @@ int net_listen(uint16_t port, uint16_t *got) {
     int fd = file_high(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (fd < 0) return -1;
     setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){BUFFER}, sizeof(int)); /* accepted sockets inherit it */
-    if (port) reuse(fd); /* one that the system chooses is to be nobody's */
+    if (port) reuse(fd); /* a port that the system chooses must be unused */
     if (!bind(fd, (struct sockaddr *)&address, size) && !reuse(fd) && !listen(fd, NET_BACKLOG) &&
         !getsockname(fd, (struct sockaddr *)&address, &size)) {
         *got = ntohs(address.sin_port);

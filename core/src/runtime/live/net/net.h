@@ -1,4 +1,4 @@
-/* What all sockets of a process have in common: ZeroMQ's context, who the peers are, and what was seen of those who connect. */
+/* What all sockets of a process share: ZeroMQ's context, the peers, and counters of incoming connections. */
 #pragma once
 
 #include <stdatomic.h>
@@ -8,12 +8,13 @@
 #include "runtime/options.h"
 
 #define NEVER INT64_MAX
-#define KEY_TEXT 41         /* a CURVE key in Z85, with its end */
-#define USER_TEXT 128       /* who a key is, as ZAP's User-Id */
+#define KEY_TEXT 41         /* a CURVE key in Z85, with its terminating zero */
+#define USER_TEXT 128       /* a key's identity, as ZAP's User-Id */
 #define ENDPOINT_MAX 128    /* "tcp://127.0.0.1:65535", "ipc:///..." */
 #define LIVE_HIGH_WATER 256 /* messages, on each side of a link */
 
-/* Addresses and keys, where nodes are processes; [0] is the owner, with all clients. A process has its own secret key only. */
+/* Addresses and keys, if nodes are processes. [0] is the owner, with all clients. A process has only its own secret
+ * key. */
 struct peers {
     bool curve;
     char endpoints[FAULT_NODES_MAX + 1][ENDPOINT_MAX];
@@ -22,42 +23,44 @@ struct peers {
 };
 
 struct net {
-    uint16_t nodes;         /* that have a place: addresses, keys, sockets */
-    _Atomic uint16_t there; /* of these so many have been started; the others are spares */
+    uint16_t nodes;         /* places, each with an address, a key and sockets */
+    _Atomic uint16_t there; /* how many of them have started; the others are spares */
     uint64_t cluster_id;
     int64_t epoch; /* of net_now */
     void *context; /* ZeroMQ's */
     struct peers peers;
     bool apart;   /* each node is a process: ipc, tcp; else they are threads, and trusted */
     bool spread;  /* over several hosts */
-    bool answers; /* the inbox sends too: to clients, by the connection that they asked by */
-    bool hears;   /* the other sockets receive too: a client's, whom nodes answer */
-    /* Whose key it is, as User-Id says it; NULL: a node's number, 0 for the owner's clients. Any thread. */
+    bool answers; /* the inbox also sends: answers to clients, on their own connections */
+    bool hears;   /* the outgoing sockets also receive: in a client, the nodes' answers */
+    /* Looks up a key and writes its User-Id. If NULL, the User-Id is a node's number, or 0 for the owner's clients. Any
+     * thread may call it. */
     bool (*knows)(struct net *n, const char *public_key, char user[USER_TEXT]);
     void (*stands)(struct net *n, uint16_t peer,
-                   uint8_t state);            /* enum reach_state, when it changes; NULL: nobody asks */
+                   uint8_t state);            /* called when a peer's enum reach_state changes; may be NULL */
     struct sockets *all[FAULT_NODES_MAX + 1]; /* of this process, by id */
-    atomic_int cpus[FAULT_NODES_MAX + 1];     /* where their threads run, apart from what changes with every burst */
-    struct auth *auth;                        /* of the one inbox that others may connect to; NULL: threads have none */
-    atomic_uint_fast64_t refused;             /* connections of strangers */
-    atomic_uint_fast64_t shut;                /* connections that made the node hold too much */
-    atomic_uint_fast64_t unaccepted;          /* connections that the system could not give us */
-    atomic_uint_fast64_t *owed; /* bytes of answers that have not left, by descriptor; NULL: none are counted */
+    atomic_int cpus[FAULT_NODES_MAX + 1]; /* each thread's processor; kept apart from fields that change every burst */
+    struct auth *auth;                    /* of the one inbox that others may connect to; NULL for threads */
+    atomic_uint_fast64_t refused;         /* unauthenticated connections */
+    atomic_uint_fast64_t shut;            /* connections closed for holding too much memory */
+    atomic_uint_fast64_t unaccepted;      /* connections that the system failed to accept */
+    atomic_uint_fast64_t *owed;           /* bytes of unsent answers, by descriptor; NULL: not counted */
 };
 
 static inline int64_t net_now(const struct net *n) { /* ns since the start */
     return stopwatch_sleepless_ns() - n->epoch;
 }
-/* That time for a wait by CLOCK_MONOTONIC. */
+/* Converts that time to a CLOCK_MONOTONIC deadline. */
 static inline struct timespec net_deadline(const struct net *n, int64_t time) {
     int64_t at = stopwatch_ns() + (time - net_now(n));
     if (at < 0) at = 0;
     return (struct timespec){at / 1000000000, at % 1000000000};
 }
 void net_init(struct net *n, const struct cluster_options *o, int64_t epoch);
-/* The context, for so many sockets. */
+/* Creates the context, with room for that many sockets. */
 qrt_status net_open(struct net *n, int sockets, struct error *e);
-/* Listens on 127.0.0.1, at that port or, with 0, at any that is free; *got: which it is. The descriptor; -1: errno says why not. */
+/* Listens on 127.0.0.1, at that port or, with 0, at any free port. *got: the port. Returns the descriptor, or -1 with
+ * errno set. */
 int net_listen(uint16_t port, uint16_t *got);
 #define NET_BACKLOG 128
 /* A pair of keys for each node, [0] for the clients. */

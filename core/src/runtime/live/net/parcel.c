@@ -1,5 +1,6 @@
-/* Parcels; see parcel.h. A large frame is written once, by the protocol's step, and then belongs to all who have a
- * reference: the delayed, their duplicates, libzmq. Nobody writes to it after the first reference was given away. */
+/* Parcels; see parcel.h. A large frame is written once, by the protocol's step. It is then shared by all holders of a
+ * reference: delayed messages, their duplicates, and libzmq. It is never written after the first reference was given
+ * away. */
 #include "runtime/live/net/parcel.h"
 
 #include <string.h>
@@ -19,7 +20,7 @@ struct parcel parcel_changed(const struct parcel *p, const uint8_t *frame) {
     return (struct parcel){p->head, frame, p->size, NULL};
 }
 
-/* On a thread of libzmq's, or of the receiver's, when the last of them is done with it. */
+/* Runs on libzmq's or the receiver's thread, whichever is the last to use the message. */
 static void let_go(void *data, void *large) {
     struct blob *b = large;
     (void)data;

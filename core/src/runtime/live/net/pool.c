@@ -1,13 +1,15 @@
-/* The pool; see pool.h. A message is written on one thread and let go of on another. Malloc takes such memory back behind
- * the lock of the thread that it came from, so the threads of a cluster met there: one commit in ten waited in the kernel.
+/* The pool; see pool.h. A message is allocated on one thread and freed on another. malloc returns such memory under the
+ * lock of the allocating thread's arena, so a cluster's threads contended there: one commit in ten waited in the
+ * kernel.
  *
- *   take <-- free pieces <--(all at once, when there are none)-- pieces that came back <-- give_back, on any thread
+ *   take <-- free pieces <--(all at once, when empty)-- returned pieces <-- give_back, on any thread
  *
- * Those that came back are a stack to which anybody adds and from which only the owner takes, and then everything: so the usual
- * trouble of such stacks, a piece that goes and returns between two looks, does no harm here.
+ * The returned pieces form a lock-free stack. Any thread pushes. Only the owner pops, and it takes the whole stack, so
+ * the ABA problem cannot occur.
  *
- * The owner may leave while pieces are under way. The stack is then closed, and each that comes is freed; the last frees the
- * pool. `away` counts them from then on: those who come count down, also before the owner has added how many there are. */
+ * The owner may leave while pieces are in use. The stack is then closed, each returned piece is freed, and the last one
+ * frees the pool. `away` counts these pieces from then on. A return decrements it, possibly before the owner has added
+ * the number outstanding. */
 #include "runtime/live/net/pool.h"
 
 #include <stdatomic.h>
@@ -26,12 +28,12 @@ struct piece {
 
 struct pool {
     struct piece *free;
-    int64_t made; /* and not freed, by the owner */
+    int64_t made; /* pieces allocated and not freed; owner only */
     _Atomic(struct piece *) back;
     atomic_int_fast64_t away;
 };
 
-static struct piece closed; /* what `back` is when the owner has left */
+static struct piece closed; /* the value of `back` after the owner has left */
 
 struct pool *pool_new(void) {
     return mem_zero(1, sizeof(struct pool));
@@ -53,7 +55,7 @@ void pool_leave(struct pool *p) {
     if (atomic_fetch_add_explicit(&p->away, left, memory_order_acq_rel) + left == 0) free(p);
 }
 
-/* Takes in all that came back, and frees what is more than is kept. */
+/* Takes all returned pieces, and frees those beyond POOL_KEPT. */
 static void take_in(struct pool *p) {
     struct piece *at = p->free = atomic_exchange_explicit(&p->back, NULL, memory_order_acquire);
     for (int i = 1; at && i < POOL_KEPT; i++) at = at->next;

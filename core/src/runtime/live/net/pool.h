@@ -8,9 +8,11 @@
 struct pool;
 
 struct pool *pool_new(void);
-/* By its owner's thread, when it takes no more. What is still under way is freed as it comes back. NULL is allowed. */
+/* Called by the owner's thread when it is done with the pool. Pieces still in use are freed as they return. NULL is
+ * allowed. */
 void pool_leave(struct pool *p);
-/* By its owner's thread: POOL_ROOM bytes, uninitialised. */
+/* Called by the owner's thread: POOL_ROOM bytes, uninitialised. */
 void *pool_take(struct pool *p);
-/* On any thread, once: the piece comes back. Of the form that zmq_msg_init_data wants; the second argument is not used. */
+/* Returns a piece, once, from any thread. The signature is the one that zmq_msg_init_data needs; the second argument is
+ * unused. */
 void pool_give_back(void *piece, void *unused);

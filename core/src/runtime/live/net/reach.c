@@ -1,20 +1,22 @@
-/* Why a node on another host is not reached. ZeroMQ reconnects in silence; what it knows of the reason only a socket's monitor says.
+/* Finds out why a node on another host cannot be reached. ZeroMQ reconnects silently; only a socket's monitor gives the
+ * reason.
  *
- *   state      by the monitor's event
- *   absent     no connection came about, or the one that was open has gone; also: its name has no address (name.c)
- *   open       the handshake succeeded
- *   refused    it failed with the peer's "400": our key is not in its cluster file (auth.c)
- *   strange    it failed otherwise, or ended: who is there cannot read what was meant for the peer's key, or is no node
+ *   state    the monitor's event
+ *   absent   connecting failed, or an open connection was lost; also: the name has no address (name.c)
+ *   open     the handshake succeeded
+ *   refused  the handshake failed with the peer's "400": our key is not in its cluster file (auth.c)
+ *   strange  the handshake failed otherwise, or ended: the other side lacks the peer's secret key, or is not a node
  *
- * A peer that answers and cannot show its key is tried again by libzmq after a hundredth of a second, for ever. After SLOW_AFTER
- * such handshakes in a row its socket is made anew with a patience of SLOW_MS, and once more, as at first, when one has
- * succeeded. A node that is being started refuses the connection, which is no handshake and slows nothing down.
+ * If a peer answers but cannot prove its key, libzmq retries every 10 ms, forever. After SLOW_AFTER such handshakes in
+ * a row, the socket is recreated with a reconnect interval of SLOW_MS. It is recreated with the normal interval once a
+ * handshake succeeds. A node that is still starting refuses the connection, which is not a handshake and slows nothing
+ * down.
  *
- * libzmq takes a refused handshake for final: a peer that learns of a key later would never be reached again. So a socket by
- * which nothing has left for REACH_NS is made anew.
+ * libzmq treats a refused handshake as final, so a peer that learns our key later would never be reached. Therefore a
+ * socket whose sends have failed for REACH_NS is recreated.
  *
- * A monitor is left before its socket is closed (auth.c says why), and takes any number of events: libzmq's thread would
- * wait for room. So its events are taken twice a second, sends or not. */
+ * A monitor is stopped before its socket is closed (auth.c says why). Its queue is unbounded, because libzmq's thread
+ * would block on a full one. So its events are drained twice a second, even without sends. */
 #include "runtime/live/net/reach.h"
 
 #include <stdio.h>
@@ -23,19 +25,19 @@
 
 #include "runtime/live/net/name.h"
 
-#define NAME_LOOK_NS INT64_C(5000000) /* between two looks while an address is awaited, or has others behind it */
+#define NAME_LOOK_NS INT64_C(5000000) /* between two checks during a lookup, or while addresses are untried */
 
 struct reach {
-    int64_t since[FAULT_NODES_MAX + 1], last[FAULT_NODES_MAX + 1]; /* of the sends that fail; [i]: to node i */
+    int64_t since[FAULT_NODES_MAX + 1], last[FAULT_NODES_MAX + 1]; /* first and last failed send; [i]: to node i */
     void *watch[FAULT_NODES_MAX + 1];
     atomic_uchar state[FAULT_NODES_MAX + 1];
-    int64_t look;                             /* when all are looked at next */
-    uint8_t failures[FAULT_NODES_MAX + 1];    /* handshakes in a row, up to SLOW_AFTER */
+    int64_t look;                             /* the next check of all peers */
+    uint8_t failures[FAULT_NODES_MAX + 1];    /* failed handshakes in a row, up to SLOW_AFTER */
     bool slow[FAULT_NODES_MAX + 1];           /* its socket is made with SLOW_MS */
     struct name *names[FAULT_NODES_MAX + 1];  /* NULL: its endpoint has an address */
-    bool missed[FAULT_NODES_MAX + 1];         /* since the last look: nobody was there, or no node */
-    atomic_bool unnamed[FAULT_NODES_MAX + 1]; /* nobody knows an address for its name */
-    uint32_t watches;                         /* so far: no two monitors of a context have one name */
+    bool missed[FAULT_NODES_MAX + 1];         /* since the last check, no node answered at the address */
+    atomic_bool unnamed[FAULT_NODES_MAX + 1]; /* its name does not resolve */
+    uint32_t watches;                         /* monitors created so far; makes their names unique in the context */
 };
 
 struct reach *reach_new(void) {
@@ -110,7 +112,7 @@ static void stand(struct sockets *s, uint16_t peer, uint8_t state) {
     if (before != state && s->net->stands) s->net->stands(s->net, peer, state);
 }
 
-/* Its name has addresses that were not tried yet, or will have. */
+/* Whether the peer's name has untried addresses, or a lookup is pending. */
 static bool hopes(const struct reach *r, uint16_t peer) {
     return r->names[peer] && !name_tried(r->names[peer]);
 }
@@ -133,10 +135,10 @@ void reach_look(struct sockets *s, uint16_t peer) {
 static void make_anew(struct sockets *s, uint16_t peer) {
     struct error e = {0};
     sockets_disconnect(s, peer);
-    sockets_connect_to(s, peer, &e); /* what fails is tried again */
+    sockets_connect_to(s, peer, &e); /* a failure is retried later */
 }
 
-/* Its name has another address than the one that is being tried. */
+/* Advances to the next address of the peer's name if necessary. True: the address has changed. */
 static bool turns(struct sockets *s, uint16_t peer) {
     struct reach *r = s->reach;
     struct name *n = r->names[peer];
@@ -150,7 +152,7 @@ static bool turns(struct sockets *s, uint16_t peer) {
     return other;
 }
 
-/* A new socket, as libzmq takes no other interval for one that is connecting. */
+/* Recreates the socket, because libzmq cannot change the interval of a socket that is connecting. */
 void reach_pace(struct sockets *s, uint16_t peer) {
     struct reach *r = s->reach;
     bool other = turns(s, peer), slow = r->failures[peer] == SLOW_AFTER;
@@ -172,7 +174,7 @@ int64_t reach_tick(struct sockets *s) {
     return r->look = now + (waits ? NAME_LOOK_NS : REACH_LOOK_NS);
 }
 
-/* ---- what follows ---- */
+/* ---- acting on the state ---- */
 
 void reach_failed(struct sockets *s, uint16_t peer) {
     struct reach *r = s->reach;

@@ -1,4 +1,5 @@
-/* How the connections to nodes on other hosts stand, as the sockets' monitors tell; and which must be made anew. */
+/* The state of the connections to nodes on other hosts, from the sockets' monitors. Recreates sockets when
+ * necessary. */
 #pragma once
 
 #include "runtime/live/net/socket.h"
@@ -6,35 +7,36 @@
 #define REACH_NS INT64_C(2000000000)
 #define REACH_LOOK_NS INT64_C(500000000)
 #define SLOW_AFTER 5 /* handshakes in a row that failed */
-#define SLOW_MS 1000 /* between two tries then; libzmq adds up to as much at random */
+#define SLOW_MS 1000 /* between two tries after that; libzmq adds a random time up to the same */
 
 enum reach_state {
     REACH_NONE = 0,    /* nothing is known yet */
-    REACH_ABSENT = 1,  /* nobody takes the connection */
+    REACH_ABSENT = 1,  /* nothing accepts the connection */
     REACH_OPEN = 2,    /* both sides have shown their keys */
     REACH_REFUSED = 3, /* the peer does not know our key */
-    REACH_STRANGE = 4, /* somebody is there, and cannot show the peer's key */
-    REACH_OTHER = 5,   /* the peer is of another cluster (reach_other) */
+    REACH_STRANGE = 4, /* something answers, but cannot prove the peer's key */
+    REACH_OTHER = 5,   /* the peer is in another cluster (reach_other) */
 };
 
-/* By the sockets' thread, but for reach_state and reach_why, which are any thread's. */
+/* Only the sockets' thread may call these, except reach_state and reach_why, which any thread may call. */
 struct reach *reach_new(void);
 void reach_free(struct reach *r); /* after its sockets were closed */
-/* Where to connect to: its endpoint, or an address of its name (name.h); NULL: none is known yet. */
+/* Where to connect: the peer's endpoint, or an address of its name (name.h). NULL: no address is known yet. */
 const char *reach_place(struct sockets *s, uint16_t peer);
-/* The socket to `peer`, before it connects. A monitor that cannot be had costs the reasons, and nothing else. */
+/* Monitors the socket to `peer`. Call it before connecting. If that fails, only the reasons are missing. */
 void reach_watch(struct sockets *s, uint16_t peer);
 void reach_leave(struct sockets *s, uint16_t peer); /* before the socket is closed */
-/* How long a new socket to it waits between two tries, ms; 0: as all do. */
+/* The reconnect interval for a new socket to the peer, in ms; 0: the default. */
 int reach_patience(const struct sockets *s, uint16_t peer);
-/* A send to it has failed: looks why, and makes the socket anew when none has left for REACH_NS. */
+/* After a failed send: finds the reason, and recreates the socket if sends have failed for REACH_NS. */
 void reach_failed(struct sockets *s, uint16_t peer);
 void reach_look(struct sockets *s, uint16_t peer);
-/* Makes the socket anew where it should try more slowly, or as ever again, or another address of a name. */
+/* Recreates the socket if it should reconnect more slowly, at the normal pace again, or to another address of a
+ * name. */
 void reach_pace(struct sockets *s, uint16_t peer);
-/* Looks at all of them every REACH_LOOK_NS, so that no events pile up where nobody sends. When it wants to look again. */
+/* Checks all peers every REACH_LOOK_NS, so that events do not pile up without sends. Returns when to call it next. */
 int64_t reach_tick(struct sockets *s);
-void reach_other(struct sockets *s, uint16_t peer, bool other); /* whose cluster it is, as it says itself */
+void reach_other(struct sockets *s, uint16_t peer, bool other); /* other: it reports a different cluster */
 enum reach_state reach_state(const struct sockets *s, uint16_t peer);
 /* "it does not answer: ..." */
 void reach_why(const struct sockets *s, uint16_t peer, char *out, size_t size);

@@ -2,24 +2,24 @@
  *
  *   messages --> inbox --------+
  *   sockets_wake --> waker ----+--> zmq_msg_recv, which ends with the first message
- *   what is due by itself -----> its timeout
+ *   timers and alarms ---------> its timeout
  *
- * To sleep in the inbox itself takes a system call where the inbox's descriptor takes three: one to sleep, and one each to
- * find that a message is there and that no other is. Who wants a sleeper for something else sends him a message by the
- * waker, a socket whose other end is the inbox: what arrives there is empty.
+ * Sleeping in the inbox's receive takes one system call. Sleeping on the inbox's descriptor takes three: one to sleep,
+ * one to find the message, and one to find that no other follows. To wake a sleeper for another reason, a thread sends
+ * an empty message through the waker, a socket connected to the inbox.
  *
- * ZeroMQ's timeouts are milliseconds. What is due sooner than SOON_MS, and threads whose inbox has no waker (nodes by hand and
- * their clients, which listen to more than one socket) wait for descriptors. The inbox's tells only of what has come since
- * the inbox was found empty.
+ * ZeroMQ's timeouts are in milliseconds. So a thread waits on descriptors instead if its deadline is sooner than
+ * SOON_MS, or if its inbox has no waker (nodes by hand and their clients, which listen on several sockets). The inbox's
+ * descriptor signals only messages that arrived after the inbox was found empty.
  *
- * To wake a thread whose processor has nothing else to do costs the waker 12 microseconds where there is a hypervisor, and the
- * sleeper 30 and more; with one proposal outstanding that was a third of a commit. So a thread looks on for SPIN_NS before it
- * sleeps, which is no more than twice what sleeping at once would cost (Karlin, Manasse, McGeoch and Owicki, "Competitive
- * randomized algorithms for nonuniform problems", 1990). It does so only where the last inputs came closer together than that,
- * and where no other thread of the cluster has lately been on its processor: one that is being waited for may need it.
+ * Under a hypervisor, waking a thread on an idle processor costs the waker 12 microseconds and the sleeper 30 or more.
+ * With one proposal outstanding, that was a third of a commit. So a thread spins for SPIN_NS before it sleeps, which
+ * costs at most twice as much as sleeping at once (Karlin, Manasse, McGeoch and Owicki, "Competitive randomized
+ * algorithms for nonuniform problems", 1990). It spins only if recent inputs came closer together than that, and if no
+ * other thread of the cluster has recently run on its processor, because the awaited thread may need that processor.
  *
- * Invariant: `asleep` is set before the sleeper looks at `pending` a last time, and `pending` before its waker looks at
- * `asleep`, so one of them sees the other. */
+ * Invariant: the sleeper sets `asleep` before it last reads `pending`, and the waker sets `pending` before it reads
+ * `asleep`. So at least one sees the other's write. */
 #include <poll.h>
 #include <sched.h>
 #include <unistd.h>
@@ -30,11 +30,11 @@ enum {
     SOON_MS = 2,
     PATIENCE_BITS = 20, /* a quarter of an hour */
     SPIN_NS = 50000,
-    PACE_MAX_NS = 1000000, /* a longer time between two sleeps counts as that */
+    PACE_MAX_NS = 1000000, /* longer times between two sleeps are capped at this */
     LATELY_NS = 1000000,
-    FEW = 2,        /* messages in a burst, */
-    FEW_ENOUGH = 4, /* so many times in a row: then none is looked for behind the first, */
-    FEW_LOOK = 64,  /* but for one burst in so many */
+    FEW = 2,        /* a burst with at most this many messages is small */
+    FEW_ENOUGH = 4, /* after this many small bursts in a row, a burst takes only one message */
+    FEW_LOOK = 64,  /* but about one burst in this many still checks for more */
 };
 
 qrt_status waker_open(struct sockets *s, const char *inbox, struct error *e) {
@@ -57,12 +57,12 @@ void waker_close(struct sockets *s) {
 void sockets_wake(struct sockets *s) {
     uint64_t one = 1;
     atomic_store(&s->pending, true);
-    if (s->waker && atomic_load(&s->asleep)) { /* full: it has been woken before */
+    if (s->waker && atomic_load(&s->asleep)) { /* if the waker is full, a wake-up is already queued */
         part_send(s->waker, "", 0, 0);
         return;
     }
     if (!s->own_wake) return;
-    ssize_t n = write(s->wake, &one, sizeof one); /* it fails only when it is readable already */
+    ssize_t n = write(s->wake, &one, sizeof one); /* fails only if it is already readable */
     (void)n;
 }
 
@@ -79,8 +79,8 @@ bool sockets_next(struct sockets *s, zmq_msg_t *m) {
     return !s->drained;
 }
 
-/* Where few messages come at a time, none is looked for behind the first: the look is a system call, and one that is there
- * nevertheless ends the next sleep before it begins. */
+/* If bursts have been small, takes only one message. Checking for another costs a system call, and a message that is
+ * waiting ends the next sleep at once anyway. */
 size_t sockets_burst_limit(struct sockets *s) {
     if (!s->came_early || s->few < FEW_ENOUGH) return LIVE_BURST;
     if (s->few < FEW_LOOK) return 1;
@@ -92,7 +92,8 @@ void sockets_burst_was(struct sockets *s, size_t count) {
     if (count) s->few = count <= FEW ? s->few + 1 : 0;
 }
 
-/* The largest power of two that is not over `ms`, which is at least SOON_MS: so the option changes seldom. */
+/* Sets the receive timeout to the largest power of two not above `ms` (at least SOON_MS), so that the option seldom
+ * changes. */
 static void set_patience(struct sockets *s, int64_t ms) {
     int patience = 1 << (ms >> PATIENCE_BITS ? PATIENCE_BITS : 63 - __builtin_clzll((unsigned long long)ms));
     if (patience == s->patience) return;
@@ -110,8 +111,8 @@ void sockets_note_pace(struct sockets *s, int64_t now, int cpu) {
     atomic_store_explicit(&s->net->cpus[s->id], cpu, memory_order_relaxed);
 }
 
-/* Has no other thread lately been where this one is? Theirs are looked at only where they may have been: each look slows their
- * next write. */
+/* Whether no other thread has recently run on this processor. A thread's `active` is read only if it was last seen on
+ * this processor, because each read slows its next write. */
 static bool is_alone(const struct sockets *s, int64_t now) {
     const struct net *n = s->net;
     for (uint16_t i = 0; i <= n->nodes; i++) {
@@ -132,7 +133,7 @@ static bool spin(struct sockets *s, int64_t now) {
         if (atomic_load(&s->pending)) return true;
         s->came_early = message_take(&s->early, s->inbox);
         if (!s->came_early) continue;
-        s->drained = false; /* as behind a sleep */
+        s->drained = false; /* as after a sleep */
         return true;
     }
     return false;
@@ -143,7 +144,7 @@ static void sleep_in_inbox(struct sockets *s, int64_t ms) {
     atomic_store(&s->asleep, true);
     if (!atomic_load(&s->pending)) s->came_early = zmq_msg_recv(&s->early, s->inbox, 0) >= 0;
     atomic_store(&s->asleep, false);
-    s->drained = false; /* what may be behind that message no descriptor tells any more */
+    s->drained = false; /* the descriptor no longer signals messages queued after that one */
 }
 
 static void sleep_by_descriptors(struct sockets *s, bool inputs, int64_t until) {
@@ -163,7 +164,7 @@ static void sleep_by_descriptors(struct sockets *s, bool inputs, int64_t until) 
     (void)n;
 }
 
-/* Of a client, whose nodes answer by the sockets that he asks by. */
+/* For a client, which receives the nodes' answers on its outgoing sockets. */
 static void sleep_by_all(struct sockets *s, int64_t until) {
     zmq_pollitem_t items[FAULT_NODES_MAX + 1] = {{NULL, s->wake, ZMQ_POLLIN, 0}};
     uint64_t wakes;

@@ -1,24 +1,27 @@
-/* The sockets of a thread, and who may reach them.
+/* A thread's sockets, and access to them.
  *
- * inproc: one PULL bound, one PUSH to each peer, all in one context; what runs in one process is trusted.
- * ipc, tcp: one ROUTER bound, on a listening descriptor that the owner made before any node ran, so that a restarted node
- * is found where it was; one DEALER to each peer, for sending only. Both ends are bounded and never block.
+ * inproc: one bound PULL, and one PUSH to each peer, all in one context. Everything within one process is trusted.
  *
- * With CURVE a node is who its key says: authentication (auth.c) runs before the bind and names the sender of every
- * message by its key. A frame that claims another sender is rejected (sockets_receive). Options follow what was measured on
- * libzmq 4.3.4: without a limit of the handshake's time silent connections hold their descriptors. Only a node by hand sends
- * by its ROUTER, and then with ROUTER_MANDATORY.
+ * ipc, tcp: one bound ROUTER, and one DEALER to each peer, for sending only. The ROUTER uses a listening descriptor
+ * that the owner created before any node ran, so a restarted node keeps its address. Both ends are bounded and never
+ * block.
  *
- * ZeroMQ's heartbeats are not used, because they abort libzmq 4.3.4 (upstream issue 4364, "!_io_error" in out_event; seen here in
- * a soak of kills and pauses, and at will since). A connection whose queue is full is not read; when its peer goes, it leaves the
- * poller; and the next heartbeat, whose interval is below its timeout, asserts that it is still there. On the side that
- * connects there is 3937 ("_input_stopped", explained in pull request 4830): the heartbeat's timeout replaces such a
- * connection. Without heartbeats of our own there are no such timers. TCP's keepalive finds dead hosts instead.
+ * With CURVE, a node is identified by its key: authentication (auth.c) starts before the bind and names the sender of
+ * every message by its key. A frame that claims another sender is rejected (sockets_receive). The options follow
+ * measurements on libzmq 4.3.4: without a handshake timeout, silent connections keep their descriptors. Only a node by
+ * hand sends through its ROUTER, with ROUTER_MANDATORY.
  *
- * A PING of the peer's is answered all the same. Were it read ahead behind a full queue, and had the peer reset the connection
- * since, it would meet the same assertion. So with CURVE an inbox has no high-water mark: it is always read, and what a peer
- * may make it hold is the guard's alone to limit, by bytes (guard.c). Without keys a byte could become a message of 64,
- * which no guard could keep up with, so there the mark stays. */
+ * ZeroMQ's heartbeats are not used, because they abort libzmq 4.3.4 (upstream issue 4364, "!_io_error" in out_event;
+ * seen in a soak test with kills and pauses, and reproducible). A connection whose queue is full is not read. When its
+ * peer goes, it leaves the poller. The next heartbeat, whose interval is below its timeout, then asserts that it is
+ * still in the poller. The connecting side has issue 3937 ("_input_stopped", explained in pull request 4830): the
+ * heartbeat's timeout replaces such a connection. Without our own heartbeats there are no such timers. TCP keepalive
+ * detects dead hosts instead.
+ *
+ * libzmq still answers a peer's PING. If a PING was read ahead while the queue was full, and the peer has since reset
+ * the connection, it hits the same assertion. So with CURVE an inbox has no high-water mark: it is always read, and
+ * only the guard limits a peer's memory, in bytes (guard.c). Without keys, one byte on the wire could become a message
+ * of 64 bytes, faster than the guard could react, so there the mark stays. */
 #include "runtime/live/net/socket.h"
 
 #include <stdio.h>
@@ -40,12 +43,12 @@
 #define LAST_WORD_MS 2000
 #define KEEPALIVE_S 2 /* idle, and between two probes */
 #define KEEPALIVE_COUNT 3
-#define CONNECT_MS 2000        /* for one attempt, where a host may answer nothing */
-#define HOST_GONE_MS 5000      /* without an answer to what was sent; by hand a pause stops no process */
-#ifndef ZMQ_ZAP_ENFORCE_DOMAIN /* in every libzmq since 4.3.0, in its header only among the drafts */
+#define CONNECT_MS 2000        /* for one attempt, if a host does not answer */
+#define HOST_GONE_MS 5000      /* for unacknowledged data; by hand, a pause does not stop the process */
+#ifndef ZMQ_ZAP_ENFORCE_DOMAIN /* in libzmq since 4.3.0, but declared only in its draft API */
 #define ZMQ_ZAP_ENFORCE_DOMAIN 93
 #endif
-#define AHEAD_NS INT64_C(1000000000) /* a frame from further in the future than that is no peer's */
+#define AHEAD_NS INT64_C(1000000000) /* a frame from further in the future is rejected */
 
 #if defined(__SANITIZE_THREAD__)
 #define QUEUE_TRACED 1
@@ -66,7 +69,7 @@ void __tsan_release(void *place);
 #define QUEUE_ACQUIRE(place) ((void)(place))
 #endif
 
-/* ---- making them ---- */
+/* ---- creating sockets ---- */
 
 static qrt_status socket_fail(const struct sockets *s, const char *what, struct error *e) {
     return error_set(e, QRT_EIO, "%s of node %u's sockets failed: %s", what, s->id, zmq_strerror(zmq_errno()));
@@ -87,7 +90,7 @@ static bool set_apart(const struct net *n, void *socket) {
            zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &largest, sizeof largest) == 0;
 }
 
-/* The kernel finds out whether the other host is there. A node that is paused is: its kernel answers. */
+/* The kernel detects a dead host. A paused node still counts as alive, because its kernel answers. */
 static bool set_keepalive(const struct net *n, void *socket) {
     if (n->spread && !set_number(socket, ZMQ_TCP_MAXRT, HOST_GONE_MS)) return false;
     return set_number(socket, ZMQ_TCP_KEEPALIVE, 1) && set_number(socket, ZMQ_TCP_KEEPALIVE_IDLE, KEEPALIVE_S) &&
@@ -95,8 +98,8 @@ static bool set_keepalive(const struct net *n, void *socket) {
            set_number(socket, ZMQ_TCP_KEEPALIVE_CNT, KEEPALIVE_COUNT);
 }
 
-/* Without keys whoever can open a Unix socket can pose as a node: so only the user's own processes may. Libzmq calls the option
- * old and has no other that acts before the first byte. */
+/* Without keys, any process that can open the Unix socket can pose as a node, so only the same user's processes are
+ * admitted. libzmq deprecates this option, but has no other that acts before the first byte. */
 static bool set_own_user(const struct sockets *s) {
     const struct peers *p = &s->net->peers;
     uid_t user = geteuid();
@@ -113,7 +116,7 @@ static bool set_inbox(const struct sockets *s, int listener) {
     if (!set_apart(s->net, in) || !set_keepalive(s->net, in) || !set_own_user(s) ||
         (listener >= 0 && !set_number(in, ZMQ_USE_FD, listener)))
         return false;
-    /* Clients are answered by their routes, also with a last word. */
+    /* Answers to clients go through the ROUTER. It lingers on close, so that the last answer is delivered. */
     if (s->net->answers && (!set_number(in, ZMQ_ROUTER_MANDATORY, 1) || !set_number(in, ZMQ_LINGER, LAST_WORD_MS)))
         return false;
     return !p->curve || (set_number(in, ZMQ_CURVE_SERVER, 1) && set_text(in, ZMQ_CURVE_SECRETKEY, p->secret_key) &&
@@ -155,13 +158,13 @@ qrt_status sockets_init(struct sockets *s, struct net *n, uint16_t id, int wake,
     return error_set(e, QRT_EIO, "node %u gets no event descriptor: %s", id, strerror(errno));
 }
 
-/* Debian, and the images of clouds, give a host's own name addresses of the loopback interface, where no other host finds it. */
+/* Debian and cloud images resolve a host's own name to loopback addresses, which other hosts cannot reach. */
 static bool is_loopback(const char *address) {
     return !strncmp(address, "tcp://127.", 10) || !strncmp(address, "tcp://[::1]:", 12);
 }
 
-/* A name stands for all the addresses that it has on this host; which one the others take, they know. If none of them can be
- * reached from elsewhere, it listens on every address of the host, unless the name is localhost, which means that. */
+/* Binds all addresses that the name has on this host, because peers may use any of them. If all are loopback addresses,
+ * it listens on every address of the host instead, unless the name is localhost. */
 static bool listen_on(struct sockets *s, const char *endpoint) {
     struct addresses found;
     int why = 0, bound = 0;
@@ -227,7 +230,8 @@ void sockets_disconnect(struct sockets *s, uint16_t peer) {
     s->out[peer] = NULL;
 }
 
-/* Clients who are answered by their own connections have no address. Nobody would take a connection to a spare that is a process. */
+/* Skips clients that are answered on their own connections, which have no address. With processes, also skips spares
+ * that have not started. */
 qrt_status sockets_connect(struct sockets *s, struct error *e) {
     uint16_t last = s->net->apart ? s->net->there : s->net->nodes;
     qrt_status status = QRT_OK;
@@ -256,8 +260,8 @@ void sockets_free(struct sockets *s) {
 
 /* ---- sending ---- */
 
-/* A socket that sends without waiting looks at what the other side has taken only now and then (libzmq spares itself the
- * look for a millisecond), so it may seem full when it is not. Asked for its events, it looks. */
+/* A non-blocking send refreshes the peer's progress only about once a millisecond, so a socket may seem full when it is
+ * not. Querying ZMQ_EVENTS forces the refresh. */
 static bool send_now(zmq_msg_t *m, void *socket) {
     return message_send(m, socket) || (has_room(socket) && message_send(m, socket));
 }
@@ -277,7 +281,7 @@ bool sockets_send(struct sockets *s, uint16_t peer, const struct parcel *p) {
 
 #define STRANGER UINT16_MAX
 
-/* Whose key it was: a node, 0 for the owner's clients. */
+/* The sender according to its key: a node, or 0 for the owner's clients. */
 static uint16_t sender_of(zmq_msg_t *m) {
     const char *user = zmq_msg_gets(m, "User-Id");
     char *end;
@@ -286,24 +290,26 @@ static uint16_t sender_of(zmq_msg_t *m) {
     return *end || number > FAULT_NODES_MAX ? STRANGER : (uint16_t)number;
 }
 
-/* The next message's last part in m; of how many parts, and how large they are together. */
+/* Receives the next message, leaving its last part in m. *parts: the number of parts; *bytes: their total size. */
 static bool next_message(struct sockets *s, zmq_msg_t *m, int *parts, size_t *bytes) {
     *parts = 1;
     if (!sockets_next(s, m)) return false;
-    for (*bytes = zmq_msg_size(m); zmq_msg_more(m); ++*parts) { /* a message comes whole: its further parts are there */
+    /* A message arrives whole, so its other parts are there. */
+    for (*bytes = zmq_msg_size(m); zmq_msg_more(m); ++*parts) {
         if (!message_take(m, s->inbox)) return false;
         *bytes += zmq_msg_size(m);
     }
     return true;
 }
 
-/* The clock is only asked for what would have been ahead of it the last time. */
+/* Reads the clock only if `sent` is beyond the cached bound. */
 static bool from_the_future(struct sockets *s, int64_t sent) {
     if (sent > s->ahead) s->ahead = net_now(s->net) + AHEAD_NS;
     return sent > s->ahead;
 }
 
-/* The envelope's sender is the key's, and so is the frame's, unless its seal says that it was damaged on the way. */
+/* The envelope's sender must match the key. So must the frame's sender, unless its seal shows that it was damaged in
+ * transit. */
 static bool entitled(struct sockets *s, const struct envelope *head, struct bytes frame, zmq_msg_t *m,
                      uint16_t *sender) {
     const struct net *n = s->net;
@@ -334,7 +340,7 @@ size_t sockets_receive(struct sockets *s, void (*each)(void *self, const struct 
         uint16_t sender = STRANGER;
         QUEUE_ACQUIRE(&s->net->all[s->id]);
         bool sound = parts == (apart ? 2 : 1) && size >= sizeof head + (apart ? WIRE_HEADER : 0);
-        CHECK(sound || apart); /* nobody but our own threads can reach an inproc socket */
+        CHECK(sound || apart); /* only our own threads can reach an inproc socket */
         if (sound) memcpy(&head, data, sizeof head);
         struct bytes frame = sound ? bytes_of(data + sizeof head, size - sizeof head) : (struct bytes){0};
         bool right = !apart || (sound && entitled(s, &head, frame, &m, &sender));

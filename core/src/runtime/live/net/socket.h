@@ -8,7 +8,7 @@
 #include "runtime/live/net/parcel.h"
 
 #define LIVE_BURST 128      /* inputs between two flushes: one group commit */
-#define LISTEN_BY_NAME (-2) /* for sockets_bind: no descriptor is given; the endpoint is bound */
+#define LISTEN_BY_NAME (-2) /* for sockets_bind: bind the endpoint instead of using a descriptor */
 
 struct arrival {
     uint16_t from, to;
@@ -17,56 +17,56 @@ struct arrival {
 };
 
 struct pace {                   /* of its sleeps */
-    int64_t mean;               /* ns between two, a moving mean */
-    atomic_int_fast64_t active; /* when it last went to sleep, */
-    int cpu;                    /* and on which processor */
+    int64_t mean;               /* moving mean of the ns between two sleeps */
+    atomic_int_fast64_t active; /* when it last went to sleep */
+    int cpu;                    /* the processor that it was on */
 };
 
 struct sockets {
     struct net *net;
     uint16_t id;         /* node; 0: the clients */
     void *inbox, **out;  /* out[0]: to the clients, out[i]: to node i */
-    struct pool *pool;   /* of what it sends */
-    struct reach *reach; /* how `out` stands; NULL: nobody asks */
-    uint16_t newest;     /* who was connected to last, */
-    int64_t greeted;     /* and when */
-    int64_t ahead;       /* who says that he has sent something later than that has a wrong clock */
+    struct pool *pool;   /* for outgoing messages */
+    struct reach *reach; /* the state of the `out` connections; NULL: not tracked */
+    uint16_t newest;     /* the peer that was connected last */
+    int64_t greeted;     /* when that was */
+    int64_t ahead;       /* a sender with a later send time has a wrong clock */
     bool everywhere; /* it listens on every address of the host, because its name has only loopback addresses here */
     /* sleep.c */
-    atomic_bool pending; /* there may be something else to do than to receive */
-    int wake;            /* readable then, */
-    bool own_wake;       /* an eventfd of its own; else whoever has its other end writes there */
-    int signal;          /* readable when something may have come */
-    void *waker;         /* a socket whose other end is the inbox; NULL: it has none */
-    zmq_msg_t early;     /* with a waker: the message that ended a sleep, */
-    bool came_early;     /* where this is true */
+    atomic_bool pending; /* there may be work other than receiving */
+    int wake;            /* readable when `pending` is set */
+    bool own_wake;       /* `wake` is its own eventfd; else the holder of its other end writes to it */
+    int signal;          /* readable when a message may have arrived */
+    void *waker;         /* a socket connected to the inbox, or NULL */
+    zmq_msg_t early;     /* with a waker: the message that ended a sleep */
+    bool came_early;     /* `early` holds a message */
     bool drained;        /* the inbox was found empty since the last message */
     int patience;        /* ms, its ZMQ_RCVTIMEO; 0: not yet set */
-    uint32_t few;        /* bursts in a row that were few messages */
+    uint32_t few;        /* small bursts in a row */
     struct pace pace;
-    atomic_bool asleep; /* in its inbox */
+    atomic_bool asleep; /* blocked in its inbox */
 };
 
-/* wake: a descriptor that is readable when something is pending, taken; -1: one of its own. */
+/* wake: a descriptor that is readable when something is pending; the sockets take ownership. -1: creates one. */
 qrt_status sockets_init(struct sockets *s, struct net *n, uint16_t id, int wake, struct error *e);
-qrt_status sockets_bind(struct sockets *s, int listener, struct error *e); /* listener: taken; -1 for inproc */
-/* A Unix socket is found by its file, which cleaners of /tmp and /run remove. True: it had gone, and is there again. */
+qrt_status sockets_bind(struct sockets *s, int listener, struct error *e); /* takes over `listener`; -1 for inproc */
+/* Recreates a Unix socket's file, which cleaners of /tmp and /run may remove. True: it was gone and is restored. */
 bool sockets_listen_again(struct sockets *s);
 qrt_status sockets_connect(struct sockets *s, struct error *e);
 qrt_status sockets_connect_to(struct sockets *s, uint16_t peer, struct error *e);
 void sockets_disconnect(struct sockets *s, uint16_t peer);
 void sockets_free(struct sockets *s);
 
-/* The handshake with it may still be under way. */
+/* Whether the handshake with the peer may still be in progress. */
 bool sockets_greet(const struct sockets *s, uint16_t peer);
-/* False: its queue is full, or there is nobody to take it. */
+/* False: the queue is full, or the peer is not connected. */
 bool sockets_send(struct sockets *s, uint16_t peer, const struct parcel *p);
-/* Calls `each` with up to LIVE_BURST arrivals, and `reject` for what its sender had no right to send (sender 0: nobody knows
- * him); returns how many there were. */
+/* Calls `each` with up to LIVE_BURST arrivals, and `reject` for each message that its sender had no right to send
+ * (sender 0: unknown). Returns the count. */
 size_t sockets_receive(struct sockets *s, void (*each)(void *self, const struct arrival *arrival), void *self,
                        void (*reject)(struct sockets *s, uint16_t sender));
 
-/* Without waiting, and whatever signals come: a call that one interrupts has done nothing yet. */
+/* These do not block. They retry on EINTR, because an interrupted call has done nothing. */
 static inline bool message_send(zmq_msg_t *m, void *socket) {
     while (zmq_msg_send(m, socket, ZMQ_DONTWAIT) < 0)
         if (errno != EINTR) return false;
@@ -92,7 +92,7 @@ static inline bool has_room(void *socket) {
 
 /* ---- sleep.c ---- */
 
-/* Until then (0: only a look), or something is pending, or a message has come where `inputs`. */
+/* Sleeps until `until` (0: only polls), until something is pending or, if `inputs` is set, until a message arrives. */
 void sockets_sleep(struct sockets *s, bool inputs, int64_t until);
 /* Parts of it. A thread among threads notes each sleep and its processor; from these follows whether it spins first. */
 void sockets_note_pace(struct sockets *s, int64_t now, int cpu);
@@ -101,8 +101,8 @@ void sockets_wake(struct sockets *s); /* from another thread, one at a time: som
 /* inbox: an endpoint within the process to which the inbox is bound. */
 qrt_status waker_open(struct sockets *s, const char *inbox, struct error *e);
 void waker_close(struct sockets *s);
-/* What receiving does about an inbox that is slept in: the next message, if it is there already; did it come from the waker; how
- * many a burst takes, and how many the last one took. */
+/* For receiving from an inbox in which the thread sleeps: take the next message without waiting; test whether it came
+ * from the waker; get the limit for a burst; record the size of the last burst. */
 bool sockets_next(struct sockets *s, zmq_msg_t *m);
 bool sockets_woken(struct sockets *s, zmq_msg_t *m);
 size_t sockets_burst_limit(struct sockets *s);
