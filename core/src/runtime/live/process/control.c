@@ -1,4 +1,5 @@
-/* What other threads have the nodes' processes do: orders, each of which waits for its answer; starts and crashes. */
+/* Controls the nodes' processes from other threads: orders, each of which waits for its answer, and starts and
+ * crashes. */
 #include "runtime/live/process/owner.h"
 
 #include <signal.h>
@@ -10,10 +11,10 @@
 #include "base/check.h"
 #include "base/stopwatch.h"
 
-#define WAKE_NS 1000000               /* a paused process may stop just after it was woken: again */
-#define UNSTOP_NS INT64_C(1000000000) /* nobody else's business to stop it while it has an order */
+#define WAKE_NS 1000000               /* resend SIGCONT: a pausing process may stop just after it was woken */
+#define UNSTOP_NS INT64_C(1000000000) /* resend SIGCONT while awaiting a reply, in case another program stopped it */
 
-/* Sends it, with its data, and puts it where its answer finds it; false: the process is down. */
+/* Sends the order with its data, and registers it for its answer. False: the process is down. */
 static bool order_send(struct process *p, struct order *o, bool answered) {
     struct ipc_message head = {.kind = o->kind,
                                .detail = o->detail,
@@ -23,7 +24,7 @@ static bool order_send(struct process *p, struct order *o, bool answered) {
                                .offset = o->offset,
                                .drift = o->drift,
                                .ticket = o->ticket};
-    struct buffer data = o->data; /* what comes back takes its place */
+    struct buffer data = o->data; /* the answer's data replaces it */
     o->data = (struct buffer){0};
     pthread_mutex_lock(&p->writing);
     pthread_mutex_lock(&p->mutex);
@@ -84,7 +85,7 @@ static void crash(struct process *p, struct order *o) {
     ask(p, o);
 }
 
-/* The clock as it should run, and what the fault engine was told since the last time. */
+/* Sends the clock's settings, and the fault engine's new calls. */
 static void set_clock(struct live *l, uint16_t node, struct order *o) {
     struct process *p = process_of(l, node);
     pthread_mutex_lock(&l->fault_mutex);
@@ -112,7 +113,7 @@ static qrt_status want_process(struct keeper *k, uint16_t node, struct error *e)
     return e->status;
 }
 
-/* The process, just started, learns its clock and the faults; then it waits for ORDER_START. */
+/* Sends a newly started process its clock and the faults. It then waits for ORDER_START. */
 static qrt_status introduce(struct live *l, uint16_t node, int64_t time, struct error *e) {
     struct order clock = {.kind = ORDER_CLOCK, .time = time};
     const struct share *s = process_share(l, node);
@@ -157,7 +158,7 @@ static void restart(struct live *l, uint16_t node, struct order *o) {
     struct process *p = process_of(l, node);
     struct error e = {0};
     struct order start = {.kind = ORDER_START, .time = o->time};
-    ask(p, o); /* a crash that still waits for its effect is called off */
+    ask(p, o); /* cancels an armed crash */
     if (o->status != QRT_EDOWN || p->gone) return;
     o->status = process_new(l, node, o->time, &e);
     if (o->status) {
@@ -210,8 +211,7 @@ qrt_status processes_begin(struct live *l, struct error *e) {
     uint16_t n = live_there(l);
     struct order *starts = mem_zero((size_t)n + 1, sizeof *starts);
     qrt_status status = QRT_OK;
-    for (uint16_t i = 1; i <= n && !status; i++)
-        status = want_process(keeper_of(l), i, e); /* they start side by side */
+    for (uint16_t i = 1; i <= n && !status; i++) status = want_process(keeper_of(l), i, e); /* in parallel */
     for (uint16_t i = 1; i <= n && !status; i++) status = introduce(l, i, 0, e);
     for (uint16_t i = 1; i <= n && !status; i++) {
         starts[i].kind = ORDER_START;

@@ -1,5 +1,5 @@
-/* Letters between a node's process and its owner: a fixed head, then data, over a stream socket. Writers wait for room
- * (the owner's keeper always reads); readers take what is there. */
+/* IPC messages between a node's process and its owner: a fixed header, then data, over a stream socket. Writers block
+ * until there is room (the owner's keeper always reads). Readers take what has arrived. */
 #include <signal.h>
 #include <string.h>
 #include <sys/socket.h>

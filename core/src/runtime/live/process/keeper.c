@@ -1,4 +1,4 @@
-/* The keeper: the thread that starts the nodes' processes, hears what they say, and buries them. */
+/* The keeper: the thread that starts the nodes' processes, receives their IPC messages, and reaps them. */
 #include "runtime/live/process/owner.h"
 
 #include <fcntl.h>
@@ -31,8 +31,8 @@ static int open_life(pid_t pid) {
 #endif
 }
 
-/* By its descriptor, because an owner that ignores SIGCHLD has its children reaped by the kernel, which may give their numbers to
- * others at once. */
+/* Signals through the pidfd. If the owner ignores SIGCHLD, the kernel reaps its children and may reuse their pids at
+ * once. */
 void process_signal(const struct process *p, int number) {
 #ifdef SYS_pidfd_send_signal
     if (p->life >= 0 && (!syscall(SYS_pidfd_send_signal, p->life, number, NULL, 0) || errno == ESRCH)) return;
@@ -47,9 +47,9 @@ static void tell_down(struct live *l, uint16_t node, bool down) {
 
 /* ---- starting ---- */
 
-#define GIVEN 5 /* descriptors, from 3 on; -1: none */
+#define GIVEN 5 /* descriptors passed to a process, from 3 on; -1: not passed */
 
-/* log: where its standard error goes; "": where its owner's does. */
+/* log: the file for its standard error; "": the same as the owner's. */
 static int start_program(const struct keeper *k, pid_t *pid, char *const argv[], const int give[GIVEN],
                          const char *log) {
     posix_spawn_file_actions_t files;
@@ -67,7 +67,7 @@ static int start_program(const struct keeper *k, pid_t *pid, char *const argv[],
     posix_spawnattr_setsigmask(&attributes, &signals);
     sigfillset(&signals);
     posix_spawnattr_setsigdefault(&attributes, &signals);
-    posix_spawnattr_setpgroup(&attributes, 0); /* Ctrl-C is the owner's alone */
+    posix_spawnattr_setpgroup(&attributes, 0); /* Ctrl-C reaches only the owner */
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
     int number = posix_spawn(pid, k->program, &files, &attributes, argv, environ);
     posix_spawn_file_actions_destroy(&files);
@@ -94,7 +94,7 @@ static void start_janitor(struct keeper *k, struct error *e) {
     error_set(e, QRT_EIO, "%s cannot be started: %s", k->program, strerror(number));
 }
 
-/* NODE_PROGRAM with its arguments; an interpreter's follow. */
+/* NODE_PROGRAM with its arguments, followed by an interpreter's command if there is one. */
 static char **node_command(const struct keeper *k, char *number) {
     const struct launch *launch = k->live->config.launch;
     size_t more = 0;
@@ -200,7 +200,7 @@ void keeper_tracebacks(struct live *l, void (*each)(void *context, const char *t
     pthread_mutex_unlock(&k->traceback_mutex);
 }
 
-/* end: of waitid; its si_pid is 0 where another part of the program has taken it, or SIGCHLD is ignored. */
+/* end: from waitid. Its si_pid is 0 if another part of the program has reaped the process, or SIGCHLD is ignored. */
 static void say_why(const struct process *p, const siginfo_t *end, char *out, size_t size) {
     if (p->gone)
         snprintf(out, size, "%s", LIFE_GONE);
@@ -237,11 +237,11 @@ static void show_down(struct live *l, uint16_t node, bool crashed, uint8_t fate,
     pthread_mutex_unlock(&shown->mutex);
 }
 
-/* Whoever waits for the dead, or writes to it, comes back. */
+/* Reaps a dead process, and releases the threads that wait for it or write to it. */
 static void let_go(struct process *p) {
     pthread_mutex_lock(&p->writing);
     pthread_mutex_lock(&p->mutex);
-    waitpid(p->pid, NULL, 0); /* it is dead, so this waits for nothing */
+    waitpid(p->pid, NULL, 0); /* it is dead, so this does not block */
     if (p->life >= 0) close(p->life);
     p->alive = false;
     p->pid = 0;
@@ -275,7 +275,7 @@ static void reap(struct keeper *k, uint16_t node) {
     live_notify(l);
 }
 
-/* ---- letters ---- */
+/* ---- IPC messages ---- */
 
 static void on_done(struct process *p, const struct ipc_message *head, struct bytes data) {
     pthread_mutex_lock(&p->mutex);
@@ -294,7 +294,7 @@ static void on_answer(struct live *l, const struct ipc_message *head, struct byt
     live_answer(l, &a, head->time);
 }
 
-/* dead: seen before its last letters are read. */
+/* dead: the process was seen dead before its last IPC messages are read. */
 static void hear(struct keeper *k, uint16_t node, bool dead) {
     struct process *p = &k->processes[node];
     struct ipc_message head;
@@ -308,7 +308,7 @@ static void hear(struct keeper *k, uint16_t node, bool dead) {
         }
     } while (!p->mail.closed && poll(&(struct pollfd){p->mail.fd, POLLIN, 0}, 1, 0) > 0);
     if (!p->mail.closed && !dead) return;
-    process_signal(p, SIGKILL); /* it closed its socket, or writes nonsense */
+    process_signal(p, SIGKILL); /* it closed its socket, or sent an invalid message */
     reap(k, node);
 }
 
@@ -339,8 +339,9 @@ static void end_all(struct keeper *k) {
     waitpid(k->janitor, NULL, 0);
 }
 
-/* For a node that is down the kernel takes connections until some hundred wait. Then its peers would try ever more seldom, and not find
- * it for as long as it was down. Returns in how many ms it looks again; -1: nobody is down. */
+/* Accepts and closes connections to nodes that are down. Otherwise the kernel's backlog fills up after a few hundred,
+ * and the peers back off: after a restart they would miss the node for as long as it was down. Returns the ms until the
+ * next call; -1: no node is down. */
 static int turn_away(struct keeper *k) {
     bool due = stopwatch_ns() >= k->turned_away + TURN_AWAY_MS * INT64_C(1000000), down = false;
     for (uint16_t i = 1; i <= live_there(k->live); i++) {
@@ -355,7 +356,7 @@ static int turn_away(struct keeper *k) {
 void *keeper_main(void *keeper) {
     struct keeper *k = keeper;
     uint16_t n = live_node_count(k->live), who[FAULT_NODES_MAX + 1];
-    struct pollfd waits[2 * FAULT_NODES_MAX + 1]; /* behind the wake descriptor, two for each process */
+    struct pollfd waits[2 * FAULT_NODES_MAX + 1]; /* the wake descriptor, then two for each process */
     uint64_t wakes;
     pthread_mutex_lock(&k->mutex);
     start_janitor(k, &k->problem);

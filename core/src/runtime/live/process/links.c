@@ -1,7 +1,7 @@
-/* A cluster of processes is ready when its links stand. A message for a peer whose handshake is still under way has no queue to
- * wait in (ZMQ_IMMEDIATE) and is dropped, as it must be where the peer has gone; but at the beginning nobody has gone, and the
- * first proposal would be lost. So the first incarnation of a node waits for its links before it starts its protocol, and the
- * owner for the clients'. A restarted node does not wait: who is down would hold it up. */
+/* A cluster of processes is ready when its links are connected. A message to a peer whose handshake is still in
+ * progress has no queue (ZMQ_IMMEDIATE) and is dropped. That is right if the peer is gone, but at the start it would
+ * lose the first proposal. So a node's first incarnation waits for its links before it starts its protocol, and the
+ * owner waits for the clients' links. A restarted node does not wait, because a peer that is down would block it. */
 #include <stdio.h>
 #include <time.h>
 
@@ -11,7 +11,7 @@
 
 #define LINK_LOOK_NS 500000
 
-/* Writable only once a connection's handshake is over. */
+/* A socket is writable only once its handshake is complete. */
 static bool stands(const struct actor *a, uint16_t peer) {
     const struct hosting *hosting = a->live->hosting;
     if (!a->sockets.out[peer] || (peer && hosting->down && hosting->down(a->live, peer))) return true;

@@ -1,12 +1,14 @@
-/* A node's process, from its own side. It runs the same code as a node's thread (live/node.c); what a thread's owner says
- * and sees through memory comes and goes here by letters and by shared memory.
+/* A node's process. It runs the same code as a node's thread (live/node.c), but talks to its owner through IPC messages
+ * and shared memory.
  *
- * Descriptors, given by the owner: 3 the letters' socket, 4 the shared memory, 5 the listening socket, 6 the janitor's pipe
- * (held, never used), 7 the cargo of the user's own code. It dies with the owner's keeper thread, and when the letters' socket is closed.
+ * The owner passes these descriptors: 3 the IPC socket, 4 the shared memory, 5 the listening socket, 6 the janitor's
+ * pipe (held, never used), 7 the cargo of the user's code. The process dies with the owner's keeper thread, and when
+ * the IPC socket is closed.
  *
- * Where a protocol or state machine is the user's own, its node is an interpreter, or another program of his. The node program
- * becomes it (process_launch) when it has made sure that it dies with its owner, so that this holds while the interpreter starts;
- * the interpreter then enters process_main with what it brings, which is called on the thread that did. */
+ * If the protocol or state machine is the user's own, the node is an interpreter or another program of the user. The
+ * node program first arranges to die with its owner, so that this also holds while the interpreter starts, and then
+ * executes it (process_launch). The interpreter calls process_main with its protocol or machine, whose callbacks run on
+ * that same thread. */
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -25,19 +27,19 @@
 #include "shard/owners.h"
 
 enum { LETTERS = 3, MEMORY = 4, LISTENER = 5, PIPE = 6, CARGO = 7 };
-enum { OUT_MAX = 65536 }; /* bytes of letters that wait for the end of a burst */
+enum { OUT_MAX = 65536 }; /* bytes of IPC messages buffered until the end of a burst */
 #define LOOK_NS INT64_C(1000000000)
 
 struct owner { /* what ties a node to its owner */
     struct share *share;
     struct mailbox mail;
-    struct buffer out;              /* letters of the burst under way */
-    uint64_t notices;               /* that the owner has heard of */
-    int64_t looked;                 /* when the log was last told who is down, */
-    bool down[FAULT_NODES_MAX + 1]; /* and who was */
+    struct buffer out;              /* IPC messages of the current burst */
+    uint64_t notices;               /* notices already sent to the owner */
+    int64_t looked;                 /* when the log was last updated on which nodes are down */
+    bool down[FAULT_NODES_MAX + 1]; /* the nodes that were down then */
 };
 
-static struct share *mapped; /* this process's node; a process is one at most */
+static struct share *mapped; /* this process's node; a process runs at most one */
 
 static struct owner *owner_of(const struct live *l) {
     return l->own;
@@ -47,10 +49,10 @@ static struct live_node *node_of(struct live *l) {
     return &l->nodes[owner_of(l)->share->node];
 }
 
-/* ---- letters ---- */
+/* ---- IPC messages ---- */
 
 static void flush(struct owner *w) {
-    if (w->out.size && !bytes_send(w->mail.fd, bytes_of(w->out.data, w->out.size), 0)) _exit(0); /* nobody is there */
+    if (w->out.size && !bytes_send(w->mail.fd, bytes_of(w->out.data, w->out.size), 0)) _exit(0); /* the owner is gone */
     buffer_clear(&w->out);
 }
 
@@ -61,7 +63,7 @@ static void tell(struct owner *w, struct ipc_message *head, struct bytes data) {
     if (w->out.size > OUT_MAX) flush(w);
 }
 
-/* NULL: until the socket has more. */
+/* NULL: no complete order has arrived yet. */
 static struct order *read_order(struct owner *w) {
     struct ipc_message head;
     struct bytes data;
@@ -88,7 +90,7 @@ static struct order *take(struct actor *a) {
     if (o) return o;
     pthread_mutex_lock(&a->orders.mutex);
     atomic_store(&a->sockets.pending, false);
-    pthread_cond_broadcast(&a->orders.done); /* watch_ipc goes on */
+    pthread_cond_broadcast(&a->orders.done); /* lets watch_ipc continue */
     pthread_mutex_unlock(&a->orders.mutex);
     return NULL;
 }
@@ -137,19 +139,19 @@ static void log_peers(struct actor *a) {
 static int64_t tick(struct actor *a) {
     struct owner *w = owner_of(a->live);
     struct ipc_message head = {.kind = IPC_NOTICE};
-    if (w->notices != a->live->notices) tell(w, &head, (struct bytes){0}); /* who counts them is this thread */
+    if (w->notices != a->live->notices) tell(w, &head, (struct bytes){0}); /* only this thread changes `notices` */
     w->notices = a->live->notices;
     log_peers(a);
     flush(w);
     return NEVER;
 }
 
-/* ---- what a thread need not do ---- */
+/* ---- what only a process does ---- */
 
 static void die(struct live_node *n) {
     struct owner *w = owner_of(n->actor.live);
     struct share *s = w->share;
-    flush(w); /* what was answered was answered */
+    flush(w); /* answers already given must reach the owner */
     s->effects = n->host.effects_done;
     s->death = n->life.death;
     snprintf(s->death_text, sizeof s->death_text, "%s", n->life.death_text);
@@ -157,8 +159,9 @@ static void die(struct live_node *n) {
     for (;;) kill(getpid(), SIGKILL);
 }
 
-/* The owner wakes it until an order that it has sent is done, so an order that comes just before the stop is no loss. Who is
- * woken without one stops again: by the last of those wakings, or from outside. */
+/* Pauses with SIGSTOP until an order arrives. The owner keeps sending SIGCONT until its order is done, so an order that
+ * arrives just before the stop is not lost. If the process is woken without an order, by a late SIGCONT or from
+ * outside, it stops again. */
 static bool stop(struct live_node *n) {
     struct pollfd wait = {owner_of(n->actor.live)->mail.fd, POLLIN, 0};
     while (poll(&wait, 1, 0) == 0) raise(SIGSTOP);
@@ -185,14 +188,15 @@ static void begin_incarnation(struct live_node *n) {
     n->late = s->shown.view.late;
     n->late_at = s->shown.view.late_at;
     memcpy(n->actor.drops, s->shown.meters.drops, sizeof n->actor.drops);
-    n->logged.rejected = n->host.counts.rejected; /* its last life has logged these */
+    n->logged.rejected = n->host.counts.rejected; /* its previous incarnation has logged these */
     n->logged.other_version = n->host.counts.other_version;
     n->logged.full = n->actor.drops[QRT_DROP_FULL];
     s->shown.view.pid = getpid();
     atomic_store(&s->begun, true);
 }
 
-/* Letters wake a node that sleeps in its inbox. A letter that comes while the last ones are read wakes it once more. */
+/* Wakes a node that sleeps in its inbox when an IPC message arrives. A message that arrives while earlier ones are
+ * being read wakes it once more. */
 static void *watch_ipc(void *actor) {
     struct actor *a = actor;
     struct pollfd wait = {a->sockets.wake, POLLIN, 0};
@@ -219,7 +223,7 @@ static const struct hosting process_hosting = {
     .die = die,
 };
 
-/* ---- beginning ---- */
+/* ---- starting ---- */
 
 static struct share *share_map(void) {
     struct stat about;
@@ -245,7 +249,7 @@ static struct live *take_config(struct owner *owner, const struct protocol *prot
     l->config.watch = s->watch;
     l->config.quorum = s->quorum;
     l->config.shards = s->shards;
-    l->config.shards.owners = owners_of((uint8_t)s->options.placement, s->shards.count); /* in this process */
+    l->config.shards.owners = owners_of((uint8_t)s->options.placement, s->shards.count); /* local pointer */
     l->config.founders = s->founders;
     net_init(&l->net, &s->options, s->epoch);
     l->store_id = l->net.cluster_id;
@@ -277,12 +281,12 @@ static qrt_status plug_in(struct live *l, struct error *e) {
     return status ? status : sockets_connect(&n->actor.sockets, e);
 }
 
-/* The first incarnation was told how it starts; a later one sees it by its disk. */
+/* The owner tells the first incarnation how it starts. A later incarnation finds that out from its disk. */
 static qrt_status start(struct live_node *n, struct error *e) {
     struct share *s = owner_of(n->actor.live)->share;
     uint8_t how = QRT_START_RECOVERED;
     if (!node_open(n, &how)) return error_set(e, n->life.death, "%s", n->life.death_text);
-    int64_t port = n->actor.live->config.options.metrics; /* of node 1; the others' follow */
+    int64_t port = n->actor.live->config.options.metrics; /* node 1's port; the others follow it */
     bool first = s->incarnation == 1;
     if (metrics_start(n->actor.live, s->node, s->node, port > 0 ? port + s->node - 1 : port, !first, e))
         return e->status;
@@ -291,7 +295,7 @@ static qrt_status start(struct live_node *n, struct error *e) {
     return node_start(n, e);
 }
 
-/* Until ORDER_START the node only learns its clock and the faults. False: it cannot start, and has said why. */
+/* Until ORDER_START, the node only learns its clock and the faults. False: it cannot start, and has reported why. */
 static bool begin(struct live *l, struct error *e) {
     struct live_node *n = node_of(l);
     struct pollfd wait = {LETTERS, POLLIN, 0};
@@ -318,13 +322,13 @@ static bool begin(struct live *l, struct error *e) {
     }
 }
 
-/* Dies with the owner's keeper thread; false: that has happened already. */
+/* Arranges to die with the owner's keeper thread. False: the owner is already gone. */
 static bool tie(const struct share *s) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     return getppid() == s->owner;
 }
 
-static void close_from(unsigned first) { /* what a user's code left open in the owner */
+static void close_from(unsigned first) { /* descriptors that user code left open in the owner */
 #ifdef SYS_close_range
     syscall(SYS_close_range, first, ~0u, 0);
 #else
@@ -332,9 +336,9 @@ static void close_from(unsigned first) { /* what a user's code left open in the 
 #endif
 }
 
-/* A script's own processes have no business with them. */
+/* Keeps a script's child processes from inheriting the passed descriptors. */
 static void keep_given(void) {
-    for (int fd = LETTERS; fd <= CARGO; fd++) fcntl(fd, F_SETFD, FD_CLOEXEC); /* one that there is not: no harm */
+    for (int fd = LETTERS; fd <= CARGO; fd++) fcntl(fd, F_SETFD, FD_CLOEXEC); /* harmless if it is not open */
 }
 
 static int refuse(void) {
@@ -356,7 +360,7 @@ int process_main(const struct protocol *protocol, const struct machine_class *ma
     if (!tie(owner.share)) return 0;
     if (!protocol && !machine) close_from(PIPE + 1);
     keep_given();
-    if (!log_parse(l->config.options.log, &log, &e)) log_open(l, "", log.level, &e); /* its owner has placed it */
+    if (!log_parse(l->config.options.log, &log, &e)) log_open(l, "", log.level, &e); /* the owner redirected stderr */
     plug_in(l, &e);
     if (begin(l, &e) && !thread_start(&watcher, &running, watch_ipc, &node_of(l)->actor, "qrt-letters", &e))
         node_main(node_of(l));

@@ -1,4 +1,4 @@
-/* Beginning and end of the nodes' processes: listening sockets, keys, memory, what every process is given. */
+/* Starts and stops the nodes' processes. Sets up what each is given: listening sockets, keys and shared memory. */
 #include "runtime/live/process/owner.h"
 
 #include <stdio.h>
@@ -63,7 +63,7 @@ static struct keeper *keeper_new(struct live *l) {
     k->live = l;
     k->sweep = k->cargo = -1;
     k->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    k->wanted = UINT16_MAX; /* the thread's beginning is the first answer */
+    k->wanted = UINT16_MAX; /* the keeper clears this once it has started */
     pthread_mutex_init(&k->asking, NULL);
     pthread_mutex_init(&k->mutex, NULL);
     pthread_mutex_init(&k->traceback_mutex, NULL);
@@ -122,7 +122,7 @@ static qrt_status open_clients(struct live *l, struct error *e) {
     return status ? status : sockets_connect(&l->clients.actor.sockets, e);
 }
 
-/* First of all the janitor, then the folder: whoever is killed, and when, leaves nothing behind. */
+/* Starts the janitor before creating the folder, so that no kill at any moment leaves the folder lying around. */
 static qrt_status begin_keeping(struct live *l, struct error *e) {
     struct keeper *k = keeper_of(l);
     qrt_status status = place_program(k->program, sizeof k->program, e);

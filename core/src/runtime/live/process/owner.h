@@ -1,24 +1,24 @@
-/* The nodes' processes, from their owner's side: the thread that keeps them (keeper.c), what other threads have them do
- * (control.c), their beginning and end (owner.c).
+/* The nodes' processes, seen from their owner: the keeper thread (keeper.c), orders from other threads (control.c), and
+ * start and stop (owner.c).
  *
- *   handle, director --letter--> node process     (orders; each waits for its answer)
- *   keeper's thread  <--letter-- node process     (what became of them, tickets' answers, news for run())
- *          |          <--pidfd------ it died: the crash enters the trace, the tickets it held are orphaned
+ *   handle, director --IPC----> node process     (orders; each waits for its answer)
+ *   keeper's thread  <--IPC---- node process     (results of orders, answers to tickets, notices for run())
+ *          |         <--pidfd-- it died: the crash enters the trace, and its tickets are orphaned
  *          '--starts every process: they die with this thread, and so with the owner, whatever kills it
  *
- * They die by a signal of the kernel's, which ends stopped processes too; the end of a socket would not.
+ * They die by a signal from the kernel, which also ends stopped processes; closing a socket would not.
  *
- * crash is SIGKILL, or the node's own end at an armed effect. A paused node has stopped itself (SIGSTOP) between two
- * inputs; an order to it wakes it, is carried out, and it stops again. restart is a new process over the old folder.
+ * A crash is SIGKILL, or the node's own exit at an armed effect. A paused node has stopped itself (SIGSTOP) between two
+ * inputs. An order wakes it; it carries the order out and stops again. A restart is a new process on the old folder.
  *
- * Its death shows at a descriptor of the process itself (pidfd) and not only by the end of its letters: what a node or the
- * owner's program has forked may hold the other end of that socket open for as long as it likes.
+ * A death is detected through the process's pidfd, not only by the end of its IPC socket: a child forked by the node or
+ * by the owner's program may keep the other end of that socket open indefinitely.
  *
  * Invariants
- *  1. The keeper never waits for a living node, nor for a thread that does, so a node's letters are always read.
- *  2. A process's `mutex` guards alive, pid and pending; it is held for no letter and no wait but its own condition's.
- *  3. While a process is alive its journal has no other writer; the crash is written when it is dead.
- *  4. It is reaped, and `pid` forgotten, under both its mutexes, so no signal goes to whoever gets its number next. */
+ *  1. The keeper never waits for a living node, nor for a thread that does, so a node's IPC messages are always read.
+ *  2. A process's `mutex` guards alive, pid and pending. It is not held during IPC, or in any wait but on `changed`.
+ *  3. While a process is alive, its journal has no other writer. The crash is written after it is dead.
+ *  4. A process is reaped, and `pid` cleared, under both its mutexes, so no signal goes to a reused pid. */
 #pragma once
 
 #include "runtime/live/process/share.h"
@@ -26,7 +26,7 @@
 struct process {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
-    pthread_mutex_t writing; /* one letter at a time; taken before mutex */
+    pthread_mutex_t writing; /* one IPC message at a time; taken before mutex */
     bool alive;
     pid_t pid;
     struct order *pending; /* sent, and not yet answered */
@@ -34,15 +34,15 @@ struct process {
     bool paused, killed; /* killed: by a plan or script */
     uint8_t fate;        /* of the disk, at the next crash */
     bool guarded;
-    int64_t cause; /* time of what kills it */
-    size_t told;   /* of the fault log, so far; the orders' threads agree by the director's mutex */
-    /* The keeper's own. */
+    int64_t cause; /* time of the fault that kills it */
+    size_t told;   /* bytes of the fault log sent so far; guarded by the director's mutex */
+    /* Used only by the keeper. */
     struct mailbox mail;
     struct share *share;
     int memory, listener;
     bool begun; /* it ran before */
-    bool gone;  /* with its host, by a fault */
-    int life;   /* the process as a descriptor; -1: the kernel has none (Linux before 5.3), or it is down */
+    bool gone;  /* a fault has destroyed its host: it never restarts */
+    int life;   /* its pidfd; -1: unsupported (Linux before 5.3), or it is down */
 };
 
 struct keeper {
@@ -51,16 +51,16 @@ struct keeper {
     bool running;
     atomic_bool quit;
     int wake;
-    int64_t turned_away; /* when those were who wait for a node that is down */
+    int64_t turned_away; /* when connections to nodes that are down were last closed */
     char program[OPTION_TEXT_MAX];
     struct process *processes; /* [1..n] */
     pid_t janitor;
-    int sweep; /* the end of the janitor's pipe that says that somebody is there */
-    int cargo; /* of a script, as a file without a name; -1: the nodes are no interpreters */
+    int sweep; /* the end of the janitor's pipe that the owner and the nodes hold open */
+    int cargo; /* a script's cargo, as an unnamed file; -1: the nodes are not interpreters */
     pthread_mutex_t traceback_mutex;
-    struct buffer tracebacks; /* of scripts, each with its end */
+    struct buffer tracebacks; /* of scripts, each ending in a zero byte */
     size_t traceback_count;
-    /* One request at a time: a process to be started. */
+    /* Requests to start a process, one at a time. */
     pthread_mutex_t asking, mutex;
     pthread_cond_t answered;
     uint16_t wanted;

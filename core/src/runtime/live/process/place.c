@@ -1,8 +1,9 @@
-/* Where a cluster of processes has its things: the node program, a private folder, listening sockets; and the janitor, a
- * process that removes the folder when its owner could not.
+/* What a cluster of processes needs from the system: the node program, a private folder and listening sockets. Also the
+ * janitor, a process that removes the folder if its owner could not.
  *
- * The janitor's end of a pipe reads end-of-file when the owner and every node are gone: the nodes have the other end too.
- * It also wakes when the thread that started it ends, in case a child that the owner forked keeps the pipe open. */
+ * The janitor reads end-of-file from its pipe when the owner and every node are gone, because all of them hold the
+ * other end. It also wakes when the thread that started it ends, in case a child that the owner forked keeps the pipe
+ * open. */
 #include <dirent.h>
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -24,8 +25,8 @@
 #include "base/file.h"
 #include "runtime/live/process/share.h"
 
-#define LEVELS_UP 4 /* how far above the library its program may lie */
-#define SWEEPS 100  /* of 20 ms: nodes that are being killed may still make files */
+#define LEVELS_UP 4 /* how many folders above the library the program may be */
+#define SWEEPS 100  /* 20 ms apart: nodes that are being killed may still create files */
 
 /* ---- the node program ---- */
 
@@ -34,7 +35,7 @@ static bool runnable(const char *path) {
     return stat(path, &about) == 0 && S_ISREG(about.st_mode) && access(path, X_OK) == 0;
 }
 
-/* In `folder`, or in a bin/ beside it. */
+/* Looks for the program in `folder` and in its bin/. */
 static bool program_in(char *path, size_t size, const char *folder) {
     snprintf(path, size, "%s/" NODE_PROGRAM, folder);
     if (runnable(path)) return true;
@@ -87,7 +88,7 @@ void place_remove(const char *folder) {
 }
 
 #define FOLDER_NAME "/quorate-01234567"
-/* What a Unix socket's path leaves for the folder above. */
+/* The longest base folder that leaves room in a Unix socket's path. */
 #define SOCKET_BASE_MAX (sizeof((struct sockaddr_un *)0)->sun_path - sizeof FOLDER_NAME "/n128.socket")
 
 static const char *place_base(bool sockets_only) {
@@ -96,8 +97,8 @@ static const char *place_base(bool sockets_only) {
     return temporary && *temporary == '/' ? temporary : "/tmp";
 }
 
-/* Sockets of ipc, and the nodes' data where the user has named no folder for it. Its name is drawn before it is made, so that
- * there is a janitor of that name first. */
+/* Chooses the folder for ipc sockets, and for the nodes' data if the user has named no folder. The name is drawn before
+ * the folder is created, so that the janitor can be started with it first. */
 qrt_status place_folder(struct live *l, struct error *e) {
     struct cluster_options *o = &l->config.options;
     bool data = o->disk == DISK_SIM, sockets = o->transport == TRANSPORT_IPC;
@@ -123,7 +124,7 @@ qrt_status place_make(struct live *l, struct error *e) {
     if (!*l->folder || !mkdir(l->folder, 0700)) return QRT_OK;
     error_set(e, QRT_EIO, "the private folder %s cannot be created: %s; set TMPDIR to a folder that you may write to",
               l->folder, strerror(errno));
-    l->folder[0] = 0; /* whose it is, if it is there, is not ours to remove */
+    l->folder[0] = 0; /* if it exists, it is not ours to remove */
     return e->status;
 }
 
@@ -162,7 +163,7 @@ int place_listen(struct live *l, uint16_t id, struct error *e) {
 
 /* ---- the janitor ---- */
 
-/* Until the pipe's other ends are closed, or the owner's thread has ended. */
+/* Waits until the pipe's other ends are closed, or the owner's thread has ended. */
 static void wait_for_the_end(int owner) {
     sigset_t all;
     sigfillset(&all);

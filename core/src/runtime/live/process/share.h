@@ -1,14 +1,14 @@
-/* What a node's process and its owner share: a piece of memory without a name, and letters over a socket.
+/* What a node's process and its owner share: anonymous shared memory, and IPC messages over a socket.
  *
- * The memory outlives the process, so what the process has written of its trace is there whatever killed it. The owner
- * writes the configuration before the process begins, and journal, view and clock while none runs; else they are the
- * process's. Both sides are one build: the node refuses memory that another version has laid out. */
+ * The memory outlives the process, so its trace events survive a kill. The owner writes the configuration before the
+ * process starts, and the journal, view and clock while no process runs. Otherwise these belong to the process. Both
+ * sides must be the same build: the node refuses memory that another version has laid out. */
 #pragma once
 
 #include "runtime/live/live.h"
 
 #define SHARE_MAGIC UINT64_C(0x3145444f4e545251)
-#define SHARE_OPTIONS_MAX 4096 /* of a protocol's options */
+#define SHARE_OPTIONS_MAX 4096 /* bytes of a protocol's options */
 #define NODE_PROGRAM "quorate-node"
 #define TRACEBACK_MAX 16384
 
@@ -16,7 +16,7 @@ struct share {
     uint64_t magic, size;
     char version[32];
     /* configuration */
-    int32_t owner; /* its process */
+    int32_t owner; /* its process id */
     uint16_t node, founders;
     uint8_t start; /* qrt_start of the first incarnation */
     int64_t epoch;
@@ -29,12 +29,12 @@ struct share {
     struct quorum_rule quorum;
     struct shards shards;
     struct peers peers;
-    /* lives */
+    /* incarnations */
     uint32_t incarnation;
-    atomic_bool down[FAULT_NODES_MAX + 1]; /* who is, as far as the owner knows */
+    atomic_bool down[FAULT_NODES_MAX + 1]; /* which nodes are down, as far as the owner knows */
     atomic_bool begun;                     /* its start is in the trace */
-    atomic_uint_fast64_t sends;            /* of all incarnations: message ids go on behind it */
-    bool in_step;                          /* it ended itself, behind that many effects */
+    atomic_uint_fast64_t sends;            /* over all incarnations; message ids continue from it */
+    bool in_step;                          /* it ended itself, after `effects` effects */
     uint64_t effects;
     qrt_status death;
     char death_text[ERROR_TEXT_MAX];
@@ -45,7 +45,7 @@ struct share {
     struct ring ring;
 };
 
-/* ---- letters: orders one way, what became of them the other ---- */
+/* ---- IPC messages: orders to the node, and their results back ---- */
 
 enum ipc_kind {                    /* beyond enum order_kind */
                 IPC_DONE = 100,    /* of the order `number`: status, data */
@@ -55,7 +55,7 @@ enum ipc_kind {                    /* beyond enum order_kind */
 };
 
 struct ipc_message {
-    uint32_t size; /* of the data behind it */
+    uint32_t size; /* of the data that follows */
     uint8_t kind, detail, guarded;
     uint16_t leader;
     int32_t effect, status;
@@ -67,25 +67,26 @@ struct ipc_message {
 #define IPC_MAX (64u << 20)
 
 struct mailbox {
-    int fd; /* a stream; -1: none */
+    int fd; /* a stream socket; -1: not open */
     struct buffer in;
     size_t at;
-    bool closed; /* by the other side, or by nonsense from it */
+    bool closed; /* by the other side, or after an invalid message */
 };
 
-/* owner.c: what a node was given, while it runs or not */
+/* owner.c: a node's shared memory, whether or not it is running */
 const struct share *process_share(const struct live *l, uint16_t node);
 
 /* ipc.c */
-/* Waits for room, and wakes that process (0: none) meanwhile; false: nobody is there. */
+/* Blocks until there is room, and meanwhile sends SIGCONT to the process `wake` (0: no process). False: the other side
+ * is gone. */
 bool ipc_send(int fd, struct ipc_message *head, struct bytes data, pid_t wake);
-bool bytes_send(int fd, struct bytes data, pid_t wake); /* the same for letters that stand one behind the other */
-/* The next letter that has come whole; data lives until the next call. */
+bool bytes_send(int fd, struct bytes data, pid_t wake); /* the same for several IPC messages in a row */
+/* The next complete IPC message. Its data lives until the next call. */
 bool ipc_next(struct mailbox *m, struct ipc_message *head, struct bytes *data);
 void mailbox_free(struct mailbox *m);
 
-/* links.c: until all links stand, for so long at most; how many do not, which the log says. On the actor's thread, or before that
- * runs. */
+/* links.c: waits at most `patience` until all links are connected. Logs those that are not, and returns their count.
+ * Call it on the actor's thread, or before that thread runs. */
 #define LIVE_LINKS_NS INT64_C(10000000000)
 uint16_t links_wait(struct actor *a, int64_t patience);
 
@@ -97,10 +98,10 @@ int place_listen(struct live *l, uint16_t id, struct error *e); /* fills l->net.
 void place_remove(const char *folder);
 /* Main functions of the node program; they return its exit code. */
 int janitor_main(const char *folder, int owner);
-int bare_main(const char *endpoint); /* bench/live/bare.c: sends back what comes, for quorate bench */
-/* protocol, machine: of the user's own; NULL: the built-in one that the owner names */
+int bare_main(const char *endpoint); /* bench/live/bare.c: echoes messages, for quorate bench */
+/* protocol, machine: the user's own; NULL: the built-in one that the owner names */
 int process_main(const struct protocol *protocol, const struct machine_class *machine);
-int process_launch(char *const argv[]); /* becomes the program of a node that runs such */
-/* For an interpreter: why it cannot be a node; what its node raises. */
+int process_launch(char *const argv[]); /* executes the program of a node that runs user code */
+/* For an interpreter: reports why it cannot be a node, and the errors that its node raises. */
 void process_fail(const char *why);
 void process_traceback(const char *text);
