@@ -1,8 +1,8 @@
-/* What every live thread is made of: sockets, orders, alarms, and the links with their faults.
+/* An actor, the common part of every live thread: sockets, orders, alarms, and links with their faults.
  *
- * Queues are bounded and never block: a message that finds one full is counted and traced. What a fault delays waits on
- * the sender's side, which is the wire: among threads it arrives whatever has become of its sender; a process that is
- * killed takes it along. */
+ * Queues are bounded and never block: a message that finds a queue full is dropped, counted and traced. A message that
+ * a fault delays waits at its sender, which acts as the wire. Among threads it arrives even if the sender has crashed.
+ * If the sender is a process and is killed, the message is lost. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,7 +19,7 @@ qrt_status actor_init(struct actor *a, struct live *l, uint16_t id, struct journ
     journal_init(&a->journal, clock, ring);
     a->journal.silent |= l->silent;
     trace_init(&a->trace, 0);
-    a->trace.passing = true; /* the merged one is hashed */
+    a->trace.passing = true; /* only the merged trace is hashed */
     if (a->journal.silent) a->journal.emitted = &a->trace.count;
     actor_sink(a, 0, NULL, NULL);
     pthread_mutex_init(&a->orders.mutex, NULL);
@@ -94,7 +94,7 @@ static void delay_message(struct actor *a, uint16_t peer, const struct parcel *p
         return;
     }
     a->delayed_bytes += p->size;
-    a->departed++; /* it will, and nobody takes it back */
+    a->departed++; /* counted now: it will be sent in any case */
     if (slot == UINT32_MAX) {
         a->delayed = mem_grow(a->delayed, &a->delayed_capacity, (size_t)a->delayed_count + 1, sizeof *a->delayed);
         slot = a->delayed_count++;
@@ -122,11 +122,11 @@ static void put(void *sending, const struct passage *way, const uint8_t *changed
     const struct sending *s = sending;
     struct parcel p = changed ? parcel_changed(s->parcel, changed) : *s->parcel;
     (void)way;
-    (void)sound; /* its receiver finds out */
+    (void)sound; /* the receiver detects damage */
     send_at(s->actor, &p, time);
 }
 
-/* On the sender's side. */
+/* Applies the link's faults, which happens on the sender's side. */
 static void send_troubled(struct actor *a, struct link *k, const struct parcel *p) {
     const struct envelope *head = &p->head;
     struct live *l = a->live;
@@ -142,7 +142,7 @@ static void send_troubled(struct actor *a, struct link *k, const struct parcel *
         link_carry(&way, time, put, &(struct sending){a, p});
 }
 
-/* By hand there is room for members that nobody has added yet, or that have left. */
+/* Nodes by hand have places for members that have not been added yet, or that have left. */
 static bool is_nobody(const struct actor *a, uint16_t to) {
     return a->live->net.spread && to <= live_node_count(a->live) && !a->sockets.out[to];
 }
@@ -202,7 +202,7 @@ void actor_reject(struct actor *a, uint16_t sender) {
     qrt_event e = {a->time, own, 0, QRT_KIND_REJECT, QRT_DROP_FOREIGN, peer, 0, 0, 0, 0};
     trace_emit(&a->trace, &e);
     journal_close(&a->journal);
-    if (a->id) a->live->nodes[a->id].host.counts.rejected++; /* shown with the next input's */
+    if (a->id) a->live->nodes[a->id].host.counts.rejected++; /* published at the next input */
 }
 
 static void reject(struct sockets *s, uint16_t sender) {

@@ -1,4 +1,4 @@
-/* What every live thread is made of. */
+/* An actor, the common part of every live thread. */
 #pragma once
 
 #include "base/alarms.h"
@@ -7,7 +7,8 @@
 #include "runtime/live/net/socket.h"
 #include "runtime/live/orders.h"
 
-#define LIVE_LARGE 16384 /* bytes from which on a frame is sent without a copy: smaller ones lose by it (bench large) */
+/* Frames from this size on are not copied; smaller ones are faster with a copy (bench large). */
+#define LIVE_LARGE 16384
 #define LIVE_DELAYED_BYTES (32u << 20) /* of the messages that a fault delays */
 
 struct delayed {
@@ -17,7 +18,7 @@ struct delayed {
 };
 
 struct actor {
-    struct sockets sockets; /* the first: see actor_receive */
+    struct sockets sockets; /* must be first: see actor_receive */
     struct live *live;
     uint16_t id; /* node; 0: the clients */
     pthread_t thread;
@@ -25,7 +26,7 @@ struct actor {
     struct orders orders;
     struct journal journal;
     struct trace trace; /* keeps nothing; its sink is the journal */
-    int64_t time;       /* of the input under way */
+    int64_t time;       /* of the current input */
     struct alarms alarms;
     struct heap ringing;    /* of alarms */
     struct heap departures; /* of delayed frames */
@@ -37,28 +38,28 @@ struct actor {
     size_t link_count, link_capacity;
     struct runtime_counts counts;
     uint64_t drops[8]; /* by qrt_drop */
-    uint64_t departed; /* frames given to ZeroMQ, or delayed to be */
+    uint64_t departed; /* frames given to ZeroMQ, or delayed for later */
 };
 
-/* clock, ring: of its journal; NULL for a thread's. wake: see sockets_init. */
+/* clock, ring: for its journal; NULL if the node is a thread. wake: see sockets_init. */
 qrt_status actor_init(struct actor *a, struct live *l, uint16_t id, struct journal_clock *clock, struct ring *ring,
                       int wake, struct error *e);
 void actor_free(struct actor *a);
-/* Who hears its events of these kinds; of all kinds where the journal wants them, which they are then passed on to. NULL: nobody
- * but the journal. */
+/* Sets the receiver of the actor's events of these kinds. If the journal needs all events, the receiver gets all kinds
+ * and must pass them on. NULL: only the journal receives events. */
 void actor_sink(struct actor *a, uint64_t kinds, void (*event)(void *, const qrt_event *, uint64_t), void *context);
-/* Sends through the fault engine; within an open input. The frame is copied, or what changed of it. */
+/* Sends through the fault engine. Call it within an open input. The frame, or its corrupted version, is copied. */
 void actor_send(struct actor *a, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size);
-/* The same without a copy. The frame lies behind OUTBOX_ROOM bytes, which are written here; the caller keeps its reference,
- * and nobody changes the bytes any more: libzmq has references too, and lets go of them on its own threads. */
+/* The same without a copy. The frame follows OUTBOX_ROOM bytes, which are written here. The caller keeps its reference.
+ * The bytes must not change afterwards: libzmq holds references too, and releases them on its own threads. */
 void actor_send_large(struct actor *a, uint16_t from, uint16_t to, struct blob *large);
 void actor_drop(struct actor *a, uint16_t from, uint16_t to, uint8_t why, uint64_t id);
 void actor_depart(struct actor *a); /* sends the delayed frames whose time has come */
-/* Calls `each` with up to LIVE_BURST arrivals; returns how many there were. An arrival that its sender had no right to
- * send is rejected and traced. Where all of them come by the inbox: hosting.h. */
+/* Calls `each` with up to LIVE_BURST arrivals, and returns their count. An arrival that its sender had no right to send
+ * is rejected and traced. This serves hostings in which all arrivals come through the inbox (hosting.h). */
 size_t actor_receive(struct actor *a, void (*each)(void *self, const struct arrival *arrival), void *self);
-/* Counts and traces what came from a key that had no right to send it. sender 0: nobody knows. */
+/* Counts and traces a message that its key had no right to send. sender 0: unknown. */
 void actor_reject(struct actor *a, uint16_t sender);
-/* Until then (0: only a look), an order, an alarm, a departure, or an arrival where `inputs`. */
+/* Sleeps until `until` (0: only polls), an order, an alarm, a departure or, if `inputs` is set, an arrival. */
 void actor_sleep(struct actor *a, bool inputs, int64_t until);
 bool live_cut(struct live *l, uint16_t from, uint16_t to);

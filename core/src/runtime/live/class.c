@@ -1,4 +1,5 @@
-/* The live runtime behind the table that every runtime offers. All calls come from the one thread that has the handle. */
+/* The live runtime's implementation of struct runtime_class. All calls come from the one thread that is inside the
+ * handle. */
 #include "runtime/live/net/guard.h"
 
 #include <stdio.h>
@@ -33,7 +34,7 @@ static uint64_t memory_of(int32_t pid) {
     return resident * (uint64_t)sysconf(_SC_PAGESIZE);
 }
 
-/* A number among the protocol's options; 0: it has none of that name. */
+/* The value of a numeric protocol option; 0 if the protocol has no such option. */
 static uint64_t option_of(const struct live *l, const char *name) {
     const struct option_spec *s = l->config.protocol->options.specs;
     for (; s && s->name; s++) {
@@ -45,13 +46,15 @@ static uint64_t option_of(const struct live *l, const char *name) {
     return 0;
 }
 
-/* In: its limit for each key, and for those that have not said whose they are, with what a message of a few bytes costs above
- * them; and half a handshake for each stranger. Out: a queue for each link. And what the faults delay, and what the protocol's
- * own options let it keep uncommitted. */
+/* The memory budget (live_budget) adds up these parts. Incoming: the guard's limit for each key and for unidentified
+ * connections, times the overhead of small messages, and half a handshake for each unauthenticated connection.
+ * Outgoing: one queue per link. Also the messages that faults delay, and the uncommitted data that the protocol's
+ * options allow. */
 static uint64_t peers_of(const struct live *l) {
     uint64_t peers = 0;
     if (!l->net.spread) return live_node_count(l) - 1u;
-    for (uint16_t i = 1; i <= live_there(l); i++) peers += *l->net.peers.endpoints[i] != 0; /* by hand some have left */
+    /* Skips members that left. */
+    for (uint16_t i = 1; i <= live_there(l); i++) peers += *l->net.peers.endpoints[i] != 0;
     return peers ? peers - 1 : 0;
 }
 
@@ -62,14 +65,15 @@ uint64_t live_budget(const struct live *l) {
     return BASE_BYTES + in + out + LIVE_DELAYED_BYTES + option_of(l, "max_pending_bytes");
 }
 
-/* Of a sync that hangs, the time until now. Nothing is said of a disk that has had no sync for SYNCED_NS. */
+/* The mean sync time, or the age of a sync that has already taken longer. 0 if the disk has not synced for
+ * SYNCED_NS. */
 static int64_t sync_of(const struct live *l, const struct shown *s) {
     int64_t now = live_now(l), since = atomic_load(&s->syncing), mean = atomic_load(&s->sync);
     if (since && now - since > mean) return now - since;
     return since || now - atomic_load(&s->synced) < SYNCED_NS ? mean : 0;
 }
 
-/* What would cost the node something after each burst. */
+/* Fills in the fields that would be too costly for the node to publish after each burst. */
 static void view_more(const struct live *l, const struct shown *s, struct node_view *v) {
     v->metrics_port = s->meters.port;
     memcpy(v->unserved, s->meters.unserved, sizeof v->unserved);
@@ -93,7 +97,7 @@ static bool cut(void *runtime, uint16_t from, uint16_t to) {
     return live_cut(runtime, from, to);
 }
 
-/* The node's thread writes the fields down; the caller's function is called on the caller's thread. */
+/* The node's thread copies the fields into a buffer. The callback runs on the caller's thread. */
 static bool inspect(void *runtime, uint16_t node, inspect_fn *field, void *context) {
     struct live *l = runtime;
     struct order o = {.kind = ORDER_INSPECT};
@@ -179,7 +183,7 @@ static size_t client_room(void *runtime, size_t wanted) {
     return o.number;
 }
 
-/* One that waits for nothing, or a new one; 0: there can be no more. */
+/* Returns an idle client, or a new one; 0: the limit of clients is reached. */
 static uint16_t borrow_client(struct live *l) {
     pthread_mutex_lock(&l->ticket_mutex);
     uint16_t id = l->spare_count ? l->spare[--l->spare_count] : 0;
@@ -195,7 +199,7 @@ static bool is_busy(struct live *l, size_t client) {
     return busy;
 }
 
-/* Threads that share a client take turns. What a thread itself has not waited for is its own mistake. */
+/* Threads that share a client take turns. It is an error if the same thread's last operation is still pending. */
 static qrt_status wait_for_client(struct live *l, size_t client, const void *thread) {
     while (is_busy(l, client)) {
         if (!l->recess || l->ending || l->manual[client].thread == thread) return QRT_EBUSY;
@@ -204,7 +208,7 @@ static qrt_status wait_for_client(struct live *l, size_t client, const void *thr
     return QRT_OK;
 }
 
-/* Nobody waits until the clients' thread has it: how it ends, the ticket says. */
+/* Does not wait for the clients' thread to take the operation. The ticket reports the outcome. */
 static qrt_status submit(void *runtime, uint16_t id, uint8_t operation, struct bytes command, uint64_t *number) {
     static _Thread_local char thread;
     struct live *l = runtime;
@@ -239,7 +243,7 @@ static void stop_clients(void *runtime) {
     order_wait(&((struct live *)runtime)->clients.actor, &o);
 }
 
-/* What is due at once has been done when this returns. */
+/* Faults that are due at once have been applied when this returns. */
 static qrt_status fault(void *runtime, const struct plan *plan, struct error *e) {
     struct live *l = runtime;
     if (l->hosting->fault) return l->hosting->fault(l, plan, e);
@@ -334,7 +338,7 @@ static void counts(void *runtime, struct runtime_counts *out) {
     pthread_mutex_unlock(&l->director.mutex);
 }
 
-/* A running cluster has no one state that a number could stand for. */
+/* A running live cluster has no single global state to hash. */
 static uint64_t fingerprint(void *runtime) {
     (void)runtime;
     return 0;

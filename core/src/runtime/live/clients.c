@@ -1,5 +1,5 @@
-/* All clients of a live cluster on one thread: the simulator's actors, in real time, with an order for what the handle
- * asks of them. Their clock is the trace's, so that a history's intervals and the trace agree. */
+/* All clients of a live cluster, on one thread. They are the simulator's client actors, run in real time and driven by
+ * orders from the handle. They use the trace's clock, so that a history's intervals agree with the trace. */
 #include <stdlib.h>
 #include <sys/random.h>
 
@@ -8,7 +8,7 @@
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 
-#define CLIENT_TIMERS 4 /* alarms a client; client.c numbers its timers from 1 to 3 */
+#define CLIENT_TIMERS 4 /* alarms per client; client.c numbers its timers from 1 to 3 */
 
 static uint16_t id_of(const struct live_clients *all, const struct live_client *c) {
     return (uint16_t)(QRT_CLIENT + 1 + (c - all->clients));
@@ -35,7 +35,7 @@ static struct alarm *alarm_of(struct live_clients *all, const struct live_client
     return &all->actor.alarms.alarms[first + (size_t)(e->a % CLIENT_TIMERS)];
 }
 
-/* A workload's client is done, and gives back its memory: there may be thousands. */
+/* Frees the memory of a workload's client that is done, because there may be thousands. */
 static void client_done(struct live_client *c) {
     struct outbox fresh = {.node = c->out.node, .large = c->out.large};
     client_retire(c->client);
@@ -141,7 +141,7 @@ static void add_client(struct live_clients *all, struct order *o) {
         client_renew(all->clients[place].client, &config);
     }
     struct live_client *c = &all->clients[place];
-    if (l->hosting->remote) client_meet(c->client, l->members); /* not to begin with one who has left */
+    if (l->hosting->remote) client_meet(c->client, l->members); /* do not start at a removed node */
     c->manual = !job_ends(o->job);
     struct client_io io = input_begin(all, c, o->time);
     client_start(c->client, &io);

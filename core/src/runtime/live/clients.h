@@ -15,18 +15,19 @@ struct live_clients {
     struct actor actor;
     struct live_client *clients;
     size_t count, capacity, turn;
-    uint64_t first;        /* their requests are numbered on from it */
+    uint64_t first;        /* request numbers start here */
     atomic_size_t busy;    /* clients that are not idle */
-    pthread_mutex_t mutex; /* over history and counts */
+    pthread_mutex_t mutex; /* guards history and counts */
     struct history history;
-    struct capture *capture; /* of the history; NULL: none */
-    bool uncaptured;         /* it has stopped, and the log has said so */
+    struct capture *capture; /* of the history, or NULL */
+    bool uncaptured;         /* the capture has stopped, and that was logged */
     struct runtime_counts counts;
 };
 
 void clients_init(struct live_clients *c);
-qrt_status clients_start(struct live_clients *c, struct error *e); /* their thread, and their capture */
+qrt_status clients_start(struct live_clients *c, struct error *e); /* starts their thread and capture */
 void clients_free(struct live_clients *c);
-void clients_count_room(struct actor *a, struct order *o); /* an ORDER_CALL: how many more there may be, in o->number */
+void clients_count_room(struct actor *a, struct order *o); /* ORDER_CALL: o->number = how many more fit */
 void clients_hear_more(struct actor *a,
-                       struct order *o); /* another: there are others to ask; in o->operations who left */
+                       /* ORDER_CALL: nodes were added or removed; o->operations: a bit for each removed node. */
+                       struct order *o);

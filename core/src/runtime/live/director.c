@@ -1,5 +1,5 @@
-/* The director's thread: what a plan does, at its time. It gives orders to the nodes' threads and waits until each was carried
- * out. */
+/* The director's thread carries out a fault plan on schedule. It gives orders to the nodes' threads and waits for each
+ * to complete. */
 #include "runtime/director.h"
 
 #include <limits.h>
@@ -13,11 +13,11 @@ static uint8_t order_kind_of(uint8_t verb) {
     if (verb == FAULT_CRASH) return ORDER_CRASH;
     if (verb == FAULT_RESTART) return ORDER_RESTART;
     CHECK(verb == FAULT_PAUSE ||
-          verb == FAULT_RESUME); /* the engine carries out verbs of links, clocks and disks itself */
+          verb == FAULT_RESUME); /* the engine itself applies the verbs for links, clocks and disks */
     return verb == FAULT_PAUSE ? ORDER_PAUSE : ORDER_RESUME;
 }
 
-struct moment { /* of the event that the nodes' own are to follow */
+struct moment { /* the fault's event, which must precede the nodes' events */
     struct live *live;
     int64_t time;
 };
@@ -29,7 +29,7 @@ static void hit(void *moment, const struct fault_action *a, uint16_t node) {
                       .guarded = a->directive.guarded,
                       .effect = a->directive.effect,
                       .time = m->time};
-    live_fault_hit(m->live, a, node); /* so that the end of this crash or pause finds it again */
+    live_fault_hit(m->live, a, node); /* so that the matching restart or resume finds this node */
     if (o.kind == ORDER_CHANGE) {
         o.detail = 0;
         buffer_append(&o.data, &(struct wish){.what = CHANGE_CHECKPOINT}, sizeof(struct wish));
@@ -57,7 +57,7 @@ static qrt_status ask(void *asked, const struct wish *w, struct error *e) {
     return o.status;
 }
 
-/* It takes part all the same, as one that is down. */
+/* An added node that cannot start is still a member, and counts as down. */
 static void say_unstarted(struct live *l, uint16_t node, struct error *e) {
     struct shown *shown = l->nodes[node].shown;
     robust_lock(&shown->mutex);
@@ -133,7 +133,8 @@ void director_do(struct live *l, const struct directive *d, int64_t time) {
     refresh(l, time);
 }
 
-/* How late is too late: to be told, and for what would only pile up to be done at all. */
+/* Actions later than LATE_NS are reported. Crashes and pauses later than LEFT_OUT_NS are skipped, as they would only
+ * pile up. */
 #define LATE_NS INT64_C(100000000)
 #define LEFT_OUT_NS INT64_C(1000000000)
 
@@ -147,7 +148,8 @@ static void note_late(struct live *l, const struct fault_action *a, int64_t late
     c->late_node = a->directive.target == FAULT_NODE ? a->directive.node : 0;
 }
 
-/* A plan that crashes and restarts faster than processes start would fall behind for ever. What undoes is always done. */
+/* A plan that crashes and restarts faster than processes can start would lag further and further. Actions that undo a
+ * fault are never skipped. */
 static bool left_out(struct live *l, const struct fault_action *a, int64_t due) {
     bool harms = a->directive.verb == FAULT_CRASH || a->directive.verb == FAULT_PAUSE;
     if (!harms || live_now(l) - due < LEFT_OUT_NS) return false;
@@ -187,7 +189,7 @@ void director_enter(struct live *l) {
     atomic_fetch_sub(&l->director.wanted, 1);
 }
 
-/* With the mutex: lets them in who wait for it. */
+/* Called with the mutex held: yields it to waiting threads. */
 static void breathe(struct director *d) {
     while (atomic_load(&d->wanted)) {
         pthread_mutex_unlock(&d->mutex);
@@ -196,7 +198,7 @@ static void breathe(struct director *d) {
     }
 }
 
-#define AT_ONCE 4 /* things done before the nodes are told what stands on their links */
+#define AT_ONCE 4 /* actions between two updates of the nodes' link faults */
 
 static void *director_main(void *live) {
     struct live *l = live;

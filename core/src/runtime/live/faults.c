@@ -1,6 +1,6 @@
-/* The fault engine of a live cluster. Threads share one under a mutex. Processes have a copy each, which is told, in the
- * same order, what the first one was told; the engine is a deterministic function of that, so all of them give the same
- * verdicts. What was told is a log: a header for each call, and the directives behind one that adds them. */
+/* The fault engine of a live cluster. Threads share one engine under a mutex. Each process has a copy, which receives
+ * the same calls in the same order as the original. The engine is deterministic, so all copies decide alike. The calls
+ * are kept in a log: a header for each call, followed by the directives if the call adds any. */
 #include <string.h>
 
 #include "base/check.h"
@@ -11,7 +11,7 @@ enum told_kind { TOLD_ADD = 1, TOLD_TAKE = 2, TOLD_HIT = 3, TOLD_PARTITION = 4, 
 struct told {
     int64_t now;
     uint32_t kind;
-    uint32_t number; /* of directives behind it; or the node that was hit, or leads, or the last that there is */
+    uint32_t number; /* directives that follow; or the node that was hit, the leader, or the last node */
 };
 
 static void note_told(struct live *l, enum told_kind kind, int64_t now, uint32_t number, const struct directive *d) {
@@ -32,7 +32,8 @@ void live_fault_add(struct live *l, const struct plan *plan, int64_t now) {
 bool live_fault_take(struct live *l, int64_t until, struct fault_action *a, int64_t *due) {
     bool taken = false;
     pthread_mutex_lock(&l->fault_mutex);
-    while (!taken && (*due = faults_next(l->faults)) <= until) { /* one moment at a time, so that each has its own */
+    /* One due time per call, so that each action gets its own time. */
+    while (!taken && (*due = faults_next(l->faults)) <= until) {
         taken = faults_take(l->faults, *due, a);
         note_told(l, TOLD_TAKE, *due, 0, NULL);
     }
@@ -96,7 +97,7 @@ void live_fault_replay(struct live *l, struct bytes log) {
     struct told t;
     pthread_mutex_lock(&l->fault_mutex);
     while (reader_left(&r)) {
-        CHECK(reader_left(&r) >= sizeof t); /* both sides are one build */
+        CHECK(reader_left(&r) >= sizeof t); /* both sides are the same build */
         memcpy(&t, r.at, sizeof t);
         r.at += sizeof t;
         CHECK(replay_one(l, &t, &r));

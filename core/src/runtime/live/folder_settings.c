@@ -1,11 +1,12 @@
-/* The settings that a data folder was created with, so that a later cluster on that folder can be checked against them. Two
- * files lie beside the nodes' folders:
+/* The settings that a data folder was created with, so that a later cluster on that folder can be checked against them.
+ * There are two files beside the nodes' folders:
  *
- *   made-with   protocol, machine, nodes and shards. Another protocol would take all records for damage, and write that down.
- *               Another machine would save snapshots that the first cannot read. Fewer nodes would acknowledge writes that the
- *               others lack when they return. A folder of a version that wrote no such file gets one.
- *   founders    the number of first members, if members may change. The logs hold only the changes, and a node that assumed
- *               other first members could be elected without the latest entries. Nodes that were added start with the cluster. */
+ *   made-with  protocol, machine, nodes and shards. Another protocol would treat all records as damaged, and store
+ *              that. Another machine would save snapshots that the first cannot read. Fewer nodes would acknowledge
+ *              writes that the others lack when they return. If an earlier version wrote no such file, it is added.
+ *   founders   the number of initial members, if members may change. The logs hold only the changes, and a node that
+ *              assumed other initial members could be elected without the latest entries. Nodes that were added start
+ *              with the cluster. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,11 +21,11 @@
 #define FOUNDERS_FILE "founders"
 
 struct folder_settings {
-    char protocol[OPTION_TEXT_MAX], machine[OPTION_TEXT_MAX]; /* "": it does not say */
+    char protocol[OPTION_TEXT_MAX], machine[OPTION_TEXT_MAX]; /* "": not recorded */
     unsigned nodes;
     char shards[16], replicas[16]; /* "0": every node has all data */
     char placement[16];
-    bool replaces; /* its shards may have other members than they began with */
+    bool replaces; /* a shard's members may have changed */
 };
 
 static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
@@ -40,14 +41,14 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     return QRT_OK;
 }
 
-/* Without the file the nodes' folders say how many there were; 0: none has any data. */
+/* Without the file, the nodes' folders give the number of nodes; 0: no node has data. */
 static void read_settings(const char *folder, struct folder_settings *m) {
     struct buffer text = {0};
     struct error ignored;
     char path[OPTION_TEXT_MAX + 32];
     unsigned had = 0;
     *m = (struct folder_settings){.shards = "0", .replicas = "0", .placement = "modulo"};
-    for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) { /* the disk of any may be lost */
+    for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) { /* any node's disk may be lost */
         snprintf(path, sizeof path, "%s/n%u/root", folder, i);
         if (!access(path, F_OK)) had = i;
     }
@@ -125,7 +126,7 @@ static bool holds(const char *folder, unsigned node) {
     return access(path, F_OK) == 0;
 }
 
-/* 0: the folder does not say. */
+/* 0: not recorded. */
 static unsigned read_founders(const char *path) {
     struct buffer text = {0};
     struct error ignored;

@@ -1,22 +1,22 @@
-/* Journals: each actor's events, and their merging into one trace. A process writes its events into a ring that its owner
- * has mapped too, each as it happens: whatever kills it, what it did is there.
+/* Journals collect each actor's events and merge them into one trace. A process writes each event at once into a ring
+ * that its owner has also mapped, so its events survive if it is killed.
  *
- * An input opens its actor's journal, which fixes the time of all its events, and closes it, which hands them over. Inputs
- * of one burst may share an opening, and so a time. The
- * merging thread asks each journal, under its mutex, up to which time nothing more can come: before the open input, or
- * before now. The least of these is the horizon; everything up to it is merged by (time, actor, order of emission). A
- * journal then gives no time at or below the horizon any more. A frame carries the time of its send, and its receiver
- * opens later than that; so in the merged trace a send always precedes its receive.
+ * An input opens its actor's journal, which fixes the time of all its events, and then closes it, which hands them
+ * over. The inputs of one burst may share one opening, and so one time. The merging thread asks each journal, under its
+ * mutex, up to which time it is complete: just before the open input, or else just before now. The minimum of these
+ * times is the horizon. All events up to it are merged by (time, actor, order of emission). After that, no journal
+ * assigns a time at or below the horizon. A frame carries its send time, and its receiver opens later than that, so in
+ * the merged trace a send always precedes its receive.
  *
- * Silent journals (record=none, and no checker or tool that looks at the merged trace) count their events. Nothing is
- * merged then, so no time needs a mutex. */
+ * Silent journals (record=none, and no checker or tool that reads the merged trace) only count their events. Nothing is
+ * merged then, so assigning times needs no mutex. */
 #include "runtime/live/live.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#define PATIENCE_NS 100000000 /* how long a merge waits for an input under way (a slow sync) */
+#define PATIENCE_NS 100000000 /* how long a merge waits for an open input (a slow sync) */
 
 void journal_clock_init(struct journal_clock *c, bool shared) {
     thread_mutex(&c->mutex, shared);
@@ -24,7 +24,7 @@ void journal_clock_init(struct journal_clock *c, bool shared) {
     c->floor = -1;
 }
 
-/* The one writer waits while the ring is full: whoever takes from it has been told when it was half full. */
+/* The single writer waits while the ring is full. The reader was notified when it was half full. */
 static void ring_put(struct journal *j, const qrt_event *e) {
     struct ring *r = j->ring;
     uint64_t tail = atomic_load_explicit(&r->tail, memory_order_relaxed);
@@ -75,7 +75,7 @@ static void add_ready(struct journal *j, const qrt_event *events, size_t count) 
     j->ready_count += count;
 }
 
-/* With the clock's mutex. */
+/* The caller holds the clock's mutex. */
 static void hand_over(struct journal *j) {
     if (!j->fresh_count) return;
     add_ready(j, j->fresh, j->fresh_count);
@@ -83,7 +83,7 @@ static void hand_over(struct journal *j) {
     j->fresh_count = 0;
 }
 
-/* A ring's tail is its total. Only the journal's one writer adds to it. */
+/* Adds the fresh events to the total, which for a ring is its tail. Only the journal's single writer changes it. */
 static void count_fresh(struct journal *j) {
     atomic_uint_fast64_t *total = j->ring ? &j->ring->tail : &j->total;
     uint64_t count = j->fresh_count;
@@ -106,7 +106,7 @@ int64_t journal_open(struct journal *j, const struct live *l, int64_t after) {
     struct journal_clock *c = j->clock;
     if (j->silent) return open_silently(j, l, after);
     robust_lock(&c->mutex);
-    hand_over(j); /* what the open input has emitted ends with it */
+    hand_over(j); /* a new opening closes the open input */
     int64_t time = live_now(l);
     if (time <= after) time = after + 1;
     if (time <= c->floor) time = c->floor + 1;
@@ -128,12 +128,12 @@ void journal_close(struct journal *j) {
     pthread_mutex_unlock(&j->clock->mutex);
 }
 
-/* With the clock's mutex, which makes one taker of several. */
+/* The caller holds the clock's mutex, so there is one reader at a time. */
 static void ring_take(struct journal *j) {
     struct ring *r = j->ring;
     uint64_t head = atomic_load_explicit(&r->head, memory_order_relaxed);
     uint64_t tail = atomic_load_explicit(&r->tail, memory_order_acquire);
-    if (tail - head > RING_EVENTS) tail = head; /* a process gone mad */
+    if (tail - head > RING_EVENTS) tail = head; /* the process has corrupted the ring */
     while (head < tail) {
         uint64_t at = head % RING_EVENTS, run = tail - head;
         if (run > RING_EVENTS - at) run = RING_EVENTS - at;
@@ -151,7 +151,7 @@ void journal_drain(struct journal *j) {
     pthread_mutex_unlock(&j->clock->mutex);
 }
 
-/* In the order in which ties are broken: what the director did, then nodes, then clients. */
+/* Journals in the order that breaks ties: the director, then nodes, then clients. */
 static struct journal *journal_at(struct live *l, size_t i) {
     if (i == 0) return &l->director.journal;
     return i <= live_node_count(l) ? &l->nodes[i].actor.journal : &l->clients.actor.journal;
@@ -178,7 +178,7 @@ static void append_ready(struct journal *j, size_t left) {
     if (j->ready_count) memcpy(j->pulled + left, j->ready, j->ready_count * sizeof *j->ready);
 }
 
-/* Nothing is left: no copy is needed. */
+/* No pulled events are left, so the buffers are swapped instead of copied. */
 static void swap_ready(struct journal *j) {
     qrt_event *events = j->pulled;
     size_t capacity = j->pulled_capacity;
@@ -189,7 +189,7 @@ static void swap_ready(struct journal *j) {
     j->ready_capacity = capacity;
 }
 
-/* Takes what is ready; returns up to when nothing more can come. */
+/* Takes the ready events. Returns the time up to which the journal is complete. */
 static int64_t journal_pull(struct journal *j, const struct live *l) {
     struct journal_clock *c = j->clock;
     size_t left = j->pulled_count - j->pulled_head;
@@ -203,7 +203,7 @@ static int64_t journal_pull(struct journal *j, const struct live *l) {
         swap_ready(j);
     j->ready_count = 0;
     int64_t until = live_now(l);
-    if (until < c->last) until = c->last; /* a clock drawn forward */
+    if (until < c->last) until = c->last; /* the clock was advanced to a send time */
     if (c->open != NEVER) until = c->open - 1;
     if (until > c->floor) c->floor = until;
     pthread_mutex_unlock(&c->mutex);
@@ -214,7 +214,8 @@ static int64_t head_time(const struct journal *j) {
     return j->pulled_head < j->pulled_count ? j->pulled[j->pulled_head].time : NEVER;
 }
 
-/* The journal that is next, and up to which time it stays so: one further on gives way to it where times are equal. */
+/* Returns the journal with the earliest event, and lowers *until to the time up to which it stays first. On equal
+ * times, the journal with the lower index wins. */
 static struct journal *next_journal(struct live *l, int64_t *until) {
     struct journal *least = NULL;
     int64_t time = NEVER;

@@ -8,20 +8,21 @@
 
 struct live;
 
-/* What is shared between a journal's writer and the merging thread. In memory that a process may die in the middle of
- * writing, so its mutex is robust, and each word is sound whatever became of the others. */
+/* State shared by a journal's writer and the merging thread. A process may die while writing it, so the mutex is
+ * robust, and each field is valid regardless of the others. */
 struct journal_clock {
     pthread_mutex_t mutex;
-    int64_t open;  /* time of the input under way; NEVER: none */
-    int64_t floor; /* merged up to here: what comes is later */
+    int64_t open;  /* time of the open input; NEVER: no input is open */
+    int64_t floor; /* merged up to here; new events must be later */
     int64_t last;  /* time of the latest input */
 };
 
 #define RING_EVENTS 65536 /* a power of two */
 
-/* Events on their way out of a node's process: written by it alone while it lives, taken under the clock's mutex. */
+/* Events on their way out of a node's process. While it lives, only that process writes them. They are read under the
+ * clock's mutex. */
 struct ring {
-    bool silent;                     /* as the journal's; its owner's word, before the process begins */
+    bool silent;                     /* as in the journal; set by the owner before the process starts */
     atomic_uint_fast64_t head, tail; /* events taken, events written */
     qrt_event events[RING_EVENTS];
 };
@@ -29,30 +30,30 @@ struct ring {
 struct journal {
     struct journal_clock *clock, own; /* clock: own, or shared with a process */
     struct ring *ring;                /* NULL: events go by `fresh` and `ready` */
-    void (*crowded)(void *context);   /* the ring is half full: somebody should take from it */
+    void (*crowded)(void *context);   /* called when the ring is half full, to have it drained */
     void *context;
-    bool silent;             /* events are counted, and nothing more */
-    const uint64_t *emitted; /* silent: where they are counted; NULL: they come here one by one, */
-    uint64_t counted;        /* and how many of these the total has */
+    bool silent;             /* events are only counted */
+    const uint64_t *emitted; /* if silent: their counter; NULL: they arrive here one by one */
+    uint64_t counted;        /* how many of *emitted are already in the total */
     qrt_event *ready;
     size_t ready_count, ready_capacity;
     atomic_uint_fast64_t total;
-    /* The actor's own: events of the input under way (silent: their number). */
+    /* Used only by the actor: the events of the open input (if silent, only their count). */
     qrt_event *fresh;
     size_t fresh_count, fresh_capacity;
-    /* The merging thread's own. */
+    /* Used only by the merging thread. */
     qrt_event *pulled;
     size_t pulled_count, pulled_capacity, pulled_head;
 };
 
 void journal_clock_init(struct journal_clock *c, bool shared);
-void journal_init(struct journal *j, struct journal_clock *clock, struct ring *ring); /* NULL, NULL: of a thread */
+void journal_init(struct journal *j, struct journal_clock *clock, struct ring *ring); /* NULL, NULL for a thread */
 void journal_free(struct journal *j);
-void journal_drain(struct journal *j); /* the ring's events, before it is full */
+void journal_drain(struct journal *j); /* empties the ring, before it fills up */
 struct trace_sink journal_sink(struct journal *j);
-/* Begins an input: its time, later than `after` and than all that was merged. */
+/* Begins an input. Returns its time, which is later than `after` and than all merged events. */
 int64_t journal_open(struct journal *j, const struct live *l, int64_t after);
 void journal_close(struct journal *j);
-/* Merges every event up to now, or up to the input that some actor is at, into l->trace. patient: waits for such. */
+/* Merges all events into l->trace, up to now or to the earliest open input. patient: waits for open inputs to close. */
 void live_merge(struct live *l, bool patient);
 uint64_t live_events(struct live *l);

@@ -1,4 +1,5 @@
-/* What a live node's life (runtime/life.h) has of its own: disks in folders, its journal, and what others see of it. */
+/* The live runtime's part of a node's life cycle (runtime/life.h): disks in folders, its journal, and its published
+ * view. */
 #include "runtime/live/log.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@
 #include "runtime/live/load.h"
 #include "runtime/vitals.h"
 
-#define ROOM_NS 1000000000 /* between two looks for room on a full disk */
+#define ROOM_NS 1000000000 /* between two checks for room on a full disk */
 
 /* ---- disks ---- */
 
@@ -51,8 +52,8 @@ qrt_status node_store(struct live *l, uint16_t node, struct disk *disk, uint8_t 
     return status;
 }
 
-/* The first start formats; later ones never do, so that a node that has lost its folder knows that it forgot something.
- * Where not one node has anything durable, nothing was ever promised, and it is the first start still. */
+/* Only the first start formats, so that a node that has lost its folder knows that it has forgotten something. If no
+ * node has any durable data, nothing was ever promised, and this still counts as the first start. */
 static qrt_status open_stores(struct live *l, struct disk **disks, bool format, struct error *e) {
     bool nothing = true;
     for (uint16_t i = 1; i <= live_there(l); i++) {
@@ -147,7 +148,7 @@ bool live_may_forget(void *runtime, uint16_t number) {
     bool few = life_few(voters, lagging);
     struct shown *own = l->nodes[node].shown;
     robust_lock(&own->mutex);
-    own->lagging = own->lagging || few; /* from now on, for whoever asks next */
+    own->lagging = own->lagging || few; /* set at once, so that the next node to ask sees it */
     pthread_mutex_unlock(&own->mutex);
     pthread_mutex_unlock(&l->wipe_mutex);
     return few;
@@ -185,7 +186,7 @@ static void drop_arrival(void *self, const struct arrival *arrival) {
     actor_drop(&n->actor, arrival->from, arrival->to, QRT_DROP_DOWN, wire_id(arrival->frame.data));
 }
 
-/* A process has nothing of its last life but the folder; neither has a node whose store could not be opened. */
+/* Reopens the disk from its folder if necessary: in a restarted process, or after the store failed to open. */
 static bool find_disk(struct live_node *n) {
     struct error e = {0};
     if (n->life.disk || n->actor.live->config.options.disk != DISK_FOLDER) return true;
@@ -215,7 +216,8 @@ void node_fill(struct live_node *n) {
     life_fill(&n->life, full);
 }
 
-/* A flush tells by itself; this is for a node that writes nothing, and for one that waits for room. */
+/* Checks the disk's free space. A flush does that too; this is for a node that writes nothing or is waiting for
+ * room. */
 void node_look(struct live_node *n) {
     if (!n->host.up || !n->host.store) return;
     int64_t now = n->host.full ? live_now(n->actor.live) : n->actor.time;
@@ -228,7 +230,7 @@ void node_look(struct live_node *n) {
     node_input_end(n);
 }
 
-/* What was sent to it while it was down must not reach the next incarnation. */
+/* Messages sent while the node was down must not reach its next incarnation. */
 static void drop_arrivals(struct live_node *n) {
     while (n->actor.live->hosting->arrivals(&n->actor, drop_arrival, n)) continue;
 }
@@ -251,7 +253,7 @@ void node_join(struct live_node *n) {
 
 void node_restart(struct live_node *n) {
     uint8_t how;
-    if (n->barred || n->host.up || n->host.store) return; /* with a store it has not begun yet */
+    if (n->barred || n->host.up || n->host.store) return; /* with a store, it has not had its first start */
     drop_arrivals(n);
     if (!node_open(n, &how)) return;
     n->actor.counts.restarts++;
@@ -264,8 +266,8 @@ void node_after(struct live_node *n) {
     life_end(&n->life);
 }
 
-/* In place, with the mutex, as this is done after every burst; true: something that others may wait for is new. What is not said
- * here is nobody's, or its owner's: pid. */
+/* Updates the view in place, under the mutex, because this runs after every burst. True: something has changed that
+ * others may wait for. Other fields are unused or belong to the owner (pid). */
 static bool show(const struct live_node *n, struct node_view *v) {
     struct live *l = n->actor.live;
     struct protocol_status before = v->status;
@@ -279,7 +281,7 @@ static bool show(const struct live_node *n, struct node_view *v) {
     return v->up != up || v->status.role != before.role || v->status.term != before.term;
 }
 
-/* The same for the shards that it has. */
+/* The same for the node's shards. */
 static bool show_shards(const struct live_node *n, struct shown *shown) {
     bool news = false;
     if (n->host.up) shown->groups = 0;
@@ -308,6 +310,6 @@ void node_publish(struct live_node *n) {
     shown->armed = n->host.crash_after != HOST_NO_CRASH;
     meter(n, &shown->view);
     pthread_mutex_unlock(&shown->mutex);
-    log_look(n, &shown->view); /* nobody else writes it while this thread is there */
+    log_look(n, &shown->view); /* safe without the mutex: this thread is the only writer */
     if (news) live_notify(n->actor.live);
 }

@@ -1,4 +1,4 @@
-/* A live cluster's beginning and end: what is made in one thread before the others start, and freed after they ended. */
+/* Creates and frees a live cluster. This runs on one thread, before the others start and after they have ended. */
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <zmq.h>
@@ -11,7 +11,7 @@
 
 #define SPARE_DESCRIPTORS 64 /* for everything else in the process */
 
-/* ticket 0: everybody. */
+/* ticket 0: wakes all waiters. */
 static void wake_waiters(struct live *l, uint64_t ticket) {
     pthread_mutex_lock(&l->notice_mutex);
     l->notices++;
@@ -27,7 +27,7 @@ void live_notify(struct live *l) {
     wake_waiters(l, 0);
 }
 
-/* Its client may be anybody's again. */
+/* Returns a borrowed client to the pool. */
 static void give_back(struct live *l, const struct ticket *t) {
     if (!t || t->done || !t->lent) return;
     l->spare = mem_grow(l->spare, &l->spare_capacity, l->spare_count + 1, sizeof *l->spare);
@@ -50,8 +50,8 @@ bool live_down(const struct live *l, uint16_t node) {
     return !up;
 }
 
-/* Descriptors that are open: the owner's letters' socket, memory and listener for each node, and the links; a node's links and
- * files. By hand only those who are there have any. */
+/* Estimates the open descriptors. The owner has an IPC socket, shared memory and a listener for each node, and the
+ * links. A node has its links and files. With nodes by hand, only existing nodes count, not spares. */
 static uint64_t descriptors(const struct runtime_config *c) {
     const struct cluster_options *o = &c->options;
     uint64_t n = (uint64_t)(o->nodes + (c->hosting ? 0 : o->spares)), files = o->disk == DISK_FOLDER ? 8 * n : 0;
@@ -125,7 +125,7 @@ static void actor_stop(struct actor *a) {
     a->running = false;
 }
 
-/* The director first: it waits for orders that only running nodes carry out. */
+/* Stops the director first, because it waits for orders that only running nodes carry out. */
 static void stop_threads(struct live *l) {
     struct director *d = &l->director;
     if (d->running) {

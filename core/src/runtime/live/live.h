@@ -1,25 +1,25 @@
-/* The live runtime: a thread or a process a node, real time, ZeroMQ; host, driver, service, protocols are the simulator's.
+/* The live runtime: one thread or process per node, real time, and ZeroMQ. Host, driver, service and protocols are the
+ * same as in the simulator.
  *
  *   the handle's thread --order--> node thread 1..n (a host each)  --frames over PUSH/PULL--> node threads, clients
  *          |             --order--> clients' thread (all actors)   --frames-->                node threads
  *          |                              |
  *          |<------ journals, published views, tickets, history --'
- *   director's thread --order--> node threads     (what a plan does at its time)
+ *   director's thread --order--> node threads     (a fault plan, on schedule)
  *
- * With transport inproc all of these are threads of one process. With ipc and tcp each node is a process of its own that runs
- * the same node code (process/node.c); the keeper's thread (process/keeper.c) stands for it here: orders go over a control
- * socket, and journal, view and clock lie in memory that both have mapped (runtime/live/process/share.h).
+ * With transport inproc, all of these are threads of one process. With ipc and tcp, each node is a process that runs
+ * the same node code (process/node.c), and the keeper's thread (process/keeper.c) represents it here. Orders then go
+ * over a control socket, and the journal, view and clock are in shared memory (runtime/live/process/share.h).
  *
- * An actor is a thread with an inbox, a socket to each peer, orders, alarms, delayed frames and a journal of its events.
- * Trace time is CLOCK_BOOTTIME since the start, drawn forward where needed so that a receive always stands behind its
- * send (Kulkarni et al. 2014, hybrid clocks, of which one host needs only the physical part).
+ * An actor is a thread with an inbox, a socket to each peer, orders, alarms, delayed frames and a journal of its
+ * events. Trace time is CLOCK_BOOTTIME since the start, advanced where needed so that a receive always comes after its
+ * send (hybrid clocks, Kulkarni et al. 2014; one host needs only the physical part).
  *
  * Invariants
- *  1. What belongs to an actor is touched by its thread alone, except behind a mutex: orders, ready events, its view.
- *  2. An actor's events have times above every horizon that was merged before, so the merged trace only grows.
- *  3. Mutexes are taken one at a time, except director before any other.
- *  4. No message is lost in silence: a full queue is counted and traced as a drop.
- */
+ *  1. Only an actor's own thread touches its state, except what a mutex guards: orders, ready events and its view.
+ *  2. An actor's events are later than every horizon that was merged before, so the merged trace only grows.
+ *  3. A thread holds one mutex at a time, except that the director's may be taken before any other.
+ *  4. No message is lost silently: a full queue is counted and traced as a drop. */
 #pragma once
 
 #include "base/thread.h"
@@ -29,52 +29,52 @@
 
 struct waiter { /* a call that runs the cluster until something happens */
     struct waiter *next;
-    uint64_t ticket; /* whose answer it waits for; 0: for something else */
-    bool told;       /* something has happened since it looked last */
+    uint64_t ticket; /* the ticket that it waits for; 0: it waits for something else */
+    bool told;       /* something has happened since it last checked */
     pthread_cond_t woken;
 };
 
-struct manual_client {  /* a client that does what it is told */
-    uint64_t ticket;    /* of its last operation; 0: there is no such client, UINT64_MAX: it had none */
-    const void *thread; /* that asked for it */
+struct manual_client {  /* a client driven by the user's calls, not by a workload */
+    uint64_t ticket;    /* of its last operation; 0: no such client; UINT64_MAX: no operation yet */
+    const void *thread; /* the thread that submitted it */
 };
 
 struct live {
     struct runtime_config config;
     const struct hosting *hosting;     /* where its nodes are: hosting.h */
-    void *own;                         /* the site's */
-    uint16_t members[FAULT_NODES_MAX]; /* [i - 1]: who is in place i. By hand its actor's thread writes it */
+    void *own;                         /* the hosting's own state */
+    uint16_t members[FAULT_NODES_MAX]; /* [i - 1]: the node in place i; by hand, written by the actor's thread */
     struct net net;
-    uint64_t store_id;       /* the cluster's id in what its stores have written */
-    bool silent;             /* nobody keeps, checks or watches the trace: see journal.c */
+    uint64_t store_id;       /* the cluster id in its stores' files */
+    bool silent;             /* the trace is not recorded, checked or watched: see journal.c */
     struct live_node *nodes; /* [1..n] */
     struct live_clients clients;
     struct director director;
-    uint64_t client_bytes; /* that all clients together may make a node hold */
+    uint64_t client_bytes; /* memory that all clients together may use on a node */
 
     pthread_mutex_t fault_mutex;
     struct faults *faults;
-    struct buffer fault_log;        /* what the engine was told, for its copies in the nodes' processes */
-    struct fault_action fault_last; /* of a copy: what it was told of last */
+    struct buffer fault_log;        /* the engine's calls, for its copies in the nodes' processes */
+    struct fault_action fault_last; /* in a copy: the last action replayed */
     atomic_bool calm;
 
     struct log *log;              /* log.h */
-    struct metrics *metrics;      /* metrics.c; NULL: none are wanted */
-    char folder[OPTION_TEXT_MAX]; /* private, removed at the end; "": none */
+    struct metrics *metrics;      /* metrics.c; NULL: disabled */
+    char folder[OPTION_TEXT_MAX]; /* private, removed at the end; "": no folder */
 
     pthread_mutex_t wipe_mutex; /* one node decides at a time whether its disk may be wiped */
     pthread_mutex_t ticket_mutex;
     struct tickets tickets;
     struct manual_client *manual; /* of each client */
     size_t manual_count, manual_capacity;
-    uint16_t *spare; /* clients that are nobody's and wait for nothing: behind ticket_mutex */
+    uint16_t *spare; /* idle clients to borrow; guarded by ticket_mutex */
     size_t spare_count, spare_capacity;
-    struct buffer answer; /* handed out by ticket() */
+    struct buffer answer; /* returned by ticket() */
 
-    /* Threads may share the handle: a call lets others in while it waits. NULL: they may not. */
+    /* If threads share the handle, a call admits other calls while it waits. NULL: the handle is not shared. */
     void (*recess)(void *handle, bool back);
     void *handle;
-    bool ending; /* it is being closed: nobody waits any more */
+    bool ending; /* it is being closed: calls must not wait */
 
     pthread_mutex_t notice_mutex;
     struct waiter *waiters;
@@ -82,19 +82,19 @@ struct live {
 
     struct trace trace; /* merged; the handle's thread only */
     int64_t merged;
-    struct history history; /* handed out by history() */
+    struct history history; /* returned by history() */
 };
 
-static inline uint16_t live_node_count(const struct live *l) { /* with the spares, who all have their place */
+static inline uint16_t live_node_count(const struct live *l) { /* including spares, which all have a place */
     return l->net.nodes;
 }
 
-static inline uint16_t live_there(const struct live *l) { /* without them */
+static inline uint16_t live_there(const struct live *l) { /* without the spares */
     return l->net.there;
 }
 
-/* Nodes are known here by their places, and to people and protocols by their numbers (protocol/places.h): by hand these may
- * differ. Of the clients and their ids both are the same. */
+/* The runtime identifies nodes by place; users and protocols identify them by number (protocol/places.h). The two
+ * differ only for nodes by hand. A client's id is both its place and its number. */
 static inline uint16_t live_number(const struct live *l, uint16_t place) {
     return place && place <= live_node_count(l) ? l->members[place - 1] : place;
 }
@@ -115,8 +115,8 @@ static inline int64_t live_now(const struct live *l) { /* ns since the start */
 }
 
 void live_notify(struct live *l); /* something that run() may wait for has happened */
-void live_answer(struct live *l, const struct answer *a, int64_t time); /* of a ticket of this process */
-bool live_down(const struct live *l, uint16_t node);                    /* says its view */
+void live_answer(struct live *l, const struct answer *a, int64_t time); /* answers a ticket of this process */
+bool live_down(const struct live *l, uint16_t node);                    /* according to its view */
 void *live_new(const struct runtime_config *config, struct trace_sink sink, struct error *e);
 void live_free(void *runtime);
 

@@ -1,5 +1,6 @@
-/* A load that a node makes by itself; see load.h. Its proposals have tickets of their own, which no owner hears of:
- * LOAD_TICKET, the load's number, the proposal's. What an earlier load left unanswered is passed over by that number. */
+/* A load that a node generates itself; see load.h. Its proposals have their own tickets, which the owner never sees.
+ * They combine LOAD_TICKET, the load's number and the proposal's number. The load's number filters out late answers to
+ * an earlier load. */
 #include "runtime/live/load.h"
 
 #include <stdlib.h>
@@ -13,8 +14,8 @@ enum { NUMBER_BITS = 24, LOAD_BITS = 32 };
 
 struct load {
     struct load_spec spec;
-    uint64_t ticket; /* the owner's; 0: none is under way */
-    uint64_t run;    /* which load it is */
+    uint64_t ticket; /* the owner's ticket; 0: no load is running */
+    uint64_t run;    /* the load's number */
     uint32_t proposed, done;
     int64_t began;
     int64_t *times; /* [i]: when proposal i was due, then how long it took */

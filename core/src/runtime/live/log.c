@@ -1,15 +1,15 @@
-/* The log of a live cluster: a line for what is worth reading of a node's life.
+/* The log of a live cluster: one line for each notable event of a node.
  *
  *   2026-11-21T15:04:05.123456Z info n3 is leader of term 4
  *   time (UTC)                  level node words
  *
- * Most lines are events of the trace: one table says which kind is which line at which level, so no protocol logs.
- * Counters that grew (refused keys, rejected bytes, full queues) make one line a second at most.
+ * Most lines come from trace events. One table maps event kinds to lines and levels, so protocols do not log. A counter
+ * that grows (refused keys, rejected bytes, full queues) makes at most one line a second.
  *
  * Invariants
  *  1. A line is one write(2) to a file opened for appending, so that lines of several processes do not mix.
- *  2. A log that nobody reads stops no node: where a line would wait it is lost, and counted.
- *  3. Words of others (why a node stops) are cut, and hold no control character. */
+ *  2. An unread log never blocks a node: a line that would have to wait is dropped, and counted.
+ *  3. Text from elsewhere (why a node stops) is truncated, and has no control characters. */
 #include "runtime/live/log.h"
 
 #include <fcntl.h>
@@ -31,7 +31,7 @@
 
 static const char *const level_names[] = {"off", "error", "warn", "info", "debug"};
 
-/* ---- where to, and how much ---- */
+/* ---- destination and level ---- */
 
 static int find_level(const char *text, size_t length) {
     for (int i = LOG_OFF; i <= LOG_DEBUG; i++)
@@ -45,7 +45,7 @@ qrt_status log_parse(const char *text, struct log_place *out, struct error *e) {
     size_t length = colon ? (size_t)(colon - text) : strlen(text);
     int level = find_level(text, length);
     if (!*text) return QRT_OK;
-    if (level < 0 && !colon && strchr(text, '/')) { /* a place alone */
+    if (level < 0 && !colon && strchr(text, '/')) { /* only a path */
         out->level = LOG_INFO;
         snprintf(out->path, sizeof out->path, "%s", text);
         return QRT_OK;
@@ -111,7 +111,7 @@ static void say_opinion(const qrt_event *e, char *out, size_t size) {
     snprintf(out, size, e->detail ? "suspects n%u" : "trusts n%u again", e->peer);
 }
 
-/* 1: by the best log that any node has. */
+/* Detail 1 makes no line: there the node has only learned which log is the best. */
 static void say_caught_up(const qrt_event *e, char *out, size_t size) {
     if (!e->detail) snprintf(out, size, "has caught up to index %llu, and votes again", (unsigned long long)e->index);
 }
@@ -143,7 +143,8 @@ SAYS(reject, "rejected bytes from n%u (%s)", e->peer, trace_drop_name(e->detail)
 SAYS(drop, "lost a message of n%u (%s)", e->peer, trace_drop_name(e->detail))
 #undef SAYS
 
-/* The one place that says which event is which line; no words: none. A role is info where it is settled, else debug. */
+/* Maps event kinds to log lines; an empty text makes no line. A settled role is logged as info, other roles as
+ * debug. */
 static const struct saying {
     uint8_t kind, level;
     void (*say)(const qrt_event *e, char *out, size_t size);
@@ -207,7 +208,7 @@ void log_line(struct log *g, enum log_level level, uint16_t node, const char *fo
 static int open_file(const char *path, struct error *e) {
     int fd = file_high(file_open(path, O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK, 0640));
     if (fd >= 0)
-        fcntl(fd, F_SETFL, O_APPEND); /* only the opening must not wait for a reader */
+        fcntl(fd, F_SETFL, O_APPEND); /* only open() must not wait for a reader */
     else if (errno == ENXIO)
         error_set(e, QRT_EIO, "the log %s cannot be written: it is a pipe or socket without a reader", path);
     else
@@ -235,7 +236,7 @@ qrt_status log_reopen(struct live *l, struct error *e) {
     if (!*g->path) return QRT_OK;
     int fd = open_file(g->path, e);
     if (fd < 0) return e->status;
-    /* The number stays, so that no thread writes to one that is closed. */
+    /* The descriptor's number stays the same, so that no thread writes to a closed descriptor. */
     bool moved = dup3(fd, g->fd, O_CLOEXEC) >= 0;
     if (!moved) error_set(e, QRT_EIO, "the log %s cannot be opened again: %s", g->path, strerror(errno));
     close(fd);
@@ -246,7 +247,7 @@ bool log_gone(const struct live *l) {
     struct stat own, there;
     if (!l->log || !*l->log->path || fstat(l->log->fd, &own)) return false;
     if (stat(l->log->path, &there)) return errno == ENOENT;
-    return own.st_ino != there.st_ino || own.st_dev != there.st_dev; /* another node may have made a new one */
+    return own.st_ino != there.st_ino || own.st_dev != there.st_dev; /* another node may have recreated it */
 }
 
 qrt_status log_open_named(struct live *l, uint16_t node, struct error *e) {
@@ -259,7 +260,7 @@ qrt_status log_open_named(struct live *l, uint16_t node, struct error *e) {
     if (*place.path && strlen(place.path) + 16 >= sizeof o->log)
         return error_set(e, QRT_ERANGE, "the name of the log file is too long: %s", place.path);
     if (log_file(&place, node, path, sizeof path, e)) return e->status;
-    if (*place.path) { /* as the nodes' processes read it, wherever they are */
+    if (*place.path) { /* rewrite the option in full, for the nodes' processes */
         memcpy(o->log, level_names[place.level], strlen(level_names[place.level]) + 1);
         snprintf(o->log + strlen(o->log), sizeof o->log - strlen(o->log), ":%s", place.path);
     }
@@ -273,7 +274,7 @@ void log_close(struct live *l) {
     l->log = NULL;
 }
 
-/* ---- what is no event ---- */
+/* ---- lines that are not events ---- */
 
 static void on_event(void *node, const qrt_event *e, uint64_t number) {
     struct live_node *n = node;
@@ -287,7 +288,7 @@ void log_attach(struct live_node *n) {
     if (g && g->kinds) actor_sink(&n->actor, g->kinds, on_event, n);
 }
 
-/* A line for a counter that has grown since the last look. */
+/* Logs a counter that has grown since the last check. */
 static void look_at(struct live_node *n, uint64_t *seen, uint64_t now, const char *what) {
     if (now > *seen) {
         unsigned long long grown = now - *seen;

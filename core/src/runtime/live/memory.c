@@ -11,7 +11,7 @@
 #include "base/memory.h"
 
 static const struct version { /* of cgroups */
-    const char *line;         /* of /proc/self/cgroup, behind its number: the group's path follows */
+    const char *line;         /* what precedes the group's path in /proc/self/cgroup, after the number */
     const char *tree, *most, *used, *cache;
 } versions[] = {
     {"::", "/sys/fs/cgroup", "memory.max", "memory.current", "inactive_file "},
@@ -46,7 +46,7 @@ static int64_t lesser(int64_t a, int64_t b) {
     return a < 0 || (b >= 0 && b < a) ? b : a;
 }
 
-/* What the limit of that one group leaves; -1: it has none. */
+/* The bytes left under that one group's limit; -1: it has no limit. */
 static int64_t left_in(const char *root, const struct version *v, const char *group) {
     char path[PATH_MAX];
     text_format(path, sizeof path, "%s%s%s/%s", root, v->tree, group, v->most);
@@ -60,7 +60,7 @@ static int64_t left_in(const char *root, const struct version *v, const char *gr
     return left > 0 ? left : 0;
 }
 
-/* Of this process; "": not known, or the root. */
+/* The cgroup of this process; "": unknown, or the root. */
 static void group_of(const char *root, const struct version *v, char group[PATH_MAX]) {
     char path[PATH_MAX], text[PATH_MAX];
     snprintf(path, sizeof path, "%s/proc/self/cgroup", root);

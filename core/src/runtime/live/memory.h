@@ -1,11 +1,13 @@
-/* How much memory this process can still have: what the machine has, and what the limits leave that its container, or its unit of
- * systemd, has, and every group that these are in. Limits stand in a folder of each group: version 2 of cgroups has one tree of
- * them, version 1 has one for memory. In a container the tree may begin with its own group, whatever its path is outside. */
+/* How much more memory this process can get: the minimum of what the machine has free and what the limits of its cgroup
+ * (a container or a systemd unit) and all enclosing cgroups leave. Each group has a folder with its limits. Cgroups
+ * version 2 has one tree of these; version 1 has a separate tree for memory. In a container, the tree's root may be the
+ * container's own group, whatever its path is outside. */
 #pragma once
 
 #include <stdint.h>
 
-/* Bytes; -1: not known. root: "", or the folder that a test takes for /. */
+/* Bytes; -1: unknown. root: "", or the folder that a test uses as /. */
 int64_t memory_left(const char *root);
-/* The number behind `key`, where a line of that file begins with it; the number-th of the file where key is "". -1: there is none. */
+/* The number after `key` on the line of that file that begins with it. If key is "", the number-th number of the file.
+ * -1: not found. */
 int64_t number_in(const char *path, const char *key, int number);

@@ -1,12 +1,13 @@
 /* Metrics of live nodes in Prometheus's text format (version 0.0.4), over HTTP on 127.0.0.1.
  *
- *   published views --their mutexes--> page --HTTP/1.0--> whoever asks on this host: GET /metrics
+ *   published views --their mutexes--> page --HTTP/1.0--> any client on this host: GET /metrics
  *
- * One thread answers one connection at a time, within SERVE_NS each, so that nobody can hold it for long. A request is at
- * most REQUEST_MAX bytes; what is no GET of /metrics is told so. There is no library behind this because the one that fits,
- * libmicrohttpd, brings a dozen others (gnutls and its like) into every wheel for what is one page and one verb.
+ * One thread serves one connection at a time, for at most SERVE_NS each, so that no client can block it for long. A
+ * request has at most REQUEST_MAX bytes. Anything but GET /metrics gets an error. No HTTP library is used, because the
+ * suitable one, libmicrohttpd, would bring a dozen others (gnutls and the like) into every wheel, for one page and one
+ * method.
  *
- * The thread reads what nodes publish (struct shown) under its mutex, and nothing else of theirs. */
+ * The thread reads only what nodes publish (struct shown), under its mutex. */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -26,15 +27,15 @@
 struct metrics {
     struct live *live;
     uint16_t first, last; /* nodes */
-    uint16_t port;        /* as wanted */
-    int listener, wake;   /* listener -1: the port is taken, and tried again */
+    uint16_t port;        /* as requested */
+    int listener, wake;   /* listener -1: the port is in use, and is tried again */
     pthread_t thread;
     bool running;
 };
 
 /* ---- the page ---- */
 
-struct seen { /* one node, copied out of its mutex */
+struct seen { /* a copy of one node's published state */
     struct node_view view;
     struct runtime_counts counts;
     struct meters meters;
@@ -109,7 +110,7 @@ static const struct number {
 #undef NUMBERS
 enum { NUMBER_COUNT = sizeof numbers / sizeof *numbers };
 
-/* The last node that there is, and not a spare. */
+/* The last node to report, excluding spares. */
 static uint16_t last_of(const struct metrics *m) {
     uint16_t there = live_there(m->live);
     return m->last < there ? m->last : there;
@@ -167,14 +168,14 @@ static void put_page(const struct metrics *m, struct buffer *out) {
 
 /* ---- HTTP ---- */
 
-/* Waits for the descriptor, until the deadline or the end. */
+/* Waits for the descriptor, until the deadline or until the server stops. */
 static bool wait_for(const struct metrics *m, int fd, short events, int64_t deadline) {
     struct pollfd waits[] = {{fd, events, 0}, {m->wake, POLLIN, 0}};
     int64_t left = deadline - live_now(m->live);
     return left > 0 && poll(waits, 2, (int)(left / 1000000) + 1) > 0 && !waits[1].revents && waits[0].revents;
 }
 
-/* The request's head: up to an empty line. False: too long, too slow, or gone. */
+/* Reads the request's header, up to an empty line. False: too long, too slow, or disconnected. */
 static bool read_request(const struct metrics *m, int fd, char *request, int64_t deadline) {
     size_t size = 0;
     while (size < REQUEST_MAX - 1 && wait_for(m, fd, POLLIN, deadline)) {
@@ -182,7 +183,7 @@ static bool read_request(const struct metrics *m, int fd, char *request, int64_t
         if (n <= 0) break;
         size += (size_t)n;
         request[size] = 0;
-        if (strlen(request) != size) return false; /* no text */
+        if (strlen(request) != size) return false; /* it contains a zero byte */
         if (strstr(request, "\r\n\r\n") || strstr(request, "\n\n")) return true;
     }
     return false;
@@ -229,9 +230,9 @@ static void serve(const struct metrics *m, int fd) {
     buffer_free(&out);
 }
 
-/* ---- beginning and end ---- */
+/* ---- start and stop ---- */
 
-/* why: it listens nowhere; 0, or the error's number. */
+/* Publishes the port. why: 0, or the errno for which it cannot listen. */
 static void publish(const struct metrics *m, uint16_t port, int why) {
     for (uint16_t i = m->first; i <= m->last; i++) {
         struct shown *shown = m->live->nodes[i].shown;
@@ -262,7 +263,7 @@ static void *metrics_main(void *metrics) {
         if (m->listener < 0) listen_again(m);
         if (ready <= 0 || !waits[0].revents) continue;
         int fd = accept4(m->listener, NULL, NULL, SOCK_CLOEXEC);
-        if (fd < 0) { /* where descriptors have run out, who waits goes on waiting: not in a loop without end */
+        if (fd < 0) { /* out of descriptors: the connection stays queued, so sleep to avoid a busy loop */
             poll(waits + 1, 1, BUSY_MS);
             continue;
         }
@@ -283,7 +284,7 @@ qrt_status metrics_start(struct live *l, uint16_t first, uint16_t last, int64_t 
     m->last = last;
     m->port = (uint16_t)port;
     m->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    m->listener = !port && before ? net_listen(before, &got) : -1; /* where an earlier incarnation was */
+    m->listener = !port && before ? net_listen(before, &got) : -1; /* the previous incarnation's port */
     if (m->listener < 0) m->listener = net_listen(m->port, &got);
     int why = m->listener < 0 ? errno : 0;
     if (m->wake < 0 || (why && !patient))

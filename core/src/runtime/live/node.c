@@ -1,5 +1,5 @@
-/* A live node's thread: it drains what came, steps its host, flushes once for the whole burst, tells what it is now, and
- * sleeps. The host is the simulator's; what differs is that time passes by itself. */
+/* A live node's thread. It drains its inputs, steps its host, flushes once for the whole burst, publishes its state,
+ * and sleeps. The host is the same as in the simulator, but time is real. */
 #include "runtime/live/log.h"
 
 #include <stdio.h>
@@ -105,7 +105,8 @@ static void on_arrival(void *self, const struct arrival *arrival) {
     node_input_end(n);
 }
 
-/* A process that was stopped, or a busy machine: the protocol may have assumed that this does not happen. */
+/* Records a timer that fired later than the protocol's bound on delays, because of a stopped process or a busy
+ * machine. */
 static void note_late(struct live_node *n, int64_t due) {
     const struct runtime_config *config = &n->actor.live->config;
     const struct fault_model *model = config->protocol->model;
@@ -128,8 +129,9 @@ static bool ring_due(struct live_node *n, int64_t time) {
     return any;
 }
 
-/* What is due by the time of the burst, which is now where nothing has begun it; the next burst sees what has become due since.
- * No timer rings at a time before it is due: one that is set again from there would be due at once, for ever. */
+/* Fires the timers that are due at the burst's time, or now if no burst has begun. The next burst handles later ones. A
+ * timer never fires with a time before it is due: if it were set again from that time, it would be due at once,
+ * forever. */
 static bool ring_timers(struct live_node *n) {
     const struct heap *queued = &n->actor.ringing;
     if (!n->host.up || !queued->count) return false;
@@ -140,7 +142,7 @@ static bool ring_timers(struct live_node *n) {
     return ring_due(n, n->actor.time);
 }
 
-/* A checkpoint that the disk's thread has saved meanwhile. */
+/* Handles a checkpoint that the disk's thread has saved meanwhile. */
 static bool take_saved(struct live_node *n) {
     struct error e = {0};
     if (!n->host.up || !host_saving_ended(&n->host)) return false;
@@ -150,7 +152,7 @@ static bool take_saved(struct live_node *n) {
     return true;
 }
 
-/* One group commit of all that the burst has written. What follows from it may want the next. */
+/* One group commit of all that the burst has written. Its completion may request another flush. */
 static void flush(struct live_node *n) {
     while (n->flush_wanted && n->host.up) {
         struct error e = {0};
@@ -206,7 +208,7 @@ static void propose_waiting(struct live_node *n) {
 void node_told(struct live_node *n, struct bytes log) {
     struct error e = {0};
     live_fault_replay(n->actor.live, log);
-    if (sockets_connect(&n->actor.sockets, &e)) /* to those who have come */
+    if (sockets_connect(&n->actor.sockets, &e)) /* to newly added nodes */
         log_line(n->actor.live->log, LOG_WARN, n->actor.id, "%s", e.text);
 }
 
@@ -235,7 +237,8 @@ static void holds(struct live_node *n, struct order *o) {
     o->data = answer;
 }
 
-/* By another node's word, as each of them is told of a plan. */
+/* Whether this node is already the leader that the transfer asks for. Every node receives the plan, so another node may
+ * have transferred leadership first. */
 static bool leads_already(const struct live_node *n, const struct wish *w) {
     const struct instance *in = n->host.instances;
     struct protocol_status st;
@@ -244,7 +247,8 @@ static bool leads_already(const struct live_node *n, const struct wish *w) {
     return st.role == QRT_ROLE_LEADER;
 }
 
-/* Those of nodes by hand stay: they have no spares, and some may be of a release that does not know of it. */
+/* Carries out a change. A cluster without spares refuses to change its members; with nodes by hand, some members may
+ * run a release that cannot do it. */
 static void change(struct live_node *n, struct order *o) {
     struct error e = {0};
     struct wish w;
@@ -268,7 +272,7 @@ static void carry_out(struct live_node *n, struct order *o) {
     case ORDER_QUIT: n->actor.quit = true; break;
     case ORDER_CRASH: life_crash_planned(&n->life, o->effect, o->detail, o->guarded); break;
     case ORDER_RESTART:
-        n->host.crash_after = HOST_NO_CRASH; /* a crash that still waits for its effect is called off */
+        n->host.crash_after = HOST_NO_CRASH; /* cancels an armed crash */
         node_restart(n);
         break;
     case ORDER_START: node_join(n); break;
@@ -284,7 +288,7 @@ static void carry_out(struct live_node *n, struct order *o) {
     case ORDER_CLIENT:
     case ORDER_SUBMIT:
     case ORDER_WITHDRAW:
-    case ORDER_STOP: break; /* not for here */
+    case ORDER_STOP: break; /* only for the clients' thread */
     }
 }
 
@@ -301,13 +305,13 @@ static void take_orders(struct live_node *n) {
         node_input_end(n);
         flush(n);
         burst_end(n);
-        node_publish(n); /* who waits for the order sees what became of it */
+        node_publish(n); /* so that the order's sender sees its effect */
         order_end(&n->actor, o);
     }
     propose_waiting(n);
 }
 
-/* All that has arrived, what is proposed here, what is due: one burst. True: there may be more at once. */
+/* One burst: all arrivals, local proposals and due timers. True: there may be more work at once. */
 static bool burst(struct live_node *n) {
     const struct hosting *hosting = n->actor.live->hosting;
     size_t arrived = 0;
@@ -324,7 +328,7 @@ static bool burst(struct live_node *n) {
     burst_end(n);
     if (busy) node_publish(n);
     return arrived == LIVE_BURST ||
-           (n->actor.live->net.answers && busy); /* an answer by the inbox may have taken its signal */
+           (n->actor.live->net.answers && busy); /* sending through the inbox may have consumed its signal */
 }
 
 void *node_main(void *node) {

@@ -1,10 +1,10 @@
-/* What the mender (runtime/repair.h) is given of a live cluster, on the director's thread. */
+/* Connects the repairer (runtime/repair.h) to a live cluster, on the director's thread. */
 #include "runtime/live/hosting.h"
 #include "runtime/live/log.h"
 
 struct occasion {
     struct live *live;
-    int64_t time; /* of the event that says what is done */
+    int64_t time; /* of the event that announces the repair */
 };
 
 static struct live *live_at(void *occasion) {

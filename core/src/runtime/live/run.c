@@ -1,13 +1,14 @@
-/* Waiting in real time for a condition, over what the nodes publish. Answers, elections and idle clients are told of; all
- * else is looked at every millisecond. Meanwhile the journals are merged, so that they stay short and the checkers see. */
+/* Waits in real time for a condition on what the nodes publish. Answers, elections and idle clients notify the waiter;
+ * everything else is polled every millisecond. Meanwhile the journals are merged, so that they stay short and the
+ * checkers get their events. */
 #include <time.h>
 
 #include "runtime/live/hosting.h"
 
-#define LOOK_NS 1000000   /* how often a condition of which nobody tells is looked at */
+#define LOOK_NS 1000000   /* how often a condition without notifications is polled */
 #define MERGE_NS 10000000 /* how often the journals are merged */
 
-/* Of nodes by hand this is one: of the others it knows only who leads. */
+/* A node by hand sees only itself. Of the other nodes it knows only which one leads. */
 static void see_leader(struct cluster_seen *s, uint16_t leader) {
     if (leader && !s->node[leader].up) s->node[leader] = (struct node_seen){.up = true, .status.role = QRT_ROLE_LEADER};
 }

@@ -48,7 +48,7 @@ void thread_order(struct live *l, uint16_t node, struct order *o) {
     struct actor *a = &l->nodes[node].actor;
     if (o->ticket)
         order_give(a, o);
-    else if (a->live) /* else it is elsewhere, and has a director of its own */
+    else if (a->live) /* else the node runs elsewhere, with its own director */
         order_wait(a, o);
 }
 

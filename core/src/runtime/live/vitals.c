@@ -1,4 +1,4 @@
-/* What the system says of a node's machine. What cannot be read is not told. */
+/* Samples the load of a node's machine. A metric that cannot be read is left out. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,9 +10,9 @@
 #include "runtime/live/memory.h"
 #include "runtime/vitals.h"
 
-#define WINDOW_NS 500000000 /* over which the processor is looked at: a burst is no want of it */
+#define WINDOW_NS 500000000 /* processor use is averaged over this, so that a burst is not an overload */
 
-/* ns that this thread ran, or would have if there had been a processor for it. */
+/* ns that this thread has run, or has waited for a processor. */
 static int64_t wanted_processor(void) {
     static const char path[] = "/proc/thread-self/schedstat";
     struct timespec t;
@@ -27,7 +27,7 @@ static int64_t memory_share(void) {
     return (int64_t)((double)held / (double)(held + left) * SAMPLE_WHOLE);
 }
 
-/* Within the window the last answer stands. */
+/* Within the window, the last sample is reused. */
 static void look(struct machine *m, int64_t now) {
     if (m->looked && now - m->looked < WINDOW_NS) return;
     int64_t wanted = wanted_processor(), since = now - m->looked;
