@@ -1,7 +1,8 @@
-/* A run told again. It is a function of its configuration and the calls made on it (sim.h, invariant 2): with both kept, what its
- * events do not say can be looked at whenever somebody asks. While it runs this costs a note a call, and nothing an event.
+/* Reruns of a simulation. A run is a function of its configuration and the calls made on it (sim.h, invariant 2). With
+ * both recorded, it can be repeated at any time to see what its events do not hold. Recording costs one entry per call,
+ * and nothing per event.
  *
- * A run whose calls are more than CALLS_MAX bytes is not told again. */
+ * A run whose calls take more than CALLS_MAX bytes cannot be repeated. */
 #include "runtime/sim/call_log.h"
 
 #include <stdlib.h>
@@ -10,7 +11,7 @@
 
 #define CALLS_MAX (64u << 20)
 
-/* ---- while it runs ---- */
+/* ---- recording ---- */
 
 static void add_plan(struct call_log *c, const struct plan *plan) {
     c->plans = mem_grow(c->plans, &c->plan_capacity, c->plan_count + 1, sizeof *c->plans);
@@ -92,7 +93,7 @@ void call_log_fault(struct sim *s, const struct plan *plan) {
     add_plan(s->calls, plan);
 }
 
-/* ---- kept ---- */
+/* ---- a saved run ---- */
 
 struct sim_rerun *sim_rerun_new(const struct sim *s) {
     if (!s->calls || s->calls->lost) return NULL;
@@ -104,7 +105,7 @@ struct sim_rerun *sim_rerun_new(const struct sim *s) {
     r->protocol_options = mem_copy(s->config.protocol_options, s->config.protocol->options_size);
     r->config.protocol_options = r->protocol_options;
     r->config.options.record = RECORD_NONE;
-    if (s->config.founders) { /* those that have joined them since join again */
+    if (s->config.founders) { /* nodes added later are added again by the rerun */
         r->config.options.nodes = s->config.founders;
         r->config.options.spares = s->room - s->config.founders;
     }
@@ -141,7 +142,7 @@ void sim_rerun_calls(const struct sim_rerun *r, call_fn *each, void *context) {
     }
 }
 
-/* ---- told again ---- */
+/* ---- the rerun ---- */
 
 static void on_event(void *retelling, const qrt_event *e, uint64_t number) {
     struct sim_rerun *r = retelling;
@@ -161,7 +162,7 @@ static void told_send(void *runtime, struct host *h, uint16_t to, const uint8_t 
     sim_port_send(runtime, h, to, frame, size);
 }
 
-/* What a step has left behind in its node; at the beginning, how all nodes stand. */
+/* Shows the onlooker the state of each node that has stepped. The first time, shows all nodes. */
 static void look(struct sim_rerun *r, struct sim *s) {
     if (!listens(r, s)) return;
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) {
@@ -176,7 +177,7 @@ static void look(struct sim_rerun *r, struct sim *s) {
     r->begun = true;
 }
 
-/* What clients send is heard where it arrives. */
+/* Clients' frames are shown to the onlooker when they arrive. */
 static void hear_client(const struct sim_rerun *r, const struct sim *s) {
     if (!s->heap.count || !listens(r, s)) return;
     const struct queued_event *next = queued_event_at(s, heap_slot(s->heap.keys[0]));
@@ -184,7 +185,8 @@ static void hear_client(const struct sim_rerun *r, const struct sim *s) {
         r->onlooker->frame(r->onlooker->context, bytes_of(queued_event_frame(next), next->size));
 }
 
-/* Up to where a call came: between two events, or, once the run goes another way, at a time. */
+/* Whether the rerun has yet to reach a call. The call's position is an event count or, once the rerun has diverged, a
+ * time. */
 static bool is_before(const struct sim_rerun *r, const struct sim *s, uint64_t events, int64_t now) {
     const struct acts *a = r->onlooker->acts;
     if (a && a->count > a->without) return s->heap.count && s->heap.keys[0].time <= now;
@@ -225,7 +227,7 @@ bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
     r->config.acts = onlooker->acts;
     r->first = mem_zero((size_t)(r->config.options.nodes + r->config.options.spares) + 1, sizeof *r->first);
     struct sim *s = sim_new(&r->config, (struct trace_sink){UINT64_MAX, on_event, r}, &e);
-    CHECK(s); /* it began once */
+    CHECK(s); /* it succeeded the first time */
     s->retelling = r;
     r->port = sim_port;
     r->port.send = told_send;

@@ -7,7 +7,7 @@ struct call_log {
     struct call *all;
     size_t count, capacity;
     struct buffer data;
-    struct plan *plans; /* the first is the run's own */
+    struct plan *plans; /* the first is the plan of the run's configuration */
     size_t plan_count, plan_capacity;
     bool lost;
 };
@@ -17,19 +17,19 @@ struct sim_rerun {
     struct machine_class machine;
     void *protocol_options;
     struct call_log *calls;
-    uint64_t events; /* of the simulation: how far it had come */
+    uint64_t events; /* how many the original run had executed */
     int64_t now;
-    /* Of the telling under way. */
+    /* The rerun in progress. */
     const struct onlooker *onlooker;
     struct host_port port;
-    uint64_t *first; /* by node: its first event since we looked, and 1; 0: none */
+    uint64_t *first; /* by node: 1 + its first event since the last look; 0: no event */
     bool begun, parted;
 };
 
-struct call_log *call_log_new(const struct runtime_config *config); /* NULL: nobody has the run recorded whole */
+struct call_log *call_log_new(const struct runtime_config *config); /* NULL unless record=all */
 void call_log_free(struct call_log *c);
 struct call_log *call_log_clone(const struct call_log *from);
-/* Each before it is carried out. */
+/* Each records a call before it is carried out. */
 void call_log_propose(struct sim *s, uint16_t node, struct bytes data);
 void call_log_client(struct sim *s, const struct client_job *job);
 void call_log_submit(struct sim *s, uint16_t client, uint8_t operation, struct bytes command);

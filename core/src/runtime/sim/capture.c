@@ -1,4 +1,4 @@
-/* Captures of a simulated cluster: the trace is one for all nodes, so its events are dealt out here. */
+/* Captures of a simulated cluster. All nodes share one trace, so its events are distributed to their captures here. */
 #include <stdlib.h>
 
 #include "capture/history.h"

@@ -1,4 +1,4 @@
-/* The simulator behind the table that every runtime offers. */
+/* The simulator's implementation of struct runtime_class. */
 #include "node/holdings.h"
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/client.h"
@@ -107,7 +107,8 @@ static void stop_clients(void *runtime) {
     sim_clients_stop(runtime);
 }
 
-/* What is to happen to messages at once must find them; later nobody is there to be told. */
+/* An immediate directive must name a message that is in flight. For a later directive there is no caller to receive the
+ * error. */
 static qrt_status check_messages(const struct sim *s, const struct plan *plan, struct error *e) {
     for (size_t i = 0; i < plan->count && !s->retelling; i++) {
         const struct directive *d = &plan->directives[i];

@@ -11,7 +11,8 @@ static struct client_place place_of(struct sim *s, uint16_t id) {
     return (struct client_place){&s->trace, sim_cluster_id(s), s->now, id};
 }
 
-/* Counts who has something to do. A workload's client that is done gives back its memory: there may be thousands. */
+/* Keeps the count of busy clients. Frees the memory of a workload's client that is done, because there may be
+ * thousands. */
 static void look_at(struct sim *s, struct sim_client *c) {
     bool idle = client_idle(c->client);
     if (idle == c->idle) return;

@@ -19,11 +19,11 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     const struct directive *d = &a->directive;
     struct sim_node *n = &s->nodes[node];
     sim_clock(s, n);
-    faults_hit(s->faults, a, node); /* so that the end of this crash or pause finds it again */
+    faults_hit(s->faults, a, node); /* so that the matching restart or resume finds this node */
     switch ((enum fault_verb)d->verb) {
     case FAULT_CRASH: life_crash_planned(&n->life, d->effect, d->disk, d->guarded); break;
     case FAULT_RESTART:
-        n->host.crash_after = HOST_NO_CRASH; /* a crash that still waits for its effect is called off */
+        n->host.crash_after = HOST_NO_CRASH; /* cancels an armed crash */
         sim_node_restart(s, node);
         break;
     case FAULT_PAUSE: life_pause(&n->life, true); break;

@@ -1,8 +1,8 @@
 /* The simulator's links: delays, first-in first-out order, and what the fault engine does to a message.
  *
- * A message's delay is a keyed draw from (seed, link, position on the link), its fate a keyed draw of the fault engine, so
- * that taking one message or fault away leaves all others as they were. A partition drops what is sent or would be
- * delivered while it stands. */
+ * A message's delay is a keyed draw from (seed, link, position on the link), its fate a keyed draw of the fault engine,
+ * so that removing one message or fault leaves all others unchanged. A partition drops what is sent or would be
+ * delivered while it is active. */
 #include "runtime/sim/sim.h"
 
 #include <stdlib.h>
@@ -14,7 +14,7 @@ static uint64_t link_key(const struct sim *s, uint16_t from, uint16_t to) {
     return random_keyed((uint64_t)s->config.options.seed, RANDOM_LINK, (uint64_t)from << 16 | to);
 }
 
-/* In a large cluster a link is made for its first message. Its key stands for its ends. */
+/* In a large cluster, a link is created for its first message. Its key identifies its two ends. */
 static __attribute__((noinline)) struct link *link_in_use(struct sim *s, uint16_t from, uint16_t to) {
     uint64_t key = link_key(s, from, to);
     for (struct probe p = lookup_probe(&s->link_places, key); lookup_next(&p);)
@@ -25,7 +25,7 @@ static __attribute__((noinline)) struct link *link_in_use(struct sim *s, uint16_
     return &s->links[s->link_count++];
 }
 
-/* Between nodes: row from, column to. Behind those, for each client: n links from it, n links to it. */
+/* Links between nodes form a matrix: row from, column to. After it, for each client: n links from it, n links to it. */
 struct link *sim_link(struct sim *s, uint16_t from, uint16_t to) {
     size_t n = s->room;
     if (__builtin_expect((from | to) < s->dense, 1)) return &s->links[(size_t)(from - 1) * n + (size_t)(to - 1)];
@@ -55,7 +55,8 @@ void sim_links_grow(struct sim *s) {
     }
 }
 
-/* memcpy for small frames, inline: whole words, and the last one over again when it is cut. */
+/* An inline memcpy for small frames. It copies blocks of 16 bytes; the last block overlaps if the size is not a
+ * multiple. */
 static inline void copy_frame(uint8_t *to, const uint8_t *from, uint32_t size) {
     CHECK(size >= WIRE_HEADER);
     for (uint32_t i = 0; i + 16 <= size; i += 16) memcpy(to + i, from + i, 16);
@@ -99,7 +100,7 @@ static void send_troubled(struct sim *s, uint16_t from, uint16_t to, const uint8
         link_carry(&p, time, put, s);
 }
 
-/* Adds the network's delay to the time at which the frame leaves; false: a burst has lost it. */
+/* Adds the network's delay to the time at which the frame leaves. False: a burst of losses has dropped it. */
 static bool cross_network(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint64_t bits,
                           int64_t *time) {
     if (network_loses(s->config.network, (uint64_t)s->config.options.seed, from, to, *time, bits)) {
@@ -136,7 +137,7 @@ void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, u
     send(s, from, to, frame, size, s->now);
 }
 
-/* Who is to be answered may be a liar's word: then there is no such client. */
+/* A Byzantine node may have named the client to be answered, so that client may not exist. */
 void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
     struct sim *s = runtime;
     uint16_t from = h->config.node;

@@ -1,7 +1,7 @@
-/* Messages of a simulated run one by one: what was said, for those who look on, and what is under way.
+/* Single messages of a simulated run: their contents, for onlookers, and those that are in flight.
  *
- * Events do not say what messages carry. Once somebody has asked, the frames are kept until the next question; this costs a copy of
- * each. Where they grow to more than HEARD_MAX bytes, none are kept until then. */
+ * Events do not hold the contents of messages. After the first request for them, a copy of each frame is kept until the
+ * next request. If the copies exceed HEARD_MAX bytes, all are dropped until then. */
 #include "runtime/sim/sim.h"
 
 #include "base/bytes.h"
@@ -59,7 +59,7 @@ void sim_under_way(void *sim, passing_fn *each, void *context) {
         }
 }
 
-/* ---- lost, or late ---- */
+/* ---- losing and delaying a message ---- */
 
 static bool is_message(const struct sim *s, uint32_t event_id, uint64_t id) {
     const struct queued_event *at = queued_event_at(s, event_id);
@@ -67,7 +67,7 @@ static bool is_message(const struct sim *s, uint32_t event_id, uint64_t id) {
 }
 
 struct place {     /* of a message */
-    uint16_t node; /* that it waits for; 0: it is in the heap */
+    uint16_t node; /* the node at which it waits; 0: it is in the heap */
     size_t at;
 };
 
@@ -84,7 +84,7 @@ bool sim_carries(const struct sim *s, uint64_t id) {
     return find(s, id, &(struct place){0});
 }
 
-/* Takes a copy of the message off its way. False: there is none. */
+/* Removes one copy of a message in flight. False: there is no copy. */
 static bool take_off(struct sim *s, uint64_t id, struct heap_key *taken) {
     struct place p;
     if (!find(s, id, &p)) return false;

@@ -1,10 +1,10 @@
-/* The simulator's nodes: what a life (runtime/life.h) has of its own where time is virtual. */
+/* The simulator's part of a node's life cycle (runtime/life.h). */
 #include "runtime/sim/call_log.h"
 #include "runtime/sim/sim.h"
 #include "runtime/vitals.h"
 
-#define MEMORY_BASE 100000     /* millionths: what a node holds without a log, */
-#define MEMORY_ENTRIES 800000  /* and at most with one */
+#define MEMORY_BASE 100000     /* a node's memory use without a log, in millionths */
+#define MEMORY_ENTRIES 800000  /* the most that its log adds */
 #define FLUSH_WAITS UINT64_MAX /* the disk finished while the node was paused; taken up again on resume */
 
 /* ---- the port ---- */
@@ -47,7 +47,8 @@ static void port_died(void *runtime, struct host *h, qrt_status why, const char 
     life_died(&((struct sim *)runtime)->nodes[h->config.node].life, why, text);
 }
 
-/* As if an entry of the log took a kilobyte of a gigabyte; and a message a microsecond, where no option says what it costs. */
+/* Models the load: a log entry takes a kilobyte of a gigabyte, and a message takes a microsecond unless an option sets
+ * its cost. */
 static void port_sample(void *runtime, struct host *h, struct vitals *to) {
     struct sim *s = runtime;
     uint16_t node = h->config.node;
@@ -80,7 +81,7 @@ static void port_send_heard(void *runtime, struct host *h, uint16_t to, const ui
     }
 const struct host_port sim_port = PORT(sim_port_send), sim_heard_port = PORT(port_send_heard);
 
-/* ---- lives ---- */
+/* ---- incarnations ---- */
 
 static void ended(void *runtime, struct host *h) {
     struct sim *s = runtime;
@@ -154,7 +155,7 @@ void sim_node_restart(struct sim *s, uint16_t node) {
     sim_node_after(n);
 }
 
-/* What has waited is delivered now, in order, and then overdue timers ring. */
+/* Delivers the waiting messages now, in order. Then overdue timers fire. */
 void sim_node_wake(struct sim *s, struct sim_node *n) {
     for (size_t i = n->waiting_first; i < n->waiting_count; i++) sim_schedule(s, s->now, n->waiting[i]);
     n->waiting_first = n->waiting_count = 0;

@@ -1,7 +1,9 @@
-/* A plan that dictates the order of events. After `hold`, a message that arrives and a timer that is due wait at their node, also
- * through a crash. `deliver` and `expire` let one of them through. A heal ends the hold. Disks work as always.
+/* A plan that dictates the order of events. After `hold`, a message that arrives and a timer that is due wait at their
+ * node, also through a crash. `deliver` and `expire` let one of them through. A heal ends the hold. Disks work as
+ * always.
  *
- * A call from outside takes the run over. The steps that remain belong to a run that will not happen, so they are cancelled. */
+ * A call from outside takes the run over. The steps that remain belong to a run that will not happen, so they are
+ * cancelled. */
 #include "runtime/sim/sim.h"
 
 static void deliver(struct sim *s, const struct directive *d) {
@@ -42,7 +44,8 @@ static void propose(struct sim *s, const struct directive *d) {
     buffer_free(&transaction);
 }
 
-/* Until the next step, because a node may draw when a write has become durable. Less than 0: chance decides. */
+/* Fixes the outcome of the nodes' random draws. It holds until the next step, because a node may draw when a write has
+ * become durable. A negative outcome leaves the draws random. */
 static void steer_draws(struct sim *s, int32_t outcome) {
     s->draws = (struct draws){.wanted = (uint32_t)outcome};
     for (uint16_t i = 1; i <= s->config.options.nodes; i++)

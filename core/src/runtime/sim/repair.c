@@ -1,4 +1,4 @@
-/* What the mender (runtime/repair.h) is given of a simulated cluster. */
+/* Connects the repairer (runtime/repair.h) to a simulated cluster. */
 #include "runtime/sim/client.h"
 
 static void suspects(void *sim, uint16_t node, uint64_t who[2]) {

@@ -37,7 +37,7 @@ static void node_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     struct alarm *a = &n->alarms.alarms[queued_event_at(s, event_id)->alarm];
     if (!alarm_rings(&s->heap, a, order, s->now) || !n->host.up) return;
     if (n->life.paused || s->held) {
-        a->due = s->now; /* when the node wakes */
+        a->due = s->now; /* it fires when the node wakes */
         return;
     }
     sim_clock(s, n);
@@ -45,7 +45,7 @@ static void node_timer(struct sim *s, uint32_t event_id, uint64_t order) {
     sim_node_after(n);
 }
 
-/* What comes next is known early: by the time it is wanted, its frame is in the cache. */
+/* Prefetches the next event, so that its frame is in the cache when it is needed. */
 static inline void prefetch_next(const struct sim *s) {
     const struct queued_event *next = queued_event_at(s, heap_slot(s->heap.keys[0]));
     __builtin_prefetch(next);
@@ -113,7 +113,8 @@ void sim_look(void *runtime, uint16_t group, struct cluster_seen *out) {
     }
 }
 
-/* Every proposal asks, and mostly one leads: the rest of what nodes show matters among rivals only. */
+/* Every proposal calls this, and usually only one node leads. So the nodes' full state is collected only if there are
+ * rival leaders. */
 uint16_t sim_leader(struct sim *s) {
     uint16_t leader = 0, first = shards_first(&s->config.shards);
     struct cluster_seen seen;
@@ -149,7 +150,7 @@ static bool ticket_ended(void *runtime, uint64_t ticket) {
 static const struct witness witness = {sim_look, events, clients_idle, ticket_ended};
 
 qrt_status sim_run(struct sim *s, int64_t until, const struct condition *condition, int64_t slice_ns) {
-    int64_t deadline = 0; /* of a run that is short enough nobody looks at the clock */
+    int64_t deadline = 0; /* a short run never reads the clock */
     bool conditional = condition && condition->kind != CONDITION_NONE;
     if (conditional && condition_holds(condition, &witness, s)) return QRT_OK;
     s->until = until;
@@ -187,7 +188,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     sim_links_begin(s);
     s->faults = faults_new(config->plan, (uint64_t)o->seed, (uint16_t)o->nodes);
     const struct directive *first = config->plan && config->plan->count ? config->plan->directives : NULL;
-    s->held = first && first->verb == FAULT_HOLD && !first->at; /* also timers that the first start sets to 0 */
+    s->held = first && first->verb == FAULT_HOLD && !first->at; /* also holds timers that the first start sets to 0 */
     faults_single_requests(s->faults, protocol_operations(config->protocol));
     for (uint16_t i = 1; i <= o->nodes; i++)
         if (sim_node_boot(s, i, e)) {
@@ -267,7 +268,7 @@ static void node_clone(struct sim *to, struct sim_node *n, const struct sim_node
 
 struct sim *sim_clone(const struct sim *from, const struct runtime_config *config) {
     struct sim *s = mem_copy(from, sizeof *from);
-    s->config = *config; /* its pointers must not be those of a cluster that may be freed first */
+    s->config = *config; /* it must not point into the original cluster, which may be freed first */
     size_t nodes = (size_t)from->config.options.nodes;
     s->config.options.nodes = from->config.options.nodes;
     s->config.options.spares = from->config.options.spares;
@@ -308,7 +309,8 @@ struct sim *sim_clone(const struct sim *from, const struct runtime_config *confi
     return s;
 }
 
-/* Over everything that decides how the run goes on, except absolute time: pending events enter by how far off they are. */
+/* Hashes everything that decides how the run continues, except absolute time: pending events count by their distance
+ * from now. */
 uint64_t sim_fingerprint(const struct sim *s) {
     uint64_t f = 0;
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) f = hash_fold(f, host_fingerprint(&s->nodes[i].host));

@@ -1,15 +1,15 @@
 /* The simulator: one thread, one event queue, virtual time, one seed.
  *
- *   heap of (time, order|slot) --> slot: a frame under way, a node's timer, a flush, a fault, a client's timer
+ *   heap of (time, order|id) --> queued event: a frame in flight, a node's or client's timer, a flush, a fault
  *
- * Every event is one input to one host or client. What it sends goes over a link (first-in first-out, delays drawn by
- * a key of seed, link and position), through the fault engine when anything stands there, into a slot of its own.
+ * Every event is one input to one host or client. Each frame that it sends goes over a link (first-in first-out, with
+ * delays drawn by a key of seed, link and position), through the fault engine if a fault is active there, and into a
+ * new queued event.
  *
  * Invariants
  *  1. Virtual time never goes back; ties are broken by the order of scheduling.
  *  2. A run is a function of its configuration and the calls made on it; clones are independent of each other.
- *  3. A crashed node has no timers, no flush under way, and gets no input until it is restarted.
- */
+ *  3. A crashed node has no timers, no flush under way, and gets no input until it is restarted. */
 #pragma once
 
 #include <stdlib.h>
@@ -28,7 +28,7 @@
 #include "runtime/runtime.h"
 
 #define QUEUED_INLINE 176
-#define QUEUED_CHUNK_BITS 7 /* small ones: a clone has copies of its own */
+#define QUEUED_CHUNK_BITS 7 /* small chunks, because a clone copies them */
 #define QUEUED_CHUNK (1u << QUEUED_CHUNK_BITS)
 #define NO_EVENT UINT32_MAX
 
@@ -40,7 +40,7 @@ enum queued_event_type {
     QUEUED_FAULT = 4,
     QUEUED_REPAIR = 5
 };
-/* Of a frame whose receiver it costs time: see work.c. */
+/* The stage of a frame that costs its receiver time: see work.c. */
 enum queued_event_stage { STAGE_COMES = 0, STAGE_LANDED = 1, STAGE_SERVED = 2 };
 
 struct queued_event { /* 192 bytes: three cache lines, of which a small frame touches two */
@@ -50,7 +50,7 @@ struct queued_event { /* 192 bytes: three cache lines, of which a small frame to
     uint8_t stage; /* QUEUED_FRAME: enum queued_event_stage */
     union {
         uint32_t size;      /* QUEUED_FRAME */
-        uint32_t alarm;     /* QUEUED_TIMER: its place among the owner's */
+        uint32_t alarm;     /* QUEUED_TIMER: its index among the owner's alarms */
         uint32_t next_free; /* QUEUED_FREE */
     };
     union {
@@ -60,9 +60,9 @@ struct queued_event { /* 192 bytes: three cache lines, of which a small frame to
 };
 
 struct work {                              /* of a node whose messages cost time: see work.c */
-    int64_t processor, sending, receiving; /* until when its processor and its card, each way, have something to do */
-    struct node_busy busy;                 /* with what is still to be done */
-    uint32_t serving;                      /* 1 + the slot that its processor has; 0: none */
+    int64_t processor, sending, receiving; /* until when the processor and each direction of the card are busy */
+    struct node_busy busy;                 /* includes work that is scheduled but not yet done */
+    uint32_t serving;                      /* 1 + the id of the queued event being processed; 0: idle */
 };
 
 struct sim_node {
@@ -71,13 +71,14 @@ struct sim_node {
     struct node_clock clock;
     struct life life;
     bool flush_busy;
-    uint64_t flush_order; /* the live flush entry */
-    uint32_t *waiting;    /* slots that came while it was paused, or busy, in order: [waiting_first, waiting_count) */
+    uint64_t flush_order; /* identifies the current flush's heap entry */
+    /* Queued events that arrived while it was paused or busy, in order: [waiting_first, waiting_count). */
+    uint32_t *waiting;
     size_t waiting_first, waiting_count, waiting_capacity;
     struct random disk_random;
-    int64_t sync_ns; /* what the last one took; 0: there was none */
-    int64_t sampled; /* when, */
-    uint64_t worked; /* and how long its processor had been busy by then, ns */
+    int64_t sync_ns; /* duration of the last sync; 0: no sync yet */
+    int64_t sampled; /* time of the last sample */
+    uint64_t worked; /* ns that its processor had been busy by then */
     struct work work;
 };
 
@@ -86,30 +87,31 @@ struct sim_client {
     struct outbox out;
     struct alarms alarms;
     uint64_t sends;
-    uint64_t ticket; /* manual: of the operation under way; 0 none */
+    uint64_t ticket; /* manual: of the current operation; 0: idle */
     bool manual, idle;
 };
 
-struct heard { /* what nodes and clients have said since event `from`: see messages.c */
+struct heard { /* the frames sent since event `from`: see messages.c */
     struct buffer frames;
     uint64_t from;
 };
 
 struct sim {
     struct runtime_config config;
-    uint16_t *members, room; /* room: how many there may ever be */
+    uint16_t *members, room; /* room: the most nodes that there may ever be */
     int64_t now;
     bool costly;        /* messages cost the nodes time (work.c) */
     bool held;          /* messages and timers wait for the steps of an order (order.c) */
-    struct draws draws; /* of the latest step, if it names their outcome */
-    int64_t until;      /* of the run under way: a message that is served later comes again */
+    struct draws draws; /* the random draws, if the order's latest step fixes their outcome */
+    int64_t until;      /* end of the current sim_run; a message that is served later is queued again */
     struct heap heap;
-    struct queued_event **chunks; /* of QUEUED_CHUNK slots each, which never move: a frame is read where it lies */
+    struct queued_event **chunks; /* QUEUED_CHUNK queued events each; they never move, so frames are read in place */
     size_t chunk_count, chunk_capacity;
-    uint32_t queued_event_count, queued_event_free; /* slots ever used; the first that is free again, NO_EVENT: none */
+    /* Queued events ever allocated; head of the free list, or NO_EVENT. */
+    uint32_t queued_event_count, queued_event_free;
     struct trace trace;
     struct faults *faults;
-    int64_t fault_queued; /* time of the live fault entry; ALARM_NEVER: none */
+    int64_t fault_queued; /* time of the current fault entry; ALARM_NEVER: no entry */
     uint64_t fault_order;
     struct sim_node *nodes;     /* [1..n] */
     struct sim_client *clients; /* [0..m) */
@@ -118,31 +120,31 @@ struct sim {
     struct link *links; /* see sim_link */
     size_t link_count, link_capacity;
     uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
-    struct lookup link_places; /* of these */
+    struct lookup link_places; /* an index of the links in use */
     struct distribution delay; /* of every link; kind 0: the network decides */
     struct repairer *repairer; /* NULL: nothing is repaired */
     struct history history;
     struct tickets tickets;
     struct runtime_counts counts;
-    struct sim_capture *capture; /* NULL: none; a clone has none */
-    struct heard *heard;         /* NULL: nobody wants to know */
-    struct call_log *calls;      /* call_log.h; NULL: nobody wants them */
-    struct sim_rerun *retelling; /* that this is; NULL: it is a run of its own */
-    uint64_t events, earlier;    /* earlier: those before the instant of the last one */
-    struct error *refusal;       /* of who asks for a change at once; else NULL */
+    struct sim_capture *capture; /* NULL: not captured, as in every clone */
+    struct heard *heard;         /* NULL: not requested */
+    struct call_log *calls;      /* call_log.h; NULL: calls are not recorded */
+    struct sim_rerun *retelling; /* the rerun that this simulation is; NULL: an original run */
+    uint64_t events, earlier;    /* earlier: the events before the instant of the last one */
+    struct error *refusal;       /* receives the refusal of a change that is requested at once; else NULL */
 };
 
 struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink, struct error *e);
 void sim_free(struct sim *s);
 struct sim *sim_clone(const struct sim *s, const struct runtime_config *config);
 uint64_t sim_fingerprint(const struct sim *s);
-/* One event; false when nothing is pending. */
+/* Executes one event; false when nothing is pending. */
 HOT bool sim_step(struct sim *s);
 /* Until virtual time `until` (reached exactly) or the condition holds; comes back with QRT_MORE after slice_ns of wall
  * time (0: never). QRT_ETIMEOUT: the time came first (only with a condition). */
 qrt_status sim_run(struct sim *s, int64_t until, const struct condition *condition, int64_t slice_ns);
 
-/* among sim*.c */
+/* Shared by the files of this folder. */
 void sim_capture_begin(struct sim *s); /* with its sink, before any node */
 struct capture *sim_capture_of(const struct sim *s, uint16_t node);
 void sim_capture_end(struct sim *s);
@@ -171,7 +173,7 @@ static inline const uint8_t *queued_event_frame(const struct queued_event *at) {
 static inline void sim_clock(const struct sim *s, struct sim_node *n) {
     clock_read(&n->clock, s->now, &n->host);
 }
-static inline void sim_node_after(struct sim_node *n) { /* after every input: did it die? */
+static inline void sim_node_after(struct sim_node *n) { /* after every input: handles its death */
     if (__builtin_expect(n->host.dying, 0)) life_end(&n->life);
 }
 void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size);
@@ -191,24 +193,26 @@ static inline __attribute__((always_inline)) void sim_take(struct sim *s, struct
         host_receive(&n->host, frame);
     sim_node_after(n);
 }
-/* work.c, where messages cost time. When a frame that a node sends leaves: */
+/* work.c: if messages cost time. Returns when a frame that a node sends leaves it. */
 HOT int64_t sim_leaves(struct sim *s, uint16_t node, uint32_t size);
-/* Whether the next event was a message that a processor is done with: then its node has taken it. */
+/* If the next event is a message that a processor has finished, delivers it to its node and returns true. */
 HOT bool sim_serves(struct sim *s);
-/* Whether its receiver's card or processor has to do with a frame that would be delivered: it comes again, waits, or is done with. */
+/* Passes a frame through its receiver's card and processor. True: the frame was queued again, is waiting, or was
+ * handled. */
 HOT bool sim_works(struct sim *s, struct sim_node *n, struct queued_event *at, uint32_t event_id);
-/* A frame that is taken off its way is not served any more; false: it was not. */
+/* Stops processing a frame that is removed in flight. False: it was not being processed. */
 bool sim_interrupts(struct sim *s, struct queued_event *at, uint32_t event_id);
-void sim_work_ends(struct sim_node *n); /* with its incarnation */
+void sim_work_ends(struct sim_node *n); /* when its incarnation ends */
 struct node_busy sim_busy(const struct sim *s, uint16_t node);
 uint64_t sim_work_fingerprint(const struct sim *s, uint16_t node);
 void sim_alarm(struct sim *s, struct alarms *t, uint16_t owner, uint16_t group, uint32_t id, int64_t due);
-extern const struct host_port sim_port, sim_heard_port; /* heard: what is sent is kept as well */
+extern const struct host_port sim_port, sim_heard_port; /* sim_heard_port also keeps the sent frames */
 void sim_hear(struct sim *s, const uint8_t *frame, uint32_t size);
-bool sim_overhear(void *sim, uint64_t from, frame_fn *each, void *context); /* as of struct runtime_class */
-bool sim_carries(const struct sim *s, uint64_t message);                    /* is it under way? */
-void sim_move(struct sim *s, const struct directive *d);                    /* what is not under way is counted */
-/* Takes one copy of it off its way, and says its slot; NO_EVENT: there is none, which is counted. */
+bool sim_overhear(void *sim, uint64_t from, frame_fn *each, void *context); /* as in struct runtime_class */
+bool sim_carries(const struct sim *s, uint64_t message);                    /* whether it is in flight */
+void sim_move(struct sim *s, const struct directive *d);                    /* counts a message that is not in flight */
+/* Removes one copy of a message in flight, and returns the id of its queued event. NO_EVENT: there is no copy, which is
+ * counted. */
 uint32_t sim_catch(struct sim *s, uint64_t message);
 void sim_order(struct sim *s, const struct directive *d); /* order.c: a hold, or a step */
 void sim_release(struct sim *s);
@@ -216,16 +220,16 @@ void sim_take_over(struct sim *s);                                     /* before
 uint64_t sim_propose(struct sim *s, uint16_t node, struct bytes data); /* at a node that runs; returns the ticket */
 void sim_drop(struct sim *s, uint16_t from, uint16_t to, uint8_t why, uint64_t id);
 void sim_under_way(void *sim, passing_fn *each, void *context);
-void sim_node_attach(struct sim *s, struct sim_node *n); /* its life, to it; also of a clone */
+void sim_node_attach(struct sim *s, struct sim_node *n); /* binds the node's life to it; also for a clone */
 qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e);
-void sim_node_restart(struct sim *s, uint16_t node);   /* what goes wrong stays in the node's view */
+void sim_node_restart(struct sim *s, uint16_t node);   /* an error is kept in the node's view */
 void sim_node_wake(struct sim *s, struct sim_node *n); /* its waiting messages and overdue timers are due now */
 void sim_node_resume(struct sim *s, uint16_t node);
 HOT void sim_node_flushed(struct sim *s, uint16_t node, uint64_t order);
 void sim_fault_tick(struct sim *s);
 void sim_faults_changed(struct sim *s);                    /* reschedules the fault entry, refreshes clocks */
 void sim_act(struct sim *s, const struct fault_action *a); /* on nodes, as a plan would */
-void sim_repair(struct sim *s);                            /* looks, and is called again */
+void sim_repair(struct sim *s);                            /* runs the repairer, and schedules its next run */
 void sim_client_deliver(struct sim *s, uint16_t id, struct bytes frame);
 void sim_client_timer(struct sim *s, uint16_t id, uint32_t timer);
 void sim_look(void *sim, uint16_t group, struct cluster_seen *out);

@@ -1,10 +1,10 @@
-/* What messages cost a node, where the options message_time, processor or card say so.
+/* The time that messages cost a node, if the options message_time, processor or card are set.
  *
- *   a frame arrives --> card --> waits (sim_node.waiting) --> processor --> host --> what it sends: processor --> card --> link
+ *   arrival --> card --> queue (sim_node.waiting) --> processor --> host --> its sends: processor --> card --> link
  *
- * The processor has one message at a time. What a node sends goes before what waits there, as in a program that reads a message,
- * answers it, and reads the next; so the answers to a message never wait behind messages that came later. The card takes frames in
- * both directions at once. What the node has sent leaves, even if it crashes; what waits there is lost with it. */
+ * The processor handles one message at a time. A node's sends go before its waiting messages, as in a program that
+ * reads a message, answers it, and reads the next. So answers never wait for messages that arrived later. The card is
+ * full duplex. What a node has sent leaves even if the node crashes; its waiting messages are lost. */
 #include "runtime/sim/sim.h"
 
 #include "base/check.h"
@@ -23,7 +23,7 @@ static int64_t message_time(const struct sim *s, uint32_t size) {
     return s->config.options.message_time + bytes_time(size, s->config.options.processor);
 }
 
-/* A resource that is free from *until on works for so long; returns when it has done that. */
+/* Occupies a resource, which is free from *until on, for `time`. Returns when it is done. */
 static int64_t occupy(int64_t *until, int64_t *busy, int64_t from, int64_t time) {
     *busy = time_add(*busy, time);
     return *until = time_add(later(*until, from), time);
@@ -38,14 +38,14 @@ int64_t sim_leaves(struct sim *s, uint16_t node, uint32_t size) {
 
 /* ---- what it receives ---- */
 
-/* Its card: until when. */
+/* Passes a frame through the card. Returns when it is done. */
 static int64_t land(const struct sim *s, struct work *w, struct queued_event *at) {
     int64_t wire = at->stage == STAGE_COMES ? bytes_time(at->size, s->config.options.card) : 0;
     at->stage = STAGE_LANDED;
     return wire ? occupy(&w->receiving, &w->busy.receiving, s->now, wire) : s->now;
 }
 
-/* Its processor, which is free: until when. */
+/* Gives a frame to the idle processor. Returns when it is done. */
 static int64_t serve(const struct sim *s, struct work *w, struct queued_event *at, uint32_t event_id) {
     at->stage = STAGE_SERVED;
     w->serving = event_id + 1;
@@ -56,7 +56,7 @@ static bool has_processor(const struct sim *s) {
     return s->config.options.message_time || s->config.options.processor;
 }
 
-/* The next of those that wait; false: none does. */
+/* Starts processing the next waiting message. False: no message can start. */
 static bool next_served(const struct sim *s, struct sim_node *n, uint32_t *event_id, int64_t *until) {
     if (n->waiting_first == n->waiting_count || n->work.serving || n->life.paused) return false;
     *event_id = n->waiting[n->waiting_first++];
@@ -91,14 +91,14 @@ bool sim_serves(struct sim *s) {
     return true;
 }
 
-/* False: the processor has it for some time, in which something else happens. */
+/* Processes a frame without queuing it again. False: another event comes first, so the frame was queued. */
 static bool serve_at_once(struct sim *s, struct work *w, struct queued_event *at, uint32_t event_id) {
     int64_t until = serve(s, w, at, event_id);
     if (until > s->until || (s->heap.count && s->heap.keys[0].time <= until)) {
         sim_schedule(s, until, event_id);
         return false;
     }
-    s->events++; /* as if it had come again */
+    s->events++; /* as if it had been queued again */
     s->now = until;
     return true;
 }
@@ -141,7 +141,7 @@ void sim_work_ends(struct sim_node *n) {
     n->work.processor = 0;
 }
 
-/* Without what is still to be done. */
+/* Busy time up to now, without the work that is still scheduled. */
 static int64_t done(int64_t busy, int64_t until, int64_t now) {
     return busy - (until > now ? until - now : 0);
 }
