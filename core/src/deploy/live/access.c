@@ -1,15 +1,16 @@
-/* Access to a node started by hand: who may send what, and the ways back to clients.
+/* Access control for a node started by hand, and the routes back to its clients.
  *
- * Who speaks is said by the key (User-Id), never by a field. A node's message must name that node; a client's is given an id
- * of this node's own, its alias, before the host sees it, and gets its own id back in the answer. The alias is a place in a
- * table of the connections and client ids seen last. A place is given to another when its bucket is full, to the least
- * recently used; the answer to who had it before is then lost, and asked for again.
+ * A sender is identified by its key (User-Id), never by a field of the message. A node's message must name that node as
+ * its sender. A client's message gets a node-local id, its alias, before the host sees it; the answer gets the client's
+ * own id back. An alias is an index into a hash table of recently seen connections and client ids. When a bucket is
+ * full, its least recently used entry is replaced. An answer to the evicted client is then lost, and that client
+ * retries.
  *
- * Roles: reading wants "read", everything else of a client's "write"; what control wants says control.c. A refusal
- * is an answer, with the reason as its data. Without keys everyone may do everything, as the cluster file said.
+ * Roles: reads need "read", and all other client requests need "write". control.c has the roles for control requests. A
+ * refusal is an answer with the reason as its data. In a cluster without keys, every connection may do everything.
  *
- * A sender's clock may be ahead of this host's. Its time draws the trace forward (live.h) only by a little, so that a peer
- * with a wrong clock cannot hold this node's timers up. */
+ * A sender's clock may be ahead of this host's. Its timestamp advances the trace's time (live.h) only by a small
+ * amount, so that a peer with a wrong clock cannot delay this node's timers. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,7 +30,7 @@
 
 struct route {
     uint8_t size, id[ROUTE_MAX];
-    int fd;          /* the connection that it last came by */
+    int fd;          /* the connection that it last used */
     uint16_t client; /* its own id */
     uint64_t used;   /* 0: free */
 };
@@ -45,9 +46,9 @@ struct parked {
     uint8_t frame[];
 };
 
-struct caller {    /* of the message in hand */
+struct caller {    /* the sender of the current message */
     uint16_t node; /* 0: a client */
-    int64_t key;   /* guard_key; -1: none */
+    int64_t key;   /* guard_key; -1: no key */
     uint8_t role;
     char name[DEPLOY_NAME_MAX];
     struct bytes route;
@@ -58,7 +59,7 @@ struct routes *routes_new(void) {
     return mem_zero(1, sizeof(struct routes));
 }
 
-/* ---- who is it? ---- */
+/* ---- identifying the sender ---- */
 
 static bool same_key(const char *a, const char *b) {
     return *b && !memcmp(a, b, DEPLOY_KEY_TEXT);
@@ -78,7 +79,7 @@ bool deploy_knows(struct net *n, const char *public_key, char user[USER_TEXT]) {
     return known;
 }
 
-/* 0: there is nobody of that name with that key. */
+/* 0: no client has that name and key. */
 static uint8_t role_of(struct deploy *h, const char *name, const char *key) {
     uint8_t role = 0;
     pthread_mutex_lock(&h->mutex);
@@ -98,7 +99,7 @@ static bool is_node(struct deploy *h, uint16_t node, const char *key) {
     return known;
 }
 
-/* Who says it, by the name and the key that were let in. The key may have gone since. */
+/* Identifies the sender by the name and key that were authenticated. The key may have been removed since. */
 static bool recognize(struct actor *a, const char *user, struct caller *c) {
     const size_t size = DEPLOY_KEY_TEXT - 1;
     struct live *l = a->live;
@@ -114,7 +115,7 @@ static bool recognize(struct actor *a, const char *user, struct caller *c) {
     return c->node != a->id && is_node(deploy_of(l), c->node, key);
 }
 
-/* False: nobody that the node knows (any more). */
+/* False: the sender is unknown, or no longer known. */
 static bool identify(struct actor *a, zmq_msg_t *m, const struct envelope *head, struct caller *c) {
     struct live *l = a->live;
     if (!l->net.peers.curve) {
@@ -152,16 +153,17 @@ static uint16_t alias_of(struct routes *r, const struct caller *c, uint16_t clie
     return (uint16_t)(QRT_CLIENT + 1 + place);
 }
 
-/* ---- the way back ---- */
+/* ---- answers to clients ---- */
 
-/* What leaves by a connection, until libzmq has sent it or dropped it: who asks and reads no answer is not to fill the memory. */
+/* An answer that libzmq has not yet sent or dropped. Its bytes are counted per connection, so that a client that never
+ * reads its answers cannot exhaust the memory. */
 struct leaving {
     atomic_uint_fast64_t *owed;
     size_t size;
     uint8_t data[];
 };
 
-/* Any of libzmq's threads. */
+/* Runs on any of libzmq's threads. */
 static void answer_left(void *data, void *leaving) {
     struct leaving *w = leaving;
     (void)data;
@@ -169,7 +171,7 @@ static void answer_left(void *data, void *leaving) {
     free(w);
 }
 
-/* Where the body is in the message; NULL: there is no memory, or too much is on its way already. */
+/* Builds the message and returns the address of its body. NULL: out of memory, or the connection's backlog is full. */
 static uint8_t *pack(struct live *l, int fd, zmq_msg_t *m, const struct envelope *head, struct bytes body) {
     atomic_uint_fast64_t *owed = &l->net.owed[fd > 0 && fd < GUARD_DESCRIPTORS ? fd : 0];
     if (atomic_load(owed) > LIVE_LINK_BYTES) return NULL;
@@ -184,7 +186,7 @@ static uint8_t *pack(struct live *l, int fd, zmq_msg_t *m, const struct envelope
     return NULL;
 }
 
-/* Takes the message. False: the client has gone, or reads nothing. */
+/* Takes the message. False: the client is gone, or does not read. */
 static bool route_message(struct actor *a, struct bytes route, zmq_msg_t *m) {
     if (part_send(a->sockets.inbox, route.data, route.size, ZMQ_SNDMORE) && message_send(m, a->sockets.inbox))
         return true;
@@ -226,7 +228,7 @@ void deploy_answer(struct actor *a, struct order *o) {
     if (!route_send(a, route, fd, &head, text)) a->counts.dropped++;
 }
 
-/* ---- what comes in ---- */
+/* ---- incoming messages ---- */
 
 static void refuse(struct actor *a, const struct caller *c, const struct message *asked) {
     struct message m = {.kind = WIRE_CLIENT_REPLY, .from = live_number(a->live, a->id), .to = asked->from};
@@ -248,7 +250,8 @@ static bool reads(uint8_t operation) {
     return operation == CLIENT_READ || operation == CLIENT_STALE || operation == CLIENT_CONFIRM;
 }
 
-/* A client's frame, which gets its alias where it stands. False: it had no right to be here. */
+/* Checks a client's frame and rewrites its sender to the alias, in place. False: the frame is invalid or not
+ * permitted. */
 static bool admit_client(struct actor *a, const struct caller *c, struct arrival *in, uint8_t *frame) {
     struct message m;
     uint64_t id = in->frame.size >= WIRE_HEADER ? wire_id(frame) : 0;
@@ -285,15 +288,15 @@ static bool take_request(struct live *l, const struct caller *c, struct bytes te
     return deploy_queue(deploy_of(l), r);
 }
 
-/* Then a clock is neither drawn forward, which would end a lease early, nor may one reading do for a burst: the host may have slept
- * since, and its lease be over. */
+/* Whether leases are in use. If so, the clock is never advanced to a sender's time, which would end a lease early. It
+ * is also read for each message, not once per burst: the machine may have been suspended, and the lease expired. */
 static bool leases(const struct live *l) {
     const struct runtime_config *c = &l->config;
     const struct protocol_reads *reads = c->protocol->reads;
     return reads && reads->lease && reads->lease(c->protocol_options) > 0;
 }
 
-/* The next message that is for the host; false: there is none. body: where its bytes are, until the next. */
+/* Takes the next message for the host; false if there is no such message. Its bytes stay valid until the next call. */
 static bool next_arrival(struct actor *a, zmq_msg_t *route, zmq_msg_t *m, struct arrival *in, size_t *seen) {
     while (*seen < LIVE_BURST) {
         struct envelope head = {0};

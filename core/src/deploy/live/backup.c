@@ -23,14 +23,14 @@ enum { TRIES = 5 };
 enum phase { CONFIRMS, SAVES, FETCHES };
 
 struct taking {
-    bool inside; /* a thread is at it, and lets others in while it waits */
+    bool inside; /* a thread is working on it; other threads may enter while that one waits */
     enum phase phase;
-    char *path, *made; /* made: what it is called until it is whole */
+    char *path, *made; /* made: the file's temporary name */
     uint64_t ticket, index;
-    int64_t until; /* for the answer to the read */
+    int64_t until; /* deadline for the answer to the read */
     uint16_t node;
     int fd, tries;
-    uint64_t at, front; /* so much of the checkpoint is here; it begins there */
+    uint64_t at, front; /* at: bytes of the checkpoint received; front: its offset in the file */
     struct backup about;
 };
 
@@ -53,7 +53,7 @@ static qrt_status failed(const struct taking *t, const char *what, struct error 
                      strerror(why));
 }
 
-/* ---- up to where ---- */
+/* ---- the index that the backup must reach ---- */
 
 static qrt_status confirm(struct cluster *c, struct taking *t, struct error *e) {
     struct bytes none = {0};
@@ -117,7 +117,7 @@ static qrt_status fetch(struct cluster *c, struct taking *t, struct error *e) {
     return status;
 }
 
-/* ---- the whole ---- */
+/* ---- completing the backup ---- */
 
 static qrt_status sync_folder(const struct taking *t, struct error *e) {
     const char *slash = strrchr(t->path, '/');
@@ -147,7 +147,7 @@ static qrt_status step(struct cluster *c, struct taking *t, int64_t slice_ns, st
     return t->phase == SAVES ? ask_saved(c, t, e) : fetch(c, t, e);
 }
 
-/* The node went, or its checkpoint did: another try may find one that stays. */
+/* Whether a retry may help: the node went down, or its checkpoint was deleted. */
 static bool may_pass(const struct taking *t, qrt_status status) {
     return t->phase != CONFIRMS && (status == QRT_EDOWN || status == QRT_ENOTFOUND);
 }

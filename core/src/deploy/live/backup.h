@@ -1,9 +1,9 @@
-/* A client's side of a backup (deploy/backup.h): a read that every write acknowledged before precedes says up to where, and who leads;
- * that node's checkpoint is fetched, part by part, into FILE.part, which is checked and takes FILE's name in the end. A node that
- * goes meanwhile is no matter: it begins anew. */
+/* The client's side of a backup (deploy/backup.h). A linearizable read gives the index that the backup must reach, and
+ * the leader. That node's checkpoint is fetched in parts into FILE.part, which is then checked and renamed to FILE. If
+ * the node goes down meanwhile, the backup starts again. */
 #pragma once
 
 #include "cluster/cluster.h"
 
-struct taking;                       /* one that is under way */
-void taking_free(struct taking **t); /* NULL inside is allowed; FILE.part goes */
+struct taking;                       /* a backup in progress */
+void taking_free(struct taking **t); /* *t may be NULL; deletes FILE.part */

@@ -1,4 +1,5 @@
-/* See busy.h. The node's thread wakes every AWAKE_NS at least: what is missing, the machine has taken, or the host. */
+/* See busy.h. The node's thread wakes at least every AWAKE_NS. A longer gap was spent in the state machine, or the
+ * computer stalled. */
 #include "deploy/live/busy.h"
 
 #include <string.h>
@@ -8,7 +9,7 @@
 #define AWAKE_NS INT64_C(250000000)
 #define AGAIN_NS INT64_C(60000000000)
 
-/* NEVER: its protocol has none. */
+/* NEVER if the protocol has no election timeout. */
 static int64_t election_timeout(const struct live *l) {
     int64_t timeout = NEVER;
     for (const struct option_spec *s = l->config.protocol->options.specs; s && s->name; s++)

@@ -1,7 +1,7 @@
-/* A node does nothing else while the user's own machine works. Where that takes longer than the others wait for a leader, people are told:
- * on followers too, so before a leader loses its place. */
+/* A node does nothing else while the user's state machine runs. If that takes longer than the election timeout, the
+ * node logs a warning. Followers warn too, so the operator can learn of it before a leader is deposed. */
 #pragma once
 
 #include "deploy/live/node.h"
 
-void busy_look(struct live_node *n); /* the node's thread, whenever it is awake */
+void busy_look(struct live_node *n); /* called by the node's thread whenever it wakes */

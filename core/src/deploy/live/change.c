@@ -1,9 +1,9 @@
-/* quorate member: a client of the cluster that adds or removes a node, waits until that is done, and brings the cluster file up to
- * date. What is said twice is done once, so each question may be asked again when a leader goes meanwhile.
+/* quorate member: a client that adds or removes a node, waits until the change is done, and updates the cluster file.
+ * Requests are idempotent, so they are retried if the leader changes.
  *
- * Two at a time: those in one folder wait for each other (deploy_lock). Elsewhere another admin may have taken the number that is next by
- * this file; the key says whose node it is. A key is made once: whoever tries again after a failure has the one that the cluster may
- * have learned of. */
+ * Concurrent changes: commands in the same folder wait for each other (deploy_lock). An admin elsewhere may have taken
+ * the number that is next according to this file; the key shows whose node it is. A key is created only once, so a
+ * retry after a failure uses the key that the cluster may already know. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,14 +16,14 @@
 #include "deploy/roster.h"
 
 #define PAUSE_NS 50000000
-#define ELECTION_NS INT64_C(1000000000) /* a list waits so long for a leader at most */
+#define ELECTION_NS INT64_C(1000000000) /* the longest that listing waits for a leader */
 #define SHOWN_NS INT64_C(1000000000)
 #define LOCK_NS INT64_C(10000000000)
 
 struct txn_client {
     const char *path;
     struct deploy_file *file;
-    struct deploy_config *known; /* what the cluster says */
+    struct deploy_config *known; /* the members according to the cluster */
     struct cluster *cluster;
     int64_t until;
     uint16_t leader;
@@ -37,7 +37,7 @@ static void pause_shortly(void) {
     nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
 }
 
-/* Who is a member, as that node has it. */
+/* Asks that node for the members. */
 static qrt_status ask(struct txn_client *c, uint16_t node, struct error *e) {
     const char *text = deploy_ask(c->cluster->runtime, node, "{\"ask\": \"members\"}", e);
     if (!text) return e->status;
@@ -52,7 +52,7 @@ static qrt_status ask(struct txn_client *c, uint16_t node, struct error *e) {
     return e->status;
 }
 
-/* Who is a member, as the leader has it. */
+/* Asks the leader for the members. */
 static qrt_status look(struct txn_client *c, struct error *e) {
     for (;; pause_shortly()) {
         *e = (struct error){0};
@@ -62,7 +62,7 @@ static qrt_status look(struct txn_client *c, struct error *e) {
     }
 }
 
-/* The same without a leader: what the nodes that answer know. */
+/* Without a leader: asks all nodes that answer. */
 static qrt_status look_around(struct txn_client *c, struct error *e) {
     struct error why = *e;
     bool answered = false;
@@ -76,7 +76,7 @@ static qrt_status look_around(struct txn_client *c, struct error *e) {
     return e->status;
 }
 
-/* Whether to ask again may help. */
+/* Whether a retry may help. */
 static bool passes(qrt_status status) {
     return status == QRT_EBUSY || status == QRT_ENOLEADER || status == QRT_ENOTLEADER || status == QRT_EDOWN;
 }
@@ -87,12 +87,12 @@ static bool is_ours(const struct txn_client *c, const struct deploy_node *new) {
     return !strcmp(there->public_key, new->public_key) && !strcmp(there->endpoint, new->endpoint);
 }
 
-/* Until the cluster says that the node is that. */
+/* Repeats the request until the cluster shows the node as added or removed. */
 static qrt_status carry_out(struct txn_client *c, json_t *question, uint16_t node, bool adds, struct error *e) {
     char *text = text_of_json(question, JSON_COMPACT);
     struct error refusal = {0};
     bool asked = false, done = false;
-    int64_t shown_at = 0; /* by then the leader shows whom another admin has just added, for whom it refuses ours */
+    int64_t shown_at = 0; /* by then the leader shows another admin's new node, which made it refuse ours */
     while (!look(c, e)) {
         const struct deploy_node *there = &c->known->nodes[deploy_place(c->known, node)];
         uint8_t part = there->node == node ? there->part : there->node > node ? DEPLOY_REMOVED : DEPLOY_NOBODY;
@@ -125,13 +125,13 @@ static qrt_status write_file(const struct txn_client *c, struct error *e) {
     return status;
 }
 
-/* The file as it will be is read first: what is wrong with the new one's address is found before anybody is asked. */
+/* Checks the future cluster file first, so that a bad address is found before the cluster is asked. */
 static qrt_status check_file(struct txn_client *c, const struct deploy_node *new, struct error *e) {
     struct deploy_config *with = mem_copy(c->known, sizeof *with);
     struct buffer text = {0};
     uint16_t place = deploy_place(with, new->node);
     with->nodes[place] = *new;
-    if (with->curve) memset(with->nodes[place].public_key, 'x', DEPLOY_KEY_TEXT - 1); /* instead of its key */
+    if (with->curve) memset(with->nodes[place].public_key, 'x', DEPLOY_KEY_TEXT - 1); /* a placeholder */
     if (place > with->last) with->last = place;
     qrt_status status = deploy_list(with, c->path, &text, e);
     buffer_free(&text);
@@ -139,7 +139,8 @@ static qrt_status check_file(struct txn_client *c, const struct deploy_node *new
     return status;
 }
 
-/* The member with that address that an earlier attempt has added without seeing it, so that the file lacks it; 0: there is none. */
+/* The member with that address that an earlier attempt added but did not write to the file; 0 if there is no such
+ * member. */
 static uint16_t added_before(const struct txn_client *c, const char *endpoint) {
     for (uint16_t i = 1; i <= c->known->last; i++) {
         const struct deploy_node *n = &c->known->nodes[i];
@@ -149,7 +150,7 @@ static uint16_t added_before(const struct txn_client *c, const char *endpoint) {
     return 0;
 }
 
-/* With its key. QRT_OK and *taken: another admin has added a node of that number. */
+/* Adds the node, creating its key. QRT_OK with *taken: another admin has added a node with that number. */
 static qrt_status add_as(struct txn_client *c, struct deploy_node *new, bool *taken, struct error *e) {
     char name[16];
     bool made = false;
@@ -197,7 +198,7 @@ static qrt_status take_away(struct txn_client *c, uint16_t node, struct error *e
     return status;
 }
 
-/* Whoever is a member, with how he stands. */
+/* Lists the members with their states. */
 static void tell(const struct txn_client *c, struct buffer *out) {
     json_t *nodes = json_array();
     for (uint16_t node = 1, i; node <= deploy_latest(c->known); node++) {

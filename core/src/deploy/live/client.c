@@ -1,11 +1,11 @@
 /* A client of nodes started by hand: the owner's side of a live cluster whose nodes are all elsewhere.
  *
- * The clients are the same actors on the same thread as in every live cluster; here each node is reached over one DEALER,
- * and answers come back over it. What an owner sees of its nodes in shared memory is asked for: their statuses, every POLL_NS.
- * A node that has not answered for SILENT_NS counts as down, with the reason as far as the connection tells it (reach.c).
- * The handle's thread asks single questions by deploy_ask; the clients' thread sends them and wakes it with the answer.
+ * The clients are the same actors on the same thread as in every live cluster. Each node is reached over one DEALER,
+ * which also receives its answers. There is no shared memory, so the nodes' statuses are polled every POLL_NS. A node
+ * that has not answered for SILENT_NS counts as down, with the reason that the connection shows (reach.c). The handle's
+ * thread asks single questions through deploy_ask; the clients' thread sends them and wakes it with the answer.
  *
- * Requests are numbered from a random number on, so that an answer meant for an earlier client of the same id is known. */
+ * Request numbers start at a random value, so that an answer to an earlier client with the same id is recognized. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,25 +27,25 @@
 #define POLL_NS INT64_C(100000000)
 #define FIRST_PAUSE_NS INT64_C(1000000)
 #define SILENT_NS INT64_C(1500000000)
-#define FIRST_NS INT64_C(1500000000) /* the beginning waits that long for every node's first answer */
+#define FIRST_NS INT64_C(1500000000) /* how long connecting waits for every node's first answer */
 #define ASK_NS INT64_C(3000000000)
-#define END_NS INT64_C(30000000000) /* a node that stops hands its leadership on, and has its disk write everything */
+#define END_NS INT64_C(30000000000) /* a stopping node transfers leadership and flushes its disk */
 #define END_LOOK_NS 5000000
 
 struct remote {
-    struct deploy_config *config;      /* the clients' thread's, once that runs */
-    bool awaited[FAULT_NODES_MAX + 1]; /* by the beginning */
-    int64_t polled, pause; /* the next time is POLL_NS behind the first; the pause until then, which grows */
+    struct deploy_config *config;      /* owned by the clients' thread once that runs */
+    bool awaited[FAULT_NODES_MAX + 1]; /* connecting waits for these nodes */
+    int64_t polled, pause;             /* the next poll is at polled + POLL_NS; pause: the growing interval */
     int64_t heard[FAULT_NODES_MAX + 1];
-    atomic_uchar
-        shown[FAULT_NODES_MAX + 1]; /* by place: enum reach_state, once the view has it; open: it has answered */
+    /* By place: the enum reach_state that the view shows; REACH_OPEN: it has answered. */
+    atomic_uchar shown[FAULT_NODES_MAX + 1];
     struct taking *taking;
     struct buffer text; /* the last answer */
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     struct question *questions;
     uint64_t number; /* of the last question */
-    bool ending;     /* nobody waits for an answer any more */
+    bool ending;     /* no thread should wait for an answer any more */
 };
 
 struct question { /* of a thread that waits for its answer */
@@ -77,10 +77,10 @@ bool control_send(struct actor *a, uint16_t from, uint16_t node, const char *tex
     return false;
 }
 
-/* To node `client`. */
+/* Sends the question to node o->client. */
 static void send_question(struct actor *a, struct order *o) {
     o->status = control_send(a, QRT_CLIENT + 1, o->client, (char *)o->data.data, o->data.size) ? QRT_OK : QRT_EDOWN;
-    if (o->status) reach_look(&a->sockets, o->client); /* for who reads why */
+    if (o->status) reach_look(&a->sockets, o->client); /* updates the reason */
 }
 
 static void show_silent(struct actor *a, uint16_t node) {
@@ -105,7 +105,7 @@ static int64_t tick(struct actor *a) {
     struct remote *r = remote_of(a->live);
     int64_t now = live_now(a->live);
     if (now < r->polled + POLL_NS) return r->polled + POLL_NS;
-    r->polled = now - POLL_NS + r->pause; /* a socket takes nothing before it is connected: at first soon again */
+    r->polled = now - POLL_NS + r->pause; /* poll soon again at first: sends fail until connected */
     r->pause = 2 * r->pause < POLL_NS ? 2 * r->pause : POLL_NS;
     int size = snprintf(ask, sizeof ask, "{\"number\":0,\"ask\":\"status\",\"members_since\":\"%016llx\"}",
                         (unsigned long long)r->config->since);
@@ -121,20 +121,20 @@ static int64_t tick(struct actor *a) {
 
 /* ---- answers ---- */
 
-/* Bit i - 1: nobody need ask who is in place i. */
+/* Bit i - 1 is set if place i has no member, and so need not be asked. */
 static uint64_t places_left(const struct deploy_config *c) {
     uint64_t left = 0;
     for (uint16_t i = 1; i <= c->last && i <= DEPLOY_PLACES; i++) left |= (uint64_t)!deploy_is_member(c, i) << (i - 1);
     return left;
 }
 
-/* Members have come and gone since the cluster file was written, or since the last time. */
+/* Applies membership changes since the cluster file was written, or since the last answer. */
 static void hear_members(struct actor *a, const json_t *answer) {
     struct live *l = a->live;
     struct deploy_config *c = remote_of(l)->config;
     struct roster *r = mem_alloc(sizeof *r);
     struct error e = {0};
-    bool room = live_node_count(l) >= DEPLOY_PLACES; /* else its file is another than theirs */
+    bool room = live_node_count(l) >= DEPLOY_PLACES; /* if not, our cluster file differs from the nodes' */
     if (room && roster_read(json_object_get(answer, "roster"), r) && r->since > c->since) {
         deploy_merge(c, r);
         deploy_connect(a, c, &e);
@@ -150,7 +150,8 @@ static void hear_members(struct actor *a, const json_t *answer) {
     free(r);
 }
 
-/* A node's status. False: it is none, or of another cluster's node, which answers questions but takes no requests. */
+/* Shows a node's status. False: the answer is not a status, or it comes from a node of another cluster, which answers
+ * questions but takes no requests. */
 static bool show(struct actor *a, uint16_t node, const json_t *answer) {
     struct shown *shown = a->live->nodes[node].shown;
     const char *cluster = json_string_value(json_object_get(answer, "cluster"));
@@ -160,10 +161,10 @@ static bool show(struct actor *a, uint16_t node, const json_t *answer) {
     reach_other(&a->sockets, node, other);
     if (other) show_silent(a, node);
     if (other) return false;
-    hear_members(a, answer); /* who may tell that another is there now */
+    hear_members(a, answer); /* may reveal that another node has this place now */
     if (v.node != live_number(a->live, node)) return false;
     v.part = remote_of(a->live)->config->nodes[node].part;
-    if (!a->sockets.out[node]) return true; /* its last word */
+    if (!a->sockets.out[node]) return true; /* it was just removed */
     robust_lock(&shown->mutex);
     bool news = v.up != shown->view.up || v.status.role != shown->view.status.role;
     shown->view = v;
@@ -174,7 +175,7 @@ static bool show(struct actor *a, uint16_t node, const json_t *answer) {
     return true;
 }
 
-/* Of an answer, which may bring bytes behind it. */
+/* Parses an answer's JSON, which may be followed by a zero and more bytes. */
 static json_t *json_of(struct bytes text) {
     return text.size ? text_to_json(text.data, strnlen((const char *)text.data, text.size), 0, NULL) : NULL;
 }
@@ -196,7 +197,7 @@ static void hear_answer(struct remote *r, uint64_t number, struct bytes text) {
     pthread_mutex_unlock(&r->mutex);
 }
 
-/* False: nothing that a node says. */
+/* False: the message is not a valid answer. */
 static bool on_control(struct actor *a, uint16_t node, struct bytes text) {
     struct remote *r = remote_of(a->live);
     json_t *answer = json_of(text);
@@ -210,7 +211,7 @@ static bool on_control(struct actor *a, uint16_t node, struct bytes text) {
 
 /* ---- the clients' thread ---- */
 
-/* From that node. False: nothing that a node has to say to a client. */
+/* Handles a message from that node. False: it is not a valid message to a client. */
 static bool take(struct actor *a, uint16_t node, struct bytes message, void (*each)(void *, const struct arrival *),
                  void *self) {
     struct envelope head;
@@ -239,7 +240,7 @@ static size_t arrivals(struct actor *a, void (*each)(void *self, const struct ar
 
 /* ---- the handle's thread: questions ---- */
 
-/* Of who is in that place, as the view has it; 0: nobody ever was. */
+/* The number of the node in that place according to the view; 0: the place was never used. */
 static uint16_t number_of(struct live *l, uint16_t place) {
     struct shown *shown = l->nodes[place].shown;
     robust_lock(&shown->mutex);
@@ -261,7 +262,7 @@ static qrt_status silent(struct live *l, uint16_t node, struct error *e) {
                      why);
 }
 
-/* Waits for its answer, which then is r->text. Other threads have their turns meanwhile. False: there is none in time. */
+/* Waits for the answer, which is then in r->text. Other threads get their turns meanwhile. False: it timed out. */
 static bool await_answer(struct live *l, struct question *q) {
     struct remote *r = remote_of(l);
     struct timespec until = net_deadline(&l->net, live_now(l) + ASK_NS);
@@ -289,7 +290,7 @@ static void question_strike(struct remote *r, const struct question *q) {
     pthread_mutex_unlock(&r->mutex);
 }
 
-/* Takes the question. */
+/* Takes ownership of the question. */
 static qrt_status ask(struct live *l, uint16_t node, json_t *question, struct error *e) {
     struct remote *r = remote_of(l);
     struct order o = {.kind = ORDER_CALL, .client = live_place(l, node), .call = send_question};
@@ -333,7 +334,8 @@ static void look(struct actor *a, struct order *o) {
     if (reach_state(&a->sockets, o->client) != REACH_OPEN) show_silent(a, o->client);
 }
 
-/* Its process closes its connections last, when its folder is free. So whoever starts it again at once finds folder and address free. */
+/* Waits until the node's connection closes. Its process closes connections last, after releasing its folder, so an
+ * immediate restart finds the folder and the address free. */
 static qrt_status await_end(struct live *l, uint16_t node, struct error *e) {
     const struct actor *a = &l->clients.actor;
     uint16_t place = live_place(l, node);
@@ -383,7 +385,7 @@ static void order_holds(struct live *l, uint16_t place, struct order *o) {
     buffer_free(&digits);
 }
 
-/* ORDER_INSPECT or ORDER_HOLDS: there is no other. */
+/* Handles ORDER_INSPECT and ORDER_HOLDS, the only orders that come here. */
 static void order(struct live *l, uint16_t place, struct order *o) {
     if (o->kind == ORDER_HOLDS) {
         order_holds(l, place, o);
@@ -408,7 +410,7 @@ static uint64_t draw(const struct live *l) {
     return drawn >> 1;
 }
 
-/* Who is drawn among the nodes is drawn here and now, and told by number. */
+/* Resolves a randomly drawn target here and now, so that the nodes receive a node number. */
 static qrt_status resolve(struct live *l, const struct directive *d, struct plan *out, struct error *e) {
     uint16_t who[FAULT_NODES_MAX];
     struct cluster_seen seen;
@@ -438,7 +440,8 @@ static bool concerns(const struct plan *p, uint16_t node) {
     return false;
 }
 
-/* To every node that answers; it is an error only when a node refuses, one that is named does not answer, or none does. */
+/* Sends the question to every node. Fails only if a node refuses, a node that the plan names does not answer, or no
+ * node answers. */
 static qrt_status tell_all(struct live *l, const struct plan *plan, json_t *question, struct error *e) {
     struct error missed = {0};
     uint16_t told = 0, named = 0;
@@ -458,8 +461,8 @@ static qrt_status tell_all(struct live *l, const struct plan *plan, json_t *ques
     return QRT_OK;
 }
 
-/* What is known of the nodes is older than what they were asked. Who was to hand on leads if it says so again, and a checkpoint is
- * under way until a node says that it is durable. */
+/* The cached statuses predate the request. So a leader that was asked to transfer counts as a follower until it reports
+ * leading again, and a checkpoint counts as in progress until its node reports it durable. */
 static void doubt(struct live *l, uint8_t verb) {
     for (uint16_t i = 1; i <= live_node_count(l); i++) {
         struct shown *shown = l->nodes[i].shown;
@@ -495,9 +498,9 @@ static qrt_status propose(struct live *l, struct bytes data, uint64_t *ticket) {
     return live_class.submit(l, 0, CLIENT_RAW, data, ticket);
 }
 
-/* ---- beginning and end ---- */
+/* ---- start and stop ---- */
 
-/* What can be known at once is: of a node that is not there, once another leads. */
+/* Whether every awaited node's state is known. An absent node counts as known once another node leads. */
 static bool settled(struct live *l) {
     bool led = live_leader(l) != 0, all = true;
     for (uint16_t i = 1; i <= live_there(l); i++) {
@@ -523,14 +526,14 @@ static qrt_status start(struct live *l, struct error *e) {
     l->net.spread = l->net.hears = true;
     for (uint16_t i = 1; i <= r->config->last; i++) {
         r->awaited[i] = deploy_is_member(r->config, i);
-        /* By the file it was added, and so it votes by now, unless a node says otherwise. */
+        /* A node that the file lists as added is assumed to vote by now, unless a node reports otherwise. */
         if (r->config->nodes[i].part == DEPLOY_LEARNER) r->config->nodes[i].part = DEPLOY_VOTER;
     }
     l->config.left = places_left(r->config);
     if (r->config->last > live_there(l)) live_fault_grow(l, r->config->last);
     for (uint16_t i = 1; i <= n; i++) {
         l->nodes[i].actor.id = i;
-        l->nodes[i].start = QRT_START_RECOVERED; /* for all that is known here */
+        l->nodes[i].start = QRT_START_RECOVERED; /* as far as a client knows */
         journal_init(&l->nodes[i].actor.journal, NULL, NULL);
         node_init(&l->nodes[i]);
         l->nodes[i].shown->view.node = r->config->nodes[i].node;

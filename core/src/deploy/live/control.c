@@ -1,16 +1,16 @@
-/* What clients may ask of a node's process, on its main thread. An answer has the number of its question, and "status": 0,
- * or an error's number and its sentence as "error".
+/* The requests that clients may send to a node's process, handled on its main thread. An answer has the number of its
+ * question and a "status": 0, or an error code with its message in "error".
  *
- *   ask        role    answer
- *   status     read    cluster: its name; node: the node as it sees itself (view.c)
- *   inspect    read    fields: the protocol's own
- *   holds      read    held: its log, or a value, or why not, where "outcome" is an error; see node/holdings.h; in hexadecimal digits
- *   members    read    leader: whom the node follows; roster: who is a member, and where (roster.h)
- *   member     admin   adds or removes one: members.h; the leader only
- *   trace      read    events: the last ones; last: how many (50), at most 2,000
- *   fault      admin   carried out what of the plan concerns this node, now or at its time; plan: see fault/plan.h
- *   copy       admin   its newest checkpoint, for a backup: copy.h
- *   stop       admin   the process ends once everything under way is on the disk */
+ *   ask      role   answer
+ *   status   read   cluster: its name; node: the node's own view (view.c)
+ *   inspect  read   fields: the protocol's own fields
+ *   holds    read   held, in hexadecimal: its log, a value, or the reason if "outcome" is an error (node/holdings.h)
+ *   members  read   leader: the leader that the node follows; roster: the members and their addresses (roster.h)
+ *   member   admin  adds or removes a member (members.h); only at the leader
+ *   trace    read   events: the latest events; last: how many (default 50, at most 2,000)
+ *   fault    admin  applies this node's part of `plan` (fault/plan.h), now or at its time
+ *   copy     admin  its newest checkpoint, for a backup (copy.h)
+ *   stop     admin  the process ends once all pending writes are on the disk */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,9 +27,9 @@
 #include "deploy/roster.h"
 
 #define TRACE_LINE 256
-#define LAST_WORD_NS INT64_C(300000000) /* so that who said stop has read the answer: a reset would take it from him */
+#define LAST_WORD_NS INT64_C(300000000) /* time for the client to read the answer to stop; a reset would discard it */
 #define TRACE_MAX 2000                  /* events in one answer */
-#define TRACE_DEFAULT 50                /* where none are asked for */
+#define TRACE_DEFAULT 50                /* if the request gives no count */
 
 struct question {
     struct live *live;
@@ -43,7 +43,7 @@ struct question {
 static void ask_status(struct question *q) {
     struct node_view v;
     live_class.view(q->live, deploy_of(q->live)->self, &v);
-    v.refused = atomic_load(&q->live->net.refused); /* its thread shows them with its next input only */
+    v.refused = atomic_load(&q->live->net.refused); /* its thread publishes them only at its next input */
     v.shut = atomic_load(&q->live->net.shut);
     v.unaccepted = atomic_load(&q->live->net.unaccepted);
     join_show(q->live, &v);
@@ -72,7 +72,7 @@ static void ask_inspect(struct question *q) {
 static void ask_holds(struct question *q) {
     struct buffer question = {0}, held = {0}, digits = {0};
     const char *asked = json_string_value(json_object_get(q->asked, "question"));
-    (void)!text_parse_hex(bytes_text(asked ? asked : ""), &question); /* what is no question has no answer */
+    (void)!text_parse_hex(bytes_text(asked ? asked : ""), &question); /* a bad question fails below */
     qrt_status s = live_class.holds(q->live, deploy_of(q->live)->self, bytes_of(question.data, question.size), &held);
     text_print_hex(&digits, bytes_of(held.data, held.size));
     json_object_set_new(q->answer, "outcome", json_integer(s));
@@ -107,7 +107,7 @@ static void ask_trace(struct question *q) {
     json_object_set_new(q->answer, "events", events);
 }
 
-/* Who is meant must be said by number, or be everybody or the leader: one node alone cannot draw among all. */
+/* A target must be a node number, all nodes or the leader: one node alone cannot make a random choice for all. */
 static bool each_can_tell(const struct plan *p, struct error *e) {
     for (size_t i = 0; i < p->count; i++) {
         if (p->directives[i].verb >= FAULT_ADD && p->directives[i].verb <= FAULT_REMOVE) {
@@ -186,7 +186,7 @@ void deploy_serve(struct live *l, struct request *r) {
     }
     struct question q = {.live = l, .request = r};
     q.asked = text_to_json(r->text.data, r->text.size, 0, NULL);
-    if (!json_is_object(q.asked)) { /* no client of ours sends this */
+    if (!json_is_object(q.asked)) { /* our clients never send this */
         json_decref(q.asked);
         return;
     }

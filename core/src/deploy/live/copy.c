@@ -25,7 +25,7 @@ void copy_tick(struct live *l) {
     if (c->fd > 0 && live_now(l) > c->asked + UNWANTED_NS) copy_close(c);
 }
 
-/* False: it is not there, or not any more. */
+/* False: the file does not exist, or no longer does. */
 static bool open_file(struct live *l, const char *file) {
     struct copy *c = &deploy_of(l)->copy;
     if (c->fd > 0 && !strcmp(c->file, file)) return true;
@@ -51,7 +51,7 @@ static bool open_checkpoint(struct live *l, uint64_t index) {
     return open_file(l, name);
 }
 
-/* What the log began with is in the folder, and not in the cluster file. */
+/* The `sessions` value that the log began with comes from the folder, not from the cluster file. */
 static void describe(struct live *l, json_t *answer) {
     const struct deploy_config *c = deploy_of(l)->config;
     const struct copy *copy = &deploy_of(l)->copy;

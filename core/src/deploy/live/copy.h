@@ -1,23 +1,24 @@
-/* A node's part in a backup: its newest checkpoint, as the file stands in its data folder, part by part. The file is open meanwhile, so
- * that newer ones may take its place.
+/* A node's side of a backup: it serves its newest checkpoint file in parts. The file stays open meanwhile, so newer
+ * checkpoints may replace it.
  *
- *   {"ask": "copy", "index": 812}                 all up to entry 812, at least: "ready" false: it saves, and is to be asked again; else
- *                                                 "cluster", "file", "size", "terms" and "life"
- *   {"ask": "copy", "file": "...", "at": 983040}  up to COPY_PART bytes from there on, behind the JSON */
+ *   {"ask": "copy", "index": 812}                 a checkpoint up to at least entry 812. If "ready" is false, the node
+ *                                                 is saving one: ask again. Otherwise the answer has "cluster",
+ *                                                 "file", "size", "terms" (the fixed options) and "life".
+ *   {"ask": "copy", "file": "...", "at": 983040}  up to COPY_PART bytes from that offset, after the JSON */
 #pragma once
 
 #include <jansson.h>
 
 #include "runtime/live/live.h"
 
-enum { COPY_PART = 960 * 1024 }; /* with the answer it fits into one message */
+enum { COPY_PART = 960 * 1024 }; /* a part and its JSON fit into one message */
 
-struct copy { /* the main thread's own; zeroed: none is open */
+struct copy { /* main thread only; zeroed: no file is open */
     int fd;
     char file[64];
     int64_t asked;
 };
 
 void copy_answer(struct live *l, const json_t *asked, json_t *answer, struct buffer *part, struct error *e);
-void copy_tick(struct live *l); /* closes what nobody asks for any more */
+void copy_tick(struct live *l); /* closes a file that is no longer requested */
 void copy_close(struct copy *c);

@@ -1,12 +1,13 @@
 /* See folder.h.
  *
- * The first start of a cluster is an explicit format. It leaves a mark beside the empty store, which goes, durably, before the node
- * takes part: protocols that write nothing must know that this was not its first life. A node starts
- *   with the mark                 as formatted
- *   with a store                  as recovered
- *   with neither                  not at all, unless it is told that its data was lost
- * and in each case as the others say that it may (join_rules.h). Writes are held back until the sync (disk_held.c), so that kill -9
- * loses what a power failure would. The folder's lock refuses a second process. */
+ * A cluster's first start needs an explicit format. It leaves a mark beside the empty store. The mark is durably
+ * removed before the node takes part, because protocols that write nothing must still know that a later start is not
+ * the first. A node starts
+ *   with the mark   as formatted
+ *   with a store    as recovered
+ *   with neither    not at all, unless it is told that its data was lost
+ * and in each case only as its peers' answers allow (join_rules.h). Writes are held back until the sync (disk_held.c),
+ * so that kill -9 loses what a power failure would. The folder's lock refuses a second process. */
 #include "deploy/live/folder.h"
 
 #include <errno.h>
@@ -40,7 +41,7 @@ static qrt_status make_folder(const char *data, struct error *e) {
     return error_set(e, QRT_EIO, "the data folder %s cannot be created: %s", data, strerror(errno));
 }
 
-/* What the store says names files only, and no way on. */
+/* The store's errors name only files. This adds the folder and what to do. */
 static qrt_status say_where(const struct deploy_config *c, struct error *e) {
     struct error said = *e;
     const char *advice = strstr(said.text, "empty folder") ? ", with --lost-data"
@@ -76,7 +77,8 @@ static qrt_status leave_number(const struct deploy_config *c, const char *path, 
     return status;
 }
 
-/* The mark comes first: a store without one has lived. So none may come to a store that is there, which refuses the format. */
+/* The mark is written first, because a store without a mark counts as used. So an existing store, which refuses the
+ * format, must not get a mark. */
 qrt_status deploy_format(const struct deploy_config *c, struct error *e) {
     char path[DEPLOY_FOLDER_MAX];
     struct store *store = NULL;
@@ -97,9 +99,10 @@ qrt_status deploy_format(const struct deploy_config *c, struct error *e) {
     return status ? say_where(c, e) : QRT_OK;
 }
 
-/* ---- whose it is ---- */
+/* ---- the folder's owner ---- */
 
-/* Whoever joined a running cluster takes all from it, the first time as after the loss of its disk: it need not say which. */
+/* An added node gets all its data from the cluster, at its first start as after a lost disk, so it needs no
+ * --lost-data. */
 static bool may_be_empty(const struct deploy_config *c) {
     return c->begin == DEPLOY_LOST || deploy_own(c) > c->node_count;
 }
@@ -112,8 +115,8 @@ static qrt_status refuse_empty(const struct deploy_config *c, struct error *e) {
                      c->data, deploy_own(c), deploy_own(c), deploy_own(c));
 }
 
-/* A cluster may get another name, and its data stays. That it is the same one is said by the node's key, or by its address where there
- * are no keys. */
+/* A cluster may be renamed and keep its data. The node's key, or its address if there are no keys, shows that it is the
+ * same cluster. */
 static qrt_status check_owner(const struct deploy_config *c, const struct member *m, struct error *e) {
     bool same = c->curve ? !strcmp(m->public_key, c->public_key) : !strcmp(m->endpoint, c->nodes[c->self].endpoint);
     if (!*m->cluster || !strcmp(m->cluster, c->cluster) || same) return QRT_OK;
@@ -135,7 +138,7 @@ bool folder_suits(const struct deploy_config *c, const char *machine) {
     return machine && own && (!strcmp(own, machine) || (c->upgrades && machine_succeeds(own, machine)));
 }
 
-/* Those of this life: the file's, but for what the log began with. */
+/* Sets the fixed options for this start: the file's, except for the sessions and machine that the log began with. */
 static qrt_status take_terms(const struct deploy_config *c, struct member *m, struct error *e) {
     char ours[OPTION_TEXT_MAX + 64], theirs[OPTION_TEXT_MAX + 64];
     struct fixed_options *old = mem_copy(&m->terms, sizeof m->terms);
@@ -159,7 +162,7 @@ static qrt_status take_terms(const struct deploy_config *c, struct member *m, st
 
 /* ---- opening ---- */
 
-/* What a node of an earlier version has left says less: it has taken part unless the mark is there. */
+/* A folder of an earlier version has less information: its node has taken part unless the mark is there. */
 static qrt_status read_member(const struct deploy_config *c, const struct found *found, struct folder *f,
                               struct error *e) {
     char path[DEPLOY_FOLDER_MAX];

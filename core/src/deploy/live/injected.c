@@ -1,11 +1,11 @@
-/* The faults that people have injected into this node, in words: its log says when one begins or ends, and its status says what
- * stands, since when, and what ends it. So nobody looks for a cause that is a forgotten experiment. */
+/* Describes the faults injected into this node. The log says when a fault begins or ends. The status says which faults
+ * are active, since when, and what ends them. So a forgotten experiment is not mistaken for a real failure. */
 #include <time.h>
 
 #include "deploy/live/node.h"
 #include "runtime/live/log.h"
 
-/* The director's orders to the node itself; everything else stands in the fault engine. */
+/* Records the director's crash and pause orders for this node. The fault engine knows all other active faults. */
 void injected_order(struct live *l, uint16_t node, struct order *o) {
     struct deploy *h = deploy_of(l);
     if (node == h->self && (o->kind == ORDER_CRASH || o->kind == ORDER_PAUSE)) {
@@ -25,7 +25,8 @@ static void add_time(struct buffer *out, int64_t ns) {
     buffer_printf(out, "%s", text);
 }
 
-/* People name nodes by their numbers. What has no verb of its own to end it is replaced by the same without an effect. */
+/* Describes one fault, with node numbers instead of places. A fault without an undo verb is ended by the same verb with
+ * no effect. */
 static void add(const struct live *l, const struct directive *standing, int64_t since, int64_t end,
                 struct buffer *out) {
     struct directive d = *standing, undo = {.target = d.target, .effect = -1};
@@ -49,7 +50,7 @@ static void add(const struct live *l, const struct directive *standing, int64_t 
     if (end == INT64_MAX) buffer_printf(out, "'`");
 }
 
-/* True: a plan has more to come. */
+/* Describes the active faults. Returns whether a plan has more to come. */
 static bool describe(struct live *l, const struct node_view *v, struct buffer *out) {
     struct deploy *h = deploy_of(l);
     struct fault_standing s;

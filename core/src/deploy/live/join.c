@@ -1,19 +1,21 @@
 /* See join.h.
  *
- *   ASKS ----- verdict ----> TELLS ----- they know it ----> TAKES_PART
- *   its folder is open,      its start has a number,        its host runs
- *   its host is down         which is written down
+ *   ASKS ----- verdict ----> TELLS ----- peers know it ----> TAKES_PART
+ *   its folder is open,      its start has a stored          its host runs
+ *   its host is down         incarnation
  *
- * A question and its answer are control, as a client's are, and hold the same words (say): what the speaker is and, in an answer, what
- * it has heard of who asks. Numbers of 64 bits are hexadecimal text, as JSON has no such integers.
+ * Questions and answers are control messages, like a client's, and have the same fields (see say): the sender's own
+ * state and, in an answer, what it has heard of the asking node. 64-bit numbers are hexadecimal text, because JSON has
+ * no such integers.
  *
- * A node of 0.1.0 rejects them and counts it. So whoever has not answered for SILENT_NS, though he is connected, is asked no more
- * until he connects again, unless he has ever answered.
+ * A node of version 0.1.0 rejects these messages and counts them. So a connected peer that has not answered for
+ * SILENT_NS is not asked again until it reconnects. A peer that has ever answered gets SILENT_LONG_NS instead.
  *
- * One place. Who starts a copy of a node's folder elsewhere has two nodes with one key. A start counts with those who have seen it where
- * the node should be, and only while no earlier process of the node is there (deploy/holder.h); until then it waits. What comes by the
- * connections of others than that is rejected (join_trusts). An earlier one that comes to life again, from a pause, say, hears of the
- * later one with the next answers, and ends once a majority says so. */
+ * One process per node. Starting a copy of a node's folder elsewhere gives two processes with one key. A peer accepts a
+ * start once it has seen it at the node's address, and only while no earlier process of the node is up
+ * (deploy/holder.h). Until then the new process waits. Messages on the connections of any other process are rejected
+ * (join_trusts). An earlier process that resumes, for example after a pause, learns of the later one from the next
+ * answers, and ends once a majority confirms that. */
 #include "deploy/live/join.h"
 
 #include <jansson.h>
@@ -38,18 +40,18 @@
 #include "runtime/live/net/reach.h"
 
 #define MS INT64_C(1000000)
-#define PATIENCE_NS (1500 * MS) /* for answers of those who may still come */
+#define PATIENCE_NS (1500 * MS) /* how long to wait for peers that may still answer */
 #define SILENT_NS (1200 * MS)
-#define SILENT_LONG_NS (30000 * MS) /* of one who has answered in an earlier life: he may hang */
-#define LISTEN_NS (5 * MS)          /* between two looks for answers, while there is something to wait for */
-#define ASK_NS (20 * MS)            /* while it begins, */
-#define WAIT_NS (100 * MS)          /* and while it has to wait */
+#define SILENT_LONG_NS (30000 * MS) /* for a peer that has answered before, and may only be stalled */
+#define LISTEN_NS (5 * MS)          /* between two polls for answers, while waiting */
+#define ASK_NS (20 * MS)            /* between two questions, while starting */
+#define WAIT_NS (100 * MS)          /* between two questions, while it has to wait */
 #define TELL_NS (1000 * MS)
-#define VOICES 4 /* connections of a node that are told apart */
+#define VOICES 4 /* connections tracked per node */
 
 enum phase { ASKS = 0, TELLS = 1, TAKES_PART = 2 };
 
-struct voice { /* a connection by which a node speaks */
+struct voice { /* a connection on which a node sends */
     uint64_t route, incarnation;
 };
 
@@ -58,37 +60,37 @@ struct join {
     struct join_facts joining;
     struct recall recall;
     int64_t began, told, synced, said_why;
-    int64_t doubled_until;                 /* that long at least another process was this node; 0: none was */
+    int64_t doubled_until;                 /* the last time that another process was known to be this node; 0: never */
     int64_t answered[FAULT_NODES_MAX + 1]; /* when; 0: never */
-    uint64_t known[FAULT_NODES_MAX + 1];   /* of our incarnation, by each */
+    uint64_t known[FAULT_NODES_MAX + 1];   /* our incarnation, as each peer knows it */
     struct join_verdict verdict, logged;
-    char why[ERROR_TEXT_MAX]; /* it does not take part */
+    char why[ERROR_TEXT_MAX]; /* why it does not take part */
     char differs[ERROR_TEXT_MAX];
-    uint16_t rebuilt; /* a peer whose cluster was made anew, without what is in our folder; 0: none */
-    bool claimed;     /* its start has a number, */
-    bool unreached;   /* and the log has said that not enough others take it */
-    /* Since when a second process asks to be that node; 0: none does, -1: the log has said so. */
+    uint16_t rebuilt; /* a peer whose cluster was rebuilt without our folder's data, or 0 */
+    bool claimed;     /* this start has an incarnation */
+    bool unreached;   /* the log has said that too few peers accept this start */
+    /* Since when a second process has asked to be that node. 0: there is no second process; -1: it has been logged. */
     int64_t doubled[FAULT_NODES_MAX + 1];
-    uint64_t parted[FAULT_NODES_MAX + 1]; /* its data differs from that entry on (lineage.h); 0: it does not */
-    /* With the hand's mutex. */
+    uint64_t parted[FAULT_NODES_MAX + 1]; /* the first entry at which its data differs (lineage.h), or 0 */
+    /* Guarded by the mutex of struct deploy. */
     enum phase phase;
-    struct buffer word; /* what it says to all, */
-    uint64_t edition;   /* and which one that is */
+    struct buffer word; /* the message to all peers */
+    uint64_t edition;   /* the version of that message */
     struct voice voices[FAULT_NODES_MAX + 1][VOICES];
     struct holder holders[FAULT_NODES_MAX + 1];
     int64_t
-        open[FAULT_NODES_MAX + 1];   /* since when its silence counts: it connected, or spoke; 0: it is not connected */
-    bool mute[FAULT_NODES_MAX + 1];  /* it is asked no more */
-    bool alien[FAULT_NODES_MAX + 1]; /* its data is of another cluster of this name: what it sends is rejected */
-    bool moved[FAULT_NODES_MAX + 1]; /* the log has said that it is elsewhere than the cluster file says */
+        open[FAULT_NODES_MAX + 1];  /* when its silence began: at connecting or at its last message; 0: not connected */
+    bool mute[FAULT_NODES_MAX + 1]; /* it is no longer asked */
+    bool alien[FAULT_NODES_MAX + 1];   /* its data is from another cluster of this name: its messages are rejected */
+    bool moved[FAULT_NODES_MAX + 1];   /* the log has said that its address differs from the cluster file */
     bool hurries[FAULT_NODES_MAX + 1]; /* it is asked at once */
-    /* The node's thread's own. */
+    /* Used only by the node's thread. */
     int64_t next, spoke[FAULT_NODES_MAX + 1];
     uint8_t unanswered[FAULT_NODES_MAX + 1]; /* questions */
-    uint64_t said[FAULT_NODES_MAX + 1];      /* the edition */
+    uint64_t said[FAULT_NODES_MAX + 1];      /* the edition last sent */
 };
 
-/* ---- what is said ------------------------------------------------------------------------ */
+/* ---- outgoing messages ------------------------------------------------------------------- */
 
 static void say_founders(json_t *o, const struct standing *s, uint16_t members) {
     json_t *list = json_array();
@@ -96,7 +98,7 @@ static void say_founders(json_t *o, const struct standing *s, uint16_t members) 
     json_object_set_new(o, "founders", list);
 }
 
-/* whole: also what matters only to one who does not take part yet. */
+/* whole: also include the fields that only a node that does not take part yet needs. */
 static json_t *say(const struct live *l, bool whole) {
     const struct join *j = deploy_of(l)->join;
     const struct member *m = &j->folder.member;
@@ -137,7 +139,7 @@ void join_tell(struct live *l) {
     pthread_mutex_unlock(&h->mutex);
 }
 
-/* ---- what is heard ----------------------------------------------------------------------- */
+/* ---- incoming messages ------------------------------------------------------------------- */
 
 static void hear_standing(const json_t *o, struct standing *s) {
     const json_t *founders = json_object_get(o, "founders");
@@ -151,14 +153,16 @@ static void hear_standing(const json_t *o, struct standing *s) {
     }
 }
 
-/* Who had the place before may still run, or our roster may be older than who has it now. */
+/* Whether the sender is the node that we expect in that place. The place's previous node may still run, or our roster
+ * may be out of date. */
 static bool is_who_we_mean(const struct live *l, uint16_t place, const json_t *o) {
-    const json_t *node = json_object_get(o, "node"); /* earlier versions do not say it, and are what they were */
+    const json_t *node = json_object_get(o, "node"); /* earlier versions omit it; their number is their place */
     return deploy_of(l)->config->nodes[place].node == (node ? json_integer_value(node) : place);
 }
 
-/* Two clusters of one name and one set of keys are formatted on two sets of folders, by a slip in `data`, say, and the hosts start on
- * either. Members of one cluster have the same founders, and those of two have none in common. */
+/* Detects two clusters with the same name and keys. They arise if two sets of folders are formatted, say by a mistake
+ * in `data`, and hosts start on either set. Members of one cluster have the same founders; members of different
+ * clusters have no founder in common. */
 static void hear_founders(const struct live *l, uint16_t node, const json_t *o) {
     struct join *j = deploy_of(l)->join;
     const struct standing *own = &j->folder.member.standing;
@@ -174,12 +178,13 @@ static void hear_founders(const struct live *l, uint16_t node, const json_t *o) 
     free(theirs);
 }
 
-/* What its folder has applied stands against what ours has; only who does not take part yet says it. */
+/* Compares what the peer's folder has applied with what ours has. Only `whole` messages carry the lineage. */
 static void hear_lineage(const struct live *l, uint16_t node, const json_t *o) {
     if (json_is_true(json_object_get(o, "whole"))) deploy_of(l)->join->parted[node] = verify_parts(l, o);
 }
 
-/* A node of before the cluster was made anew may still run, with the old name: what it says of members is of others. */
+/* Whether the peer belongs to our cluster. A node from before a rebuild may still run under the old name, and the
+ * members that it reports are not ours. */
 static bool is_of_ours(const struct live *l, uint16_t node, const json_t *o) {
     const struct standing *own = &deploy_of(l)->join->folder.member.standing;
     const char *cluster = json_string_value(json_object_get(o, "cluster"));
@@ -188,8 +193,9 @@ static bool is_of_ours(const struct live *l, uint16_t node, const json_t *o) {
     return !cluster || !strcmp(cluster, deploy_of(l)->config->cluster);
 }
 
-/* Of two that have taken part, in different lives of the cluster, one has data that does not count. The higher life is that of a restore
- * or a rebuild. It counts where it runs: somebody may have brought such a folder to one node of a cluster that goes on with its own. */
+/* If two nodes have taken part in different lives of the cluster, one of them has obsolete data. The higher life comes
+ * from a restore or a rebuild. It wins only if it is running: an operator may have brought such a folder to one node of
+ * a cluster that continues with its own data. */
 static bool same_life(const struct live *l, uint16_t node, const json_t *o) {
     struct join *j = deploy_of(l)->join;
     const struct standing *own = &j->folder.member.standing;
@@ -217,7 +223,7 @@ static bool same_life(const struct live *l, uint16_t node, const json_t *o) {
     return false;
 }
 
-/* Whether we can be of one cluster; what stands against it is kept for people. */
+/* Whether the peer and this node can be in one cluster. If not, the reason is saved for the operator. */
 static bool agrees(const struct live *l, uint16_t node, const json_t *o) {
     struct join *j = deploy_of(l)->join;
     struct member *m = &j->folder.member;
@@ -275,13 +281,13 @@ static bool same_lineage(const struct live *l, uint16_t node) {
 
 /* ---- which process is a node ------------------------------------------------------------- */
 
-/* It has another address than we send to: somebody has not brought us the file. */
+/* Whether the peer's address differs from the one that we send to, because our cluster file is out of date. */
 static bool is_elsewhere(const struct live *l, uint16_t node, const json_t *o) {
     const char *at = json_string_value(json_object_get(o, "endpoint"));
     return at && strcmp(at, deploy_of(l)->config->nodes[node].endpoint) != 0;
 }
 
-/* It says that it is that node, with that start; what comes of it. */
+/* Handles a process's claim to be that node, with that incarnation. */
 static void hear_start(struct live *l, uint16_t node, const json_t *o, uint64_t start) {
     struct join *j = deploy_of(l)->join;
     const struct deploy_node *n = &deploy_of(l)->config->nodes[node];
@@ -300,7 +306,7 @@ static void hear_start(struct live *l, uint16_t node, const json_t *o, uint64_t 
     if (taken) j->moved[node] = elsewhere;
 }
 
-/* Who answers at its address. */
+/* Records which process answers at the node's address. */
 static void hear_holder(struct live *l, uint16_t node, const json_t *o) {
     struct holder *h = &deploy_of(l)->join->holders[node];
     pthread_mutex_lock(&deploy_of(l)->mutex);
@@ -315,7 +321,8 @@ static void hurry(struct actor *a, struct order *o) {
     deploy_of(a->live)->join->next = 0;
 }
 
-/* Somebody begins as that node: who answers at its address says whether the process that was it has gone. */
+/* A process is starting as that node. Asks the node's address at once, to learn whether the previous process is
+ * gone. */
 static void look_there(struct live *l, uint16_t node) {
     pthread_mutex_lock(&deploy_of(l)->mutex);
     deploy_of(l)->join->hurries[node] = true;
@@ -323,7 +330,7 @@ static void look_there(struct live *l, uint16_t node) {
     deploy_call(l, hurry);
 }
 
-/* While another process is that node, whoever asks has to wait. */
+/* Whether another process is up as that node, so that the asking process has to wait. */
 static bool is_doubled(struct live *l, uint16_t node) {
     struct join *j = deploy_of(l)->join;
     int64_t now = live_now(l), *since = &j->doubled[node];
@@ -368,7 +375,7 @@ static void hear_answer(struct live *l, uint16_t node, const json_t *o) {
     j->joining.state[node] = same ? JOIN_HEARD : JOIN_DIFFERS;
 }
 
-/* By which connection a start of the node speaks. */
+/* Records which incarnation of the node uses this connection. */
 static void hear_voice(struct live *l, const struct request *r, uint64_t incarnation) {
     struct voice *v = deploy_of(l)->join->voices[r->node], new = {hash_bytes(r->route, r->route_size, 0), incarnation};
     size_t at = VOICES - 1;
@@ -425,7 +432,7 @@ void join_hear(struct live *l, struct request *r) {
     json_decref(o);
 }
 
-/* ---- who is there ------------------------------------------------------------------------ */
+/* ---- which peers are reachable ----------------------------------------------------------- */
 
 static void look_at_peers(struct live *l, int64_t now) {
     struct join *j = deploy_of(l)->join;
@@ -444,7 +451,7 @@ static void look_at_peers(struct live *l, int64_t now) {
     }
 }
 
-/* As far as this node has heard. */
+/* Copies the membership, as far as this node knows it, into the facts for the join rules. */
 static void see_members(const struct live *l) {
     struct join_facts *j = &deploy_of(l)->join->joining;
     const struct deploy_config *c = deploy_of(l)->config;
@@ -489,7 +496,8 @@ static qrt_status save(struct join *j, struct error *e) {
     return j->folder.file ? member_save(j->folder.file, &j->folder.member, e) : QRT_OK;
 }
 
-/* As many as it takes to elect go on with them. So a wrong file of the first start leaves no trace. */
+/* Saves unproven fixed options once an election quorum runs with them. So a wrong cluster file at the first start
+ * leaves no trace. */
 static void prove_terms(struct live *l) {
     struct join *j = deploy_of(l)->join;
     struct error ignored;
@@ -507,7 +515,7 @@ static qrt_status confirm(struct live *l, struct error *e) {
     return status;
 }
 
-/* Its protocol must be able to take back what is lost. */
+/* Marks the node as stale. Its protocol must be able to recover lost data. */
 static qrt_status fall_behind(struct live *l, const char *why, struct error *e) {
     struct live_node *n = &l->nodes[deploy_of(l)->self];
     const struct protocol *p = l->config.protocol;
@@ -521,13 +529,13 @@ static qrt_status fall_behind(struct live *l, const char *why, struct error *e) 
     return store_mark(n->host.store, why, &n->start, e);
 }
 
-/* For people. */
+/* Replaces the place by the node number, for messages. */
 static struct join_verdict named(const struct live *l, struct join_verdict v) {
     v.who = deploy_of(l)->config->nodes[v.who].node;
     return v;
 }
 
-/* What it is from now on is written down, then told. */
+/* Acts on the verdict: saves the node's new state, and only then announces it. */
 static qrt_status decide(struct live *l, struct join_verdict v, struct error *e) {
     struct join *j = deploy_of(l)->join;
     struct member *m = &j->folder.member;
@@ -535,7 +543,7 @@ static qrt_status decide(struct live *l, struct join_verdict v, struct error *e)
     uint16_t random = 0;
     char why[ERROR_TEXT_MAX / 2];
     join_text(named(l, v), why, sizeof why);
-    /* Where the store has found damage, it has said so, and what. */
+    /* If the store has found damage, it has already reported that. */
     bool damaged = start_forgot(l->nodes[deploy_of(l)->self].start);
     if (v.step == JOIN_BEHIND && !damaged && fall_behind(l, why, e)) return e->status;
     if (getrandom(&random, sizeof random, 0) != sizeof random) random = (uint16_t)live_now(l);
@@ -549,7 +557,7 @@ static qrt_status decide(struct live *l, struct join_verdict v, struct error *e)
     text_format(m->endpoint, sizeof m->endpoint, "%s", c->nodes[c->self].endpoint);
     text_format(m->public_key, sizeof m->public_key, "%s", c->public_key);
     if (save(j, e)) return e->status;
-    if (!j->folder.file) m->standing.incarnation = 0; /* nobody is told what is not written down */
+    if (!j->folder.file) m->standing.incarnation = 0; /* never announce an incarnation that is not saved */
     pthread_mutex_lock(&deploy_of(l)->mutex);
     j->phase = TELLS;
     pthread_mutex_unlock(&deploy_of(l)->mutex);
@@ -558,7 +566,7 @@ static qrt_status decide(struct live *l, struct join_verdict v, struct error *e)
     return QRT_OK;
 }
 
-/* With what is known of whom it waits for. */
+/* Says why the node waits, with what is known of the peer that it waits for. */
 static void say_wait(const struct live *l, struct join_verdict v, char *out, size_t size) {
     const struct sockets *s = &l->nodes[deploy_of(l)->self].actor.sockets;
     char why[ERROR_TEXT_MAX / 2];
@@ -584,7 +592,7 @@ void join_contradicted(struct live *l, const char *why) {
     if (save(j, &e)) log_line(l->log, LOG_ERROR, deploy_of(l)->self, "cannot save the reason: %s", e.text);
 }
 
-/* The process stays, so that the status can say why. */
+/* The process keeps running, so that its status can say why it does not take part. */
 static qrt_status stay_out(const struct live *l) {
     struct join *j = deploy_of(l)->join;
     if (!*j->why) log_line(l->log, LOG_ERROR, deploy_of(l)->self, "stays out: %s", j->folder.member.contradicted);
@@ -606,7 +614,7 @@ static qrt_status ask(struct live *l, int64_t now, struct error *e) {
     look_at_peers(l, now);
     struct join_verdict v = join_judge(&j->joining, patient), was = j->verdict;
     if (v.why == JOIN_DOUBLED) j->doubled_until = now;
-    /* Who knew the other process may be down, and who has just started may not have heard it yet. */
+    /* The peer that knew the other process may be down, and a peer that has just started may not have heard it yet. */
     if (v.why == JOIN_OLDER && j->doubled_until && now - j->doubled_until < 2 * HOLDER_NS) return QRT_OK;
     if (v.step == JOIN_CONFIRMS) return confirm(l, e);
     if (v.step != JOIN_WAITS) return decide(l, v, e);
@@ -731,7 +739,7 @@ qrt_status join_tick(struct live *l, struct error *e) {
     upgrade_tick(l);
     prove_terms(l);
     if (!j->folder.file) return QRT_OK;
-    struct error ignored; /* a power cut may cost what was heard since; the store says what is wrong with the disk */
+    struct error ignored; /* a power failure may lose what was heard since; the store reports disk errors */
     (void)!member_sync(j->folder.file, &ignored);
     if (!member_gone(j->folder.file)) return QRT_OK;
     pthread_mutex_lock(&deploy_of(l)->mutex);
@@ -746,9 +754,10 @@ void join_show(const struct live *l, struct node_view *v) {
     if (j->phase != TAKES_PART && !v->up) text_format(v->why_down, sizeof v->why_down, "%s", j->why);
 }
 
-/* ---- beginning and end ------------------------------------------------------------------- */
+/* ---- start and stop ---------------------------------------------------------------------- */
 
-/* Version 0.1.0 has not written down with what the data was made: so it is tried, before anything changes. */
+/* Version 0.1.0 did not store its fixed options. So the file's options are tried on the data before anything
+ * changes. */
 static qrt_status try_file(const struct live *l, const struct live_node *n, const struct protocol_config *config,
                            struct error *e) {
     const struct deploy_config *c = deploy_of(l)->config;
@@ -836,7 +845,8 @@ static bool hear_answers(struct actor *a, uint16_t peer) {
     return any;
 }
 
-/* Of the release, unless it has ever answered: then it hangs, and may come back. */
+/* Whether to stop asking a silent peer, which probably runs 0.1.0. A peer that has ever answered may only be stalled,
+ * and gets longer. */
 static bool is_mute(struct join *j, uint16_t peer, bool open, int64_t now) {
     if (!open) {
         j->open[peer] = 0;
@@ -873,7 +883,7 @@ int64_t join_speak(struct actor *a) {
         int64_t pause = hurries ? 0 : waits ? (begins ? ASK_NS : WAIT_NS) << j->unanswered[i] : TELL_NS;
         if (mute || (j->said[i] == edition && now - j->spoke[i] < pause)) continue;
         if (!control_send(a, h->self, i, (char *)word.data, word.size)) {
-            reach_failed(&a->sockets, i); /* who was refused is tried again */
+            reach_failed(&a->sockets, i); /* retries a refused connection */
             continue;
         }
         j->spoke[i] = now;

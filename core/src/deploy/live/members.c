@@ -1,17 +1,19 @@
 /* See members.h.
  *
- *   an admin -> the leader: where the new one is  (ENTRY_MEMBER)   committed before
- *                           it is a learner       (ENTRY_CONFIG)   that it is one, on every node
- *                           it votes              (ENTRY_CONFIG)   once it has all data; the leader sees to that
+ * When an admin adds a node, the leader appends three entries:
+ *   ENTRY_MEMBER   the new node's address; committed on every node before the next entry
+ *   ENTRY_CONFIG   it is a learner
+ *   ENTRY_CONFIG   it votes; the leader proposes this once the learner has all data
  *
- * A node acts on what its host has applied, and so on nothing that may still be truncated. What it knows is numbered by the entry of the
- * configuration, the same on all. Who is behind, or was down, hears it from the others before he takes part: so a node with an old
- * cluster file finds those who were added since, and one that was removed hears that.
+ * A node acts only on entries that its host has applied, so never on an entry that may still be truncated. Its roster
+ * is versioned by the index of the configuration entry, which is the same on all nodes. A node that lags or was down
+ * gets the roster from its peers before it takes part. So a node with an old cluster file finds the members that were
+ * added since, and a removed node learns of its removal.
  *
- * Nobody votes whom no majority of the voters could find again. Let n4 vote, and let those who are up suffice to elect: then one of
- * them has n4's address in his folder, and tells the others.
+ * A learner is promoted only once a majority of the voters has stored its address. Suppose that n4 votes and that the
+ * nodes that are up form an election quorum. Then one of them has n4's address in its folder, and tells the others.
  *
- * Who is removed stays connected to, and is told what he asks, but by nobody else's wish: the others do not call him. */
+ * A removed node may still connect and gets answers to its questions, but the members do not connect to it. */
 #include "deploy/live/members.h"
 
 #include <stdio.h>
@@ -26,12 +28,12 @@
 #include "runtime/live/log.h"
 
 #define MS INT64_C(1000000)
-#define LOOK_NS (100 * MS)      /* between two looks at what the host has applied */
+#define LOOK_NS (100 * MS)      /* between two checks of what the host has applied */
 #define PROMOTE_NS (500 * MS)   /* between two tries */
-#define RECENT_NS (3000 * MS)   /* who has spoken since is there */
-#define FAREWELL_NS (2000 * MS) /* for a leader that was removed, to hand on */
+#define RECENT_NS (3000 * MS)   /* a peer heard within this time counts as up */
+#define FAREWELL_NS (2000 * MS) /* time for a removed leader to transfer leadership */
 
-struct seen { /* by the node's thread */
+struct seen { /* the membership that the node's thread has seen applied */
     uint64_t since;
     struct { /* by place */
         uint16_t node;
@@ -41,23 +43,23 @@ struct seen { /* by the node's thread */
 };
 
 struct members {
-    bool can;     /* there is room for others */
-    bool differs; /* there is none, and there are others */
+    bool can;     /* this node supports membership changes */
+    bool differs; /* it does not, but the members have changed */
     char *folder;
     struct roster roster;
     char gone[ERROR_TEXT_MAX / 2];
     int64_t gone_at, promoted;
     bool stopped;
     struct peer {
-        bool said, can; /* what it says of itself */
-        bool far;       /* the same: it knows numbers above DEPLOY_PLACES */
-        uint64_t since; /* it knows who is a member by that entry */
+        bool said, can; /* said: it has reported; can: it supports membership changes */
+        bool far;       /* it supports node numbers above DEPLOY_PLACES */
+        uint64_t since; /* the entry that its roster comes from */
         int64_t spoke;
     } peers[FAULT_NODES_MAX + 1]; /* by place */
-    /* With the hand's mutex. */
+    /* Guarded by the mutex of struct deploy. */
     struct seen seen;
     bool news;
-    /* The node's thread's own. */
+    /* Used only by the node's thread. */
     int64_t next;
     uint64_t last;
 };
@@ -109,7 +111,7 @@ int64_t members_look(struct actor *a) {
     return m->next;
 }
 
-/* ---- taking over ------------------------------------------------------------------------- */
+/* ---- applying a new roster --------------------------------------------------------------- */
 
 static void tell_people(const struct live *l, const struct deploy_config *old, const struct deploy_config *new) {
     static const char *const says[] = {"", "votes", "receives all data, and does not vote yet", "was removed"};
@@ -132,7 +134,7 @@ static void leave(struct live *l) {
     log_line(l->log, LOG_ERROR, c->self, "stops: %s", m->gone);
 }
 
-/* What was known of who had a place before does not speak for who has it now. */
+/* When a place gets a new node, forgets what was known of the previous one. */
 static void meet_successors(struct live *l, const struct deploy_config *old, const struct deploy_config *new) {
     for (uint16_t i = 1; i <= new->last; i++) {
         if (i == new->self || !old->nodes[i].node || new->nodes[i].node == old->nodes[i].node) continue;
@@ -231,7 +233,7 @@ void members_hear(struct live *l, uint16_t node, const json_t *o) {
 
 /* ---- the leader -------------------------------------------------------------------------- */
 
-/* The node's thread. Where it is comes before that it is one. */
+/* Runs on the node's thread. A new member's address is appended before the entry that adds it. */
 static void carry_out(struct actor *a, struct order *o) {
     struct live_node *n = &a->live->nodes[a->id];
     struct error e = {0};
@@ -258,7 +260,7 @@ static qrt_status wish_for(struct live *l, uint8_t what, uint16_t node, const ch
     return deploy_order(l, &o, e);
 }
 
-/* A majority of those who vote has it in their folders where it is. */
+/* Whether a majority of the voters has stored the current roster, and so the learner's address. */
 static bool is_known(const struct live *l) {
     const struct deploy_config *c = deploy_of(l)->config;
     const struct members *m = members_of(l);
@@ -271,7 +273,7 @@ static bool is_known(const struct live *l) {
     return 2 * know > voters;
 }
 
-/* Who has come is to vote: the protocol waits until he has all data, and calls it off where he does not get on. */
+/* Promotes a learner. The protocol waits until the learner has all data, and aborts if it makes no progress. */
 static void promote(struct live *l, int64_t now) {
     const struct deploy_config *c = deploy_of(l)->config;
     struct members *m = members_of(l);
@@ -306,9 +308,10 @@ void members_tick(struct live *l) {
     stop(l, now);
 }
 
-/* ---- what admins want -------------------------------------------------------------------- */
+/* ---- admins' requests -------------------------------------------------------------------- */
 
-/* Every member must know the entries. `leaves`, a place, need not. far: also numbers above DEPLOY_PLACES. */
+/* Checks that every member understands membership entries, except the one in place `leaves`. far: they must also
+ * support node numbers above DEPLOY_PLACES. */
 static qrt_status all_can(const struct live *l, uint16_t leaves, bool far, struct error *e) {
     const struct deploy_config *c = deploy_of(l)->config;
     const struct members *m = members_of(l);
@@ -329,7 +332,7 @@ static qrt_status all_can(const struct live *l, uint16_t leaves, bool far, struc
         if (p->said)
             return error_set(e, QRT_EUNSUPPORTED, "the cluster file of n%u has `capture`, so the members cannot change",
                              c->nodes[i].node);
-        if (p->spoke || !join_met(l, i)) /* or he has only just come */
+        if (p->spoke || !join_met(l, i)) /* or it has only just joined */
             return error_set(
                 e, QRT_EDOWN,
                 "n%u is down, or has an earlier version, which cannot change members: start it with this version",
@@ -338,7 +341,7 @@ static qrt_status all_can(const struct live *l, uint16_t leaves, bool far, struc
     return QRT_OK;
 }
 
-/* Of so many characters, none of which means anything in a cluster file. NULL is not. */
+/* Whether the text has `least` to `most` characters, all safe inside a cluster file's string. False for NULL. */
 static bool is_plain(const char *text, size_t least, size_t most) {
     size_t size = text ? strlen(text) : most + 1;
     for (size_t i = 0; i < size && text; i++)
@@ -377,7 +380,7 @@ qrt_status members_change(struct live *l, const json_t *asked, struct error *e) 
     return adds ? add(l, (uint16_t)node, asked, e) : wish_for(l, CHANGE_REMOVE, (uint16_t)node, "", e);
 }
 
-/* ---- beginning and end ------------------------------------------------------------------- */
+/* ---- start and stop ---------------------------------------------------------------------- */
 
 const char *members_gone(const struct live *l) {
     return *members_of(l)->gone ? members_of(l)->gone : NULL;

@@ -1,16 +1,18 @@
-/* A node started by hand, in a process of its own: its beginning, its data, its keys, and what its main thread does.
+/* A node started by hand, in its own process: its start, its data, its keys, and its main thread.
  *
- * Data: see folder.c. How it begins is said by the others (join.c): until then its host is down, and its process answers.
+ * Data: see folder.c. The peers' answers decide how the node starts (join.c). Until then its host is down, but its
+ * process answers questions.
  *
- * Time is the host's real time, running on by CLOCK_BOOTTIME since the start: traces of several hosts can be laid side by
- * side as far as their clocks agree. The node's own clocks begin at 0, as in every runtime.
+ * Time is the computer's real time at the start, advanced by CLOCK_BOOTTIME. So traces of several computers can be
+ * compared as far as their clocks agree. The node's own clocks begin at 0, as in every runtime.
  *
- * Faults. Each node has a director and a fault engine of its own, of the same seed; a client that asks for a fault tells all
- * of them. A crash abandons the host inside the process, which stays to be asked and to restart it; what was not synced is
- * lost. A pause stops the host between two inputs.
+ * Faults. Each node has its own director and fault engine, all with the same seed. A client that injects a fault sends
+ * it to every node. A crash abandons the host, and unsynced writes are lost; the process stays up to answer questions
+ * and to restart the host. A pause stops the host between two inputs.
  *
- * Keys. A reload takes over keys and roles. When a key has gone, the guard closes what it has open, and nothing of others
- * (runtime/live/net/guard.c); what it sent before is rejected. A node whose key has changed is connected to anew. */
+ * Keys. A reload applies new keys and roles. When a key is removed, the guard closes that key's connections and no
+ * others (runtime/live/net/guard.c), and messages still queued from it are rejected. When a peer's key changes, this
+ * node reconnects to it. */
 #include "deploy/live/busy.h"
 #include "deploy/live/folder.h"
 #include "deploy/live/join.h"
@@ -44,14 +46,14 @@ bool deploy_key_public(const char *secret_key, char public_key[DEPLOY_KEY_TEXT])
     return !zmq_curve_public(public_key, secret_key);
 }
 
-/* ---- beginning and end ---- */
+/* ---- start and stop ---- */
 
-/* What is as it was is not written: others read it. */
+/* Writes only if the text differs, because other threads read it. */
 static void put_text(char *place, const char *text, size_t size) {
     if (strcmp(place, text) != 0) text_format(place, size, "%s", text);
 }
 
-/* Takes over addresses and keys; who is no member has none. */
+/* Copies addresses and keys to the net. A node that is not a member gets no address. */
 static void take_peers(struct live *l, const struct deploy_config *c) {
     if (l->net.peers.curve != c->curve) l->net.peers.curve = c->curve;
     put_text(l->net.peers.secret_key, c->secret_key, KEY_TEXT);
@@ -86,8 +88,8 @@ static void begin_time(struct live *l) {
     l->net.epoch = live_now(l) + l->net.epoch - ((int64_t)real.tv_sec * 1000000000 + real.tv_nsec);
 }
 
-/* Frames are numbered on from what no earlier process of this node has come to, so that a captured frame's sending is found:
- * 65,536 a second, from a time on that comes again after half a year. */
+/* Starts frame numbers above those of this node's earlier processes, so that a captured frame can be matched to its
+ * send. The start advances by 65,536 a second and wraps after half a year. */
 static void number_frames(struct live_node *n) {
     n->host.sends = ((uint64_t)time(NULL) & 0xffffff) << 16;
 }
@@ -98,7 +100,7 @@ static void prepare(struct live_node *n) {
     skips_begin(n);
 }
 
-/* ZeroMQ would take an ipc socket's path from whoever listens there. */
+/* Checked before binding, because ZeroMQ would take over the path of an ipc socket that is in use. */
 static bool somebody_listens(const char *endpoint) {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int s = strncmp(endpoint, "ipc://", 6) ? -1 : socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -118,7 +120,7 @@ static qrt_status say_unbound(const struct live *l, int why, struct error *e) {
                      l->net.peers.endpoints[deploy_of(l)->self], zmq_strerror(why), advice);
 }
 
-/* What people should know of it at once: nobody looks at a node's states. */
+/* Logs key problems with a peer at once, because operators do not watch a node's connection states. */
 static void say_stands(struct net *n, uint16_t peer, uint8_t state) {
     const struct live *l = live_of(n);
     if (state == REACH_REFUSED)
@@ -151,11 +153,11 @@ static qrt_status begin(struct live *l, struct error *e) {
     journal_init(&l->clients.actor.journal, NULL, NULL);
     n->clock->mono_at = live_now(l);
     log_attach(n);
-    /* Whom it lets in: a member whose key it refuses tries again after seconds only. */
+    /* Load the members before listening: a member whose key is refused retries only after seconds. */
     char folder[DEPLOY_FOLDER_MAX];
     deploy_folder(deploy_of(l)->config, deploy_own(deploy_of(l)->config), "", folder);
     if (!status) status = members_new(l, folder, e);
-    /* Its address before its folder: a start that is refused changes nothing there. */
+    /* Bind before opening the folder, so that a refused start changes nothing there. */
     if (!status && somebody_listens(l->net.peers.endpoints[self])) status = say_unbound(l, EADDRINUSE, e);
     if (!status && sockets_bind(&n->actor.sockets, LISTEN_BY_NAME, e)) status = say_unbound(l, zmq_errno(), e);
     if (!status && n->actor.sockets.everywhere)
@@ -228,7 +230,8 @@ bool deploy_queue(struct deploy *h, struct request *r) {
     return taken;
 }
 
-/* The inbox's monitor ends before its socket does; of the other sockets, which are closed later, nobody wants to hear. */
+/* The inbox's monitor ends before its socket does. State changes of the other sockets, which close later, are not
+ * reported. */
 static void stop(struct live *l) {
     struct deploy *h = deploy_of(l);
     void *inbox = l->nodes[h->self].actor.sockets.inbox;
@@ -276,7 +279,7 @@ int deploy_wake(void *runtime) {
     return deploy_of(runtime)->wake;
 }
 
-/* Whom this node takes for it. */
+/* The place of the leader, as far as this node knows. */
 static uint16_t leader(struct live *l) {
     struct live_node *n = &l->nodes[deploy_of(l)->self];
     robust_lock(&n->shown->mutex);
@@ -359,13 +362,13 @@ static void expel_unknown(struct live *l, const struct deploy_config *c, const c
     if (*key && !key_known(c, key)) auth_expel(&l->net, guard_key(key));
 }
 
-/* Who was let in and would not be any more. */
+/* Closes the connections of keys that the new config no longer has. */
 static void expel_gone(struct live *l, const struct deploy_config *old, const struct deploy_config *new) {
     for (uint16_t i = 1; i <= old->last; i++) expel_unknown(l, new, old->nodes[i].public_key);
     for (size_t i = 0; i < old->client_count; i++) expel_unknown(l, new, old->clients[i].public_key);
 }
 
-/* The node's thread: sockets belong to it. */
+/* Runs on the node's thread, which owns the sockets. */
 static void reconnect(struct actor *a, struct order *o) {
     struct deploy *h = deploy_of(a->live);
     struct live_node *n = &a->live->nodes[a->id];

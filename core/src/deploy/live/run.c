@@ -1,8 +1,8 @@
-/* A node's process, started by hand: the thread that waits for its end. Signals end it (TERM, INT) or make it open its log and
- * read its file again (HUP); so does a change of the file, the latter. What it has to say to people goes to standard error.
+/* The main loop of a node's process, started by hand. TERM and INT end it. HUP makes it reopen its log and reload the
+ * cluster file. A change of the file also causes a reload. Messages for the operator go to standard error.
  *
- * The process may be a program of the user's own, with threads that take signals too, and with handlers of its own: these are put
- * back in the end. */
+ * The process may be the user's own program, whose threads may also receive signals. Its signal handlers are restored
+ * at the end. */
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -18,7 +18,7 @@
 #include "runtime/live/log.h"
 
 #define TICK_MS 20 /* how often the trace is merged */
-#define LOOKS 25   /* ticks between two looks at the file */
+#define LOOKS 25   /* ticks between two checks of the file */
 
 struct process {
     const char *path;
@@ -27,7 +27,7 @@ struct process {
     struct sigaction before[4];
     struct stat about; /* of the file, when it was last read */
     bool quit;
-    bool mute; /* its log's file has gone, and could not be made again */
+    bool mute; /* the log file is gone, and could not be created again */
 };
 
 static void say(const struct process *p, const char *what) {
@@ -42,21 +42,21 @@ static void say_begun(const struct process *p) {
              p->file->protocol, c->nodes[c->self].bind, c->curve ? "keys" : "no keys", c->data, deploy_own(c),
              (unsigned long long)(v.memory_budget >> 20));
     say(p, text);
-    const char *doubt = warning_take(); /* of a value in the file */
+    const char *doubt = warning_take(); /* about a value in the file */
     if (doubt) say(p, doubt);
 }
 
-/* ---- signals: of the whole process, and so of one node in it ---- */
+/* ---- signals: they are per process, so a process runs only one node ---- */
 
 static const int signals[4] = {SIGTERM, SIGINT, SIGHUP, SIGPIPE};
-static atomic_bool taken, ends, reads; /* somebody has them; what they have asked for */
-static atomic_bool scripted;           /* code of the user's own runs here, and may never come back */
-static int rung = -1;                  /* readable since a signal came */
+static atomic_bool taken, ends, reads; /* the handlers are installed; a signal asked to end; to reload */
+static atomic_bool scripted;           /* the user's code runs here, and may never return */
+static int rung = -1;                  /* becomes readable when a signal arrives */
 
 static void on_signal(int number) {
     int before = errno;
     bool again = atomic_exchange(number == SIGHUP ? &reads : &ends, true);
-    if (again && number != SIGHUP && atomic_load(&scripted)) _exit(128 + number); /* as good as kill -9 */
+    if (again && number != SIGHUP && atomic_load(&scripted)) _exit(128 + number); /* like kill -9 */
     eventfd_write(rung, 1);
     errno = before;
 }
@@ -90,13 +90,13 @@ static void add_changed(struct buffer *names, const struct deploy_file *one, con
                         bool gone) {
     for (size_t i = 0; i < one->setting_count; i++) {
         const struct deploy_setting *s = &one->settings[i];
-        if (!strcmp(s->name, FIXED_OPTION_SESSIONS)) continue; /* needs none */
+        if (!strcmp(s->name, FIXED_OPTION_SESSIONS)) continue; /* needs no restart */
         const struct deploy_setting *theirs = deploy_setting_named(other, s->name);
         add_name(names, !theirs || (!gone && strcmp(s->value, theirs->value)), s->name);
     }
 }
 
-/* What the file says otherwise than the node was started with, beside keys and roles. */
+/* Lists the settings, other than keys and roles, that have changed in the file since the node started. */
 static void names_changed(const struct deploy_file *old, const struct deploy_file *new, struct buffer *names) {
     add_name(names, strcmp(old->protocol, new->protocol) != 0, "protocol");
     add_name(names, strcmp(old->config.data, new->config.data) != 0, "data");
@@ -104,7 +104,7 @@ static void names_changed(const struct deploy_file *old, const struct deploy_fil
     add_changed(names, old, new, true);
 }
 
-/* With the secret that it has: a reload changes whom it admits, not who it is. */
+/* Keeps the node's secret key: a reload changes which keys it admits, not its own identity. */
 static void reload(struct process *p) {
     struct deploy_file *new = mem_zero(1, sizeof *new);
     struct buffer names = {0};
@@ -129,7 +129,7 @@ static void reload(struct process *p) {
 
 static bool file_changed(struct process *p) {
     struct stat now;
-    if (stat(p->path, &now)) return false; /* between two versions */
+    if (stat(p->path, &now)) return false; /* it is being replaced */
     bool changed = now.st_ino != p->about.st_ino || now.st_size != p->about.st_size ||
                    now.st_mtim.tv_sec != p->about.st_mtim.tv_sec || now.st_mtim.tv_nsec != p->about.st_mtim.tv_nsec;
     p->about = now;
@@ -144,7 +144,7 @@ static void reopen_log(const struct process *p) {
     say(p, text);
 }
 
-/* Somebody has removed it, or moved it away without a signal. */
+/* Reopens the log if its file was removed, or moved without a signal. */
 static void look_at_log(struct process *p) {
     bool gone = log_gone(p->cluster->runtime);
     if (gone && !p->mute) reopen_log(p);
@@ -161,7 +161,7 @@ static void hear_signals(struct process *p) {
     reload(p);
 }
 
-/* QRT_EDENIED: it must not run as it is, so starting it again by itself would not help. */
+/* QRT_EDENIED means that the node must not run as configured, so an automatic restart would not help. */
 static int died(const struct process *p, struct error *e) {
     char text[ERROR_TEXT_MAX];
     bool denied = e->status == QRT_EDENIED;
@@ -185,7 +185,7 @@ static int serve(struct process *p, struct error *e) {
     return DEPLOY_FINE;
 }
 
-/* The machine of a program is none that a file can name: its name is a term of the cluster all the same. */
+/* A cluster file cannot name a program's own machine, but the machine's name is still a fixed option. */
 static qrt_status bring_machine(struct deploy_file *f, const struct machine_class *machine, struct error *e) {
     const struct deploy_setting *named = deploy_setting_named(f, "machine");
     if (!machine) return QRT_OK;
@@ -210,13 +210,13 @@ static int run(struct process *p, uint16_t node, const char *key, uint8_t begin,
     stat(p->path, &p->about);
     if (deploy_file_read(p->file, p->path, true, e) || deploy_identity(p->file, p->path, node, key, e) ||
         bring_machine(p->file, machine, e))
-        return DEPLOY_USAGE; /* whatever it was that was wrong with file or key */
+        return DEPLOY_USAGE; /* for any error in the file or the key */
     p->file->config.begin = begin;
     p->cluster = deploy_cluster(p->file, e);
     if (!p->cluster) return end_code(e);
     say_begun(p);
     int code = serve(p, e);
-    cluster_free(p->cluster); /* which ends what is under way and closes the store */
+    cluster_free(p->cluster); /* finishes pending work and closes the store */
     if (code == DEPLOY_FINE) say(p, "stopped");
     return code;
 }

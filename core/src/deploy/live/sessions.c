@@ -1,4 +1,5 @@
-/* See sessions.h. A member that says what its file wants knows the entry, too; a member of version 0.1.0 says nothing. */
+/* See sessions.h. A member that reports its file's value also understands the log entry. A member of version 0.1.0
+ * reports nothing. */
 #include "deploy/live/sessions.h"
 
 #include <stdlib.h>
@@ -43,7 +44,7 @@ static void order_look(struct live *l, uint32_t wanted, bool all) {
     order_give(&l->nodes[deploy_of(l)->self].actor, o);
 }
 
-/* The first member whose file wants another number, or that has not said; 0: all want ours. */
+/* The first member whose file has another limit, or that has not reported; 0 if all agree with ours. */
 static uint16_t first_other(const struct live *l, uint32_t wanted) {
     const struct deploy *h = deploy_of(l);
     for (uint16_t i = 1; i <= h->config->last; i++)

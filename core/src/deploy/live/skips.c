@@ -1,4 +1,5 @@
-/* See skips.h. A member of an earlier release says nothing of this: while one is there, nothing is skipped. */
+/* See skips.h. A member of an earlier release reports nothing about skips. While there is such a member, nothing is
+ * skipped. */
 #include "deploy/live/skips.h"
 
 #include <inttypes.h>
@@ -11,8 +12,8 @@
 
 #define NAME "halted"
 #define AGAIN_NS INT64_C(500000000)
-#define SURE_NS INT64_C(3000000000)      /* by then an entry that skips it would be here */
-#define PATIENCE_NS INT64_C(60000000000) /* for the majority: each may take long to come to the same error */
+#define SURE_NS INT64_C(3000000000)      /* by then an entry that skips the command would have arrived */
+#define PATIENCE_NS INT64_C(60000000000) /* for the majority: each node may take long to reach the error */
 
 /* ---- the node's thread ---- */
 
@@ -67,7 +68,8 @@ void skips_say(const struct live *l, json_t *o) {
     json_object_set_new(o, NAME, list);
 }
 
-/* Of what a node has applied and answered, the most that it ever said: its questions are older than its answers. */
+/* Keeps the highest applied and answered indices that a node has reported, because its questions can be older than its
+ * answers. */
 void skips_hear(struct live *l, uint16_t node, const json_t *o) {
     struct deploy_skips *s = &deploy_of(l)->skips;
     const json_t *list = json_object_get(o, NAME);
@@ -78,7 +80,7 @@ void skips_hear(struct live *l, uint16_t node, const json_t *o) {
     }
 }
 
-/* What becomes of the command at which this node's machine stands still; NULL: that is not known yet. */
+/* The action for the command at which this node's machine is halted; NULL: not decided yet. */
 static void (*decide(const struct live *l, uint64_t command, int64_t waits))(struct actor *a, struct order *o) {
     const struct deploy *h = deploy_of(l);
     unsigned members = 0, same = 0, executed = 0, answered = 0, earlier = 0;
@@ -112,7 +114,7 @@ void skips_tick(struct live *l) {
     o->kind = ORDER_CALL;
     o->call = call;
     o->operations = command;
-    o->detail = now - s->since <= PATIENCE_NS; /* an end before that has its reason in the others */
+    o->detail = now - s->since <= PATIENCE_NS; /* true: ended because peers executed it, not by timeout */
     order_give(&l->nodes[deploy_of(l)->self].actor, o);
 }
 

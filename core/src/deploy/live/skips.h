@@ -1,7 +1,7 @@
-/* Which command a user's own machine cannot execute, and what becomes of it (node/skip.h). Each node tells the others at which command its
- * machine stands still. The leader has it skipped once more than half of all members stand there. Not if another node has executed it and
- * told its client so: then this node's code is at fault, and the node ends with the error, as it does where half of the members have
- * executed it. */
+/* Handles a command that the user's machine cannot execute (node/skip.h). Each node reports the command at which its
+ * machine is halted. The leader proposes to skip it once more than half of all members are halted there. The exception
+ * is when another node has executed the command and answered its client: then this node's code is at fault, and the
+ * node ends with the error. It also ends if half of the members have executed the command. */
 #pragma once
 
 #include "deploy/live/node.h"
@@ -9,7 +9,7 @@
 /* The main thread. */
 void skips_say(const struct live *l, json_t *o);
 void skips_hear(struct live *l, uint16_t node, const json_t *o);
-void skips_tick(struct live *l); /* of a node that takes part; often */
+void skips_tick(struct live *l); /* often, while the node takes part */
 void skips_show(const struct live *l, struct node_view *v);
 
 /* The node's thread. */

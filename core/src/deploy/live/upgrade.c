@@ -1,4 +1,5 @@
-/* See upgrade.h. A member that says which machine it runs knows the entry, too; one of an earlier release says nothing. */
+/* See upgrade.h. A member that reports its machine also understands the log entry. A member of an earlier release
+ * reports nothing. */
 #include "deploy/live/upgrade.h"
 
 #include "deploy/live/join.h"
@@ -19,7 +20,7 @@ bool upgrade_done(const struct live *l) {
     return atomic_load(&deploy_of(l)->upgrade.state) == UPGRADE_DONE;
 }
 
-/* The node's thread. The order's data is what the log began with. */
+/* Runs on the node's thread. The order's data is the name of the machine that the log began with. */
 static void look(struct actor *a, struct order *o) {
     struct live_node *n = &a->live->nodes[a->id];
     struct protocol_status status;
@@ -33,7 +34,7 @@ static void look(struct actor *a, struct order *o) {
     if (o->detail && !done && status.role == QRT_ROLE_LEADER) host_upgrade(&n->host, name);
 }
 
-/* The first member that does not run this version, or has not said; 0: all do. */
+/* The first member that does not run this version, or has not reported; 0 if all run it. */
 static uint16_t first_other(const struct live *l) {
     const struct deploy *h = deploy_of(l);
     for (uint16_t i = 1; i <= h->config->last; i++)

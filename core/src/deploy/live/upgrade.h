@@ -1,12 +1,12 @@
-/* Another version of the user's own machine: its name is a term of the cluster, which changes at one entry of the log. The nodes come with
- * the new version one after the other, and execute commands on the state of the earlier one. Once every member has it, the leader proposes
- * the entry, at which each node migrates its state (ENTRY_MACHINE). */
+/* Upgrades the user's machine to a new version. The machine's name is a fixed option, which changes at one log entry.
+ * Nodes restart with the new version one by one, and keep executing commands on the old version's state. Once every
+ * member runs the new version, the leader proposes the entry (ENTRY_MACHINE) at which each node migrates its state. */
 #pragma once
 
 #include "deploy/live/node.h"
 
 /* The main thread. */
-void upgrade_say(const struct live *l, json_t *o); /* which machine this node runs, into what all are told */
+void upgrade_say(const struct live *l, json_t *o); /* adds this node's machine to the message to peers */
 void upgrade_hear(struct live *l, uint16_t node, const json_t *o);
-bool upgrade_done(const struct live *l); /* the state is that of this node's version, by now */
-void upgrade_tick(struct live *l);       /* of a node that takes part; once a second */
+bool upgrade_done(const struct live *l); /* whether the state has this node's version */
+void upgrade_tick(struct live *l);       /* once a second, while the node takes part */

@@ -1,4 +1,4 @@
-/* See verify.h. A node of version 0.1.0 says nothing of this, and is not asked. */
+/* See verify.h. A node of version 0.1.0 reports no digests, and is not asked. */
 #include "deploy/live/verify.h"
 
 #include <inttypes.h>
@@ -12,29 +12,30 @@
 
 #define LOOK_NS INT64_C(1000000000)
 #define SHOW_NS INT64_C(20000000)
-#define SHARE 64 /* a look that takes long, of many sessions, takes no more of the node's time than this part */
-#define PATIENCE_NS (3 * LOOK_NS) /* until all who are there have said what they were */
-/* The number is that of the hashes: a version that hashes otherwise takes the next, and is not compared with this one. */
+#define SHARE 64 /* computing digests, which is slow with many sessions, takes at most 1/SHARE of the node's time */
+#define PATIENCE_NS (3 * LOOK_NS) /* time for all reachable peers to report their digests */
+/* The number is the version of the hashes. A release that hashes differently uses the next number, and is not compared
+ * with this one. */
 #define NAME "digests-1"
 #define FORM(hex) "%" hex " %" hex " %" hex " %" hex
 
 struct verify {
-    struct digests own; /* the node's thread's, with `next` */
+    struct digests own; /* used only by the node's thread, like `next` */
     struct lineage lineage;
-    int64_t next, shows; /* the digests, and the lineage */
-    /* With the hand's mutex. */
-    struct digests shown; /* of its own; zeroed while its host is down */
+    int64_t next, shows; /* when to publish the digests, and the lineage */
+    /* Guarded by the mutex of struct deploy. */
+    struct digests shown; /* this node's; zeroed while its host is down */
     struct lineage applied;
     bool stopped;
-    /* The main thread's. */
+    /* Used only by the main thread. */
     char folder[DEPLOY_FOLDER_MAX];
-    uint64_t saved, saved_news; /* what its file has applied, and lineage_news of that */
-    int64_t saves;              /* not again before that time, but for news */
+    uint64_t saved, saved_news; /* the applied index in the lineage file, and its lineage_news */
+    int64_t saves;              /* the earliest next save, unless lineage_news changes */
     struct digests all[FAULT_NODES_MAX + 1];
     struct replicas_verdict verdict;
-    int64_t since;                /* that is the verdict, */
-    bool told;                    /* and people know it */
-    char why[ERROR_TEXT_MAX / 2]; /* it was stopped */
+    int64_t since;                /* since when the verdict has held */
+    bool told;                    /* the verdict has been logged */
+    char why[ERROR_TEXT_MAX / 2]; /* why the node was stopped */
 };
 
 /* ---- the main thread ---- */
@@ -66,7 +67,7 @@ static void stop_host(struct actor *a, struct order *o) {
     pthread_mutex_unlock(&h->mutex);
 }
 
-/* For people. */
+/* The verdict as text for the operator. */
 static void say(const struct live *l, struct replicas_verdict v, char *out, size_t size) {
     v.who = deploy_of(l)->config->nodes[v.who].node;
     const struct machine_class *machine = l->config.machine;
@@ -196,8 +197,8 @@ void verify_begin(struct live_node *n) {
     n->host.lineage = &c->lineage;
 }
 
-/* Soon, because who asks after a copy ran on its own is held against it. A node that has restarted applies its log again: until it is as
- * far as before, what it had applied stands. */
+/* Publishes the lineage promptly, because it is compared with that of a joining node, whose copy may have run on its
+ * own. A restarted node applies its log again; until it has caught up, the earlier lineage stays. */
 static void show_lineage(struct deploy *h, int64_t now) {
     struct verify *c = h->verify;
     if (now < c->shows || c->lineage.to <= c->applied.to) return;
@@ -223,9 +224,9 @@ int64_t verify_tick(struct actor *a) {
     return c->next = now + LOOK_NS + SHARE * (live_now(a->live) - now);
 }
 
-/* ---- beginning and end ---- */
+/* ---- start and stop ---- */
 
-/* That checker says that nobody applies another entry at an index. */
+/* The checker "replicated-log" promises that all nodes apply the same entry at each index. */
 struct verify *verify_new(const struct live *l) {
     const struct protocol *p = l->config.protocol;
     const char *judged = protocol_judged_by(p, l->config.protocol_options);

@@ -1,12 +1,13 @@
-/* Replicas that differ are noticed: nodes tell each other, once a second and with the answers of join.h, what they were at the places of
- * their logs that all note. Whom the majority contradicts stops; his process goes on, and says why. */
+/* Detects diverged replicas. Once a second, in the answers of join.h, nodes exchange digests of their state at log
+ * indices that all of them record. A node that the majority contradicts stops taking part. Its process keeps running,
+ * and reports why. */
 #pragma once
 
 #include "deploy/live/node.h"
 
 struct verify;
 
-/* NULL where the protocol does not promise that replicas are alike: nothing of this is done then. */
+/* Returns NULL, which disables these checks, if the protocol does not promise identical replicas. */
 struct verify *verify_new(const struct live *l);
 void verify_free(struct deploy *h);
 
@@ -16,15 +17,16 @@ void verify_say(const struct live *l, json_t *answer);
 void verify_hear(struct live *l, uint16_t node, const json_t *answer);
 void verify_show(const struct live *l, struct node_view *v);
 
-/* What its folder has applied (node/lineage.h), before its host starts. last: of its log, which a disk may have lost a part of. */
+/* Loads the folder's lineage (node/lineage.h) before the host starts. last: the log's last index; the disk may have
+ * lost later entries. */
 void verify_load(const struct live *l, const char *folder, uint64_t last);
-/* Once a second; and at once when there are news, as a copy of the cluster may run on its own for a moment only. */
+/* Saves the lineage once a second, and at once when lineage_news changes, because a copy of the cluster may run on its
+ * own only briefly. */
 void verify_save(const struct live *l);
 void verify_say_lineage(const struct live *l, json_t *o);
-uint64_t verify_parts(const struct live *l,
-                      const json_t *o); /* the entry from which on the speaker's is another's; 0: none */
+uint64_t verify_parts(const struct live *l, const json_t *o); /* the first entry at which the peer differs, or 0 */
 
 /* ---- the node's thread ---- */
 
 void verify_begin(struct live_node *n); /* before its host starts */
-int64_t verify_tick(struct actor *a);   /* when it wants to be called again */
+int64_t verify_tick(struct actor *a);   /* returns when to call it next */

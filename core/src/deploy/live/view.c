@@ -1,7 +1,7 @@
 /* A node's view as a JSON object, from the process of a node by hand to its clients: one table for both ends.
  *
- * What an answer lacks is 0, so that a node of another version can be asked; what has the wrong type, or is no value of its
- * field, makes the whole answer unsound. */
+ * A missing field is 0, so that nodes of other versions can be asked. A field with the wrong type or an invalid value
+ * makes the whole answer invalid. */
 #include <stddef.h>
 #include <string.h>
 
@@ -75,14 +75,14 @@ static const struct field fields[] = {
 
 /* ---- writing ---- */
 
-/* Of so many bytes; base/bytes.h has made sure of a little-endian machine. */
+/* Reads a number of `size` bytes. base/bytes.h ensures a little-endian machine. */
 static uint64_t number_of(const void *place, size_t size) {
     uint64_t number = 0;
     memcpy(&number, place, size);
     return number;
 }
 
-/* What it hears of its peers, by its failure detector; nothing without one. */
+/* What the node's failure detector reports about each peer. Empty without a detector. */
 static json_t *write_heard(const struct node_view *v, uint16_t nodes) {
     static const struct hearing nothing;
     json_t *list = json_array();
@@ -148,7 +148,7 @@ static bool read_suspects(const json_t *list, struct node_view *v) {
     return !list || json_is_array(list);
 }
 
-/* A node of an earlier release has none. */
+/* A node of an earlier release sends no sample. */
 static void read_sample(const json_t *list, struct vitals *s) {
     *s = SAMPLE_UNKNOWN;
     for (size_t m = 0; m < METRICS && m < json_array_size(list); m++)

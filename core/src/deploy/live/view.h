@@ -1,11 +1,11 @@
-/* A node's view on its way from a node by hand to its clients. */
+/* Encodes a node's view, which a node by hand sends to its clients. */
 #pragma once
 
 #include <jansson.h>
 
 #include "runtime/live/live.h"
 
-/* To be released. nodes: so many there are. */
+/* The caller releases the result. nodes: the number of nodes. */
 json_t *view_write(const struct node_view *v, uint16_t nodes);
-/* False: what a peer sent is no view; *v is then of no use. */
+/* False: the JSON is not a valid view, and *v must not be used. */
 bool view_read(const json_t *o, struct node_view *v);

@@ -1,5 +1,5 @@
-/* quorate wait: for rolling restarts. The next node may be restarted once every member is there again and has all that was committed: a
- * majority without it then serves on, and nothing is on fewer disks than it should be. */
+/* quorate wait: for rolling restarts. The next node may be restarted once every member is back and has all committed
+ * entries. Then a majority keeps serving without that node, and no entry is on fewer disks than it should be. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,9 +11,9 @@
 
 struct waiting {
     struct cluster *cluster;
-    uint64_t target; /* what was committed when the cluster was first seen to serve; 0: it was not yet */
+    uint64_t target; /* the commit index when the cluster was first seen serving; 0: not seen yet */
     uint16_t members;
-    char why[ERROR_TEXT_MAX - 64]; /* it goes on */
+    char why[ERROR_TEXT_MAX - 64]; /* why it is still waiting */
 };
 
 static bool serves(struct waiting *w) {
@@ -67,7 +67,7 @@ static bool all_are_back(struct waiting *w) {
     return true;
 }
 
-/* By every member, for this client's key: time does not help. */
+/* Whether every member refuses this client's key. Then waiting does not help. */
 static bool is_refused(struct cluster *c) {
     bool refused = true;
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
