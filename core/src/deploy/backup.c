@@ -17,7 +17,7 @@
 enum { VERSION = 1, FRONT = 24, ABOUT_MAX = 1 << 20 };
 static const char magic[8] = "QRTBACK";
 
-/* ---- what it is ---- */
+/* ---- metadata ---- */
 
 void backup_say(const struct backup *b, json_t *o) {
     char file[CHECKPOINT_NAME_SIZE];
@@ -118,7 +118,7 @@ qrt_status backup_read(const char *path, struct backup *b, struct store_identity
     return status;
 }
 
-/* ---- telling ---- */
+/* ---- reporting ---- */
 
 static void tell(const char *path, const struct backup *b, const struct checkpoint_loaded *loaded, struct buffer *out) {
     char when[32] = "";
@@ -158,7 +158,7 @@ static void give(void *loaded, const struct store_visitor *visitor) {
     visitor->checkpoint(visitor->context, &c);
 }
 
-/* As the nodes will read it at their start. */
+/* Reads the checkpoint as the nodes will read it when they start. */
 static qrt_status read_again(const char *path, const struct cluster *c, struct checkpoint_loaded *loaded,
                              struct recall *recall, struct error *e) {
     uint16_t members[DEPLOY_PLACES];

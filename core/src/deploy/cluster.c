@@ -1,4 +1,4 @@
-/* A cluster of nodes started by hand is a live cluster like others, of which this process runs one node, or none. */
+/* A cluster of nodes started by hand is a live cluster in which this process runs one node, or only clients. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 
 #define FIXED_MAX 11
 
-/* Nodes share a seed, so that their fault engines judge alike; a client's draws are its own. */
+/* Nodes share a seed, so that their fault engines decide alike. A client gets a random seed. */
 static uint64_t seed_of(const struct deploy_config *c) {
     uint64_t seed = c->cluster_id;
     if (!c->self && getrandom(&seed, sizeof seed, 0) != sizeof seed) seed = c->cluster_id;
@@ -21,12 +21,12 @@ struct deploy_settings {
     char nodes[8], spares[8], seed[24];
 };
 
-/* How many may join while it runs. */
+/* How many nodes may join the running cluster. */
 static int room_of(const struct deploy_file *f) {
     return deploy_may_change(f) ? DEPLOY_PLACES - f->config.node_count : 0;
 }
 
-/* What the file means, as every cluster's options; how many. It refers to both. */
+/* Translates the file into cluster options, and returns their count. The options point into f and s. */
 static size_t settings_of(const struct deploy_file *f, struct deploy_settings *s) {
     snprintf(s->nodes, sizeof s->nodes, "%u", f->config.node_count);
     snprintf(s->seed, sizeof s->seed, "%llu", (unsigned long long)seed_of(&f->config));
@@ -58,7 +58,7 @@ qrt_status deploy_check(const struct deploy_file *f, struct error *e) {
     return c ? QRT_OK : e->status;
 }
 
-/* What the node's log began with counts until the log says otherwise, whatever the file wants by now. */
+/* Uses the `sessions` value that the node's log began with, not the file's. Only a log entry can change it. */
 static void keep_sessions(const struct deploy_config *c, struct member *m, qrt_option *list, size_t *count) {
     char folder[DEPLOY_FOLDER_MAX];
     size_t at = 0;
@@ -81,7 +81,7 @@ struct cluster *deploy_cluster(const struct deploy_file *f, struct error *e) {
     extras.hosting = f->config.self ? &deploy_node_hosting : &deploy_client_hosting;
 #endif
     struct cluster *c = cluster_new_with(f->protocol, s.list, count, f->machine, &extras, e);
-    if (c && !f->config.self) c->config.founders = 0; /* its nodes' affair */
+    if (c && !f->config.self) c->config.founders = 0; /* only the nodes need this */
     free(m);
     return c;
 }

@@ -1,10 +1,10 @@
-/* Where the copies of a cluster file differ: every host has one, and they must say the same. */
+/* Compares copies of a cluster file. Every host has a copy, and the copies must agree. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "deploy/deploy.h"
 
-/* What each host may have its own way. */
+/* Settings that may differ between hosts. */
 static const char own[] = "data log metrics capture capture_size bind";
 
 struct said {
@@ -59,7 +59,8 @@ static void say(struct buffer *out, const struct copy *c, const struct said *s) 
     if (*s->key) buffer_printf(out, " %s = %s", s->key, s->text);
 }
 
-/* What `a` has and `b` has not, or (`both`) otherwise. A table that is missing says it for its keys. */
+/* Lists the items that `a` has and `b` lacks; with `both`, also those whose values differ. A missing table is reported
+ * once, not for each key. */
 static size_t differences(const struct copy *a, const struct copy *b, bool both, struct buffer *out) {
     size_t count = 0;
     for (size_t i = 0; i < a->count; i++) {

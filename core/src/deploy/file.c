@@ -1,7 +1,7 @@
 /* The cluster file: TOML that all nodes and clients of a cluster started by hand share; it holds no secret.
  *
  *     [cluster]
- *     name = "orders"              # seals messages and marks data: no two clusters of one name
+ *     name = "orders"              # seals messages and marks data: must be unique
  *     protocol = "..."             # default: the first of protocol/list.h
  *     data = "/var/lib/quorate"    # default: "data" beside the file; node 2 has n2 in it
  *     quorum = "majority"          # and further options of clusters: see file_options
@@ -13,13 +13,14 @@
  *     endpoint = "tcp://10.0.0.1:7001"
  *     bind = "tcp://0.0.0.0:7001"  # where it listens; default: the endpoint
  *     key = "..."                  # its public key: `quorate keygen` writes it
- *     added = true                 # it joined a running cluster, or (removed) left it for good: `quorate member` writes that
+ *     added = true                 # it joined later (removed = true: it has left); written by `quorate member`
  *
  *     [client.alice]
  *     key = "..."
  *     role = "write"               # read, write or admin
  *
- * Parsing only collects; what concerns several lines is checked at the end. Whoever listens beyond this host needs keys. */
+ * Parsing only collects values; rules that span several lines are checked at the end. A node that accepts connections
+ * from other hosts needs keys. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +31,7 @@
 #include "base/unicode.h"
 #include "deploy/deploy.h"
 
-/* The options of clusters that a file may set; the others are of the simulator, or follow from the file. */
+/* The cluster options that a file may set. The others belong to the simulator, or follow from the file. */
 static const char *const file_options[] = {
     "machine",          "quorum",
     "detector",         "detector_interval",
@@ -125,7 +126,7 @@ static qrt_status add_setting(struct deploy_file *f, const struct toml_item *ite
     return QRT_OK;
 }
 
-/* Or there would be a folder of that name. */
+/* Refuses ~ in a path, which would create a folder named "~". */
 static qrt_status check_home(const struct toml_item *item, struct error *e) {
     const char *home = strstr(item->text, "~/");
     if (!home || (home > item->text && home[-1] != ':')) return QRT_OK; /* log = "info:~/node.log" */
@@ -231,7 +232,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     return cluster ? on_cluster(f, item, e) : add_setting(f, item, e);
 }
 
-/* ---- the whole ---- */
+/* ---- checks of the whole file ---- */
 
 const struct deploy_setting *deploy_setting_named(const struct deploy_file *f, const char *name) {
     for (size_t i = 0; i < f->setting_count; i++)
@@ -247,7 +248,8 @@ bool deploy_may_change(const struct deploy_file *f) {
     return p && protocol_changes_by_hand(p) && majority && !captures && f->config.node_count < DEPLOY_PLACES;
 }
 
-/* Each option by itself, for its line; whether they fit each other is found when the cluster is made. */
+/* Checks each option alone, so that an error can name its line. Combinations are checked when the cluster is
+ * created. */
 static qrt_status check_settings(struct deploy_file *f, struct error *e) {
     const struct protocol *p = protocol_named(f->protocol, e);
     struct cluster_options options;
@@ -280,7 +282,7 @@ static bool local_only(const char *endpoint) {
     return false;
 }
 
-/* Where another was that has left may be a new one. */
+/* Members need distinct endpoints. A new node may reuse the endpoint of a removed node. */
 static qrt_status check_place(const struct deploy_config *c, uint16_t node, struct error *e) {
     for (uint16_t k = 1; k < node; k++)
         if (deploy_is_member(c, node) && deploy_is_member(c, k) &&
@@ -290,7 +292,7 @@ static qrt_status check_place(const struct deploy_config *c, uint16_t node, stru
     return QRT_OK;
 }
 
-/* Whoever came later has the place of one with whom the cluster began, or of one who had it since. */
+/* Assigns each node that was added later to its place, replacing the founder or added node that had it. */
 static qrt_status seat(struct deploy_file *f, struct error *e) {
     struct deploy_config *c = &f->config;
     for (uint16_t i = DEPLOY_PLACES + 1; i <= FAULT_NODES_MAX && c->node_count <= DEPLOY_PLACES; i++) {
@@ -330,7 +332,7 @@ static qrt_status check_node(struct deploy_config *c, uint16_t place, struct err
     return check_place(c, place, e);
 }
 
-/* Those with whom the cluster began are numbered without gaps. */
+/* The founders must be numbered without gaps. */
 static qrt_status check_nodes(struct deploy_file *f, struct error *e) {
     struct deploy_config *c = &f->config;
     if (!*c->cluster) return error_set(e, QRT_EINVAL, "[cluster] has no name");
@@ -367,7 +369,7 @@ static void who_at(const struct deploy_config *c, size_t i, char out[DEPLOY_NAME
         snprintf(out, DEPLOY_NAME_MAX + 16, "client %s", c->clients[i - c->last].name);
 }
 
-/* Who is meant must be known by the key alone. */
+/* A key alone must identify its node or client, so keys must be distinct. */
 static qrt_status check_keys(struct deploy_file *f, bool needed, struct error *e) {
     struct deploy_config *c = &f->config;
     size_t count = c->last + c->client_count, known = 0;
@@ -396,7 +398,7 @@ static qrt_status check_keys(struct deploy_file *f, bool needed, struct error *e
     return QRT_OK;
 }
 
-/* The file's own paths start where it lies. */
+/* A relative data path starts at the cluster file's folder. */
 static qrt_status place_data(struct deploy_file *f, const char *path, struct error *e) {
     char *real = realpath(path, NULL), *slash = real ? strrchr(real, '/') : NULL;
     char data[OPTION_TEXT_MAX];

@@ -7,7 +7,7 @@
 
 #include "deploy/deploy.h"
 
-/* Of the options of clusters; beside them the number of nodes and the protocol. */
+/* The fixed cluster options. The number of nodes and the protocol are fixed too. */
 static const char agreed[] = "machine quorum sessions";
 
 bool fixed_options_add(struct fixed_options *t, const char *name, const char *value, unsigned line) {
@@ -20,7 +20,7 @@ bool fixed_options_add(struct fixed_options *t, const char *name, const char *va
     return true;
 }
 
-/* Those of a table whose names are listed, with the file's value or the default. */
+/* Adds the table's options that `list` names, each with the file's value or the default. */
 static void add_listed(struct fixed_options *t, const struct deploy_file *f, const struct option_table *table,
                        size_t size, const char *list) {
     void *options = mem_zero(1, size + 1);

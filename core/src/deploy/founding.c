@@ -23,9 +23,9 @@ struct founding {
     struct error error;
 };
 
-/* ---- who may ---- */
+/* ---- preconditions ---- */
 
-/* Its name, where a program of the user's own brings the machine, and the cluster file cannot name it; else NULL. */
+/* The machine's name if it is the user's own, which a cluster file cannot name; else NULL. */
 static const char *own_machine(const struct fixed_options *t) {
     const char *machine = fixed_options_value(t, "machine");
     return machine && !machine_find(machine) ? machine : NULL;
@@ -71,7 +71,7 @@ qrt_status founding_fits(const struct deploy_config *c, const struct protocol *p
     return QRT_OK;
 }
 
-/* ---- what they get ---- */
+/* ---- the new nodes' data ---- */
 
 void founding_checkpoint(void *founding, const struct store_checkpoint *c) {
     struct founding *f = founding;
@@ -97,7 +97,7 @@ void founding_pardon(struct founding *f, const struct recall *log) {
 
 /* ---- the folders ---- */
 
-/* A start that was refused may have left the folder with its lock. */
+/* Ignores the lock file, which a refused start may have left in the folder. */
 static bool holds_something(const char *path) {
     DIR *folder = opendir(path);
     bool something = false;
@@ -146,13 +146,14 @@ struct founding *founding_new(const struct deploy_config *c, struct error *e) {
     return NULL;
 }
 
-/* ---- who they are ---- */
+/* ---- the new nodes' identities ---- */
 
 static void draw(void *out, size_t size) {
     while (getrandom(out, size, 0) != (ssize_t)size) {}
 }
 
-/* What all new members have alike. The life is above the old one's, and no other's. */
+/* Fills in what all new members share. The new `life` is higher than the old cluster's, and unique by its random
+ * bits. */
 static void found(const struct deploy_config *c, const struct member *old, struct member *m) {
     *m = (struct member){.store = c->cluster_id, .terms = c->terms};
     text_format(m->cluster, sizeof m->cluster, "%s", c->cluster);
@@ -186,7 +187,7 @@ static qrt_status name_folders(const struct deploy_config *c, struct error *e) {
         deploy_folder(c, i, ".new", made);
         deploy_folder(c, i, "", path);
         deploy_folder(c, i, "/lock", lock);
-        unlink(lock); /* all that is there, if anything is */
+        unlink(lock); /* the only file that the folder may contain */
         if (rename(made, path)) return error_set(e, QRT_EIO, "naming %.300s failed: %s", path, strerror(errno));
     }
     if (folder_sync(c->data)) return QRT_OK;

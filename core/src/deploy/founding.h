@@ -1,8 +1,8 @@
-/* The data folders of a new cluster by hand that begins with an old one's data (rebuild.h, backup.h): the same for each of its nodes, so
- * that none of them can be elected without it.
+/* Creates the data folders of a new cluster by hand from an old cluster's data (rebuild.h, backup.h). Every node gets
+ * the same data, so that no node can be elected without it.
  *
- * Each folder is made under another name, which it changes last: a folder that is half made is no node's. All of them know each other as
- * founders, and say that they have taken part: so as many as it takes to elect are enough to begin. */
+ * Each folder is created under a temporary name and renamed last, so no node can start from a half-made folder. The
+ * folders list each other as founders and are marked as having taken part, so an election quorum is enough to start. */
 #pragma once
 
 #include "cluster/cluster.h"
@@ -13,19 +13,20 @@
 
 struct founding;
 
-/* How a member of the new cluster reads the old one's records. */
+/* The config with which a member of the new cluster reads the old cluster's records. */
 struct protocol_config founding_reads(const struct cluster *c, uint16_t members[DEPLOY_PLACES]);
-/* Whether a cluster of that file may begin with such data; old, cluster, id: what nodes of the old one had agreed upon, their cluster's
- * name, and its id in their stores. */
+/* Whether a cluster of that file may start from the old data. old: the old cluster's fixed options; cluster: its name;
+ * id: its id in its stores. */
 qrt_status founding_fits(const struct deploy_config *c, const struct protocol *p, const struct fixed_options *old,
                          const char *cluster, uint64_t id, struct error *e);
-/* Refuses where a node's folder holds something already. */
+/* Fails if a node's folder is not empty. */
 struct founding *founding_new(const struct deploy_config *c, struct error *e);
-/* Each goes to every node (struct store_visitor); what goes wrong is said in the end. */
+/* Callbacks of struct store_visitor that write to every node's store. founding_end reports their errors. */
 void founding_checkpoint(void *founding, const struct store_checkpoint *c);
 void founding_record(void *founding, const struct store_record *record);
-/* Behind what was read so: that nobody is behind, and who the members are now. */
+/* Appends the record log->pardon after the copied log. It says that no node has to catch up, and who the members are
+ * now. */
 void founding_pardon(struct founding *f, const struct recall *log);
-/* Names the folders, unless something went wrong, here or, as `status` says with *e, at its caller's. Frees. old: what a node of the old
- * cluster was there. */
+/* Renames the folders and frees f. Nothing is renamed after an error, here or in the caller (`status` and *e). old: the
+ * member file of a node of the old cluster. */
 qrt_status founding_end(struct founding *f, const struct member *old, qrt_status status, struct error *e);

@@ -1,39 +1,42 @@
-/* A node by hand asks before it takes part: the rules, as a function of its folder and of what the others have said.
+/* A node by hand asks its peers before it takes part. These are the rules, as a function of its folder and their
+ * answers.
  *
- * A member promises: it votes, and acknowledges entries. It has to stand by that after every start, and its folder is all that it
- * has. But people format a new folder for a disk that died, put back last week's copy, start a copy on another host; and no folder
- * can tell that this was done to it. The others can, as they have heard the promises.
+ * A member makes promises: it votes, and it acknowledges entries. It must keep them after every restart, and its folder
+ * is its only memory. But operators format a new folder for a dead disk, restore last week's copy, or start a copy on
+ * another host. A node cannot detect this from its folder. Its peers can, because they received the promises.
  *
- *  1. Founding. A format draws a number. A member that has heard the numbers of all, each from its owner, and that nobody has taken part
- *     yet, writes them down as the founders (it confirms) and says so; it never writes down others. When all have confirmed the same,
- *     the cluster begins.
- *  2. Incarnations. Each start takes a number above all that anybody has heard of, writes it down, tells it to those who are there, and
- *     only then takes part.
- *  3. Asking. Once the cluster has begun, a member asks all others at its start, and waits until a quorum to elect, itself included,
- *     has answered, and for everybody else who may still answer. It is behind if somebody has heard of a later incarnation than its
- *     folder has, or was told of more than that holds (memory.h); or if its folder has a number that is not the founders'.
- *  4. Who is behind starts as one whose disk was damaged: its protocol lets it catch up before it counts.
+ *  1. Founding. Formatting draws a random number. A member that has heard every member's number from its owner, and
+ *     that no member has taken part yet, stores these numbers as the founders ("confirms") and announces that. It never
+ *     stores another list. The cluster begins when all members have confirmed the same list.
+ *  2. Incarnations. Each start takes a number higher than any that a member has heard of, stores it, and announces it
+ *     to the reachable peers. Only then does the node take part.
+ *  3. Asking. Once the cluster has begun, a starting member asks all others. It waits until an election quorum, itself
+ *     included, has answered, and also for every other peer that may still answer. It is stale (JOIN_BEHIND) if a peer
+ *     has heard of a later incarnation than the folder has, if a peer was promised more than the folder holds
+ *     (memory.h), or if the folder's number is not among the founders.
+ *  4. A stale node starts as if its disk were damaged: its protocol makes it catch up before it counts.
  *
- * Why no acknowledged write is lost.
- *  - A founder has forgotten nothing. Nobody takes part before all have confirmed one list, and none confirms a second one. So when it
- *    began, M's folder was the one with M's number in it. An earlier cluster of these members would have had a list of its own, which
- *    all had confirmed: for another to come about, every single folder must have been given up since.
- *  - Who was formatted after that has another number, and every folder that is left says so. So it is behind, whoever answers.
- *  - An old copy of a folder lacks what M did later. Let M have promised P something that its folder lacks, in the incarnation s. If the
- *    copy is older than s, P has heard of s; if not, P was told of more than the copy holds. So M is behind if P answers, and it waits
- *    for everybody who is there. What only those have heard who are down stays unknown: nobody is left who could tell. That is why
- *    an empty folder is better than an old one.
+ * Why no acknowledged write is lost:
+ *  - A founder has forgotten nothing. No member takes part before all have confirmed one list, and no member confirms
+ *    a second list. So when the cluster began, M's folder was the one with M's number. An earlier cluster of these
+ *    members would have had its own list, confirmed by all. A new list can arise only if every folder was discarded.
+ *  - A folder that was formatted later has a different number, as every remaining folder can testify. So the node is
+ *    stale, whichever peers answer.
+ *  - An old copy of a folder lacks what M did later. Suppose that M, in incarnation s, promised P something that the
+ *    copy lacks. If the copy is older than s, P has heard of s. If not, P was promised more than the copy holds. So M
+ *    is found stale if P answers, and M waits for every peer that is up. A promise known only to peers that are down
+ *    cannot be detected. That is why an empty folder is safer than an old one.
  *
- * Why nobody waits for ever. Whoever asks also answers, from his folder, at once; so as many as it takes to elect are enough, in
- * whatever order they come up: after a power cut of all, with one disk gone for good, one alone in a cluster of one. Nobody is behind
- * whose folder is as he left it, because all that others have heard of him was durable before he said it. Folders of 0.1.0 have
- * no numbers: they have taken part, with incarnation 0, and nobody has heard of a later one. A peer of 0.1.0 does not answer; it
- * remembers nothing. Only a new cluster waits for each of its members, once: a member that is not there might have lost, with its
- * folder, all that ever tells of an earlier cluster.
+ * Why no node waits forever: a node that is asking also answers at once, from its folder. So an election quorum is
+ * enough, in whatever order the nodes start: after a power failure of all nodes, with one disk lost permanently, or in
+ * a cluster of one. An intact folder is never stale, because a node makes everything durable before it tells others.
+ * Folders of version 0.1.0 have no numbers: they count as having taken part with incarnation 0, and no peer has heard
+ * of a later one. A peer of version 0.1.0 does not answer, and remembers nothing. Only a new cluster waits for all its
+ * members, once: an absent member's folder might hold the only evidence of an earlier cluster.
  *
- * Who is added later (deploy/live/members.h) is no founder, so an empty folder of his is behind, the first as any later one: nobody need
- * know whether he had promised something. Where members have changed, those of the latest roster that anybody knows are asked, and a
- * majority of its voters is enough. */
+ * A member that is added later (deploy/live/members.h) is not a founder, so its empty folder is always stale, even at
+ * its first start. No peer needs to know whether it has promised anything. After membership changes, a node asks the
+ * members of the latest roster that it or a peer knows, and a majority of that roster's voters is enough. */
 #include "deploy/join_rules.h"
 
 #include <stdio.h>
@@ -60,14 +63,14 @@ static bool heard(const struct join_facts *j, uint16_t peer) {
     return peer != j->self && j->state[peer] == JOIN_HEARD && !in_set(j->gone, peer);
 }
 
-/* The first peer in that state; 0: there is none. */
+/* The first peer in that state, or 0. */
 static uint16_t first_in(const struct join_facts *j, enum join_peer state) {
     for (uint16_t i = 1; i <= j->members; i++)
         if (i != j->self && j->state[i] == state && !in_set(j->gone, i)) return i;
     return 0;
 }
 
-/* The first member whose number is not the one in that list; 0: they are the same. */
+/* The first member whose number differs from that list; 0 if all match. */
 static uint16_t first_other(const struct join_facts *j, const uint64_t *numbers) {
     for (uint16_t i = 1; i <= founders(j); i++)
         if (numbers[i] != (i == j->self ? j->own.number : j->answers[i].standing.number)) return i;
@@ -96,7 +99,7 @@ static struct join_verdict too_few(const struct join_facts *j) {
     return verdict(JOIN_WAITS, JOIN_FEW, absent ? absent : first_in(j, JOIN_UNHEARD));
 }
 
-/* Somebody who knows that our folder is not all that we had. */
+/* Looks for a peer that knows that our folder has lost something. */
 static struct join_verdict witness(const struct join_facts *j) {
     for (uint16_t i = 1; i <= j->members; i++)
         if (heard(j, i) && j->answers[i].incarnation > j->own.incarnation)
@@ -106,7 +109,7 @@ static struct join_verdict witness(const struct join_facts *j) {
     return verdict(JOIN_SOUND, JOIN_FINE, 0);
 }
 
-/* Of a folder that has not taken part yet, where others have. */
+/* Judges a folder that has not taken part yet, in a cluster that has begun. */
 static struct join_verdict belongs(const struct join_facts *j) {
     uint16_t stranger = 0;
     for (uint16_t i = 1; i <= j->members; i++) {

@@ -1,13 +1,13 @@
-/* Keys of nodes and clients started by hand. A secret key lies in a file of its own, mode 0600, as TOML:
+/* Keys of nodes and clients started by hand. Each secret key is in its own file, mode 0600, as TOML:
  *
  *     # The secret key of n2 of orders. Keep it there.
  *     [key]
  *     public = "..."
  *     secret = "..."
  *
- * Whose key it is, the cluster file says. There keygen writes the public keys: each new line behind its table's head, an old one
- * replaced; nothing else of the file changes. File and keys are written beside and renamed, so that a crash leaves the old
- * or the new. */
+ * The cluster file says who owns a key. keygen writes the public keys there: a new line goes after its table's header,
+ * an old line is replaced, and nothing else changes. The file and the keys are written under a temporary name and
+ * renamed, so a crash leaves the old or the new version. */
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
@@ -89,7 +89,7 @@ static qrt_status beside(const char *path, const char *name, char out[PATH_MAX_H
     return error_set(e, QRT_ETOOLARGE, "the path of %s is too long", path);
 }
 
-/* ---- who runs ---- */
+/* ---- this process's identity ---- */
 
 static qrt_status find_client(struct deploy_config *c, const char *key, struct error *e) {
     for (size_t i = 0; i < c->client_count; i++)
@@ -103,7 +103,7 @@ static qrt_status find_client(struct deploy_config *c, const char *key, struct e
                      key);
 }
 
-/* The secret of the only client whose key lies beside the file: nobody else can be meant. */
+/* Finds the secret key of the only client that has a key beside the file. Fails if the choice is ambiguous. */
 static qrt_status only_client(const struct deploy_config *c, const char *path, char out[PATH_MAX_HERE],
                               struct error *e) {
     char file[PATH_MAX_HERE], names[256] = "";
@@ -220,16 +220,16 @@ qrt_status deploy_text_write(const char *path, const struct buffer *text, struct
 struct keygen {
     const char *path, *rotate, *text;
     const struct deploy_config *config;
-    struct buffer out; /* the cluster file as it will be */
-    size_t copied;     /* of the old text */
+    struct buffer out; /* the new text of the cluster file */
+    size_t copied;     /* bytes of the old text */
     char name[DEPLOY_NAME_MAX];
-    const char *new; /* the key that stands in the file already: its line is left out */
+    const char *new; /* this table's new key, already written: the old key's line is dropped */
     struct key_file key;
     json_t *made;
     bool rotated;
 };
 
-/* Who has a successor needs none any more. */
+/* A node whose place was reused needs no key, and gets "-". */
 static const char *present_key(const struct deploy_config *c, const char *name, bool node) {
     uint16_t place = node ? deploy_find(c, (uint16_t)strtoul(name + 1, NULL, 10)) : 0;
     if (node) return place ? c->nodes[place].public_key : "-";
@@ -243,7 +243,7 @@ static void copy_until(struct keygen *g, size_t at) {
     g->copied = at;
 }
 
-/* A table's head: a new key's line goes right behind it. */
+/* Handles a table's header. A new key's line goes right after it. */
 static qrt_status on_table(struct keygen *g, const struct toml_item *item, struct error *e) {
     bool node = !strncmp(item->table, "node.", 5), client = !strncmp(item->table, "client.", 7);
     char file[PATH_MAX_HERE];

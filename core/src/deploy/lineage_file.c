@@ -12,7 +12,7 @@
 #include "base/hash.h"
 #include "base/hex.h"
 
-/* Its number is that of the hashes, as with digests. */
+/* The number is the version of the hashes, as with digests. */
 #define NAME "lineage-1"
 #define MAGIC "QRTKIN1"
 
@@ -50,7 +50,7 @@ void lineage_file_load(const char *folder, struct lineage *l) {
     free(path);
 }
 
-/* Under another name first: a kill in the middle leaves what was there. */
+/* Writes a temporary file and renames it, so a kill leaves the old file intact. */
 bool lineage_file_save(const char *folder, const struct lineage *l) {
     char *path = mem_format("%s/lineage", folder), *new = mem_format("%s/lineage.new", folder);
     struct head head = {MAGIC, hash_bytes(l, size_of(l), 0)};

@@ -1,4 +1,5 @@
-/* The cluster file after a change of members: whoever is new gets a table, whoever left a line in his. All else stays as it is. */
+/* Updates the cluster file after a membership change: adds a table for each new member, and marks removed members.
+ * Everything else stays as it is. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -6,8 +7,8 @@
 
 struct listing {
     const char *text;
-    const struct deploy_file *said;    /* by the file, */
-    const struct deploy_config *known; /* and by the cluster */
+    const struct deploy_file *said;    /* members according to the file */
+    const struct deploy_config *known; /* members according to the cluster */
     struct buffer *out;
     size_t copied;
 };

@@ -17,7 +17,7 @@
 
 enum { PLACE = 8192, PLACES = 2, TAIL = 16, HEARD_SIZE = FAULT_NODES_MAX * 2 * 64, SIZE = PLACES * PLACE + HEARD_SIZE };
 
-struct entry { /* of a member; the later sound one of two counts */
+struct entry { /* two per member; the later valid one counts */
     struct heard heard;
     uint64_t sequence, check, spare;
 };
@@ -28,10 +28,10 @@ struct member_file {
     char *path;
     uint64_t sequence; /* of the text that was saved last */
     struct mapping *file;
-    struct entry (*heard)[2];        /* within that */
-    uint16_t nodes[FAULT_NODES_MAX]; /* who is in each place */
-    uint8_t latest[FAULT_NODES_MAX]; /* of the two */
-    bool known[FAULT_NODES_MAX];     /* that is one of who is there */
+    struct entry (*heard)[2];        /* within that mapping */
+    uint16_t nodes[FAULT_NODES_MAX]; /* the node in each place */
+    uint8_t latest[FAULT_NODES_MAX]; /* which of the two entries */
+    bool known[FAULT_NODES_MAX];     /* that entry belongs to the place's current node */
 };
 
 static qrt_status fail(const struct member_file *f, const char *what, struct error *e) {
@@ -39,7 +39,7 @@ static qrt_status fail(const struct member_file *f, const char *what, struct err
     return error_set(e, status, "%s %s failed: %s", what, f->path, strerror(errno));
 }
 
-/* ---- what the node is: text -------------------------------------------------------------- */
+/* ---- the node's own state: text ---------------------------------------------------------- */
 
 static void write_text(const struct member *m, struct buffer *out) {
     const struct standing *s = &m->standing;
@@ -74,7 +74,7 @@ static void read_founders(const char *text, struct standing *s) {
     }
 }
 
-/* Names that a later version has added are passed over. */
+/* Ignores keys that a later version has added. */
 static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
     struct member *m = context;
     struct standing *s = &m->standing;
@@ -107,7 +107,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     return QRT_OK;
 }
 
-/* A place: the text, zeros, then its sequence and a check over all before it. 0: it is not sound. */
+/* Each copy holds the text, zeros, its sequence number, and a checksum of all that. Returns 0 for an invalid copy. */
 static uint64_t sequence_at(const uint8_t place[PLACE]) {
     uint64_t tail[2];
     memcpy(tail, place + PLACE - TAIL, TAIL);
@@ -153,9 +153,9 @@ qrt_status member_save(struct member_file *f, const struct member *m, struct err
 
 #define HEARD_AT (PLACES * PLACE)
 
-/* An entry is of one node, and not of another who had its place before or has it later. */
+/* The checksum includes the node number, so an entry is invalid for any other node in the same place. */
 static uint64_t check_of(const struct entry *entry, uint16_t node) {
-    return hash_bytes(entry, offsetof(struct entry, check), node - 1u) | 1; /* zeros are no entry */
+    return hash_bytes(entry, offsetof(struct entry, check), node - 1u) | 1; /* so that zeros are invalid */
 }
 
 void member_meet(struct member_file *f, uint16_t member, uint16_t node) {
@@ -168,7 +168,7 @@ void member_meet(struct member_file *f, uint16_t member, uint16_t node) {
     f->known[i] = sound[f->latest[i]];
 }
 
-/* The other of the two, so that a kill in the middle leaves what was there. */
+/* Writes the older of the two entries, so that a kill in the middle leaves the newer one intact. */
 static void put(struct member_file *f, uint16_t member, const struct heard *heard) {
     uint16_t i = (uint16_t)(member - 1);
     struct entry new = {.heard = *heard, .sequence = f->known[i] ? f->heard[i][f->latest[i]].sequence + 1 : 1};
@@ -205,7 +205,7 @@ qrt_status member_sync(struct member_file *f, struct error *e) {
 
 /* ---- the file ---------------------------------------------------------------------------- */
 
-/* Whole under its name, or not there. */
+/* Creates the file atomically. */
 static qrt_status make(struct member_file *f, const uint8_t content[SIZE], struct error *e) {
     char *new = mem_format("%s.new", f->path), *folder = mem_format("%s", f->path);
     *strrchr(folder, '/') = 0;
@@ -234,7 +234,7 @@ qrt_status member_open(struct member_file **out, const char *folder, bool create
     f->fd = open(f->path, O_RDWR | O_CLOEXEC);
     qrt_status status = f->fd < 0 ? fail(f, "opening", e) : QRT_OK;
     bool whole = f->fd >= 0 && lseek(f->fd, 0, SEEK_END) == SIZE;
-    if (f->fd >= 0 && !whole) { /* cut off: what is not there is not mapped */
+    if (f->fd >= 0 && !whole) { /* truncated: the missing part cannot be mapped */
         close(f->fd);
         f->fd = -1;
         status = error_set(e, QRT_ENOTFOUND, "%s is not whole", f->path);

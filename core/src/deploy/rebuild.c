@@ -1,10 +1,10 @@
 /* See rebuild.h.
  *
- * Why the longest log. What was acknowledged is in the logs of a quorum to write, which meets every quorum to elect. So if the folders
- * are those of a quorum to elect, the log that would win their election has all of it; else what only the others had is lost. That goes
- * for the log of one who was catching up, too: it is the beginning of what its leader had. (Two damaged disks of three leave one node
- * that may vote, and its log may be the shortest.)
- */
+ * Why the longest log is chosen. Every acknowledged write is in the logs of a write quorum, which intersects every
+ * election quorum. So if the folders form an election quorum, the log that would win their election has all
+ * acknowledged writes. Otherwise, writes that only the missing nodes had are lost. The log of a node that was catching
+ * up qualifies too, because it is a prefix of its leader's log. (Two damaged disks of three leave one node that may
+ * vote, and its log may be the shortest.) */
 #include "deploy/rebuild.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@
 struct source {
     const char *path;
     struct store_identity id;
-    struct member member; /* zeroed: version 0.1.0 wrote none */
+    struct member member; /* zeroed for version 0.1.0, which wrote no member file */
     struct recall recall;
     struct lineage lineage;
     bool damaged;
@@ -63,7 +63,7 @@ static qrt_status read_source(struct source *s, const struct cluster *c, struct 
     return status;
 }
 
-/* How much of all paths is the same, up to a slash. */
+/* The length of the common prefix of all paths, up to a slash. */
 static size_t shared_length(const struct rebuild *r) {
     const char *first = r->sources[0].path;
     size_t length = strlen(first);
@@ -72,7 +72,8 @@ static size_t shared_length(const struct rebuild *r) {
     return length > 1 ? length : 0;
 }
 
-/* "(n1, n2) and (n3) in FOLDER": those whose data may be of one cluster. Since which entry they are not. */
+/* Writes "(n1, n2) and (n3) in FOLDER", grouping the folders whose lineages agree. Returns the first entry at which
+ * they differ, or 0. */
 static uint64_t list_lineage(const struct rebuild *r, struct buffer *out) {
     uint64_t since = 0;
     size_t shared = shared_length(r);
@@ -94,7 +95,8 @@ static uint64_t list_lineage(const struct rebuild *r, struct buffer *out) {
     return since;
 }
 
-/* Copies of the cluster that ran apart: each has writes that were acknowledged, and no log can have them all. People know which counts. */
+/* Refuses folders of cluster copies that ran separately. Each copy has acknowledged writes, and no log has them all.
+ * The operator must choose. */
 static qrt_status refuse_parted(const struct rebuild *r, struct error *e) {
     struct buffer kin = {0};
     uint64_t since = list_lineage(r, &kin);
@@ -111,7 +113,7 @@ static bool is_usable(const struct source *s) {
     return !s->recall.behind || s->recall.pardon.size;
 }
 
-/* As in an election; whom the majority contradicted may have anything. */
+/* Compares logs as an election does. A folder that the majority contradicted may hold anything, so it ranks lower. */
 static bool is_better(const struct source *s, const struct source *other) {
     const struct recall *a = &s->recall, *b = &other->recall;
     bool wrong = *s->member.contradicted, other_wrong = *other->member.contradicted;
@@ -135,9 +137,9 @@ static qrt_status choose(struct rebuild *r, struct error *e) {
     return error_set(e, QRT_ENOTFOUND, "%.300s has no data: format the nodes instead", r->best->path);
 }
 
-/* ---- what people are told ---------------------------------------------------------------- */
+/* ---- the report -------------------------------------------------------------------------- */
 
-/* As it was left by its node, who may vote. */
+/* Whether the node's folder is among the sources, intact and allowed to vote. */
 static bool has_folder(const struct rebuild *r, uint16_t node) {
     bool has = false;
     for (size_t i = 0; i < r->count; i++) {
@@ -147,7 +149,7 @@ static bool has_folder(const struct rebuild *r, uint16_t node) {
     return has;
 }
 
-/* Where members have changed. */
+/* Whether the folders are a majority of the latest voters. Used if the members have changed. */
 static bool is_majority(const struct rebuild *r, unsigned *nodes) {
     const struct recall *latest = &r->best->recall;
     unsigned there = 0;
@@ -156,7 +158,7 @@ static bool is_majority(const struct rebuild *r, unsigned *nodes) {
     return 2 * there > *nodes;
 }
 
-/* Whether the folders are those of a quorum to elect; false, too, where nobody knows. */
+/* Whether the folders form an election quorum. Also false if that is unknown. */
 static bool is_quorum(const struct rebuild *r, unsigned *nodes) {
     const struct fixed_options *t = &r->best->member.terms;
     const char *count = fixed_options_value(t, "nodes"), *quorum = fixed_options_value(t, "quorum");

@@ -5,7 +5,7 @@
 
 #include "base/memory.h"
 
-/* How many members were that at that place. */
+/* How many members have the same digest at that index. */
 static uint16_t count_same(const struct digests *all, uint16_t last, const struct digest *as) {
     uint16_t count = 0;
     for (uint16_t i = 1; i <= last; i++) {
@@ -40,7 +40,7 @@ struct replicas_verdict replicas_judge(const struct digests *all, uint16_t last,
     return worst;
 }
 
-/* The logs are the same, and what a user's own machine has made of them is not. */
+/* The text for equal logs from which the user's machine has derived different states. */
 static void say_machine(const struct replicas_verdict *v, const char *machine, char *out, size_t size) {
     bool peer = v->step == REPLICAS_PEER;
     size_t n = text_format(out, size, "after the same commands up to index %llu, its data differs from n%u%s: ",

@@ -62,7 +62,7 @@ qrt_status deploy_refuses(const struct deploy_config *c, uint16_t node, struct e
 
 /* ---- merging ----------------------------------------------------------------------------- */
 
-/* False: the roster says nothing of who is there by what we know. */
+/* Merges the roster's entry for one place. False: the entry is not about the node that we now have in that place. */
 static bool merge_part(struct deploy_config *c, uint16_t place, const struct deploy_node *from) {
     struct deploy_node *to = &c->nodes[place];
     bool same = from->node == to->node, later = from->node > to->node, own = place == c->self;
