@@ -67,6 +67,6 @@ qrt_status apart_take(struct apart *a, struct buffer *out, struct error *e) {
 void apart_end(struct apart *a) {
     if (a->from >= 0) close(a->from);
     if (a->to >= 0) close(a->to);
-    if (a->child > 0) waitpid((pid_t)a->child, NULL, 0); /* whose pipe is closed */
+    if (a->child > 0) waitpid((pid_t)a->child, NULL, 0); /* its pipe is closed, so it ends */
     *a = (struct apart){-1, -1, -1};
 }

@@ -1,5 +1,5 @@
-/* A snapshot that a process of its own writes: a copy of the node's process by fork(), which has the state as it was, while the node goes
- * on. It comes through a pipe: u64 size, bytes. */
+/* A snapshot written by a child process. fork() gives the child a copy of the state, and the node keeps running. The
+ * snapshot arrives through a pipe: u64 size, bytes. */
 #pragma once
 
 #include "base/bytes.h"
@@ -12,11 +12,11 @@ struct apart {
 };
 
 struct apart apart_new(void);
-/* In the child: gives up what it has of the node, its sockets and files. */
+/* In the child: closes the sockets and files inherited from the node. */
 void apart_child(struct apart *a);
-void apart_parent(struct apart *a); /* in the node's process: it only reads */
-/* In the child: its last act. NULL: there is nothing to send. */
+void apart_parent(struct apart *a); /* in the node's process: keeps only the reading end */
+/* In the child: sends the snapshot and exits. NULL: there is nothing to send. */
 _Noreturn void apart_send(const struct apart *a, const struct buffer *snapshot);
-/* Appends all of it, and waits for that. */
+/* Waits for the whole snapshot and appends it to out. */
 qrt_status apart_take(struct apart *a, struct buffer *out, struct error *e);
-void apart_end(struct apart *a); /* also where nobody took it */
+void apart_end(struct apart *a); /* also if the snapshot was never read */

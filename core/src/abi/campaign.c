@@ -10,7 +10,7 @@
 struct qrt_campaign {
     struct handle handle;
     struct campaign *campaign;
-    struct own_script *script; /* NULL: of a built-in protocol */
+    struct own_script *script; /* NULL: a built-in protocol */
     bool apart;                /* the caller runs its seeds */
 };
 

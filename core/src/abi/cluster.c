@@ -95,7 +95,7 @@ QRT_API qrt_status qrt_cluster_fork(qrt_cluster *c, qrt_cluster **out) {
     LEAVE(c, QRT_OK);
 }
 
-/* Forks share what their user wrote, and have equal options. */
+/* Forks share the user's machine and script, and have equal options. */
 static bool same_lineage(const qrt_cluster *a, const qrt_cluster *b) {
     const struct runtime_config *x = &a->cluster->config, *y = &b->cluster->config;
     return a->machine == b->machine && a->script == b->script && x->protocol == y->protocol && !a->runner &&
@@ -369,7 +369,7 @@ static qrt_status validate(const qrt_command *m, struct error *e) {
     return QRT_OK;
 }
 
-/* read: as of qrt_client_read. */
+/* read: as in qrt_client_read. */
 static qrt_status submit(qrt_cluster *c, uint16_t client, const char *read, const qrt_command *m, uint64_t *ticket) {
     uint8_t kind = CLIENT_WRITE;
     qrt_status s = validate(m, &c->handle.error);
@@ -445,7 +445,7 @@ QRT_API qrt_status qrt_client_read(qrt_cluster *c, uint16_t client, const char *
     LEAVE(c, submit(c, client, read, m, ticket));
 }
 
-/* read: as of qrt_client_read_raw; NULL: a command for the log. */
+/* read: as in qrt_client_read_raw; NULL: a command for the log. */
 static qrt_status submit_raw(qrt_cluster *c, uint16_t client, const char *read, struct bytes data, uint64_t *ticket) {
     uint8_t kind = CLIENT_WRITE;
     qrt_status s = read ? cluster_reading(c->cluster, read, &kind, &c->handle.error) : QRT_OK;

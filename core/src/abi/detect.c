@@ -360,7 +360,7 @@ QRT_API qrt_status qrt_meter_opinion(qrt_meter *m, int64_t time_ns, bool suspect
     return handle_leave(&m->handle, meter_opinion(&m->meter, time_ns, suspected, &m->handle.error));
 }
 
-/* Enters the detector too; a refusal is told by the meter. */
+/* Also enters the detector. If that is refused, the meter gets the error. */
 static qrt_status meter_borrow(qrt_meter *m, qrt_detector *d) {
     qrt_status status = handle_enter(d ? &d->handle : NULL, HANDLE_DETECTOR);
     if (status) error_set(&m->handle.error, status, "the detector: %s", qrt_last_error(d));

@@ -1,4 +1,4 @@
-/* The search through every order of events across the ABI. */
+/* The search through every order of events, across the ABI. */
 #include "explore/explore.h"
 #include "abi/cluster.h"
 
@@ -30,7 +30,7 @@ QRT_API const char *qrt_explore_script(const qrt_script *script, const char *spe
                                     .context = &w,
                                     .progress = w.progress ? tell : NULL,
                                     .judge = w.judge ? judge : NULL};
-    struct buffer report = {0}; /* a callback may search, too */
+    struct buffer report = {0}; /* a callback may start another search */
     qrt_status status = explore_for(&caller, bytes_text(spec_json), &report, &e);
     struct error unsaved = {0};
     if (own_script_failed(s, &unsaved))

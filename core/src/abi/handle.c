@@ -11,14 +11,14 @@ enum { SLICE_NS = 20000000 };
 
 enum handle_state {
     STATE_FREE = 0,
-    STATE_INSIDE = 1, /* somebody is inside */
-    STATE_HELD = 2,   /* nobody is, and only the holder may enter */
-    STATE_CLOSED = 3, /* nobody enters again */
-    STATE_ENDING = 4, /* nobody is inside, and only calls that were in recess may enter */
+    STATE_INSIDE = 1, /* a thread is inside */
+    STATE_HELD = 2,   /* no thread is inside, and only the holder may enter */
+    STATE_CLOSED = 3, /* no thread may enter again */
+    STATE_ENDING = 4, /* no thread is inside, and only calls that were in recess may enter */
 };
 
 static _Thread_local struct error thread_error;
-static _Thread_local const void *told; /* the handle that the thread's error is about; NULL: about none */
+static _Thread_local const void *told; /* the handle that thread_error is about, or NULL */
 static _Thread_local const void *running;
 static uint64_t generation = 1; /* of this process: counts forks */
 static pthread_once_t watched = PTHREAD_ONCE_INIT;
@@ -55,7 +55,7 @@ qrt_status last_error_null(const char *what) {
 void *handle_new(size_t size, enum handle_kind kind, void (*end)(struct handle *h)) {
     struct handle *h = mem_zero(1, size);
     pthread_once(&watched, watch_forks);
-    if (told == h) told = NULL; /* about one that lay there before */
+    if (told == h) told = NULL; /* the error was about an earlier handle at this address */
     *h = (struct handle){.kind = kind, .process = generation, .slice_ns = SLICE_NS, .end = end};
     return h;
 }
@@ -81,7 +81,7 @@ static const void *this_thread(void) {
     return &told;
 }
 
-/* Why it may not be entered; the thread's error says so. state: what it was found in. */
+/* Sets the thread's error to the reason why the handle cannot be entered. state: the handle's state as observed. */
 static qrt_status refuse(const struct handle *h, enum handle_kind kind, int state) {
     const char *noun = noun_of(kind);
     qrt_status status;
@@ -113,7 +113,7 @@ static bool may_enter(const struct handle *h, int state, bool back) {
     return state == STATE_FREE || holds || (back && state == STATE_ENDING);
 }
 
-/* *state: what it was found in. */
+/* Tries to enter. *state: the handle's state as observed. */
 static bool step_in(struct handle *h, int *state, bool back) {
     *state = __atomic_load_n(&h->state, __ATOMIC_SEQ_CST);
     while (may_enter(h, *state, back)) {
@@ -133,13 +133,14 @@ void handle_share(struct handle *h, void (*hurry)(struct handle *h)) {
     pthread_cond_init(&h->turns.changed, NULL);
 }
 
-/* Would it wait for ever? For the call whose callback it is, or for a handle that is being closed. */
+/* Whether waiting would never end: the caller is a callback of the call that is inside, or the handle is closing. */
 static bool waits_in_vain(const struct handle *h, int state, bool back) {
     bool own = state == STATE_INSIDE && __atomic_load_n(&h->turns.inside, __ATOMIC_RELAXED) == this_thread();
     return own || state == STATE_CLOSED || (state == STATE_ENDING && !back);
 }
 
-/* Waits until nobody else is inside. back: as its call was in recess; alone: and until no other call is. */
+/* Waits until no other thread is inside. back: the call returns from a recess. alone: also waits until no other call is
+ * in recess. */
 static bool take_turn(struct handle *h, int *state, bool back, bool alone) {
     struct turns *t = &h->turns;
     bool in = false;
@@ -154,7 +155,7 @@ static bool take_turn(struct handle *h, int *state, bool back, bool alone) {
     return in;
 }
 
-/* Either the next thread sees this state, or this one sees that it waits. */
+/* Sequential consistency avoids a lost wake-up: the next thread sees the new state, or this thread sees it waiting. */
 static void leave_as(struct handle *h, int state) {
     struct turns *t = &h->turns;
     if (!t->hurry) {
@@ -177,7 +178,7 @@ static void step_out(struct handle *h) {
 }
 
 void handle_recess(void *handle, bool back) {
-    static _Thread_local uint32_t holds; /* what it holds is another's meanwhile */
+    static _Thread_local uint32_t holds; /* saved while other threads use h->holds */
     struct handle *h = handle;
     struct turns *t = &h->turns;
     int state;
@@ -192,7 +193,7 @@ void handle_recess(void *handle, bool back) {
     __atomic_store_n(&t->recesses, t->recesses - 1, __ATOMIC_RELAXED);
     h->holds = holds;
     __atomic_store_n(&h->holder, this_thread(), __ATOMIC_RELAXED);
-    error_clear(&h->error); /* another call's */
+    error_clear(&h->error); /* it belongs to another call */
 }
 
 static qrt_status admit(struct handle *h, enum handle_kind kind) {
@@ -231,7 +232,7 @@ bool handle_open(const struct handle *h, enum handle_kind kind) {
     return h && h->kind == kind && __atomic_load_n(&h->state, __ATOMIC_ACQUIRE) != STATE_CLOSED;
 }
 
-/* Their calls return, and nobody begins another. */
+/* Makes the calls in recess return, and admits no new calls. */
 static void end_recesses(struct handle *h) {
     int state;
     h->holds = 0;
@@ -241,13 +242,13 @@ static void end_recesses(struct handle *h) {
     take_turn(h, &state, true, true);
 }
 
-/* A child of fork must not tear down its parent's sockets and threads: there it only becomes unusable, which it is. waits: for calls
- * of other threads that are in recess, which still need the handle when they return. */
+/* A child of fork must not tear down its parent's sockets and threads. There the handle is already unusable, so nothing
+ * is done. waits: wait for other threads' calls in recess, which still need the handle when they return. */
 static qrt_status handle_close(struct handle *h, enum handle_kind kind, bool waits) {
     bool ended = h->process != generation || __atomic_load_n(&h->state, __ATOMIC_ACQUIRE) == STATE_CLOSED;
     if (h->kind == kind && ended) return QRT_OK;
     qrt_status s = admit(h, kind);
-    if (s) return s == QRT_ECLOSED ? QRT_OK : s; /* by another thread, meanwhile */
+    if (s) return s == QRT_ECLOSED ? QRT_OK : s; /* another thread closed it meanwhile */
     if (h->turns.recesses && !waits) {
         step_out(h);
         return refuse(h, kind, STATE_INSIDE);
@@ -296,7 +297,7 @@ QRT_API qrt_status qrt_release(void *handle) {
     return s ? last_error_format(s, "the %s is not held, so it cannot be released", noun_of(kind_of(h))) : s;
 }
 
-/* A runtime takes a slice of 0 for one without end, so "at once" is the shortest there is. */
+/* A runtime treats a slice of 0 as unlimited, so "at once" becomes 1 ns. */
 QRT_API qrt_status qrt_slice(void *handle, int64_t ns) {
     struct handle *h = handle;
     qrt_status s = handle_enter(h, kind_of(h));

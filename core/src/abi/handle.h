@@ -1,15 +1,17 @@
-/* What every handle begins with: who it is, whether somebody is inside, who holds it, and its last error.
+/* The header of every handle: its kind, whether a thread is inside, which thread holds it, and its last error.
  *
- * A handle is used by one thread at a time. Entering one that another thread (or a callback of this one) is inside of, that
- * another thread holds between its calls, that was closed, or that another process made before fork(2), is refused with a
- * sentence; nothing is touched.
+ * A handle is used by one thread at a time. A call is refused with an error, and changes nothing, if another thread is
+ * inside, if it comes from a callback of the call that is inside, if another thread holds the handle between its calls,
+ * if the handle is closed, or if another process made it before fork(2).
  *
- * Threads may share a live cluster: a call waits for its turn instead. A call that waits for the cluster is in recess
- * meanwhile: others have their turns, also if its thread holds the handle. So no call may keep anything over a recess that the
- * call of another thread changes. Closing a shared handle first ends the recesses: their calls return as if their time were up.
+ * Threads may share a live cluster: a call then waits for its turn instead. While a call waits for the cluster, it is
+ * "in recess": other calls get their turns, even if its thread holds the handle. So across a recess, a call must not
+ * rely on anything that another thread's call can change. Closing a shared handle first ends the recesses: their calls
+ * return as if they had timed out.
  *
- * Closing and freeing are two things. What was closed refuses every call but owns nothing; its few bytes stay until it is
- * freed. So a front end may close on one thread while another is on its way in with the pointer, without a lock of its own. */
+ * Closing and freeing are separate. A closed handle refuses every call and owns nothing; its few bytes remain until it
+ * is freed. So a binding needs no lock of its own to close a handle on one thread while another thread is about to
+ * enter it. */
 #pragma once
 
 #include <pthread.h>
@@ -38,45 +40,45 @@ struct turns {                       /* of threads that share a handle */
     pthread_mutex_t mutex;
     pthread_cond_t changed;
     const void *inside; /* the thread that has the turn; atomic */
-    unsigned waiting;   /* threads, for the turn; atomic */
-    unsigned recesses;  /* of the thread inside */
-    bool ending;        /* likewise: only calls that were in recess come in */
+    unsigned waiting;   /* threads that wait for a turn; atomic */
+    unsigned recesses;  /* calls in recess; changed by the thread inside */
+    bool ending;        /* only calls in recess may enter; set by the thread inside */
 };
 
 struct handle {
     uint32_t kind;                 /* enum handle_kind; 0: freed */
     int state;                     /* enum handle_state in handle.c; atomic */
     uint64_t process;              /* the fork generation that made it */
-    const void *holder;            /* the thread that holds it, while one does */
-    uint32_t holds;                /* how often; of whoever is inside */
-    int64_t slice_ns;              /* a long call comes back after this much work */
+    const void *holder;            /* the thread that holds it, if any */
+    uint32_t holds;                /* nested holds; belongs to the thread inside */
+    int64_t slice_ns;              /* a long call returns after this much work */
     void (*end)(struct handle *h); /* frees what it owns */
     struct turns turns;
-    const void *code; /* the user's own, which threads of a live cluster run; NULL: none do */
+    const void *code; /* the user's code that a live cluster's threads run, or NULL */
     struct error error;
 };
 
-/* A struct of that size, zeroed, that begins with its handle. end: called once, when nobody is inside; frees what the struct owns, and
- * not the struct. */
+/* Allocates a zeroed struct of that size that begins with its handle. end: called once, when no thread is inside; frees
+ * what the struct owns, but not the struct. */
 void *handle_new(size_t size, enum handle_kind kind, void (*end)(struct handle *h));
 /* From now on threads share it. */
 void handle_share(struct handle *h, void (*hurry)(struct handle *h));
-/* By the thread that is inside a shared handle: begins a recess, or, with `back`, ends it. */
+/* Called by the thread inside a shared handle: begins a recess, or ends it if `back` is set. */
 void handle_recess(void *handle, bool back);
 /* QRT_OK: the caller is inside and leaves by handle_leave. Clears the handle's last error. */
 qrt_status handle_enter(struct handle *h, enum handle_kind kind);
-/* Leaves, with the result of the call. What went wrong is from then on told to this thread, whatever others do. */
+/* Leaves with the call's result. The error is copied to this thread, so other threads' calls cannot change it. */
 qrt_status handle_leave(struct handle *h, qrt_status status);
-/* The same for a call that answers with a text: NULL, with the handle's error set, is a refusal. */
+/* The same for a call that returns a text. On failure the text is NULL and the handle's error is set. */
 static inline const char *handle_text(struct handle *h, const char *text) {
     handle_leave(h, QRT_OK);
     return text;
 }
-/* Begins a call that answers with a status: behind it the caller is inside, or back with the refusal. h: any of the handles. */
+/* Begins a call that returns a status: enters h (any kind of handle), or returns the refusal. */
 #define ENTER(h)                                                                     \
     qrt_status entered = handle_enter((h) ? &(h)->handle : NULL, HANDLE_KIND_OF(h)); \
     if (entered) return entered
-/* The same of a call that answers with a pointer, and refuses with NULL. */
+/* The same for a call that returns a pointer, and NULL if refused. */
 #define ENTER_OR_NULL(h) \
     if (handle_enter((h) ? &(h)->handle : NULL, HANDLE_KIND_OF(h))) return NULL
 /* clang-format off */
@@ -85,13 +87,13 @@ static inline const char *handle_text(struct handle *h, const char *text) {
     qrt_campaign *: HANDLE_CAMPAIGN, qrt_sweep *: HANDLE_SWEEP, qrt_replay *: HANDLE_REPLAY, qrt_ring *: HANDLE_RING, \
     qrt_detector *: HANDLE_DETECTOR, qrt_mixture *: HANDLE_MIXTURE, qrt_meter *: HANDLE_METER)
 /* clang-format on */
-/* This thread runs that code of a user's from now on (NULL: none); which it ran before. Meanwhile it enters no handle whose code
- * that is: it would wait for itself. */
+/* Records that this thread now runs that user code (NULL: none), and returns the previous value. Meanwhile the thread
+ * cannot enter a handle with that code, because it would wait for itself. */
 const void *handle_running(const void *code);
-/* Refuses a call without entering: "key must not be NULL", told of that handle (which may be NULL as well). */
+/* Refuses a call without entering: "key must not be NULL" becomes the error for that handle (which may be NULL). */
 qrt_status handle_null(const void *handle, const char *what);
-/* For calls that do not enter: is it there, and neither closed nor freed? */
+/* For calls that do not enter: whether the handle exists and is neither closed nor freed. */
 bool handle_open(const struct handle *h, enum handle_kind kind);
-/* Ends a handle, unless it was closed, and frees it. False, with nothing done and the error set, while somebody is inside; and
- * in a child of fork(2), whose parent it belongs to. */
+/* Closes a handle if necessary, and frees it. Returns false, with nothing done and the error set, while a thread is
+ * inside, and in a child of fork(2), where the handle belongs to the parent. */
 bool handle_free(struct handle *h, enum handle_kind kind);

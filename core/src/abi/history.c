@@ -15,7 +15,7 @@ struct qrt_history {
     struct history history;
     struct linear *linear;
     qrt_verdict verdict;   /* of the last complete check */
-    const char *versioned; /* the protocol that it is of, if that is a versioned store */
+    const char *versioned; /* the protocol's name, if the history is of a versioned store */
     char *initial;
     struct buffer text, report;
 };
@@ -147,7 +147,7 @@ static void write_isolation(qrt_history *h, enum isolation level, const struct t
     dump_value(root, &h->report, 15);
 }
 
-/* A model of transactions: the whole check at once. */
+/* Checks with a transaction model, in one call rather than in slices. */
 static qrt_status check_transactions(qrt_history *h, bool registers, const char *isolation, const char *initial) {
     struct transactions_options options = {registers, isolation ? isolation_find(isolation) : STRICT_SERIALIZABLE};
     struct transactions_result result;
@@ -184,7 +184,7 @@ static qrt_status transactions_refuse(qrt_history *h, const char *model) {
     return QRT_OK;
 }
 
-/* any is any value, and "any" in quotes that text. */
+/* Unquoted, any means any value. In quotes, it means the text "any". */
 static qrt_status initial_take(qrt_history *h, const char *initial, struct linear_options *options) {
     bool quoted = initial && (!strcmp(initial, "\"any\"") || !strcmp(initial, "'any'"));
     options->any = initial && !strcmp(initial, "any");

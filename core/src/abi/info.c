@@ -1,4 +1,4 @@
-/* What there is: names, versions, protocols, options, machines. */
+/* What this build offers: names, versions, protocols, options, machines. */
 #include <jansson.h>
 #include <string.h>
 

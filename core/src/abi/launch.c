@@ -1,4 +1,4 @@
-/* How a live cluster starts the program of a node that runs code of the user's own: copies of what he said. */
+/* How a live cluster starts a node's program that runs the user's code: copies of the user's arguments and cargo. */
 #include <stdlib.h>
 
 #include "abi/cluster.h"

@@ -1,7 +1,8 @@
-/* A user's own state machine, behind the table of the built-in ones. Cloning is a snapshot restored into a new one.
+/* Adapts a user's state machine to the interface of the built-in machines. Cloning restores a snapshot into a new
+ * machine.
  *
- * In a live cluster of threads the nodes call it side by side. Who calls the cluster from there would wait for himself, and
- * is refused (handle_running). */
+ * In a live cluster of threads, the nodes call it concurrently. A callback that calls the cluster would wait for
+ * itself, so it is refused (handle_running). */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,19 +21,19 @@ struct own_machine {
     qrt_upgrade upgrade;
     char name[MACHINE_NAME_MAX];
     struct machine_class class;
-    bool bound;                /* to its caller's thread */
+    bool bound;                /* called only on its caller's thread */
     atomic_uint_fast64_t size; /* of the latest snapshot */
     struct own_launch launch;
 };
 
 struct own_state {
     struct own_machine *machine;
-    uint64_t id; /* 0: this is an image: a snapshot, or where it will come from */
+    uint64_t id; /* 0: this is an image: a snapshot, or the child process that writes it */
     struct buffer data;
     struct apart apart;
 };
 
-#define LARGE (1u << 20) /* bytes from which on a snapshot is worth a process */
+#define LARGE (1u << 20) /* snapshots from this size on are worth a child process */
 
 QRT_API void qrt_reply_put(qrt_reply *r, const uint8_t *data, size_t size) {
     if (!r) return;
@@ -103,7 +104,7 @@ static qrt_status own_snapshot(const void *state, struct buffer *out, struct err
     return status;
 }
 
-/* As the state is now. The first one may be large. */
+/* An image of the current state. The first snapshot's size is unknown, so it is treated as large. */
 static void *own_image(const void *state, struct error *e) {
     const struct own_state *s = state;
     struct own_state *image = mem_zero(1, sizeof *image);
@@ -114,7 +115,7 @@ static void *own_image(const void *state, struct error *e) {
     r.apart = &image->apart;
     s->machine->user.snapshot(s->machine->user.context, s->id, &r);
     if (!image->apart.child) apart_send(&image->apart, r.raised ? NULL : &image->data);
-    if (image->apart.child < 0) apart_end(&image->apart); /* the snapshot is there */
+    if (image->apart.child < 0) apart_end(&image->apart); /* no child: the snapshot is complete */
     if (!finish(&r, e)) return image;
     own_destroy(image);
     return NULL;

@@ -29,7 +29,7 @@ static void ring_end(struct handle *h) {
     buffer_free(&r->picture);
 }
 
-/* For whoever looks at it; who changes it enters as always. */
+/* For calls that read the ring. Calls that change it use ENTER. */
 #define ENTER_SETTLED(r) \
     ENTER(r);            \
     ring_settle(&(r)->ring)
@@ -239,7 +239,7 @@ QRT_API qrt_status qrt_maglev_fill(const uint32_t *offsets, const uint32_t *skip
     return maglev_fill(offsets, skips, NULL, count, table, size, &e) ? last_error_set(&e) : QRT_OK;
 }
 
-/* One that is there twice; 0: none is. */
+/* Returns a hash that occurs twice, or 0. */
 static uint64_t hash_twin(const uint64_t *hashes, size_t count) {
     uint64_t *sorted = mem_copy(hashes, count * sizeof *hashes), twin = 0;
     qsort(sorted, count, sizeof *sorted, order_u64);
@@ -249,7 +249,7 @@ static uint64_t hash_twin(const uint64_t *hashes, size_t count) {
     return twin;
 }
 
-/* The hashes of names, each not empty and no two alike; NULL when one is refused. */
+/* The hashes of the names. NULL if a name is empty or occurs twice. */
 static uint64_t *names_hash(const char *const *names, size_t count) {
     uint64_t *hashes = mem_alloc(count * sizeof *hashes), twin;
     size_t i = 0;

@@ -1,10 +1,10 @@
-/* The page in which one touches a cluster (folder bindings/play). It is part of the library where the build was given one. */
+/* The interactive page (bindings/play). It is part of the library if the build was given the page. */
 #include <string.h>
 
 #include "abi/cluster.h"
 #include "abi/last_error.h"
 
-#define NODES_MAX 25 /* more have no room */
+#define NODES_MAX 25 /* more do not fit */
 #define BEGINS "data-start=\""
 
 #ifdef QRT_HAVE_PLAY
@@ -25,7 +25,7 @@ qrt_status play_page(uint16_t nodes, struct bytes *page, struct error *e) {
 #endif
 }
 
-/* What is wrong with a cluster's options, the cluster says itself. The page knows the cluster of a challenge. */
+/* Validates the options by creating a cluster. A challenge's cluster is defined by the page. */
 static qrt_status judge(const char *protocol, const qrt_option *options, size_t count, struct bytes *whole) {
     struct error e = {0};
     qrt_cluster *c = NULL;

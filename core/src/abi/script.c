@@ -1,4 +1,4 @@
-/* A user's own protocol across the ABI: callbacks of qrt_script behind struct script_class, and back. */
+/* A user's own protocol across the ABI: adapts the callbacks of qrt_script to struct script_class, and back. */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,7 +38,7 @@ struct own_script {
     char late[ERROR_TEXT_MAX]; /* why it has no time left; "": it has */
 };
 
-static _Thread_local char raised[ERROR_TEXT_MAX - 100]; /* last, in the call that goes on */
+static _Thread_local char raised[ERROR_TEXT_MAX - 100]; /* the last error raised in the current call */
 
 /* ---- its time ----
  *
@@ -65,7 +65,7 @@ const char *own_script_late(const struct own_script *s) {
     return s && *s->late ? s->late : NULL;
 }
 
-/* False: it is called no more. x: whose step it is; NULL: none. */
+/* False: the time is used up, and the script must not be called. x: the node whose step this is, or NULL. */
 static bool own_enter(struct own_script *s, struct script *x) {
     if (!s->time_ns) return true;
     if (*s->late && x) script_raise(x, s->late);
@@ -278,7 +278,8 @@ static qrt_status parse_model(struct own_script *s, const char *text, struct err
     return status;
 }
 
-/* The checkers that a word names: itself, or those of a protocol; NULL: there is no such word. All words go to known. */
+/* The checkers that a word names: that checker, or a protocol's checkers. NULL: the word is unknown. Fills `known` with
+ * all valid words. */
 static const char *checkers_of(const char *word, const char *known[WORDS_MAX], size_t *count) {
     const char *found = NULL;
     *count = 0;
@@ -320,7 +321,7 @@ static qrt_status find_checkers(struct own_script *s, const char *words, struct 
     return QRT_OK;
 }
 
-/* ---- life ---- */
+/* ---- creating and freeing ---- */
 
 struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     bool whole = user && user->create && user->destroy && user->save && user->load && user->describe && user->start &&
@@ -383,7 +384,7 @@ bool own_script_failed(struct own_script *s, struct error *e) {
     return true;
 }
 
-/* ---- clusters and runs of one ---- */
+/* ---- clusters and runs of a script ---- */
 
 QRT_API qrt_status qrt_cluster_new_script(qrt_cluster **out, const qrt_script *script, const qrt_option *options,
                                           size_t count) {
@@ -471,13 +472,14 @@ static struct script *node_of(qrt_ctx *x) {
     return (struct script *)x;
 }
 
-/* A callback's mistake is that node's crash, like its other mistakes; without a context there is no node to blame. */
+/* An invalid argument crashes the callback's node, like its other mistakes. Without a context there is no node to
+ * crash. */
 static bool sound(qrt_ctx *x, const void *data, size_t size) {
     if (x && size && !data) script_raise(node_of(x), "data must not be NULL where its size is not 0");
     return x && (data || !size);
 }
 
-/* What is too large for a slice is too large for every limit: it is refused by its size, and never read. */
+/* Data too large for struct bytes exceeds every limit, so it is refused by its size and never read. */
 static struct bytes slice(const uint8_t *data, size_t size) {
     return bytes_of(data, size < UINT32_MAX ? size : UINT32_MAX);
 }

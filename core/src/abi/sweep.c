@@ -6,7 +6,7 @@
 struct qrt_sweep {
     struct handle handle;
     struct sweep *sweep;
-    struct own_script *script; /* NULL: of a built-in protocol */
+    struct own_script *script; /* NULL: a built-in protocol */
 };
 
 static void sweep_end(struct handle *h) {

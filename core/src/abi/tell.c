@@ -1,4 +1,4 @@
-/* A run told in words while it goes on: its events since the last question, and the messages that are under way. */
+/* Describes a run in progress in words: its events since the last call, and the messages in flight. */
 #include <inttypes.h>
 
 #include "abi/cluster.h"
@@ -19,8 +19,8 @@ static void ignore_state(void *rerun, uint64_t number, uint16_t node, const stru
     (void)rerun, (void)number, (void)node, (void)p, (void)state;
 }
 
-/* The run is repeated for the first question, and for events that were told before. It would call a user's code, which is not
- * allowed here. */
+/* Repeats the run, for the first call and for events that were reported before. A run with user code is not repeated,
+ * because that code must not be called here. */
 static void hear_again(const qrt_cluster *c, struct rerun *rerun, uint64_t first) {
     const struct runtime_class *class = c->cluster->class;
     struct sim_rerun *r = c->script || c->machine ? NULL : class->retelling(c->cluster->runtime);

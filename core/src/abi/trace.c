@@ -11,8 +11,8 @@
 #include "view/rerun.h"
 #include "view/view.h"
 
-#define BEGIN_MAX 60  /* of a run that nothing stands out of: as high as a slide */
-#define DRAWN_MAX 150 /* of the 300 that a diagram holds: what still reads well */
+#define BEGIN_MAX 60  /* events of a run without a notable event: one slide's height */
+#define DRAWN_MAX 150 /* a diagram holds 300 events, but this many still read well */
 
 struct qrt_trace {
     struct handle handle;
@@ -24,20 +24,20 @@ struct qrt_trace {
     struct check_config judges;
     uint16_t members[JUDGED_MAX];
     struct buffer svg, ballots, agreement, page, touches;
-    json_t *proposed; /* values of ballots, by hash; NULL: there are none */
-    /* What the view says of the run beside its events. */
-    struct view_run run; /* as it is, whatever matters in it */
+    json_t *proposed; /* values of ballots, by hash; may be NULL */
+    /* What the view shows of the run besides its events. */
+    struct view_run run; /* the whole run, independent of the event in focus */
     char title[256], standstill[128];
     struct property *properties;
     bool mistaken;                /* a published mistake is switched on */
-    struct act_found act;         /* of that; where none is known, of all its acts */
-    struct explanation unordered; /* what no order of the clients' operations explains */
-    struct history history;       /* of the clients, where it is not linearizable */
+    struct act_found act;         /* the act of that mistake that mattered; if unknown, all its acts */
+    struct explanation unordered; /* why no order of the clients' operations is legal */
+    struct history history;       /* of the clients, if it is not linearizable */
     struct view_history unfit;
     const struct runtime_class *class;
-    struct sim_rerun *retelling; /* to tell the run again; NULL: it cannot be */
-    bool callable;               /* what that calls is there: no code of the user's, or it lives as long */
-    char *folder, *bug;          /* of a capture, which is replayed instead */
+    struct sim_rerun *retelling; /* to repeat the run; NULL: it cannot be repeated */
+    bool callable;               /* a rerun is safe: there is no user code, or it lives as long as the trace */
+    char *folder, *bug;          /* of a capture, whose replay serves as the rerun */
     struct own_machine *machine;
     struct own_script *script;
 };
@@ -193,7 +193,7 @@ QRT_API size_t qrt_trace_line(const qrt_trace *t, size_t i, char *out, size_t si
     return trace_print(trace_at(&t->trace, t->columns.first + i), out, size);
 }
 
-/* What matters when nobody says: the first violation, else the last time that somebody came to lead, else the end. */
+/* The event in focus. By default: the first violation, else the last election of a leader, else the last event. */
 static uint64_t focus_of(const qrt_trace *t, uint64_t around) {
     if (around != UINT64_MAX) return around;
     if (t->first_bad != UINT64_MAX) return t->first_bad;
@@ -202,7 +202,7 @@ static uint64_t focus_of(const qrt_trace *t, uint64_t around) {
     return t->columns.first + (t->columns.count ? t->columns.count - 1 : 0);
 }
 
-/* An error, unless that event is among those recorded. */
+/* Whether that event was recorded. Sets the error if not. */
 static bool is_recorded(qrt_trace *t, uint64_t number) {
     if (number >= t->columns.first && number - t->columns.first < t->columns.count) return true;
     error_set(&t->handle.error, QRT_ENOTFOUND, "event %llu was not recorded; recorded are %llu to %llu",
@@ -219,7 +219,8 @@ static bool takes_part(const qrt_trace *t, const uint64_t *numbers, size_t count
     return false;
 }
 
-/* The nodes, and those clients that take part in what was chosen. Of a large cluster, also only the nodes that do. */
+/* The diagram's columns: the nodes, and the clients that take part in the chosen events. In a large cluster, only the
+ * nodes that take part. */
 static size_t columns_of(const qrt_trace *t, const uint64_t *numbers, size_t count, uint16_t *columns, size_t room) {
     size_t n = 0;
     for (uint16_t i = 1; i <= t->run.nodes && n < room; i++)
@@ -236,8 +237,8 @@ static size_t columns_of(const qrt_trace *t, const uint64_t *numbers, size_t cou
     return n;
 }
 
-/* The first events that a picture draws; how many there are, up to one more than has room. The first starts of a large cluster
- * would take all of it. */
+/* The first events that a picture draws. Returns their count, at most one more than fits. Skips the first starts in a
+ * large cluster, which would fill the picture. */
 static size_t first_events(const qrt_trace *t, uint64_t *numbers) {
     size_t count = 0;
     for (uint64_t i = t->columns.first; i < t->trace.count && count <= EXPLAIN_MAX; i++) {
@@ -258,7 +259,7 @@ static const char *violated_at(const qrt_trace *t, uint64_t event) {
     return t->unordered.property && t->unordered.event.number == event ? t->unordered.property : NULL;
 }
 
-/* What stands below a picture: how the run ends, and how many of its messages are among the chosen events. */
+/* The caption of a picture: how the run ends, and how many of its messages are among the chosen events. */
 static void say_below(const qrt_trace *t, const uint64_t *numbers, size_t count, uint64_t marked, char *note,
                       size_t size) {
     size_t sent = 0, drawn = 0, used = 0;
@@ -277,7 +278,8 @@ static void say_below(const qrt_trace *t, const uint64_t *numbers, size_t count,
                     marked == EXPLAIN_NONE ? ": how it begins" : ": what led to the marked event");
 }
 
-/* Tells a part of the run again, with those acts of its mistake (NULL: all), whose events are `events`. NULL: these alone speak. */
+/* Repeats a part of the run, with those acts of its mistake (NULL: all). `events` is the trace of that run. Returns
+ * NULL if the run cannot be repeated; then only the events are available. */
 static struct rerun *tell_part(const qrt_trace *t, const struct trace *events, uint64_t from, uint64_t to,
                                struct acts *acts) {
     if (!t->folder && (!t->retelling || !t->callable)) return NULL;
@@ -297,7 +299,7 @@ static struct rerun *tell_part(const qrt_trace *t, const struct trace *events, u
 
 /* ---- the picture ---- */
 
-/* Returns how many of the events have room; see diagram_svg. */
+/* Returns how many of the events fit; see diagram_svg. */
 static size_t draw_events(qrt_trace *t, const uint64_t *numbers, size_t count, uint64_t highlight, const char *note,
                           bool slide) {
     uint16_t columns[SIM_NODES_MAX + EXPLAIN_MAX]; /* room for every client */
@@ -311,8 +313,8 @@ static size_t draw_events(qrt_trace *t, const uint64_t *numbers, size_t count, u
     return room;
 }
 
-/* Everything, if it has room; else what led to the event that matters. Of a run in which none does, how it begins. Returns whether
- * there is room for anything. */
+/* Draws all events if they fit, else those that led to the event in focus. If no event is notable, draws the run's
+ * beginning. Returns whether anything fits. */
 static bool draw(qrt_trace *t, uint64_t focus, bool whole, bool slide) {
     uint64_t all[EXPLAIN_MAX], *numbers = all;
     char note[200];
@@ -332,7 +334,7 @@ static bool draw(qrt_trace *t, uint64_t focus, bool whole, bool slide) {
         room = count = view_story(&t->trace, explained, found, focus, numbers, DRAWN_MAX);
         free(explained);
     }
-    do { /* without the last events, or the first */
+    do { /* drop the last or the first events until the rest fits */
         if (!begins) numbers += count - room;
         count = room;
         say_below(t, numbers, count, marked, note, sizeof note);
@@ -366,7 +368,7 @@ QRT_API const char *qrt_trace_svg_between(qrt_trace *t, uint64_t first, uint64_t
     return handle_text(&t->handle, buffer_text(&t->svg));
 }
 
-/* A time as one writes it; microseconds are enough. */
+/* Formats a time, to the microsecond. */
 static const char *print_time(char out[32], int64_t ns) {
     bool long_ago = ns >= 1000000000;
     int64_t us = ns / 1000, unit = long_ago ? 1000000 : 1000;
@@ -377,7 +379,7 @@ static const char *print_time(char out[32], int64_t ns) {
     return out;
 }
 
-/* Those that a picture draws; how many there are, up to one more than has room. */
+/* The events in that period that a picture draws. Returns their count, at most one more than fits. */
 static size_t events_between(const qrt_trace *t, int64_t from, int64_t to, uint64_t *numbers) {
     size_t count = 0;
     for (size_t i = 0; i < t->columns.count && count <= EXPLAIN_MAX; i++)
@@ -405,7 +407,7 @@ static bool draw_between(qrt_trace *t, int64_t from, int64_t to, bool slide) {
         return false;
     }
     int64_t last = to;
-    while (count) { /* until all that happened up to then has room */
+    while (count) { /* shorten the period until its events fit */
         room = count > EXPLAIN_MAX ? EXPLAIN_MAX : draw_events(t, numbers, count, EXPLAIN_NONE, "", slide);
         if (!room || room == count) break;
         last = (trace_at(&t->trace, numbers[room])->time - 1) / 1000 * 1000;
@@ -434,7 +436,7 @@ QRT_API const char *qrt_trace_picture(qrt_trace *t, uint64_t around, int64_t fro
 
 /* ---- the page ---- */
 
-struct telling { /* a run as a page has it, and what that borrows */
+struct telling { /* a run as a page shows it, with the memory that it borrows */
     struct view_run run;
     struct explanation *explained;
     uint64_t story[DRAWN_MAX];
@@ -472,7 +474,7 @@ static void begin_at(struct view_run *run, uint64_t parting) {
     run->begin = parting > VIEW_OTHER_BEFORE ? parting - VIEW_OTHER_BEFORE : 0;
 }
 
-/* The other run that somebody has given. */
+/* Compares with another run that the caller gave. */
 static void compare_given(const qrt_trace *t, const qrt_trace *given, struct telling *p, struct view_other *other) {
     begin_telling(given, UINT64_MAX, p);
     *other = (struct view_other){given->title, &given->trace, &p->run, view_parting(&t->trace, &given->trace), NULL};
@@ -481,7 +483,8 @@ static void compare_given(const qrt_trace *t, const qrt_trace *given, struct tel
     p->run.rerun = tell_again(given, &given->trace, &p->run, VIEW_OTHER_BEFORE + VIEW_OTHER_EVENTS, NULL);
 }
 
-/* The same run without the acts of its mistake that mattered; without any, where nobody knows of them. */
+/* Compares with the same run without the acts of its mistake that mattered, or without all acts if those are
+ * unknown. */
 static void compare_rerun(const qrt_trace *t, const struct telling *main, struct view_rerun *again, struct telling *p,
                           struct view_other *other) {
     struct acts acts = {.without = t->act.from, .until = t->act.until};
@@ -507,7 +510,7 @@ static void compare_rerun(const qrt_trace *t, const struct telling *main, struct
     acts_free(&acts);
 }
 
-/* The page to go on in, and the run as it has it. */
+/* Prepares the interactive page, and the run as that page's touches. */
 static qrt_status prepare_play(qrt_trace *t, struct view_play *play) {
     struct error why = {0};
     qrt_status s = play_page(t->run.nodes, &play->page, &t->handle.error);
@@ -526,7 +529,7 @@ static qrt_status prepare_play(qrt_trace *t, struct view_play *play) {
                       : QRT_OK;
 }
 
-/* play: NULL, or how people go on from it. */
+/* play: NULL, or what the user needs to continue the run interactively. */
 static void write_page(qrt_trace *t, const qrt_trace *given, uint64_t around, uint64_t events,
                        const struct view_play *play) {
     struct telling main = {0}, there = {0};
