@@ -18,7 +18,7 @@
 #define RAFT_COMMITS 200000u
 #define FLAT_COMMITS 1000000u
 #define PAXOS_DECISIONS 50000u
-#define STORE_RECORDS 4096u /* a round; so that larger groups take no longer */
+#define STORE_RECORDS 4096u /* per round, so that larger groups take no longer */
 
 struct bench {
     const struct bench_case *cases[BENCH_CASES_MAX];
@@ -29,7 +29,7 @@ struct bench {
 
 /* ---- the simulator ---- */
 
-/* Otherwise the defaults: above all a log that is compacted as it goes, but where its growth is the question. */
+/* Other options keep their defaults. In particular the log is compacted, except where its growth is measured. */
 static struct cluster *bench_cluster(const char *protocol, uint16_t nodes, bool checked, bool compacts, bool costs,
                                      struct error *e) {
     char count[8];
@@ -66,7 +66,7 @@ static qrt_status run_schedule(const struct bench_case *k, struct sample *s, str
     return QRT_OK;
 }
 
-/* Proposes, keeping `window` of them outstanding, until `commits` more are answered. */
+/* Proposes, keeping `window` proposals outstanding, until `commits` more are answered. */
 static void drive(struct sim *sim, uint16_t leader, uint32_t window, uint32_t commits) {
     uint64_t oldest = 0, newest = 0, wanted = 0;
     const uint8_t value[16] = "benchmark value";
@@ -83,7 +83,7 @@ static void drive(struct sim *sim, uint16_t leader, uint32_t window, uint32_t co
     }
 }
 
-/* Of a replicated log; the case is named for its protocol. */
+/* Measures a replicated log. The case's name begins with the protocol. */
 static qrt_status run_log(const struct bench_case *k, struct sample *s, struct error *e) {
     char protocol[24];
     snprintf(protocol, sizeof protocol, "%.*s", (int)strcspn(k->name, "/"), k->name);
@@ -112,7 +112,7 @@ static qrt_status run_log(const struct bench_case *k, struct sample *s, struct e
     return QRT_OK;
 }
 
-/* What the cost of messages (runtime/sim/work.c) costs the simulator: beside the same run without. */
+/* The simulator's overhead for message costs (runtime/sim/work.c). The baseline is the same run without them. */
 static qrt_status run_costs(const struct bench_case *k, struct sample *s, struct error *e) {
     struct bench_case without = *k;
     struct sample bare = {0};
@@ -123,7 +123,7 @@ static qrt_status run_costs(const struct bench_case *k, struct sample *s, struct
     return status;
 }
 
-/* The same as a cluster has it: event heap, links with delays, tickets. */
+/* Paxos in a simulated cluster: with event heap, link delays and tickets. */
 static qrt_status run_paxos_sim(const struct bench_case *k, struct sample *s, struct error *e) {
     struct cluster *c = bench_cluster("paxos", k->nodes, false, true, false, e);
     if (!c) return e->status;
@@ -200,8 +200,8 @@ static const char *const groups[] = {"sim",   "costs", "paxos",  "store", "check
                                      "large", "place", "detect", "check", "explore"};
 #define GROUPS (sizeof groups / sizeof *groups)
 
-/* What a round has freed serves the next one: the median is of a simulator at work, not of a kernel that clears pages
- * for the first time. */
+/* Lets each round reuse the memory that the last one freed, so that the median measures the simulator and not the
+ * kernel clearing fresh pages. */
 static void keep_memory(void) {
 #ifdef __GLIBC__
     mallopt(M_MMAP_THRESHOLD, 1 << 30);
@@ -256,7 +256,7 @@ static qrt_status measure(struct bench *b, struct error *e) {
     for (int i = 0; i < BENCH_ROUNDS; i++) {
         struct sample s = {0};
         qrt_status status = k->run(k, &s, e);
-        if (interrupt_seen()) return QRT_MORE; /* whatever it has come to: half a measurement is none */
+        if (interrupt_seen()) return QRT_MORE; /* discard an interrupted measurement */
         if (status) return status;
         value[i] = s.value;
         baseline[i] = s.baseline;

@@ -1,4 +1,5 @@
-/* Benchmarks of checks: a history of transactions of a strictly serializable store, checked, against reading the same text. */
+/* Benchmarks of the checkers, on a transaction history of a strictly serializable store. The baseline is parsing the
+ * same text. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -7,10 +8,10 @@
 #include "bench/case.h"
 #include "check/transactions/transactions.h"
 
-enum { CLIENTS = 8, KEYS = 8, ACTIONS = 5, WRITES = 32 /* of a key, after which another one takes its place */ };
+enum { CLIENTS = 8, KEYS = 8, ACTIONS = 5, WRITES = 32 /* per key; then a new key replaces it */ };
 
 struct simulated { /* a client */
-    size_t count;  /* of what its transaction does; 0: it has none under way */
+    size_t count;  /* actions of its transaction; 0: no transaction is in progress */
     struct {
         uint32_t key, value; /* value 0: a read */
     } actions[ACTIONS];
@@ -39,7 +40,7 @@ static void transaction_draw(struct store *s, struct simulated *c) {
     }
 }
 
-/* A transaction takes effect where it ends. */
+/* A transaction takes effect at its end. */
 static void event_write(struct store *s, size_t client, bool ends) {
     struct simulated *c = &s->clients[client];
     buffer_printf(s->out, "{:process %zu, :type %s, :f :txn, :value [", client, ends ? ":ok" : ":invoke");

@@ -1,8 +1,9 @@
-/* What a checkpoint does to its node: a Raft group of one member over a real folder, whose key-value store is full. Bursts of writes
- * go through it, each flushed, as a live node's thread does; the longest burst while a checkpoint is taken and saved is what the node
- * was held up by. The baseline is the same node on a disk that has no thread, so that all of it is done within the burst.
+/* How long a checkpoint stalls its node. The node is a one-member Raft group on a real folder, with a full key-value
+ * store. It takes bursts of writes and flushes each, as a live node's thread does. The stall is the longest burst while
+ * a checkpoint is taken and saved. The baseline is the same node on a disk without a background thread, so that the
+ * whole checkpoint is written within the burst.
  *
- * The folder is made in the current one, which must lie on a real disk: on tmpfs a sync costs nothing. */
+ * The folder is created in the current directory, which must be on a real disk: on tmpfs a sync costs nothing. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,8 +25,8 @@ enum { VALUE = 4096, BURST = 64, CHECKPOINTS = 3 };
 struct node {
     struct host host;
     struct trace trace;
-    struct disk_class without; /* a thread */
-    uint32_t timer;            /* set last */
+    struct disk_class without; /* the disk without its background thread */
+    uint32_t timer;            /* the timer that was set last */
     uint64_t keys, written;
     uint8_t value[VALUE];
     struct buffer command;
@@ -92,7 +93,7 @@ static void burst(struct node *n) {
     if (saving && spent > n->held_up) n->held_up = spent;
 }
 
-/* Fills the store, with checkpoints on the way, then goes over it again until it was saved so many times whole. */
+/* Fills the store, with checkpoints on the way, then overwrites it until it was saved whole CHECKPOINTS times. */
 static void work(struct node *n) {
     uint64_t end = (1 + CHECKPOINTS) * n->keys + 2 * BURST;
     while (n->written < end && !n->error.status && !interrupt_seen()) {
@@ -101,7 +102,7 @@ static void work(struct node *n) {
     }
 }
 
-/* ---- its life ---- */
+/* ---- setup and measurement ---- */
 
 static void *options_new(const struct protocol *raft, uint64_t threshold, struct error *e) {
     char text[24];
@@ -140,14 +141,14 @@ static void host_begin(struct node *n, struct store *store, const void *options)
     set_time(n, stopwatch_ns());
     if (host_start(&n->host, QRT_START_FORMAT, &n->error)) return;
     set_time(n, n->host.time + ELECTION_NS);
-    host_timer(&n->host, 0, n->timer); /* it stands for election, and is its own majority */
+    host_timer(&n->host, 0, n->timer); /* it becomes a candidate, and is its own majority */
     flush(n);
     struct protocol_status st;
     config.protocol->status(n->host.instances[0].state, &st);
     CHECK(st.role == QRT_ROLE_LEADER);
 }
 
-/* The longest burst in ms, of a state of so many MiB. */
+/* The longest burst in ms, with a state of `mib` MiB. */
 static qrt_status measure(uint32_t mib, bool apart, double *held_up, struct error *e) {
     struct node *n = mem_zero(1, sizeof *n);
     char folder[64];
@@ -173,7 +174,7 @@ static qrt_status measure(uint32_t mib, bool apart, double *held_up, struct erro
     return status;
 }
 
-/* Memory as a node has it: what is large comes from the kernel, and goes back to it. */
+/* Makes malloc behave as in a node: large blocks come from the kernel and are returned to it. */
 static void fresh_memory(bool fresh) {
 #ifdef __GLIBC__
     mallopt(M_MMAP_THRESHOLD, fresh ? 32 << 20 : 1 << 30);

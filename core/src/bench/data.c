@@ -1,5 +1,5 @@
-/* Benchmarks of what needs no cluster: placement and failure detectors, each through its batch call, against the bare loop of
- * the same method. */
+/* Benchmarks of what needs no cluster: placement and failure detectors, each through its batch call, against the bare
+ * loop of the same method. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -41,7 +41,7 @@ static qrt_status fill_ring(struct ring *r, uint32_t nodes, struct error *e) {
     return status;
 }
 
-/* What a program would write that had the sorted points, and an index over their first bits, to itself. */
+/* The baseline: a hand-written loop over the sorted points, with an index on their first bits. */
 static int64_t bare_lookups(const struct ring *r, const uint64_t *keys, uint32_t *slots) {
     const uint64_t *bounds = r->bounds;
     const uint32_t *index = r->index, *owners = r->owners, shift = r->shift;
@@ -102,7 +102,7 @@ static int64_t *arrivals_new(void) {
     return times;
 }
 
-/* A window's mean and deviation kept up from one arrival to the next, and the suspicion that each arrival found. */
+/* The baseline: updates a window's mean and deviation at each arrival, and computes the suspicion at that arrival. */
 static int64_t bare_phi(const int64_t *times, double *suspicions) {
     double window[WINDOW] = {0}, sum = 0, squares = 0;
     int64_t begin = stopwatch_ns();

@@ -1,4 +1,4 @@
-/* How fast every order is searched (explore/), on all cores. The baseline is the same search on one thread. */
+/* The speed of the exhaustive search (explore/), on all cores. The baseline is the same search on one thread. */
 #include "explore/explore.h"
 
 #include <jansson.h>
@@ -7,7 +7,8 @@
 #include "bench/case.h"
 #include "bench/models.h"
 
-/* Reductions leave few states, and each of these stands for many. So rates compare with another explorer's only without them. */
+/* Reductions leave few states, each of which represents many. So rates are comparable with another explorer's only
+ * without reductions. */
 #define ALL_STATES ", \"symmetry\": false, \"partial_order\": false"
 #define RAFT "\"protocol\": \"raft\", \"proposals\": [\"a\", \"b\"], \"timeouts\": 1"
 static const char *const searches[] = {

@@ -1,6 +1,6 @@
-/* Live clusters, measured from within: the proposer is in the leader's process (live/load.h). Each round is a fresh cluster;
- * it and its baseline take turns of a slice each, so that both see the same machine. Both are pinned alike: the leader and
- * everything of it to one processor, the first follower to the next, and so on. */
+/* Benchmarks of live clusters. The proposer is in the leader's process (live/load.h). Each round uses a fresh cluster.
+ * The cluster and its baseline alternate in slices, so that both see the same machine. Both are pinned alike: all
+ * threads of the leader to one processor, the first follower to the next, and so on. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #include "runtime/live/process/share.h"
 #endif
 
-/* A case's size. */
+/* Values of a case's `size`. */
 enum { OVER_TCP = 0, OVER_CURVE = 1, OVER_INPROC = 2, ON_DISK = 3, CAPTURED = 4, ON_ONE_DISK = 5 };
 
 #ifdef QRT_HAVE_LIVE
@@ -27,8 +27,8 @@ static bool on_disk(uint32_t over) {
     return over == ON_DISK || over == ON_ONE_DISK;
 }
 
-/* Of large values the log keeps few, so that it is not the kernel's work for fresh memory that is measured. folder: of the data,
- * or of the capture. */
+/* With large values the log keeps few entries, so that the kernel's work for fresh memory is not measured. folder: for
+ * the data, or for the capture. */
 static struct cluster *live_cluster(const struct bench_case *k, uint32_t over, const char *folder, struct error *e) {
     const char *kept = k->bytes ? "256" : "8192", *behind = k->bytes ? "0" : "1024";
     const char *transport = over == OVER_INPROC || over == CAPTURED ? "inproc" : "tcp";
@@ -54,15 +54,15 @@ static uint32_t value_size(const struct bench_case *k) {
     return k->bytes ? k->bytes : VALUE;
 }
 
-/* [0]: of the one that proposes. */
+/* cpus[0] is for the proposer. */
 static void choose_cpus(int cpus[NODES]) {
     int n = (int)sysconf(_SC_NPROCESSORS_ONLN);
     for (int i = 0; i < NODES; i++) cpus[i] = i % (n > 0 ? n : 1);
 }
 
-#define LOOK_NS 50000000 /* how often a wait looks for Ctrl-C */
+#define LOOK_NS 50000000 /* how often a wait checks for Ctrl-C */
 
-/* Until the condition holds, for so long at most. */
+/* Waits until the condition holds, for at most PATIENCE_S. */
 static bool wait_for(struct cluster *c, const struct condition *condition) {
     int64_t until = c->class->now(c->runtime) + PATIENCE_S * INT64_C(1000000000);
     qrt_status status = QRT_MORE;
@@ -85,8 +85,8 @@ static qrt_status load(struct cluster *c, uint16_t leader, const struct load_spe
     return QRT_OK;
 }
 
-struct pair {                     /* a cluster beside what it is measured against */
-    struct cluster *live, *other; /* other: NULL, or a cluster too */
+struct pair {                     /* a cluster and its baseline */
+    struct cluster *live, *other; /* other: NULL, or a cluster as the baseline */
     struct bare *bare;
     char folder[64]; /* of a cluster on disk; "": none */
     struct commits commits;
@@ -109,7 +109,7 @@ static uint16_t start(struct cluster *c, const int *cpus, const struct bench_cas
     return leader && !load(c, leader, &warm, &r, e) ? leader : 0;
 }
 
-/* Not below /tmp, which may be memory. */
+/* Not in /tmp, which may be a tmpfs. */
 static qrt_status open_folder(struct pair *p, struct error *e) {
     snprintf(p->folder, sizeof p->folder, "quorate-bench-live-%d", (int)getpid());
     if (!mkdir(p->folder, 0700)) return QRT_OK;
@@ -168,7 +168,8 @@ static qrt_status run_live(const struct bench_case *k, struct sample *s, struct 
     pair_close(&p);
     return status;
 }
-/* Open: one proposal is due each interval. Half of what the cluster commits with the window full, in proposals a second. */
+/* An open-loop load, with one proposal due each interval, at half the rate that the cluster commits with a full
+ * window. */
 static qrt_status half_load(const struct bench_case *k, struct pair *p, struct load_spec *spec, struct error *e) {
     struct load_report r;
     struct load_spec full = {.window = k->window, .count = k->commits, .size = VALUE};
@@ -182,7 +183,7 @@ static double latency_us(const struct bench_case *k, const struct load_report *r
     return (double)(k->permille == 500 ? r->p50 : k->permille == 990 ? r->p99 : r->p999) / 1e3;
 }
 
-/* The baseline: bare rounds at the same times. */
+/* The baseline is bare rounds on the same schedule. */
 static qrt_status run_latency(const struct bench_case *k, struct sample *s, struct error *e) {
     struct pair p = {0};
     struct load_spec half;
@@ -198,14 +199,14 @@ static qrt_status run_latency(const struct bench_case *k, struct sample *s, stru
     return status;
 }
 
-/* ---- frames by themselves ---- */
+/* ---- frames without a cluster ---- */
 
 struct pipe {
     void *context, *in, *out;
     struct outbox outbox;
 };
 
-/* As many at a time as fit a window: a step's outbox, the messages that it becomes, their receiver. */
+/* Passes one window of frames from a step's outbox through ZeroMQ messages to their receiver. */
 static bool pass_frames(struct pipe *p, const struct bench_case *k, const uint8_t *value) {
     struct message m = {.kind = WIRE_CLIENT_REQUEST, .as.client_request.data = bytes_of(value, k->bytes)};
     zmq_msg_t one;
@@ -226,7 +227,7 @@ static bool pass_frames(struct pipe *p, const struct bench_case *k, const uint8_
     return sound;
 }
 
-/* large: from which size on frames are not copied; 0: all are. */
+/* large: frames from this size on are not copied; 0: all are copied. */
 static int64_t time_frames(struct pipe *p, const struct bench_case *k, const uint8_t *value, uint32_t large) {
     p->outbox.large = large;
     int64_t begin = stopwatch_ns();
@@ -235,7 +236,7 @@ static int64_t time_frames(struct pipe *p, const struct bench_case *k, const uin
     return stopwatch_ns() - begin;
 }
 
-/* The same frames with and without the copy, in turn. */
+/* Passes the same frames alternately with and without copying. */
 static qrt_status run_frames(const struct bench_case *k, struct sample *s, struct error *e) {
     struct pipe p = {.context = zmq_ctx_new()};
     uint8_t *value = mem_zero(k->bytes, 1);

@@ -1,12 +1,12 @@
-/* See models.h. The two-phase commit of Gray and Lamport 2006, appendix A: resource managers and one transaction manager, whose
- * messages stay for ever. */
+/* See models.h. The two-phase commit of Gray and Lamport 2006, appendix A: resource managers and one transaction
+ * manager, whose messages are never removed. */
 #include <stdlib.h>
 
 #include "bench/models.h"
 #include "protocol/message.h"
 
-enum phase { WORKING = 0, PREPARED = 3, COMMITTED = 1, ABORTED = 2 }; /* the last two as decisions have them */
-enum { TIMER_GO_ON = 1, TIMER_ABORT = 2 };                            /* what a node may do by its own choice */
+enum phase { WORKING = 0, PREPARED = 3, COMMITTED = 1, ABORTED = 2 }; /* the last two match the outcomes of decisions */
+enum { TIMER_GO_ON = 1, TIMER_ABORT = 2 };                            /* a node's spontaneous actions */
 
 struct model { /* of one node; the last is the transaction manager */
     uint16_t node, manager, phase, prepared;

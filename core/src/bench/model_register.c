@@ -63,7 +63,7 @@ static bool may_read(const struct client *c, uint8_t clients, const uint8_t *pla
     return may;
 }
 
-/* Whether the operations that have returned, and any of the other writes, can follow those that are placed already. */
+/* Whether the completed operations, and any of the other writes, can be ordered after those already placed. */
 static bool is_linearizable(const struct client *all, uint8_t clients, uint8_t *placed, unsigned value) {
     bool ended = true;
     for (unsigned i = 0; i < clients; i++) ended = ended && placed[i] >= all[i].completed;
@@ -137,14 +137,14 @@ struct register_model register_model(uint8_t servers, uint8_t clients,
 
 /* ---- Paxos ----
  *
- * A server proposes once, for the first client that asks it. So a ballot has a round of at most 3, and the server: four bits. The tag of
- * a message is its ballot; that of a promise also has the ballot of the last vote, in its upper half. */
+ * A server proposes once, for the first client that asks it. So a ballot is a round of at most 3 and a server, in four
+ * bits. A message's tag is its ballot. A promise's tag also has the ballot of the last vote, in its upper half. */
 
 enum { PREPARE = REGISTER_OWN, PROMISE, ACCEPT, ACCEPTED, DECIDED };
 
 struct server {
     uint8_t ballot, proposal;
-    uint8_t vote;                           /* its last: ballot << 2 | value */
+    uint8_t vote;                           /* its last vote: ballot << 2 | value */
     uint8_t promises[REGISTER_SERVERS_MAX]; /* 1 + the vote that each has reported; 0: no promise */
     uint8_t acceptors;                      /* a bit each */
     uint8_t decided;

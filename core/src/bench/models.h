@@ -1,23 +1,31 @@
-/* Models that another explorer, Stateright, has as examples. The tests compare the counts of their states with Stateright's, and the
- * benchmark its speed (explore.c). They are not protocols of the library. */
+/* Models that another explorer, Stateright, has as examples. The tests compare the counts of their states with
+ * Stateright's, and the benchmark its speed (explore.c). They are not protocols of the library. */
 #pragma once
 
 #include "explore/search.h"
 
 /* ---- two-phase commit: model_commit.c ---- */
 
-/* Sets up a search with that many resource managers, at most 7. Its nodes are a protocol, so it takes the same way as Paxos and Raft. */
+/* Sets up a search with that many resource managers, at most 7. The model is written as a protocol, so it takes the
+ * same code path as Paxos and Raft. */
 void model_commit_init(struct search *s, uint16_t managers);
 
 /* ---- a register with servers and clients: model_register.c ----
  *
- * Each client writes a value of its own at one server, and then reads at the next. The network is a multiset: a delivery consumes its
- * message. A delivery that changes nothing and sends nothing is no step. A history that is not linearizable is a violation. */
+ * Each client writes a value of its own at one server, and then reads at the next. The network is a multiset: a
+ * delivery consumes its message. A delivery that changes nothing and sends nothing is not a step. A history that is not
+ * linearizable is a violation. */
 
 #define REGISTER_SERVERS_MAX 3
 #define REGISTER_CLIENTS_MAX 3
 
-enum { REGISTER_PUT = 1, REGISTER_GET, REGISTER_PUT_OK, REGISTER_GET_OK, REGISTER_OWN /* the servers' first kind */ };
+enum {
+    REGISTER_PUT = 1,
+    REGISTER_GET,
+    REGISTER_PUT_OK,
+    REGISTER_GET_OK,
+    REGISTER_OWN /* the first kind for messages between servers */
+};
 
 /* Servers are numbered from 0, and the clients after them. */
 struct register_message {

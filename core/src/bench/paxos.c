@@ -1,6 +1,6 @@
-/* Single-decree Paxos with nothing around it: three nodes that are acceptors each, whose messages go through one queue, first in
- * first out, without delays, timers, faults or disk. Drivers, frames, services and the trace's hash are the real ones; both
- * phases of every decision are run, and its learning. */
+/* Bare single-decree Paxos: three nodes, each an acceptor, whose messages go through one FIFO queue, without delays,
+ * timers, faults or disk. The drivers, frames, services and the trace's hash are the real ones. Every decision runs
+ * both phases and the learning. */
 #include <stdlib.h>
 #include <string.h>
 

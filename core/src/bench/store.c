@@ -46,7 +46,7 @@ static qrt_status bench_commit(struct store_bench *b, uint32_t group_size, struc
     return store_save(b->store, &c, e);
 }
 
-/* Until superseded files are there to be written over. */
+/* Writes until there are superseded files to overwrite. */
 static qrt_status bench_warm(struct store_bench *b, struct error *e) {
     qrt_status status = QRT_OK;
     for (uint64_t bytes = 0; !status && !interrupt_seen() && bytes < 4 * (uint64_t)CHECKPOINT_BYTES;

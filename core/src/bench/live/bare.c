@@ -1,5 +1,6 @@
-/* Bare quorum rounds; see bare.h. Over tcp a party has a ROUTER to receive and a DEALER to each peer to send, as a live
- * node's process has, and those that answer are processes: quorate-node echo. Else a PULL and PUSHes, as threads have. */
+/* Bare quorum rounds; see bare.h. Over tcp, a party receives on a ROUTER and sends on one DEALER per peer, like a live
+ * node's process, and the answering parties are processes (quorate-node echo). Otherwise parties use PULL and PUSH,
+ * like threads. */
 #include "bench/live/bare.h"
 
 #include <dirent.h>
@@ -38,7 +39,7 @@ struct party {
 struct bare {
     bool tcp;
     uint32_t size;    /* of a message */
-    uint8_t *message; /* that is sent */
+    uint8_t *message; /* the message to send */
     const int *cpus;
     uint64_t rounds; /* begun so far */
     struct party parties[PARTIES];
@@ -56,7 +57,7 @@ static cpu_set_t cpus_of(int cpu) {
 
 static void pin_task(pid_t task, int cpu) {
     cpu_set_t set = cpus_of(cpu);
-    sched_setaffinity(task, sizeof set, &set); /* refused: it runs where it may */
+    sched_setaffinity(task, sizeof set, &set); /* if refused, the task stays unpinned */
 }
 
 void live_pin_here(int cpu) {
@@ -131,8 +132,8 @@ static void wait_until(void *inbox, int64_t until) {
     ppoll(&(struct pollfd){fd, POLLIN, 0}, 1, &(struct timespec){left / 1000000000, left % 1000000000}, NULL);
 }
 
-/* The next message's size, of which the first bytes are put there; -1: none came until then. The sender's routing id is
- * dropped. */
+/* Receives a message, copies its first bytes to `first` and returns its size; -1: no message arrived in time. The
+ * sender's routing id is dropped. */
 static int receive(struct party *p, uint8_t first[BARE_LEAST], int64_t until) {
     int flags = until == NEVER ? 0 : ZMQ_DONTWAIT;
     uint8_t id[16];
@@ -145,7 +146,7 @@ static int receive(struct party *p, uint8_t first[BARE_LEAST], int64_t until) {
     return size;
 }
 
-/* Answers what comes, until something shorter comes. */
+/* Answers every message, until one arrives that is shorter than BARE_LEAST. */
 static void *echo(void *party) {
     struct party *p = party;
     uint8_t first[BARE_LEAST];
@@ -157,7 +158,7 @@ int bare_main(const char *endpoint) {
     struct bare b = {.tcp = true};
     struct party *p = &b.parties[1];
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() == 1) return 0; /* who wanted it has gone already */
+    if (getppid() == 1) return 0; /* the parent has already exited */
     snprintf(b.parties[0].endpoint, HELLO, "%s", endpoint);
     bool sound = party_open(&b, 1) && party_connect(&b, 1, 0);
     if (sound) zmq_send(p->out[0], p->endpoint, HELLO, 0);
@@ -166,7 +167,7 @@ int bare_main(const char *endpoint) {
     return !sound;
 }
 
-/* Where the process listens. */
+/* Receives the endpoint on which the echo process listens. */
 static bool hear_hello(struct bare *b, struct party *p) {
     uint8_t first[BARE_LEAST];
     if (receive(&b->parties[0], first, NEVER) != HELLO) return false;
@@ -200,7 +201,7 @@ static void send_round(struct party *p, uint64_t number) {
 
 struct drive {
     const struct load_spec *spec;
-    uint64_t first; /* answers of earlier rounds are passed over */
+    uint64_t first; /* answers to earlier rounds are ignored */
     uint32_t sent, done;
     int64_t began;
     int64_t *times;
@@ -270,7 +271,7 @@ struct bare *bare_new(bool tcp, uint32_t size, const int *cpus, struct error *e)
     return NULL;
 }
 
-/* Ends an echoing thread. It may lag behind with both queues full: one that is waited for must be listened to. */
+/* Ends an echo thread. It may lag behind with both queues full, so its answers must be drained while waiting for it. */
 static void echo_end(struct bare *b, int i) {
     uint8_t first[BARE_LEAST];
     bool told = false;

@@ -1,4 +1,4 @@
-/* A group commit at its least: one write into a file whose blocks are there already, one fdatasync. */
+/* A minimal group commit: one write into a file whose blocks are already allocated, and one fdatasync. */
 #include "bench/live/commits.h"
 
 #include <errno.h>
@@ -52,7 +52,8 @@ static void *write_groups(void *writer) {
         if (pwrite(w->file, group, size, w->at) != (ssize_t)size || fdatasync(w->file)) w->number = errno ? errno : EIO;
         w->at += (off_t)size;
     }
-    w->ns = (stopwatch_ns() - begin) * (int64_t)w->spec->count / (int64_t)done; /* the last group may be one of more */
+    /* The last group may exceed the count. */
+    w->ns = (stopwatch_ns() - begin) * (int64_t)w->spec->count / (int64_t)done;
     free(group);
     return NULL;
 }
