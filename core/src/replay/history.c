@@ -1,4 +1,4 @@
-/* Histories that nodes' captures tell. See history.h. */
+/* Builds a client history from the nodes' captures. See history.h. */
 #include "replay/history.h"
 
 #include <stdlib.h>
@@ -7,11 +7,11 @@
 #include "client/reply.h"
 #include "machine/command.h"
 
-#define NONE UINT64_MAX /* an answer to it ends nothing: its operation has ended, or is one of several */
+#define NONE UINT64_MAX /* an answer completes no operation: it has already ended, or is ambiguous */
 
 enum request_kind { REQUEST = 1, WRITE = 2 };
 
-/* A request is (client and number, node and life), a write (session, sequence). */
+/* A request's key is (client and number, node and incarnation). A write's key is (session, sequence). */
 struct replay_request {
     uint64_t first, second, third;
     uint64_t number; /* of the history's operation */
@@ -23,7 +23,7 @@ static uint64_t hash_of(const struct replay_request *key) {
     return hash_fold(hash_fold(hash_fold(key->kind, key->first), key->second), key->third);
 }
 
-/* NULL: it was not known. */
+/* NULL: not found. */
 static struct replay_request *find(const struct replay_history *h, const struct replay_request *key) {
     for (struct probe at = lookup_probe(&h->places, hash_of(key)); lookup_next(&at);) {
         struct replay_request *p = &h->requests[at.place];
@@ -62,7 +62,7 @@ static uint64_t invoke(struct replay_history *h, uint16_t client, const struct c
     return history_invoke(&h->history, &op);
 }
 
-/* The operation of a write: begun by its first copy. */
+/* Returns the operation of a write. The first copy of the write begins it. */
 static uint64_t write_number(struct replay_history *h, const struct message *m, const struct command *c, int64_t time) {
     const struct wire_client_request *r = &m->as.client_request;
     struct replay_request key = {r->session, r->sequence, 0, NONE, hash_bytes(r->data.data, r->data.size, 0), WRITE};
@@ -94,7 +94,7 @@ void replay_history_request(struct replay_history *h, uint16_t node, uint32_t li
     struct replay_request *known = find(h, &key);
     if (known && read && is_open(h, known->number)) return;
     key.number = invoke(h, m->from, &c, time);
-    if (known && !read) key.number = NONE; /* of which copy an answer speaks is not known */
+    if (known && !read) key.number = NONE; /* unknown which copy an answer belongs to */
     put(h, known, &key);
 }
 

@@ -1,4 +1,4 @@
-/* A capture replayed: from its folder to the report. */
+/* Replays a capture, from its folder to the report. */
 #include "replay/replay.h"
 
 #include <inttypes.h>
@@ -12,8 +12,8 @@
 
 #define SETTINGS_MAX 256
 #define HISTORY_SLICE 20000 /* records read at a time, some milliseconds */
-#define KEEP 20000          /* of the last events: a megabyte */
-#define CHECK_SECONDS 60.0  /* that the history's check may take, as that of a live cluster */
+#define KEEP 20000          /* the last events that are kept: a megabyte */
+#define CHECK_SECONDS 60.0  /* limit for the history's check, as in a live cluster */
 
 /* ---- capture.json ---- */
 
@@ -107,27 +107,27 @@ static const struct history *history_of(const struct capture_replay *r) {
 
 #define UNSENT "frames came before they were sent: a node's steps are missing, or clocks are far apart"
 
-/* Why nothing can be said by what the nodes answered; NULL: something can. */
+/* Why the history built from the nodes' answers proves nothing; NULL if it is usable. */
 static const char *unproven(const struct replay *r) {
     if (r->first.node) return "a step differs, so the answers to clients after it are unknown";
     if (r->unsent) return UNSENT;
     return r->history.spoilt;
 }
 
-/* Why what clients were told cannot be judged; NULL: it can. */
+/* Why the clients' history cannot be checked; NULL if it can. */
 static const char *unjudged(const struct capture_replay *r) {
     if (r->replay->inherited) return "the nodes started with the data of an earlier cluster, whose history is unknown";
     if (r->of_nodes) return unproven(r->replay);
     return captured_history_there(&r->clients) ? NULL : "no client's history was captured";
 }
 
-/* Where the history ends before its time: why; NULL: it is whole. */
+/* Why the history ends early; NULL if it is complete. */
 static const char *history_end(const struct capture_replay *r) {
     if (!r->of_nodes) return r->clients.ended ? r->clients.why : NULL;
     return r->replay->blind_from == INT64_MAX ? NULL : "from there on a node could not be replayed";
 }
 
-/* The clients' history is read, then judged; true: it is, or there is nothing to judge. */
+/* Reads and then checks the clients' history, one slice at a time. True: done, or there is nothing to check. */
 static bool judge_history(struct capture_replay *r, int64_t slice_ns) {
     enum linear_model model = cluster_linear_model(r->cluster);
     if (!model || unjudged(r)) return true;
@@ -192,7 +192,7 @@ static json_t *notes_value(const struct replay *r) {
     return notes;
 }
 
-/* Of a history that ends before its time nothing but a violation is certain. */
+/* If the history ends early, only a violation is certain; "ok" becomes "unknown". */
 static void judge_clients(const struct capture_replay *r, const struct linear_result *result, struct property *p) {
     const struct history *h = history_of(r);
     const char *end = history_end(r);
@@ -206,7 +206,7 @@ static void judge_clients(const struct capture_replay *r, const struct linear_re
              h->count, end);
 }
 
-/* False: nobody promised it, or nobody asked anything. */
+/* False: the cluster does not promise linearizability, or there were no operations. */
 static bool linearizability(const struct capture_replay *r, struct property *p) {
     const char *why = unjudged(r);
     if (!cluster_linear_model(r->cluster)) return false;
@@ -229,7 +229,8 @@ static json_t *explained_value(const struct capture_replay *r, const struct prop
     return explanation_value(&x);
 }
 
-/* A checker's verdict. In an order that never was it may find what never was. */
+/* A checker's verdict. If frames were replayed before their sends, a violation may be an artifact, so it becomes
+ * "unknown". */
 static struct property judged(const struct capture_replay *r, const struct property *p) {
     struct property judged = *p;
     if (p->verdict != VERDICT_VIOLATED || !r->replay->unsent) return judged;
@@ -238,7 +239,7 @@ static struct property judged(const struct capture_replay *r, const struct prope
     return judged;
 }
 
-/* Adds the checkers' verdicts; the worst. */
+/* Adds the checkers' verdicts to the list, and returns the worst. */
 static enum verdict add_properties(const struct capture_replay *r, json_t *list) {
     size_t count = 0;
     enum verdict worst = VERDICT_OK;
@@ -254,17 +255,18 @@ static enum verdict add_properties(const struct capture_replay *r, json_t *list)
     struct property history;
     if (!linearizability(r, &history)) return worst;
     json_array_append_new(list, property_value(&history));
-    if (!r->replay->inherited) worsen(&worst, history.verdict); /* else nothing is missing that could be there */
+    if (!r->replay->inherited) worsen(&worst, history.verdict); /* else it can't be known */
     return worst;
 }
 
-/* The version whose nodes did something else; NULL: this one's, or none did. */
+/* The version that recorded the first differing step; NULL if that is this version, or no step differs. */
 static const char *other_version(const struct replay *r) {
     return r->first.node && strcmp(r->first.version, version_text()) ? r->first.version : NULL;
 }
 
-/* differs: a step did something else; violated, or unknown, where something is missing, as the checkers say. What another version
- * did cannot be followed by this one, which is no mistake of either. */
+/* The overall verdict: "differs" if a step differs, else the checkers' verdict, where a gap turns "ok" into "unknown".
+ * A differing step of another version is not a fault of either version, so it gives "unknown" unless a property is
+ * violated. */
 static qrt_verdict whole_verdict(const struct replay *r, enum verdict properties) {
     if (other_version(r)) return properties == VERDICT_VIOLATED ? QRT_VERDICT_VIOLATED : QRT_VERDICT_UNKNOWN;
     if (r->first.node) return QRT_VERDICT_DIFFERS;
@@ -272,7 +274,7 @@ static qrt_verdict whole_verdict(const struct replay *r, enum verdict properties
     return (qrt_verdict)properties;
 }
 
-/* ---- the same in words ---- */
+/* ---- the report as text ---- */
 
 static void say_incarnation(struct buffer *out, uint16_t node, const struct replay_incarnation *i) {
     buffer_printf(out, "n%u incarnation %u  %" PRIu64 " steps", node, i->number, i->steps);
@@ -303,7 +305,7 @@ static void say_property(struct buffer *out, const struct property *p) {
                   p->verdict == VERDICT_OK ? p->says : p->text);
 }
 
-/* Why the one is violated that was violated first. */
+/* Explains the first violation. */
 static void say_why(struct buffer *out, const struct capture_replay *r, const struct property *p, size_t count) {
     const struct property *first = NULL;
     struct explanation x;
@@ -385,7 +387,7 @@ const char *capture_replay_report(struct capture_replay *r) {
                   (json_int_t)p->events, "hash", hash_value(p->hash), "judged_until", until, "properties", properties);
     json_object_set_new(root, "history", history_value(r));
     char assumption[ERROR_TEXT_MAX] = "";
-    if (!r->of_nodes) report_assumption(r->cluster, root, assumption, sizeof assumption); /* hosts' clocks may differ */
+    if (!r->of_nodes) report_assumption(r->cluster, root, assumption, sizeof assumption); /* clocks may differ */
     json_object_set_new(root, "text", summary_value(r, steps, matched, assumption));
     return dump_value(root, &r->report, 15);
 }

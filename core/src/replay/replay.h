@@ -1,5 +1,5 @@
-/* A capture as its user sees it: the cluster that capture.json describes, its nodes' inputs replayed, its checkers over what
- * came of it, the linearizability of its clients' history, and a report. */
+/* A capture's replay, as the user sees it: the cluster that capture.json describes, its nodes' inputs replayed, the
+ * checkers' verdicts on the result, the linearizability of its clients' history, and a report. */
 #pragma once
 
 #include "capture/history.h"
@@ -10,11 +10,11 @@ struct capture_replay {
     struct cluster *cluster; /* configured; it never runs */
     struct replay *replay;
     struct captured_history clients;
-    bool of_nodes;         /* their history is not captured, but is what the nodes received and answered */
-    struct linear *linear; /* its check; NULL: it has not begun, or there is none */
+    bool of_nodes;         /* the history is built from the nodes' captures, not captured by the clients */
+    struct linear *linear; /* the history's check; NULL: not begun, or not possible */
     struct buffer report;
     qrt_verdict verdict; /* of the last report */
-    bool with_clients;   /* whose history ought to be there: the cluster's own process had them */
+    bool with_clients;   /* the cluster's own process had the clients, so their history should exist */
     bool replayed, done;
 };
 
@@ -23,6 +23,6 @@ struct capture_replay *capture_replay_new(const char *folder, const char *bug, s
 bool capture_replay_run(struct capture_replay *r, int64_t slice_ns); /* true: done */
 /* JSON; see qrt_replay_report. */
 const char *capture_replay_report(struct capture_replay *r);
-/* Runs it again for an onlooker alone. False: it is another capture by now, or there is none. */
+/* Replays the capture again, only for an onlooker. False: the capture has changed, or is gone. */
 bool capture_rerun(const char *folder, const char *bug, const struct onlooker *onlooker);
 void capture_replay_free(struct capture_replay *r);

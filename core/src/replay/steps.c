@@ -9,15 +9,15 @@
 #include "protocol/codec.h"
 #include "runtime/life.h"
 
-#define RECORDS_A_LOOK 64                    /* between two looks at the wall's clock */
-#define SENDS_MASK ((UINT64_C(1) << 40) - 1) /* of a frame's id; above it is its sender */
+#define RECORDS_A_LOOK 64                    /* between two reads of the wall clock */
+#define SENDS_MASK ((UINT64_C(1) << 40) - 1) /* of a frame's id; the higher bits are its sender */
 
-/* Which of a node's lives it is. */
+/* The number of the node's current incarnation. */
 static uint32_t life_of(const struct replay_node *n) {
     return (uint32_t)n->count;
 }
 
-/* ---- the port: whatever a host wants is known already ---- */
+/* ---- the port: the capture already holds the outcome of every effect ---- */
 
 static void port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
     struct replay *r = runtime;
@@ -41,7 +41,7 @@ static void port_died(void *runtime, struct host *h, qrt_status why, const char 
     if (why != QRT_OK) driver_die(h);
 }
 
-/* The simulator begins a flush within the step that wants it; a live node between two steps. */
+/* The simulator begins a flush within the step that requests it; a live node begins it between two steps. */
 static void port_persist(void *runtime, struct host *h) {
     struct replay *r = runtime;
     struct error e;
@@ -62,7 +62,7 @@ static const struct host_port port = {port_send, port_timer, port_persist, port_
 static void enter(struct replay *r, const qrt_event *e) {
     if (r->blind_from != INT64_MAX) return;
     qrt_event lifted = *e;
-    if (lifted.time < r->last) lifted.time = r->last; /* of a node whose clock is behind */
+    if (lifted.time < r->last) lifted.time = r->last; /* this node's clock is slow */
     r->last = lifted.time;
     r->hash = capture_fold_event(r->hash, &lifted);
     uint64_t number = r->events++;
@@ -106,7 +106,7 @@ static void node_stop(struct replay_node *n) {
     if (n->begun && n->host.up) host_stop(&n->host);
 }
 
-/* What follows of this incarnation cannot be replayed. */
+/* Gives up on this incarnation: the rest of it cannot be replayed. */
 static void node_lose(struct replay *r, struct replay_node *n) {
     n->lost = n->unfollowed = true;
     go_blind(r, n->time);
@@ -119,7 +119,8 @@ static void gap(struct replay *r, struct replay_node *n, const char *text, struc
     node_lose(r, n);
 }
 
-/* A snapshot that is being made durable counts: whether it came to that may be known to the next life only. */
+/* Notes the highest index of the node's log. A snapshot that is being saved counts, because only the next incarnation
+ * may know whether it became durable. */
 static void see_log(struct replay_node *n) {
     struct protocol_status s = {0};
     const struct instance *in = &n->host.instances[0];
@@ -128,7 +129,8 @@ static void see_log(struct replay_node *n) {
     if (in->checkpoint_pending && in->checkpoint.index > n->last) n->last = in->checkpoint.index;
 }
 
-/* Behind what a start recovered: none of it is newer than what the node's captured lives had. */
+/* After a recovery, checks that the node has nothing newer than its captured incarnations had. Otherwise the capture
+ * has a gap. */
 static void see_missing_life(struct replay *r, struct replay_node *n) {
     uint64_t before = n->last;
     bool followed = !n->unfollowed;
@@ -141,7 +143,7 @@ static void see_missing_life(struct replay *r, struct replay_node *n) {
     go_blind(r, n->time);
 }
 
-/* How a step that the capture names is called in words. */
+/* Describes a captured input in words. */
 static void describe_input(const struct capture_record *record, char *out, size_t size) {
     struct capture_input in;
     struct message m;
@@ -184,7 +186,7 @@ static void differ(struct replay *r, struct replay_node *n, struct replay_outcom
     node_lose(r, n);
 }
 
-/* The outcome of the input at hand, past what its step met; NULL: a kill came first. */
+/* The outcome of the current input, skipping the records that were written during its step. NULL: a kill came first. */
 static const struct capture_record *outcome_of(struct replay_node *n, size_t from) {
     for (size_t i = from;; i++) {
         const struct capture_record *next = capture_peek(&n->reader, i);
@@ -197,7 +199,7 @@ static const struct capture_record *outcome_of(struct replay_node *n, size_t fro
     }
 }
 
-/* What a step has left behind in its node. */
+/* Shows the onlooker the node's state after a step. */
 static void show(const struct replay *r, const struct replay_node *n) {
     const struct onlooker *o = r->onlooker;
     if (!o || !r->step_events || r->events <= o->from || r->events > o->to) return;
@@ -205,7 +207,8 @@ static void show(const struct replay *r, const struct replay_node *n) {
     o->state(o->context, r->events - 1, n->reader.node, in ? in->protocol : NULL, in ? in->state : NULL);
 }
 
-/* Behind the step of the input at hand, which has not been taken yet. */
+/* Compares a step with its recorded outcome. Called after the step, while its input is still the reader's first
+ * record. */
 static void compare(struct replay *r, struct replay_node *n) {
     show(r, n);
     struct replay_incarnation *in = current(n);
@@ -229,7 +232,7 @@ static void compare(struct replay *r, struct replay_node *n) {
         differ(r, n, then, now);
 }
 
-/* `at`: how far ahead the input stands. */
+/* `at`: the input's offset in the reader's look-ahead. */
 static void step_begin(struct replay *r, struct replay_node *n, size_t at) {
     int64_t progress = capture_peek(&n->reader, at)->progress;
     r->at = n;
@@ -257,7 +260,7 @@ static void give(void *replay, const struct store_visitor *visitor) {
         }
     }
     see_missing_life(r, r->at);
-    r->step_hash = 0; /* as the writer does when all is recovered */
+    r->step_hash = 0; /* as the capture's writer does after recovery */
 }
 
 static void node_init(struct replay *r, struct replay_node *n, const struct capture_start *start) {
@@ -268,7 +271,7 @@ static void node_init(struct replay *r, struct replay_node *n, const struct capt
     n->begun = true;
 }
 
-/* The place behind the start at which all was recovered; 0: it ended before. */
+/* The offset of CAPTURE_RECOVERED after the start record; 0: the incarnation ended before it had recovered. */
 static size_t recovered_at(struct replay_node *n) {
     for (size_t i = 1;; i++) {
         const struct capture_record *next = capture_peek(&n->reader, i);
@@ -278,7 +281,7 @@ static size_t recovered_at(struct replay_node *n) {
     }
 }
 
-/* A killed node whose owner could not say so any more. */
+/* Adds the crash event of a killed node whose owner could not record it. */
 static void crash_unseen(struct replay *r, struct replay_node *n, int64_t time) {
     if (!n->begun || !n->host.up) return;
     enter(r, &(qrt_event){.time = time, .node = n->reader.node, .kind = QRT_KIND_CRASH, .detail = QRT_DISK_KEPT});
@@ -346,7 +349,7 @@ static bool is_of_disk(uint16_t kind) {
 }
 
 static bool input_sound(const struct replay_node *n, uint16_t kind, const struct capture_input *in) {
-    if (is_of_disk(kind) && !n->host.store) return false; /* of a node that keeps nothing */
+    if (is_of_disk(kind) && !n->host.store) return false; /* this node has no store */
     if (kind == CAPTURE_TIMER) return in->group < n->host.instance_count || in->group == DETECTORS_GROUP;
     return in->group < n->host.instance_count;
 }
@@ -400,7 +403,8 @@ static bool in_hole(const struct replay_node *n, uint64_t id) {
     return false;
 }
 
-/* The sender of a frame that it has not sent, as far as it was replayed; NULL: it has, or the frame names none. */
+/* Returns the frame's sender if its replay has not sent this frame. NULL: it has, or the frame names no valid
+ * sender. */
 static struct replay_node *sender_ahead(struct replay *r, const struct replay_node *n,
                                         const struct capture_record *record, struct bytes frame) {
     if (frame.size < WIRE_HEADER) return NULL;
@@ -479,7 +483,7 @@ static void take_one(struct replay *r, struct replay_node *n) {
     if (capture_peek(&n->reader, 0)) capture_take(&n->reader);
 }
 
-/* A record without a time of its own belongs to the one before it. */
+/* The time of the node's next record. A record without a time has that of the previous record. */
 static int64_t next_time(struct replay_node *n) {
     const struct capture_record *record = capture_peek(&n->reader, 0);
     struct capture_input in;
@@ -495,13 +499,14 @@ static int64_t next_time(struct replay_node *n) {
     return time == INT64_MAX ? time - 1 : time;
 }
 
-/* A node that is looked for in vain is dead, or its clock is too far ahead. */
+/* Whether the sender's next record is near enough to wait for. If not, the sender is dead or its clock is too far
+ * ahead. */
 static bool within_patience(struct replay_node *sender, int64_t time) {
     int64_t there = next_time(sender);
     return there <= time || (there != INT64_MAX && (uint64_t)there - (uint64_t)time < REPLAY_PATIENCE);
 }
 
-/* Whether the node's next record, at `time`, is a frame whose sender has yet to come to its sending. */
+/* Whether the node's next record, at `time`, is a frame that its sender has not sent yet in the replay. */
 static bool is_early(struct replay *r, struct replay_node *n, int64_t time) {
     const struct capture_record *record = capture_peek(&n->reader, 0);
     struct capture_input in;
@@ -510,7 +515,8 @@ static bool is_early(struct replay *r, struct replay_node *n, int64_t time) {
     return sender && (wire_id(in.data.data) & SENDS_MASK) > sent_by(sender) && within_patience(sender, time);
 }
 
-/* Whose record is next: the earliest that waits for nobody; where all wait, the earliest. NULL: all is done. */
+/* The node to step next: the one with the earliest record that is not waiting for a send. If all are waiting, the
+ * earliest of those. NULL: the replay is done. */
 static struct replay_node *next_node(struct replay *r) {
     struct replay_node *least = NULL, *early = NULL;
     int64_t time = INT64_MAX, early_time = INT64_MAX;
@@ -539,7 +545,7 @@ bool replay_run(struct replay *r, int64_t slice_ns) {
     }
 }
 
-/* Files that lie there and are not read. */
+/* Notes capture files of a node that is not in the cluster. They are not read. */
 static void note_stranger(struct replay *r, const char *folder, uint16_t node) {
     size_t count;
     char text[96];
