@@ -2,7 +2,7 @@
  *
  *   T1 line 3  [[:r :x []] [:append :y 1]]        =====1======
  *                                                   ^ v
- *   T2 line 4  [[:r :y []] [:append :x 1]]            =====2======    lengths are pixels of a font of 11 */
+ *   T2 line 4  [[:r :y []] [:append :x 1]]            =====2======    lengths: pixels, font size 11 */
 #include "view/anomaly.h"
 
 #include <inttypes.h>
@@ -42,14 +42,14 @@ static const struct history_operation *operation_of(const struct picture *p, siz
     return &p->history->operations[p->of->operations[i]];
 }
 
-/* An open end is after all others. */
+/* An open end comes after all other moments. */
 static int moment_x(const struct picture *p, uint64_t moment) {
     size_t i = 0;
     while (i < p->moment_count && p->moments[i] < moment) i++;
     return BARS + (int)i * (WIDTH - BARS - TEXT) / (int)p->moment_count;
 }
 
-/* The rows are in the order of the beginnings; the names, T1 and so on, in that of the cycle. */
+/* Rows are in the order in which the transactions began. The names (T1, ...) are in the order of the cycle. */
 static void bars_place(struct picture *p) {
     for (size_t i = 0; i < p->of->count; i++) {
         const struct history_operation *op = operation_of(p, i);
@@ -90,8 +90,8 @@ static void bar_draw(struct picture *p, size_t i) {
                   (b->left + b->right) / 2, b->y + 4, i + 1);
 }
 
-/* From the right part of one bar to the left part of the next, so that two arrows between the same bars stand apart; so do their
- * numbers, each in the first quarter of its curve. */
+/* An arrow runs from the right part of one bar to the left part of the next, so that two arrows between the same bars
+ * stay apart. So do their numbers, each in the first quarter of its curve. */
 static void arrow_draw(struct picture *p, size_t i) {
     const struct bar *a = &p->bars[i], *b = &p->bars[(i + 1) % p->of->count];
     int down = b->y > a->y ? 1 : -1, x1 = a->right - (a->right - a->left) / 5, x2 = b->left + (b->right - b->left) / 5;
@@ -105,7 +105,7 @@ static void arrow_draw(struct picture *p, size_t i) {
                   x, y, x, y + 4, i + 1);
 }
 
-/* A reason, in lines that have room. */
+/* Draws a reason, wrapped into lines. */
 static void reason_draw(struct picture *p, size_t i) {
     struct buffer line = {0};
     const char *at = p->of->reasons[i];

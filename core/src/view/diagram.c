@@ -34,7 +34,7 @@ bool diagram_draws(const qrt_event *e) {
 
 /* ---- texts ---- */
 
-/* ends: x is its right end, whatever the font is. */
+/* ends: the text is right-aligned at x, whatever the font is. */
 static void draw_text(struct diagram *d, const char *class, int x, int y, bool ends, const char *text) {
     buffer_printf(d->out, "<text class=\"qrt-%s\" x=\"%d\" y=\"%d\"%s>", class, x, y,
                   ends ? " text-anchor=\"end\"" : "");
@@ -46,7 +46,7 @@ static void add_text(struct diagram *d, int from, int to, int y) {
     d->texts[d->text_count++] = (struct box){from, y - 6, to, y + 6};
 }
 
-/* Each with what is between it and its lifeline. */
+/* Collects the texts' boxes. Each includes the space between the text and its lifeline. */
 static void find_texts(struct diagram *d) {
     d->texts = mem_alloc((2 * d->l.step_count + 1) * sizeof *d->texts);
     for (size_t i = 0; i < d->l.step_count; i++) {
@@ -68,7 +68,7 @@ static bool is_covered(const struct diagram *d, int x, int y) {
 
 struct arrow {
     int x1, y1, x2, y2;
-    int bend; /* how far its middle is drawn aside, twice */
+    int bend; /* twice the offset of its middle */
 };
 
 static int arrow_x(const struct arrow *a, int part, int parts) {
@@ -79,7 +79,7 @@ static int arrow_y(const struct arrow *a, int part, int parts) {
     return a->y1 + (a->y2 - a->y1) * part / parts + 2 * a->bend * part / parts * (parts - part) / parts;
 }
 
-/* How far it is from the nearest step of a node between its ends. */
+/* The arrow's distance from the nearest step of a node between its ends. */
 static int arrow_room(const struct diagram *d, const struct arrow *a) {
     int room = LAYOUT_ROW;
     for (size_t i = 0; i < d->l.step_count; i++) {
@@ -91,7 +91,7 @@ static int arrow_room(const struct diagram *d, const struct arrow *a) {
     return room;
 }
 
-/* One that passed through a node's step would look as if that node had sent it on. */
+/* Bends an arrow away from other nodes' steps. Otherwise it would look as if such a node had relayed the message. */
 static void arrow_bend(const struct diagram *d, struct arrow *a) {
     static const int aside[] = {8, -8, 16, -16, 24, -24, 36, -36};
     int room = arrow_room(d, a);
@@ -105,7 +105,7 @@ static void arrow_bend(const struct diagram *d, struct arrow *a) {
     }
 }
 
-/* A part of it, as a path: of a quadratic curve, each part is one. */
+/* Draws a part of an arrow as a path. Any part of a quadratic curve is itself quadratic. */
 static void draw_part(struct diagram *d, const struct arrow *a, int from, int to, int parts) {
     int x1 = arrow_x(a, from, parts), y1 = arrow_y(a, from, parts), x2 = arrow_x(a, to, parts),
         y2 = arrow_y(a, to, parts);
@@ -119,7 +119,7 @@ static void draw_part(struct diagram *d, const struct arrow *a, int from, int to
     }
 }
 
-/* With a gap at each text. */
+/* Draws an arrow, with a gap at each text. */
 static void draw_arrow(struct diagram *d, const char *class, const struct arrow *a) {
     int wide = abs(a->x2 - a->x1), high = abs(a->y2 - a->y1), parts = (wide > high ? wide : high) / 2 + 1, from = -1;
     bool any = false;
@@ -166,7 +166,7 @@ static void draw_lifeline(struct diagram *d, int column) {
 
 /* ---- steps ---- */
 
-/* The events of a step, one in a line, as a tooltip. */
+/* The events of a step, one per line, as a tooltip. */
 static void draw_title(struct diagram *d, size_t step, bool arrivals) {
     const char *gap = "";
     buffer_printf(d->out, "<title>");
@@ -182,7 +182,8 @@ static void draw_title(struct diagram *d, size_t step, bool arrivals) {
     buffer_printf(d->out, "</title>");
 }
 
-/* From the step that sent it, or, if that is not in the picture, from its side, to its name, behind which it ends. */
+/* Draws a message from the step that sent it or, if that is not in the picture, from the sender's side. The arrow ends
+ * after the message's name. */
 static void draw_message(struct diagram *d, size_t step) {
     const struct layout_step *s = &d->l.steps[step];
     bool lost = s->part == PART_MISSES;
@@ -207,7 +208,7 @@ static void draw_message(struct diagram *d, size_t step) {
     buffer_printf(d->out, "</g>\n");
 }
 
-/* The message was sent, and the picture does not show what became of it. */
+/* Draws a stub for a message whose arrival is not in the picture. */
 static void draw_stub(struct diagram *d, size_t i) {
     const struct layout *l = &d->l;
     for (size_t k = 0; k < l->step_count; k++)
@@ -237,7 +238,7 @@ static void draw_own(struct diagram *d, size_t step) {
     buffer_printf(d->out, "</g>\n");
 }
 
-/* ---- all of it ---- */
+/* ---- the whole diagram ---- */
 
 static void draw_frame(struct diagram *d) {
     const struct layout *l = &d->l;

@@ -1,17 +1,17 @@
-/* A space-time diagram: a lifeline for each node and client, time downward, an arrow for each message from its send to its
- * receipt, a cross where it was lost. Its words are those of the page (words.c, rerun.c). Self-contained SVG, in colours that read
- * on light and dark; for a slide on white, 1280 by 720, with text of at least 14 pixels.
+/* A space-time diagram: a lifeline for each node and client, time downward, an arrow for each message from its send to
+ * its receipt, a cross where it was lost. Its words are those of the page (words.c, rerun.c). Self-contained SVG, in
+ * colours that read on light and dark; for a slide on white, 1280 by 720, with text of at least 14 pixels.
  *
- *   the scene (scene.h) --layout.c--> where its steps and texts stand --diagram.c--> SVG
+ *   the scene (scene.h) --layout.c--> positions of steps and texts --diagram.c--> SVG
  *
  * Invariants
  *  1. No two texts overlap: each row has room for all texts of its steps.
- *  2. No line crosses a text: it has a gap there. There is no background behind the texts, and none is needed. */
+ *  2. No line crosses a text: it has a gap there. So the texts need no background. */
 #pragma once
 
 #include "view/view.h"
 
-#define DIAGRAM_MAX 300 /* events; of more, the last are drawn */
+#define DIAGRAM_MAX 300 /* events; of more, only the last are drawn */
 
 struct diagram_of { /* what is drawn */
     const struct trace *trace;
@@ -20,13 +20,13 @@ struct diagram_of { /* what is drawn */
     size_t count;
     const uint16_t *nodes; /* the columns, ascending; events of other nodes are left out */
     size_t node_count;
-    uint64_t highlight; /* the number of the event that matters, or EXPLAIN_NONE */
-    const char *note;   /* stands below; "": nothing does */
+    uint64_t highlight; /* the number of the event to highlight, or EXPLAIN_NONE */
+    const char *note;   /* the caption; "": no caption */
     bool slide;
 };
 
-/* Appends the SVG to out. Returns how many of the events have room: all, except on a slide, and of fewer nothing is drawn; 0 if there
- * are too many nodes. */
+/* Appends the SVG to out, and returns how many of the events fit. All fit, except on a slide; if not all fit, nothing
+ * is drawn. Returns 0 if there are too many nodes. */
 size_t diagram_svg(const struct diagram_of *of, struct buffer *out);
-/* Whether an event may have a mark of its own there. */
+/* Whether an event may get its own mark in a diagram. */
 bool diagram_draws(const qrt_event *e);

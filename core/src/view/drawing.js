@@ -1,5 +1,5 @@
-/* What the page of a recorded run and the page of `quorate play` share: elements, and the drawing of the scene (scene.h).
- * Text enters the document as text only. */
+/* What the page of a recorded run and the page of `quorate play` share: elements, and the drawing of the scene
+ * (scene.h). Text enters the document as text only. */
 
 const html = (tag, given, ...kids) => fill(document.createElement(tag), given, kids);
 const svg = (tag, given, ...kids) => fill(document.createElementNS('http://www.w3.org/2000/svg', tag), given, kids);
@@ -13,7 +13,7 @@ function fill(element, given, kids) {
   return element;
 }
 
-/* How much room words take, and whether a box has it. */
+/* Measuring text, and testing whether a box is free. */
 const fontOf = (bold, size = 14) => `${bold ? '600 ' : ''}${size}px system-ui, sans-serif`;
 const ruler = document.createElement('canvas').getContext('2d');
 const widths = new Map();
@@ -26,7 +26,7 @@ function widthOf(words, bold = false, size = 14) {
 const isFree = (box, taken) =>
   taken.every(other => other.right <= box.left || other.left >= box.right || other.bottom <= box.top || other.top >= box.bottom);
 
-/* The text, then with one phrase less each time, at last only its beginning. */
+/* Shorter and shorter versions of a text: all of it, then one phrase less each time, and finally only its beginning. */
 function phrasesOf(text) {
   const ends = [...text.matchAll(/[,:] /g)].map(comma => comma.index).reverse();
   const letters = [...text];
@@ -35,8 +35,8 @@ function phrasesOf(text) {
 }
 const crossAt = (x, y, size) => `M${x - size} ${y - size}l${2 * size} ${2 * size}m0 ${-2 * size}l${-2 * size} ${2 * size}`;
 
-/* The steps of events that are shown. An event has `step`, `node`, `part`, `side`, `says` and `look` from the scene, and from
- * its page `y`, `clock`, perhaps a `sign`, and, of a message, `faint` and the point that it comes `from`. */
+/* Groups the shown events into steps. An event has `step`, `node`, `part`, `side`, `says` and `look` from the scene.
+ * Its page adds `y`, `clock`, perhaps a `sign` and, for a message, `faint` and the point that it comes `from`. */
 function stepsOf(events) {
   const steps = new Map();
   for (const e of events) {
@@ -54,10 +54,11 @@ function stepsOf(events) {
   return [...steps.values()];
 }
 
-/* Shapes of classes in drawing.css, from the bottom layer up: paths {kind, d}, discs {kind, x, y, r}, and words
- * {kind, x, y, text, bold}, whose point is the middle of their left edge. No words cover others.
+/* Shapes with the classes of drawing.css, from the bottom layer up: paths {kind, d}, discs {kind, x, y, r}, and labels
+ * {kind, x, y, text, bold}, whose point is the middle of their left edge. Labels never overlap.
  *
- * frame: x(node); gap: between two columns; left, right, top: of the room for words; size: of the font; rows: how many the words of a step may use. */
+ * frame: x(node); gap: between two columns; left, right, top: the bounds for labels; size: of the font; rows: how many
+ * rows a step's label may use. */
 class Drawing {
   constructor(frame) {
     Object.assign(this, frame, {lines: [], points: [], words: [], taken: [], dots: new Map()});
@@ -66,14 +67,14 @@ class Drawing {
     return [...this.lines, ...this.points, ...this.words];
   }
 
-  /* changes: [y, life], downwards; the first is where it begins. */
+  /* changes: [y, life], downwards; the first is the lifeline's start. */
   lifeline(node, changes, end) {
     changes.forEach(([from, life], i) => {
       const to = changes[i + 1]?.[0] ?? end;
       if (life && to > from) this.lines.push({kind: life, d: `M${this.x(node)} ${from}V${to}`});
     });
   }
-  /* A message that has not arrived: that far along its way, or only leaving. */
+  /* A message in flight: drawn up to the fraction `way` of its path, or only leaving its sender. */
   underWay({from, side, to, way, y, faint, title}) {
     const x = this.x(from.node);
     const end = to ? `${x + (this.x(to) - x) * way} ${y}` : `${x + side * 30} ${from.y + 8}`;
@@ -104,14 +105,14 @@ class Drawing {
     if (part || sign) this.taken.push({left: x - r, top: y - 1, right: x + r, bottom: y + 1});
     (this.dots.get(x) || this.dots.set(x, []).get(x)).push(y);
   }
-  /* From where it was sent, or from its side if that is not shown. */
+  /* An arrow from where the message was sent, or from the sender's side if the send is not shown. */
   arrow({node, y, message: {part, side, from, faint}}) {
     const x = this.x(node);
     const lost = part === 'misses';
     const more = `${lost ? ' lost' : ''}${faint ? ' faint' : ''}`;
     const [x1, y1] = from ? [this.x(from.node), from.y] : [x + side * 46, y - 8];
     const tip = x + side * (lost ? 8 : 4);
-    const sags = y1 === y && 2 * this.size; /* lost at once: it passes below the words of that instant */
+    const sags = y1 === y && 2 * this.size; /* lost at once: it passes below the labels of that instant */
     const bend = (y1 + y) / 2 + (sags || (faint ? 0 : this.swerve(x1, y1, x, y)));
     if (lost && !faint) this.taken.push({left: tip - 4, top: y - 1, right: tip + 4, bottom: y + 1});
     this.lines.push({kind: `arrow${from ? '' : ' far'}${more}`, d: `M${x1} ${y1}Q${(x1 + tip) / 2} ${bend} ${tip + side * 4} ${y}`});
@@ -133,7 +134,8 @@ class Drawing {
     return best;
   }
 
-  /* Writes at the first of some places, [left, middle], where the words cover no others. Returns their box, if there was one. */
+  /* Writes a label at the first of the places, [left, middle], where it overlaps no other. Returns its box, if a place
+   * was free. */
   write(text, kind, bold, places) {
     const wide = widthOf(text, bold, this.size);
     const half = this.size / 2 + 1;
@@ -145,7 +147,7 @@ class Drawing {
     this.words.push({kind, x: box.left, y: box.top + half, text, bold});
     return box;
   }
-  /* As many phrases as have room beside a lifeline. ways: [side, distance] in the order of their merit. */
+  /* Writes as many phrases as fit beside a lifeline. ways: [side, distance], the best first. */
   beside(words, kind, bold, x, y, ways) {
     for (const text of phrasesOf(words)) {
       const lefts = ways.map(([side, far]) => (side > 0 ? x + far : x - far - widthOf(text, bold, this.size)));
@@ -154,8 +156,8 @@ class Drawing {
     }
     return undefined;
   }
-  /* What the node did stands on its right, else on its left; behind the words of a message, unless it would seem to
-   * belong to the next node there. */
+  /* Writes what the node did on its right, or else on its left. It goes after the label of an arriving message, unless
+   * it would then seem to belong to the next node. */
   deeds(step) {
     const {message, sign} = step;
     const near = sign ? this.size : 9;

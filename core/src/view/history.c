@@ -1,9 +1,9 @@
-/* Clients' operations on the key whose history no order explains: those that come last in the longest order that fits, those
+/* The clients' operations on the key whose history is not linearizable: the last ones of the longest legal order, those
  * that overlap them, and the one that does not fit.
  *
- *   key, left     the key; how many earlier operations of the order are not here
- *   operations    [client, what it asked and was told, asked at, told at (null: never), its place in the order (null: none)]
- *   bad           which of them does not fit */
+ *   key, left    the key; how many earlier operations of the order are left out
+ *   operations   [client, request and reply, invoked at, returned at (null: never), position in the order (or null)]
+ *   bad          the operation that does not fit */
 
 #include "base/unicode.h"
 #include "view/view.h"
@@ -31,7 +31,7 @@ static void take(struct chosen *c, size_t number) {
     if (c->count < DRAWN_MAX) c->numbers[c->count++] = number;
 }
 
-/* On the same key, perhaps carried out, and under way since the first one that is drawn. */
+/* Whether an operation is on the same key, may have been executed, and overlaps the period that is drawn. */
 static bool is_near(const struct view_history *h, const struct history_operation *op, int64_t since) {
     const struct history_operation *bad = &h->all->operations[h->bad];
     return op->outcome != HISTORY_FAILED && bytes_equal(op->key, bad->key) && op->return_ns >= since &&
@@ -52,7 +52,7 @@ static void choose(const struct view_history *h, struct chosen *c) {
         if (is_near(h, &h->all->operations[i], since)) take(c, i);
 }
 
-/* Its beginning; workloads fill values up with one character. */
+/* Writes a value's beginning, without the repeated character with which workloads pad values. */
 static void write_value(struct buffer *out, struct bytes value) {
     uint32_t size = value.size;
     while (size > 1 && value.data[size - 1] == value.data[size - 2]) size--;

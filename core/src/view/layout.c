@@ -1,6 +1,7 @@
-/* Rows, not a scale: a run has long silences and bursts of events in one instant, so each step gets a row and silence none; the
- * clock stands at the left. Steps of different nodes share a row if they happen at one instant and their texts do not meet. On a
- * slide, where rows are few, it is enough that neither can have led to the other, and that they are close in time. */
+/* The layout uses rows, not a time scale, because a run has long silences and bursts of events in one instant. Each
+ * step gets a row, silence gets no space, and the time is written on the left. Steps of different nodes share a row if
+ * they happen at one instant and their texts do not overlap. On a slide, where rows are few, it is enough that neither
+ * can have caused the other, and that they are close in time. */
 #include "view/layout.h"
 
 #include <stdlib.h>
@@ -9,16 +10,16 @@
 enum {
     GAP_MIN = 130,
     GAP_MAX = 280,
-    GAP_SLIDE = 100, /* the least there */
-    ARROW = 34,      /* what is seen of one */
+    GAP_SLIDE = 100, /* the smallest gap on a slide */
+    ARROW = 34,      /* the visible length of an arrow */
     ARROW_MIN = 14,
-    BETWEEN = 12, /* two texts */
+    BETWEEN = 12, /* between two texts */
     BORDER = 8,
     SLIDE_WIDTH = 12800, /* tenths of pixels */
     SLIDE_HEIGHT = 7200,
-    SLIDE_ROWS = 30, /* of a linear scale: steps are close if they would share one */
+    SLIDE_ROWS = 30, /* steps are close if they would share a row on a linear scale of this many rows */
     SCALE_MAX = 20,  /* tenths */
-    SCALE_MIN = 14,  /* a font of 10 has 14 pixels then */
+    SCALE_MIN = 14,  /* font size 10 then has 14 pixels */
 };
 
 int layout_column(const struct layout *l, uint16_t node) {
@@ -27,7 +28,7 @@ int layout_column(const struct layout *l, uint16_t node) {
     return LAYOUT_NONE;
 }
 
-/* Of a font whose letters have one width. Those of Chinese, Japanese and Korean, and pictures, take two. */
+/* The width of a text in a monospace font. Chinese, Japanese and Korean characters, and emoji, count twice. */
 int layout_text(const char *text) {
     int letters = 0;
     for (; *text; text++) letters += ((*text & 0xC0) != 0x80) + ((uint8_t)*text >= 0xE3);
@@ -41,12 +42,12 @@ static void cut(char *text, int room) {
         while (size && (text[--size] & 0xC0) == 0x80) continue;
         text[size] = 0;
     }
-    memcpy(text + size, "...", 4); /* more than that was taken away */
+    memcpy(text + size, "...", 4); /* fits: more than that was cut off */
 }
 
 /* ---- words ---- */
 
-/* Entries that one step appends are one mark: that of the first of them that is drawn has the words of all. */
+/* The entries that one step appends share one mark. The first of them that is drawn gets the words for all. */
 static void join_appends(const struct layout *l, uint64_t number, uint64_t before, struct event_words *w) {
     const struct trace *t = l->of.trace;
     while (!*w->says && number > trace_first(t) && trace_at(t, number - 1)->kind == QRT_KIND_APPEND) {
@@ -55,7 +56,7 @@ static void join_appends(const struct layout *l, uint64_t number, uint64_t befor
     }
 }
 
-/* A message in its own words, where they are known; of a lost one, also why. */
+/* Labels a message with its contents, if they are known. A lost message also gets the reason. */
 static void label_message(struct layout *l, struct layout_label *label, const struct scene_event *s) {
     char *out = label->says;
     size_t size = sizeof label->says;
@@ -103,7 +104,7 @@ static void label_events(struct layout *l) {
 
 /* ---- steps ---- */
 
-/* How much room what the node did has beside its mark, or beside the message that arrived there. */
+/* The room for the label of what the node did, beside its mark or beside the message that arrived there. */
 static int room_of(const struct layout *l, const struct layout_step *s) {
     int end = s->side > 0 ? s->x + l->gap - ARROW : s->column + 1 < (int)l->of.node_count ? s->x + GAP_MAX : l->width;
     return end - s->own_x - BORDER;
@@ -123,11 +124,11 @@ static void begin_step(struct layout *l, size_t i, int column) {
     s->own_x = s->x + LAYOUT_OWN;
     if (!scene_arrives(label->part)) return;
     if (label->sent < i) s->sent = l->step[label->sent];
-    s->side = !column ? 1 : column + 1 == (int)l->of.node_count ? -1 : label->side; /* within the picture */
+    s->side = !column ? 1 : column + 1 == (int)l->of.node_count ? -1 : label->side; /* stay in the picture */
     text_format(s->name, sizeof s->name, "%s", l->labels[i].says);
     int room = l->gap - LAYOUT_TIP - ARROW_MIN;
     if (l->labels[i].message && layout_text(s->name) > room)
-        s->name[l->labels[i].message] = 0; /* its cross says enough */
+        s->name[l->labels[i].message] = 0; /* the cross is enough */
     cut(s->name, room);
     int wide = layout_text(s->name);
     s->name_x = s->side < 0 ? s->x - LAYOUT_TIP - wide : s->x + LAYOUT_TIP;
@@ -162,7 +163,7 @@ static void make_steps(struct layout *l) {
 
 /* ---- rows ---- */
 
-/* Whether a step may stand in the row that begins with `first`. */
+/* Whether a step may share the row that begins with `first`. */
 static bool shares_row(const struct layout *l, size_t first, size_t step, int64_t close) {
     const struct layout_step *s = &l->steps[step];
     if (l->events[s->event].time - l->events[l->steps[first].event].time > close || s->sent >= (int)first) return false;
@@ -173,7 +174,7 @@ static bool shares_row(const struct layout *l, size_t first, size_t step, int64_
     return true;
 }
 
-/* Sets y to the number of the row. Returns how many there are. */
+/* Sets each step's y to the number of its row. Returns the number of rows. */
 static int place_steps(struct layout *l) {
     int64_t span = l->count ? l->events[l->count - 1].time - l->events[0].time : 0;
     size_t first = 0;
@@ -192,7 +193,7 @@ static void spread_rows(struct layout *l, int high) {
     for (size_t i = 0; i < l->step_count; i++) l->steps[i].y = LAYOUT_TOP + LAYOUT_ROW + l->steps[i].y * high;
 }
 
-/* What the longest texts need: between two lifelines, and behind the last one. */
+/* The space that the longest texts need: between two lifelines, and after the last one. */
 static void measure(const struct layout *l, int *gap, int *end) {
     int last = (int)l->of.node_count - 1;
     *gap = GAP_MIN;
@@ -222,7 +223,7 @@ static void lay_out_page(struct layout *l, int end) {
     if (note > l->width) l->width = note;
 }
 
-/* In the largest font for which there is room. Returns how many events have room in the smallest one. */
+/* Lays out a slide in the largest font that fits. If no font fits, returns how many events fit in the smallest. */
 static size_t lay_out_slide(struct layout *l, int gap, int end) {
     int lines = l->of.node_count > 1 ? (int)l->of.node_count - 1 : 1;
     for (l->scale = SCALE_MAX; l->scale >= SCALE_MIN; l->scale -= 2) {

@@ -1,22 +1,22 @@
-/* The model of a page: JSON in columns, which gzip makes a tenth of. See view.h; viewer.js reads it.
+/* The model of a page: JSON in columns, which gzip shrinks to a tenth. See view.h; viewer.js reads it.
  *
- *   run, hash, total   what ran, how many events it had; origin: what times count from, if not from its start
+ *   run, hash, total   what ran, and its number of events; origin: what times count from, if not from its start
  *   nodes, kinds, topics, fields, parts, lives, looks   ids and names
  *   whole              events in each of PARTS parts of the time; marks: [part, node, 1 a crash | 2 a leader]
- *   first, events      the number of the first one here, and columns with an entry each; `from`: how far back its sending is
- *   steps              how many events each has (scene.h)
+ *   first, events      the first event's number, and columns with an entry per event; `from`: distance to its send
+ *   steps              the number of events in each step (scene.h)
  *   states             columns: at (since the last), field, value; before: [node, field, value] at the first event
- *   own                columns: at, node, field, value: what a node's own fields are from there on, where the run was told again
- *   log                columns: at, cut (entries that go first; -1: all), term (of the one that comes; 0: none)
- *   history            of clients, where it is not linearizable (history.c)
- *   texts              what says, all, value and term point into
+ *   own                columns: at, node, field, value: changes of a node's own fields, if there was a rerun
+ *   log                columns: at, cut (entries removed first; -1: all), term (of the appended entry; 0: no entry)
+ *   history            of the clients, if it is not linearizable (history.c)
+ *   texts              the strings that says, all, value and term refer to
  *   story, focus       positions of events
- *   other              of a run to compare with: name; parting: the number of the first event that differs; holds: what is violated
- *                      in this one alone; model: the other's, from a little before the parting on
- *   play               run: as the address of the page of `quorate play` has it; hashes: the trace's after each step, 16 bits of it
- *   standstill         what keeps it from going on at its end; "": nothing
- *   properties         what was judged; points: [mark, position, words] of the events that contradict each other, and of the
- *                      one in which a mistake mattered */
+ *   other              a run to compare with: name; parting: the number of the first event that differs; holds: the
+ *                      property violated only in this run; model: the other run's, from shortly before the parting
+ *   play               run: in the URL format of `quorate play`; hashes: 16 bits of the trace's hash after each step
+ *   standstill         why the run makes no progress at its end; "": no reason
+ *   properties         what was checked; points: [mark, position, words] of the events that contradict each other,
+ *                      and of the event in which a mistake mattered */
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +25,7 @@
 #include "view/scene.h"
 
 #define PARTS 240
-/* Beyond it times count from the first event: numbers of scripts are exact to 2^53. */
+/* Beyond this, times count from the first event, because JavaScript's numbers are exact only up to 2^53. */
 #define TIME_MAX (INT64_C(1) << 52)
 
 enum column {
@@ -117,7 +117,7 @@ static void write_column(struct model *m, const char *name, enum column column) 
     buffer_append(m->out, "]", 1);
 }
 
-/* ---- how nodes stand ---- */
+/* ---- the nodes' states ---- */
 
 static void follow_log(struct model *m, const qrt_event *e, bool tell) {
     uint64_t *last = &m->lasts[view_replica(e)];
@@ -142,7 +142,7 @@ static void follow_log(struct model *m, const qrt_event *e, bool tell) {
     m->log_at = 0;
 }
 
-/* A crash names no shard, and is that of all of the node's replicas. */
+/* A crash event names no shard, and applies to all of the node's replicas. */
 static void follow_crash(struct model *m, uint16_t node) {
     uint32_t down = m->fields[node][FIELD_ROLE];
     for (int at = node + VIEW_SHARD; node < VIEW_SHARD && at < (SHARDS_MAX + 1) * VIEW_SHARD; at += VIEW_SHARD) {
@@ -185,7 +185,7 @@ static void add_event(struct model *m, uint64_t number, int64_t *time, const str
     add(m, PEER, e->peer);
     add(m, FROM, (int64_t)back);
     add(m, TOPIC, m->topics[position]);
-    const struct rerun_message *told = s->part == PART_MISSES ? NULL : s->told; /* there it is said why */
+    const struct rerun_message *told = s->part == PART_MISSES ? NULL : s->told; /* a loss shows its reason */
     add(m, SAYS, told ? told->says : texts_number(m->texts, w->says));
     add(m, ALL, told ? told->all : texts_number(m->texts, w->all));
     add(m, LOOK, w->look);
@@ -195,7 +195,7 @@ static void add_event(struct model *m, uint64_t number, int64_t *time, const str
     add(m, SHARD, view_replica(e) == e->node ? 0 : e->group);
 }
 
-/* What came before the page decides how it begins. */
+/* Follows the events before the page, which decide its initial state. */
 static void follow_earlier(struct model *m) {
     struct event_words w = {0};
     for (uint64_t i = trace_first(m->trace); i < m->first; i++) {
@@ -233,7 +233,7 @@ static void add_events(struct model *m) {
     scene_free(&scene);
 }
 
-/* The nodes' own fields, if the run was told again. */
+/* The nodes' own fields, if there was a rerun. */
 static void add_own(struct model *m) {
     const struct rerun *t = m->run->rerun;
     uint64_t at = m->first;
@@ -248,7 +248,7 @@ static void add_own(struct model *m) {
     }
 }
 
-/* ---- the parts ---- */
+/* ---- the parts of the model ---- */
 
 static void write_before(struct model *m) {
     buffer_printf(m->out, "\"before\":[");
@@ -415,9 +415,9 @@ static void write_other(struct model *m) {
     buffer_append(m->out, "}", 1);
 }
 
-/* ---- all of it ---- */
+/* ---- the whole model ---- */
 
-/* Three quarters of what fits stand before what matters, where there is so much. */
+/* If there are enough events, three quarters of the page come before the focus. */
 void view_range(const struct trace *t, const struct view_run *run, uint64_t most, uint64_t *from, uint64_t *to) {
     uint64_t first = trace_first(t), count = t->count - first;
     if (!most || most > VIEW_EVENTS_MAX) most = VIEW_EVENTS_MAX;

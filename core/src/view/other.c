@@ -1,4 +1,4 @@
-/* Where a run parts from another. See view.h. */
+/* Finds where a run diverges from another. See view.h. */
 #include <string.h>
 
 #include "view/view.h"

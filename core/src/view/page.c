@@ -6,7 +6,7 @@
 #include "base/unicode.h"
 #include "view/view.h"
 
-/* The styles and scripts of this folder, as cmake/embed.cmake has written them down. */
+/* The styles and scripts of this folder, embedded by cmake/embed.cmake. */
 extern const unsigned char view_style[], view_script[], view_unpack[];
 extern const size_t view_style_size, view_script_size, view_unpack_size;
 
@@ -14,7 +14,7 @@ static void write_base64(struct buffer *out, const void *data, size_t size) {
     size_t room = sodium_base64_ENCODED_LEN(size, sodium_base64_VARIANT_ORIGINAL);
     char *place = (char *)buffer_extend(out, room);
     sodium_bin2base64(place, room, data, size, sodium_base64_VARIANT_ORIGINAL);
-    out->size--; /* its end */
+    out->size--; /* drops the terminating zero */
 }
 
 static void write_hash(struct buffer *out, const unsigned char *text, size_t size) {
@@ -25,7 +25,7 @@ static void write_hash(struct buffer *out, const unsigned char *text, size_t siz
     buffer_printf(out, "'");
 }
 
-/* What the policy allows is that text, what the page to play with allows itself, and nothing else. */
+/* Writes a directive of the content security policy. It allows only that text, and what the play page allows itself. */
 static void write_sources(struct buffer *out, const char *what, const unsigned char *text, size_t size,
                           const struct view_play *play) {
     buffer_printf(out, "; %s", what);

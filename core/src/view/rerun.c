@@ -26,7 +26,7 @@ struct sentence {
     size_t said, used;
 };
 
-/* Numbers that stand for words. NULL: this is none. */
+/* The word for a field's numeric value; NULL if it has no word. */
 static const char *word_of_number(const char *name, uint64_t value) {
     static const struct {
         const char *name, *words[5];
@@ -42,14 +42,14 @@ static const char *word_of_number(const char *name, uint64_t value) {
     return NULL;
 }
 
-/* "vote reply" that grants it: "vote granted". */
+/* Renames a reply by its answer: "vote reply" becomes "vote granted". */
 static void say_answer(struct sentence *s, const char *answer) {
     size_t size = strlen(s->name), reply = strlen(" reply");
     if (size > reply && !strcmp(s->name + size - reply, " reply")) size -= reply;
     text_format(s->name + size, sizeof s->name - size, " %s", answer);
 }
 
-/* The term or ballot that it is about, and flags that are set, are what one wants to see first. */
+/* Adds a numeric field. The short form shows only the term or ballot, and flags that are set. */
 static void say_number(struct sentence *s, const char *name, uint64_t value, size_t size) {
     char text[40];
     if (text_lists("ballot promised accepted", name))
@@ -87,7 +87,7 @@ static void say_script(struct sentence *s, struct bytes data) {
     text_format(s->name + strlen(s->name), 4, "...");
 }
 
-/* What a request to a shard orders. NULL: it is a command of a state machine. */
+/* The name of a request to a shard. NULL: it is a command of a state machine. */
 static const char *order_word(struct bytes command) {
     static const char *const moves[] = {"give slot", "export slot",    "take keys", "own slot",
                                         "drop slot", "slot has moved", "find slot"};
@@ -98,7 +98,7 @@ static const char *order_word(struct bytes command) {
     return txn_command_read(command, &transaction) ? steps[transaction.kind - TRANSACTION_ALONE] : NULL;
 }
 
-/* What a client asks a node for, and what that node answers. */
+/* Describes a client's request, or a node's reply to it. */
 static void say_client(struct sentence *s, const struct message *m) {
     const struct wire_client_reply *reply = &m->as.client_reply;
     uint8_t operation = m->as.client_request.operation;
@@ -172,7 +172,7 @@ static void change(struct rerun *t, struct rerun_field *f, uint32_t value) {
     t->changes[t->change_count++] = (struct rerun_change){t->event, f->name, value, t->node};
 }
 
-/* Fields mostly come in the order of the last time. */
+/* Fields usually come in the same order as last time, so the search starts after the previous match. */
 static struct rerun_field *field_of(struct rerun_node *n, uint32_t name) {
     for (size_t i = 0; i < n->count; i++) {
         size_t at = (n->at + i) % n->count;

@@ -1,5 +1,5 @@
-/* What a run says when it is told again, beside its events: its messages, field by field, and its nodes' own fields after each
- * step. Its functions are an onlooker's (runtime/runtime.h). */
+/* What a rerun adds to a run's events: its messages, field by field, and its nodes' own fields after each step. The
+ * functions are the callbacks of an onlooker (runtime/runtime.h). */
 #pragma once
 
 #include "fault/plan.h"
@@ -11,18 +11,18 @@
 
 struct rerun_message {
     uint64_t id;
-    uint32_t says, all; /* texts */
+    uint32_t says, all; /* numbers in `texts` */
 };
 
-struct rerun_change { /* a node's own field, behind that event */
+struct rerun_change { /* a node's own field, after that event */
     uint64_t event;
-    uint32_t field, value; /* texts; "": it is gone */
+    uint32_t field, value; /* numbers in `texts`; value "": the field is gone */
     uint16_t node;
 };
 
 struct rerun_field {
     uint32_t name, value;
-    uint64_t seen; /* the number of the last look at the node that found it */
+    uint64_t seen; /* the last look at the node that found this field */
 };
 
 struct rerun_node {
@@ -40,7 +40,7 @@ struct rerun {
     struct rerun_change *changes;
     size_t change_count, change_capacity;
     struct rerun_node nodes[SIM_NODES_MAX + 1]; /* by id */
-    uint64_t event;                             /* of the look under way */
+    uint64_t event;                             /* of the current look */
     uint16_t node;
 };
 
@@ -48,5 +48,5 @@ void rerun_free(struct rerun *t);
 bool rerun_event(void *rerun, const qrt_event *e, uint64_t number);
 void rerun_frame(void *rerun, struct bytes frame);
 void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state);
-/* NULL: it was not heard. */
+/* NULL: the rerun did not see that message. */
 const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id);

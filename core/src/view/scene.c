@@ -8,9 +8,9 @@
 #define INPUTS                                                                                            \
     (KIND(RECEIVE) | KIND(DROP) | KIND(TIMER) | KIND(PROPOSE) | KIND(START) | KIND(CRASH) | KIND(PAUSE) | \
      KIND(RESUME) | KIND(FAULT))
-#define GUESTS_MAX 64 /* events name the voters among so many nodes */
+#define GUESTS_MAX 64 /* events can name the voters only among this many nodes */
 
-enum { ROLE_ASKS = 0xfe, ROLE_DOWN = 0xff }; /* beside those of qrt_role */
+enum { ROLE_ASKS = 0xfe, ROLE_DOWN = 0xff }; /* in addition to those of qrt_role */
 
 const char *const scene_parts[SCENE_PARTS] = {"", "does", "crashes", "starts", "sends", "hears", "misses"};
 const char *const scene_lives[SCENE_LIVES] = {"", "up", "stands", "leads", "down", "guest", "asks"};
@@ -70,7 +70,8 @@ uint8_t scene_life(struct scene *s, uint16_t node, uint64_t before) {
     }
 }
 
-/* Sets the life, and returns the role before that event. Only the few events that need earlier ones pay for following them. */
+/* Sets *life, and returns the node's role before that event. Only the few events that depend on earlier ones pay for
+ * following them. */
 static uint8_t find_life(struct scene *s, const qrt_event *e, uint64_t number, uint8_t *life) {
     *life = e->kind == QRT_KIND_INVOKE ? LIFE_ASKS : e->kind == QRT_KIND_RETURN ? LIFE_UP : LIFE_SAME;
     if (!kind_in(e->kind, KIND(ROLE) | KIND(START) | KIND(CRASH) | KIND(MEMBERS))) return QRT_ROLE_NONE;
@@ -95,7 +96,7 @@ static uint64_t step_of(struct scene *s, uint64_t number) {
     return s->step = first;
 }
 
-/* Where the number of that message's sending is kept; NULL: nowhere. */
+/* Where the event number of that message's send is stored; NULL: it is not stored. */
 static uint64_t *sending_of(const struct scene *s, uint64_t link) {
     for (struct probe p = lookup_probe(&s->sends_by, hash_fold(0, link)); lookup_next(&p);)
         if (trace_at(s->trace, s->sends[p.place])->link == link) return &s->sends[p.place];

@@ -4,10 +4,10 @@
  *                     |--> model.c --> viewer.js -----.
  *                     '--> tell.c ---> the play page --'--> drawing.js
  *
- *  - A node or a client is a column; columns are in the order of their ids. Its lifeline looks like its `life`.
- *  - A step is one input of one node and what came of it: one point of that lifeline. Steps go downwards, in their order.
- *  - Each event has a `part` in its step. A message is an arrow from the step that sent it to the one that hears or misses it,
- *    where its words stand on its `side`. What the node did stands beside the point.
+ *  - Each node or client is a column, in the order of ids. The look of its lifeline shows its `life`.
+ *  - A step is one input of one node with its effects: one point on that lifeline. Steps go downwards, in order.
+ *  - Each event has a `part` in its step. A message is an arrow from the step that sent it to the step that hears or
+ *    misses it. Its label is there, on its `side`. What the node did is written beside the point.
  *
  * Each drawing chooses the events that are shown, and scales columns and steps to a page, a window or a clock. */
 #pragma once
@@ -31,21 +31,21 @@ extern const char *const scene_parts[SCENE_PARTS], *const scene_lives[SCENE_LIVE
 
 struct scene_event {
     struct event_words words;
-    const struct rerun_message *told; /* the message in its own words; NULL: nobody knows them */
+    const struct rerun_message *told; /* the message's contents; NULL: unknown */
     uint64_t step;                    /* the number of the first event of its step */
-    uint64_t sent; /* of a message that arrives, the number of its sending; EXPLAIN_NONE: that was not asked for */
+    uint64_t sent; /* of an arrival: the number of its send; EXPLAIN_NONE: the send was not queried */
     uint8_t part;
-    uint8_t life; /* from here on. A guest may not vote; a client asks until it is answered */
-    int8_t side;  /* of the other end of its message: -1 the left, 1 the right; 0: it has none */
+    uint8_t life; /* from here on; GUEST: may not vote; ASKS: a client awaits an answer */
+    int8_t side;  /* where its message's other end is: -1 left, 1 right; 0: no message */
 };
 
 struct scene {
     const struct trace *trace;
     const struct view_run *run;
-    uint8_t *roles;      /* by node and by replica (view_replica), */
-    uint64_t guests;     /* and a bit each, */
-    uint64_t followed;   /* before this event */
-    uint64_t next, step; /* after the event that was asked for last, and its step */
+    uint8_t *roles;      /* by node and by replica (view_replica) */
+    uint64_t guests;     /* a bit for each node that may not vote */
+    uint64_t followed;   /* `roles` and `guests` are the state before this event */
+    uint64_t next, step; /* the event after the last one queried; that last one's step */
     uint64_t *sends;     /* numbers of events */
     size_t send_count, send_capacity;
     struct lookup sends_by;
@@ -53,7 +53,7 @@ struct scene {
 
 void scene_init(struct scene *s, const struct trace *t, const struct view_run *run);
 void scene_free(struct scene *s);
-/* Both are asked in the order of the trace; events may be left out. */
+/* Call both in the order of the trace. Events may be skipped. */
 void scene_event(struct scene *s, uint64_t number, struct scene_event *out);
 uint8_t scene_life(struct scene *s, uint16_t node, uint64_t before);
 

@@ -1,11 +1,11 @@
-/* A run in which nothing is violated, and nothing happens any more. See view.h. */
+/* Describes a run that violates nothing but makes no more progress. See view.h. */
 #include <inttypes.h>
 
 #include "check/atomic.h"
 #include "view/scene.h"
 
 #define NAMED_MAX 4
-#define LONG_NS 500000000 /* longer than what is only on its way, and than most elections */
+#define LONG_NS 500000000 /* longer than message delays, and than most elections */
 
 static void say_since(char *out, size_t size, int64_t ns) {
     if (ns < 1000000000)
@@ -14,7 +14,7 @@ static void say_since(char *out, size_t size, int64_t ns) {
         text_format(out, size, " for %" PRId64 ".%" PRId64 " s", ns / 1000000000, ns / 100000000 % 10);
 }
 
-/* Participants that have voted, and that nobody can tell the decision. */
+/* Names the participants that have voted and cannot learn the decision. */
 static bool say_blocked(const struct checkers *checkers, int64_t end, char *out, size_t size) {
     struct atomic_episode e;
     bool known[FAULT_NODES_MAX + 1] = {false};
@@ -45,7 +45,7 @@ void view_standstill(const struct checkers *checkers, const struct trace *t, boo
     struct scene scene;
     int64_t asked = -1, led = first < t->count ? trace_at(t, first)->time : 0, end = led;
     unsigned leaders = 0;
-    bool stands = false; /* somebody for election: it has leaders */
+    bool stands = false; /* there was a candidate, so the protocol has leaders */
     scene_init(&scene, t, NULL);
     for (uint64_t i = first; i < t->count; i++) {
         const qrt_event *e = trace_at(t, i);

@@ -1,4 +1,4 @@
-/* How nodes stand, from what their events say of it. See view.h. */
+/* The nodes' states, derived from their events. See view.h. */
 
 #include "view/view.h"
 

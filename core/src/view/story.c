@@ -1,4 +1,4 @@
-/* Which events tell why something is violated: for the page and for pictures alike. */
+/* Chooses the events that explain a violation, for both the page and pictures. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,7 +32,7 @@ static bool cuts_links(const qrt_event *e) {
                                          e->detail == FAULT_CUT || e->detail == FAULT_RECONNECT);
 }
 
-/* The number of the send of a message that was lost; of that loss itself, where the send was not kept. */
+/* The number of a lost message's send, or of the loss itself if the send was not kept. */
 static uint64_t send_before(const struct trace *t, uint64_t lost) {
     uint64_t link = trace_at(t, lost)->link;
     for (uint64_t i = lost; link && i-- > trace_first(t);)
@@ -40,7 +40,7 @@ static uint64_t send_before(const struct trace *t, uint64_t lost) {
     return lost;
 }
 
-/* What did not arrive explains what did not happen: the last losses between two events, each with its send. */
+/* Lost messages explain what did not happen. Finds the last losses between two events, each with its send. */
 static size_t find_losses(const struct trace *t, uint64_t from, uint64_t to, uint64_t *numbers, size_t max) {
     struct losses losses = {0};
     size_t found = 0, pairs = max / 2;
@@ -53,7 +53,7 @@ static size_t find_losses(const struct trace *t, uint64_t from, uint64_t to, uin
     return 2 * found;
 }
 
-/* In order, each once. */
+/* Sorts, and removes duplicates. */
 static size_t sort_numbers(uint64_t *numbers, size_t found) {
     size_t count = 0;
     qsort(numbers, found, sizeof *numbers, order_u64);

@@ -1,4 +1,4 @@
-/* Events and messages in words, one by one, as JSON for whoever follows a run while it goes on. See view.h. */
+/* Events and messages in words, as JSON, for following a run in progress. See view.h. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -14,12 +14,12 @@ static void put_time(struct buffer *out, const char *name, int64_t ns) {
     buffer_printf(out, "\"%s\":%" PRId64 ".%09" PRId64, name, ns / 1000000000, ns % 1000000000);
 }
 
-/* What it is in the trace's lines, too. */
+/* Writes a message's id as the trace's lines have it. */
 static void put_message(struct buffer *out, uint64_t id) {
     buffer_printf(out, ",\"message\":\"#%" PRIx64 "\"", id);
 }
 
-/* A message in its own words, where it was heard; else in these. */
+/* Writes a message's contents if the rerun saw them; else `says` and `all`. */
 static void put_words(struct buffer *out, const struct rerun *rerun, const struct rerun_message *told, const char *says,
                       const char *all) {
     char text[2][MESSAGE_TEXT_MAX];
@@ -66,7 +66,7 @@ void view_tell(const struct trace *t, const struct view_run *run, uint64_t first
     scene_free(&scene);
 }
 
-/* Its sending is not far back. */
+/* Searches backwards, because the send is recent. */
 static const qrt_event *sending_of(const struct trace *t, uint64_t id) {
     for (uint64_t i = t->count, first = trace_first(t); i-- > first;) {
         const qrt_event *e = trace_at(t, i);

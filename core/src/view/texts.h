@@ -1,4 +1,4 @@
-/* Texts, each once, by number; 0 is "". */
+/* A table of interned strings, by number; 0 is "". */
 #pragma once
 
 #include "base/lookup.h"

@@ -1,4 +1,4 @@
-/* The only script of a page that is not compressed: it unpacks the page's script, which its policy allows by its hash. */
+/* The only uncompressed script of a page. It unpacks the main script, which the page's policy allows by its hash. */
 'use strict';
 
 function unpacked(id) {

@@ -1,19 +1,20 @@
 /* The view of a run: one HTML page that opens without a network, and needs no library.
  *
- *   events --words.c, scene.c--> the diagram --.
- *          --states.c---> how each node stood --+--> model.c: JSON in columns --> page.c: gzip, base64, HTML
+ *   events --words.c, scene.c--> the diagram -------.
+ *          --states.c----------> each node's state -+--> model.c: JSON in columns --> page.c: gzip, base64, HTML
  *
- * A run of the simulator is also told again (runtime/sim/call_log.c): rerun.c hears each message field by field, and what its
- * protocol says of each node after each step.
+ * A simulated run is also repeated (runtime/sim/call_log.c). rerun.c then collects each message field by field, and the
+ * protocol's fields of each node after each step.
  *
  * The page's script (viewer.js) knows no protocol: every word and field comes from here.
  *
  * Invariants
- *  1. Text of users stays text: it enters the page inside the compressed model alone, and the script hands it to the document as
- *     text only. The page's policy allows its own script and style, by their hashes, and nothing else: no request either. With the
- *     simulator in it, it allows what the page of `quorate play` does, too.
- *  2. No number of the model needs more than 53 bits: terms, indices and ballots are texts, messages are tied by distance.
- *  3. What is not in the page is counted in it. */
+ *  1. Users' text stays text: it enters the page only inside the compressed model, and the script inserts it into the
+ *     document only as text. The page's policy allows its own script and style, by their hashes, and nothing else, not
+ *     even a request. If the simulator is included, it also allows what the page of `quorate play` does.
+ *  2. No number in the model needs more than 53 bits: terms, indices and ballots are strings, and an arrival refers to
+ *     its send by distance.
+ *  3. The page states how much it leaves out. */
 #pragma once
 
 #include <jansson.h>
@@ -26,16 +27,16 @@
 #include "shard/layout.h"
 #include "trace/trace.h"
 
-#define VIEW_EVENTS_MAX 200000 /* in a page: more than a person or a browser's memory wants */
+#define VIEW_EVENTS_MAX 200000 /* per page, to limit the browser's memory */
 
-#define VIEW_OTHER_EVENTS 1000 /* of another run, from where it parts */
-#define VIEW_OTHER_BEFORE 100  /* and so many before that */
+#define VIEW_OTHER_EVENTS 1000 /* of another run, from where it diverges */
+#define VIEW_OTHER_BEFORE 100  /* and this many before that */
 
 struct rerun;
 
-struct view_history { /* that is not linearizable */
+struct view_history { /* a history that is not linearizable */
     const struct history *all;
-    const size_t *order; /* the longest that fits, of the offending key: numbers of operations */
+    const size_t *order; /* the longest legal order on the offending key: numbers of operations */
     size_t order_count;
     size_t bad;
 };
@@ -44,22 +45,22 @@ struct view_other {   /* a run to compare with */
     const char *name; /* "the same run without the bug" */
     const struct trace *trace;
     const struct view_run *run;
-    uint64_t parting;  /* the number of the first event that differs; EXPLAIN_NONE: none does, as far as both go */
-    const char *holds; /* the property that is violated here, and not there; NULL: nobody knows of one */
+    uint64_t parting;  /* the number of the first event that differs; EXPLAIN_NONE: equal as far as both go */
+    const char *holds; /* the property that is violated here but not there; NULL: not known */
 };
 
-struct view_play { /* the page of `quorate play`, to go on in from any step */
+struct view_play { /* the page of `quorate play`, to continue from any step */
     struct bytes page;
-    const char *run; /* as its address has it */
+    const char *run; /* in the format of its URL */
 };
 
 struct view_run { /* what the events do not say */
     const char *title;
     uint16_t nodes;
-    json_t *values;                /* that were proposed or decided, as texts by their hashes; NULL: nobody knows */
-    const struct word *words;      /* of its protocol, as are the next two; NULL: it has none */
-    const char *elections;         /* messages, by name */
-    const struct history *clients; /* what they asked and were told; NULL: nobody knows */
+    json_t *values;                /* proposed or decided values, as texts by their hashes; NULL: unknown */
+    const struct word *words;      /* of its protocol, like the next two; NULL: it has no words of its own */
+    const char *elections;         /* the names of election messages */
+    const struct history *clients; /* their requests and replies; NULL: unknown */
     bool elects, replicates;       /* what its other messages are about */
     bool ballots;                  /* its terms are ballots: a round and a node */
     uint64_t hash;
@@ -71,49 +72,53 @@ struct view_run { /* what the events do not say */
     uint64_t focus;        /* the number of the event that matters most */
     const uint64_t *story; /* what led to it: numbers, ascending */
     size_t story_count;
-    const struct view_history *history; /* NULL: it is linearizable, or nobody knows */
-    const struct view_other *other;     /* NULL: there is none */
-    const struct view_play *play;       /* the same */
-    uint64_t begin; /* of that other: its page has what comes from there on; 0: what is around the focus */
-    /* The run told again, from `from` to `to` of view_range; its texts become the page's. NULL: it is not. */
+    const struct view_history *history; /* NULL: it is linearizable, or unknown */
+    const struct view_other *other;     /* NULL: no comparison */
+    const struct view_play *play;       /* NULL: the simulator is not included */
+    uint64_t begin;                     /* if this is the other run: the first event of its page; 0: around the focus */
+    /* The rerun, from `from` to `to` of view_range. Its texts become the page's. NULL: there is no rerun. */
     struct rerun *rerun;
 };
 
-/* Which events a page of `most` events has: all, or so many around the focus (0: VIEW_EVENTS_MAX). */
+/* The events on a page of at most `most` events (0: VIEW_EVENTS_MAX): all of them, or that many around the focus. */
 void view_range(const struct trace *t, const struct view_run *run, uint64_t most, uint64_t *from, uint64_t *to);
 
-/* All that is violated, by the events that contradict each other; yours to free. unordered: of the clients' history, property NULL
- * if it is linearizable. */
+/* Explains every violation by the events that contradict each other. The caller frees the result. unordered: the
+ * explanation of the clients' history; its property is NULL if that is linearizable. */
 struct explanation *view_explain(const struct trace *t, const struct property *properties, size_t count,
                                  const struct explanation *unordered, size_t *found);
-/* The numbers of the events that led to the focus and, where that is a violation, in a third of the room those that led to the
- * event that it contradicts; and messages that were lost meanwhile; ascending. Returns how many, at most `max`. */
+/* The numbers of the events that led to the focus, ascending, with the messages that were lost meanwhile. If the focus
+ * is a violation, a third of the room goes to the events that led to the event that it contradicts. Returns the count,
+ * at most `max`. */
 size_t view_story(const struct trace *t, const struct explanation *explained, size_t explained_count, uint64_t focus,
                   uint64_t *numbers, size_t max);
-/* Adds to the events with which a run begins those that led to its first decision, if that comes later. Returns how many there
- * are then, at most `max`. */
+/* Extends a run's first events by those that led to its first decision, if that comes later. Returns the new count, at
+ * most `max`. */
 size_t view_beginning(const struct trace *t, uint64_t *numbers, size_t count, size_t max);
-/* What keeps a run from going on at its end, in words: "blocked: n2 and n3 for 1.7 s"; "": nothing known. checkers: NULL, or those
- * that have seen it; decides: each proposal is to be decided. */
+/* Says why a run makes no progress at its end: "blocked: n2 and n3 for 1.7 s"; "": no known reason. checkers: those
+ * that have seen the run, or NULL. decides: the protocol should decide each proposal. */
 void view_standstill(const struct checkers *checkers, const struct trace *t, bool decides, char *out, size_t size);
-/* The first event in which two runs differ; EXPLAIN_NONE: none, as far as both go. */
+/* The first event in which two runs differ; EXPLAIN_NONE: they are equal as far as both go. */
 uint64_t view_parting(const struct trace *a, const struct trace *b);
-/* Hears a run that is to part from another, and keeps it, until VIEW_OTHER_EVENTS later. */
+/* Records a rerun that is expected to diverge from `was`, until VIEW_OTHER_EVENTS after it does. */
 struct view_rerun {
     const struct trace *was;
     struct trace trace;
     uint64_t parting;
 };
 void view_rerun_init(struct view_rerun *r, const struct trace *was);
-bool view_rerun_event(void *rerun, const qrt_event *e, uint64_t number); /* an onlooker's (runtime/runtime.h) */
+/* An onlooker's callback (runtime/runtime.h). */
+bool view_rerun_event(void *rerun, const qrt_event *e, uint64_t number);
 /* The model as JSON. */
 void view_model(const struct trace *t, const struct view_run *run, uint64_t most, struct buffer *out);
 /* The page around it. */
 void view_page(const struct trace *t, const struct view_run *run, uint64_t most, struct buffer *out);
 
-/* Events from number `first` on in words, as JSON: see qrt_cluster_tell. run: its words, and the tale of the messages sent since. */
+/* Events from number `first` on in words, as JSON: see qrt_cluster_tell. run: has the protocol's words, and a rerun
+ * with the messages sent since. */
 void view_tell(const struct trace *t, const struct view_run *run, uint64_t first, struct buffer *out);
-/* The same of messages that are under way, each told in turn (runtime/runtime.h), as entries of a list that is begun. */
+/* The same for messages in flight. view_under_way is called for each (runtime/runtime.h), and appends it to an open
+ * JSON list. */
 struct view_under_way {
     const struct trace *trace;
     struct rerun *rerun;
@@ -121,9 +126,9 @@ struct view_under_way {
 };
 void view_under_way(void *under_way, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives);
 
-/* ---- among the files of this folder ---- */
+/* ---- shared by the files of this folder ---- */
 
-/* As a string of JSON that may stand in any page: no character of it ends a script, or steers text. */
+/* Writes a JSON string that is safe in any page: no character of it ends a script or controls the text's display. */
 void view_text(struct buffer *out, const char *text, size_t size);
 void view_write_history(const struct view_history *h, int64_t origin, struct buffer *out);
 
@@ -135,19 +140,20 @@ void view_write_history(const struct view_history *h, int64_t origin, struct buf
 enum view_look { LOOK_PLAIN = 0, LOOK_GOOD = 1, LOOK_BAD = 2, VIEW_LOOKS };
 
 struct event_words {
-    char says[VIEW_SAYS_MAX]; /* in the diagram; "": nothing that its message or state does not say */
-    char all[VIEW_ALL_MAX];   /* beside it */
+    char says[VIEW_SAYS_MAX]; /* in the diagram; "": its message or state already says it */
+    char all[VIEW_ALL_MAX];   /* the details beside the diagram */
     uint8_t look;
 };
 
-/* A value between quotation marks; of a long one, its beginning. */
+/* Puts a value in quotation marks. A long value is truncated. */
 void words_quote(struct bytes value, char *out, size_t size);
 /* A node has a role, a term and a log in each of its shards. Arrays by node have them at node + shard * VIEW_SHARD. */
 #define VIEW_SHARD 256
 static inline uint16_t view_replica(const qrt_event *e) {
     return e->node < VIEW_SHARD && e->group <= SHARDS_MAX ? (uint16_t)(e->node + e->group * VIEW_SHARD) : e->node;
 }
-/* role: of its node, before it. Entries that one step appends are one phrase, which is its first one's. */
+/* role: the node's role before the event. The entries that one step appends form one phrase, which belongs to the first
+ * of them. */
 void words_of(const struct view_run *run, const struct trace *t, uint64_t number, uint8_t role, struct event_words *w);
 
 enum view_topic {
@@ -164,14 +170,14 @@ enum view_topic {
 extern const char *const view_topics[VIEW_TOPICS];
 uint8_t topic_of(const struct view_run *run, const qrt_event *e);
 
-struct losses { /* who did not hear whom last: [receiver][sender] */
+struct losses { /* the links whose last message was lost: [receiver][sender] */
     bool cut[FAULT_NODES_MAX + 1][FAULT_NODES_MAX + 1];
 };
-/* Whether a message between two nodes is lost, and the one before it arrived: that one stands for all that follow. Sees each
- * event in turn. */
+/* Whether the event is the first of a series of losses on a link between two nodes. It represents the whole series.
+ * Call this for each event in turn. */
 bool losses_begin(struct losses *l, const qrt_event *e);
 
-/* How a node stands, as its events tell it. */
+/* The fields of a node's state, as its events give them. */
 enum view_field {
     FIELD_ROLE,
     FIELD_TERM,

@@ -1,9 +1,10 @@
-/* The view of a run, in the page that page.c writes. It knows no protocol: words, topics and fields are the model's (model.c).
- * unpack.js and drawing.js come before it. It is a module, so that the page to play with can take its place. Nothing is loaded. */
+/* The viewer of a run, in the page that page.c writes. It knows no protocol: words, topics and fields come from the
+ * model (model.c). unpack.js and drawing.js precede it. It is a module, so that the play page can replace it. It loads
+ * nothing. */
 const ROW = 19, GAP = 18, TOP = 34, LEFT = 84, LANE = 92, DRAWN = 400; /* rows in the document at a time */
-const QUIET = 20e6; /* a silence that is said, ns */
-const SOON = 5e6; /* what two runs do so close to each other is the same, ns */
-const SHARD = 256; /* how a node stands in a shard is kept at node + shard * SHARD */
+const QUIET = 20e6; /* silences from this length on are labelled, ns */
+const SOON = 5e6; /* two runs' equal actions this close in time count as the same, ns */
+const SHARD = 256; /* a node's state in a shard is kept at node + shard * SHARD */
 
 const number = n => n.toLocaleString('en-US');
 const ms = ns => (ns / 1e6).toFixed(3);
@@ -44,14 +45,14 @@ class Run {
   isMessage(i) { return this.part(i) === 'sends' || this.arrives(i); }
   arrives(i) { return ['hears', 'misses'].includes(this.part(i)); }
   says(i) { return this.texts[this.events.says[i]]; }
-  /* What a message says, and, where it was lost, how. */
+  /* A message's words and, if it was lost, the reason. */
   message(i) {
     const from = this.events.from[i], words = this.says(from ? i - from : i);
     return this.kind(i) === 'drop' && from ? `${words}: ${this.says(i)}` : words;
   }
-  /* Something to draw at this event itself; a sending is drawn at its arrival, if there is one. */
+  /* Whether this event itself has something to draw. A send is drawn at its arrival, if there is one. */
   tells(i) { return this.kind(i) === 'send' ? this.arrival[i] < 0 : this.events.says[i] > 0; }
-  /* How all nodes stand after a step, what it changed, and the ends of their logs. */
+  /* All nodes' states after a step, what the step changed, and the ends of their logs. */
   standing(step) {
     const end = this.starts[step + 1], start = this.starts[step], nodes = new Map(), was = new Map(), logs = new Map();
     const of = node => nodes.get(node) || nodes.set(node, []).get(node);
@@ -71,7 +72,7 @@ class Run {
     }
     return {nodes, was, logs};
   }
-  /* How many fields of its own a node has. */
+  /* The number of the protocol's own fields. */
   ownFields() { return new Set(this.inner.map(([, , field]) => field)).size; }
   /* All fields of a node after a step, as its protocol names them, each with what it was before: [name, was, is]. */
   fieldsOf(node, step) {
@@ -86,12 +87,13 @@ class Run {
   }
 }
 
-/* ---- what clients saw of one key: a lane a client, a box an operation, a line through the order that fits ---- */
+/* ---- the clients' view of one key: a lane per client, a box per operation, a line through the legal order ---- */
 function saw(history, jump) {
   const BOX = 24, LANE = 32, ops = history.operations.map(([client, says, from, to, place], i) => ({client, says, from, to: to ?? Infinity, place, bad: i === history.bad}));
   const clients = [...new Set(ops.map(op => op.client))].sort((a, b) => a - b), x = new Map(), point = op => 20 + clients.indexOf(op.client) * LANE + BOX;
   let wide = 70;
-  for (const time of [...new Set(ops.flatMap(op => [op.from, op.to]))].sort((a, b) => a - b)) { /* as far apart as the texts between them need */
+  /* Spaced to fit the texts. */
+  for (const time of [...new Set(ops.flatMap(op => [op.from, op.to]))].sort((a, b) => a - b)) {
     for (const op of ops) if (op.to === time) wide = Math.max(wide, x.get(op.from) + op.says.length * 6.6 + 20);
     x.set(time, wide);
     wide += 14;
@@ -101,7 +103,7 @@ function saw(history, jump) {
   for (const op of ops) boxes.append(svg('g', {onclick: () => jump(Number.isFinite(op.to) ? op.to : op.from)},
     svg('rect', {class: 'box' + (op.bad ? ' off' : '') + (op.place === null && !op.bad ? ' open' : ''), x: x.get(op.from), y: point(op) - BOX, width: x.get(op.to) - x.get(op.from), height: BOX, rx: 4}),
     svg('text', {class: op.bad && 'bad', x: x.get(op.from) + 8, y: point(op) - 8}, op.says)));
-  let last = 0; /* each takes effect within its box, behind the one before */
+  let last = 0; /* each takes effect within its box, after the previous one */
   const order = ops.filter(op => op.place !== null && !op.bad).sort((a, b) => a.place - b.place).map(op => [last = Math.max(x.get(op.from) + 5, last + 8), point(op)]);
   boxes.append(svg('polyline', {class: 'order', points: order.join(' ')}), ...order.map(([cx, cy]) => svg('circle', {class: 'tip', cx, cy, r: 3.5})));
   const bad = ops[history.bad], cx = x.get(bad.from) + 8;
@@ -110,8 +112,8 @@ function saw(history, jump) {
     order.length > 0 && `: the line shows an order that explains all operations except the crossed-out one${history.left ? `; ${number(history.left)} earlier operations fit as well` : ''}`), html('div', {class: 'wide'}, boxes));
 }
 
-/* ---- where two runs part ---- */
-/* What steps of one node did, in words; where that has none, what they sent. */
+/* ---- where two runs diverge ---- */
+/* What some steps of one node did, in words. If there are no words for that, what they sent. */
 function deeds(run, steps) {
   const own = new Set(), sent = new Map();
   for (const step of steps) for (let i = run.starts[step]; i < run.starts[step + 1]; i++) {
@@ -121,7 +123,7 @@ function deeds(run, steps) {
   const messages = [...sent].map(([says, to]) => `sends ${says} to ${to.length > 3 ? `${to.length} nodes` : to.join(', ')}`);
   return {own: own.size > 0, says: (own.size ? [...own] : messages).join(', ')};
 }
-/* What each did from the parting on and the other did not; what a node did at one time stands side by side. */
+/* What each run did after diverging that the other did not. A node's actions at the same time share a row. */
 function differences(run, other, parting, until) {
   const rows = new Map(), alone = new Map(), runs = [run, other];
   runs.forEach((one, side) => {
@@ -167,7 +169,8 @@ function parts(run, other, bad, jump, leave) {
 function view(element, model, from, back) {
   const run = model instanceof Run ? model : new Run(model), e = run.events;
   const violated = run.properties.filter(p => p.verdict === 'violated');
-  const points = violated.flatMap(p => p.points.length ? p.points : [['2', p.event, '']]), marks = new Map(); /* by event */
+  /* By event. */
+  const points = violated.flatMap(p => p.points.length ? p.points : [['2', p.event, '']]), marks = new Map();
   for (const [mark, at] of points) if (at !== null && !marks.has(at)) marks.set(at, mark);
   const bad = points.filter(([mark, at]) => mark === '2' && at !== null).map(([, at]) => at).sort((a, b) => a - b);
   const elected = run.focus !== null && run.life(run.focus) === 'leads';
@@ -201,7 +204,7 @@ function view(element, model, from, back) {
       run.origin !== '0' && html('p', {class: 'note'}, 'Times count from the first event that was kept.'));
   }
 
-  /* A bad event has words, also where its message would say it. */
+  /* A violating event always gets words, even if its message would normally say it. */
   function wrong(i) { return run.says(i) || `${run.kind(i)} ${run.texts[e.all[i]]}`; }
 
   /* ---- what is drawn ---- */
@@ -210,7 +213,8 @@ function view(element, model, from, back) {
     const keep = new Uint8Array(run.steps.length);
     for (let i = 0; i < run.count; i++) {
       if (!(run.tells(i) && drawn(i))) continue;
-      if (story && !run.told.has(i) && !topics.has(e.topic[i])) continue; /* of the story, its own crashes and starts */
+      /* In a story, show only its own crashes and starts. */
+      if (story && !run.told.has(i) && !topics.has(e.topic[i])) continue;
       keep[run.stepOf[i]] = 1;
       if (e.from[i]) keep[run.stepOf[i - e.from[i]]] = 1;
     }
@@ -230,7 +234,7 @@ function view(element, model, from, back) {
     choose();
   }
 
-  /* What lines and marks mean; of those that a run of its kind has. */
+  /* The legend, with only the lines and marks that this run has. */
   function legend() {
     const lives = new Set([...run.lifelines.values()].flat().map(i => run.life(i))), lost = run.events.kind.some((_, i) => run.kind(i) === 'drop');
     const sign = (text, ...shapes) => html('span', {}, svg('svg', {class: 'scene', width: 30, height: 12, 'aria-hidden': 'true'}, shapes), text);
@@ -253,7 +257,7 @@ function view(element, model, from, back) {
     selected = near(was);
     draw();
   }
-  /* The drawn step at that one, or the last before it. */
+  /* That step if it is drawn, or else the last drawn step before it. */
   function near(step) {
     let low = 0, high = rows.length - 1;
     while (low < high) { const middle = (low + high + 1) >> 1; rows[middle] <= step ? low = middle : high = middle - 1; }
@@ -313,7 +317,8 @@ function view(element, model, from, back) {
     }
     return changes;
   }
-  /* Those of a step that are shown, as drawing.js takes them. A message that does not arrive within the page is only seen leaving. */
+  /* The shown events of a step, in the form that drawing.js takes. A message that does not arrive within the page is
+   * only drawn leaving. */
   function eventsOf(step, y, drawing) {
     const start = run.starts[step], here = {step, node: e.node[start], y: y.get(step), clock: ms(e.time[start])};
     const events = [{...here, part: 'sends'}]; /* every row has its point */
@@ -327,7 +332,7 @@ function view(element, model, from, back) {
     return events;
   }
 
-  /* ---- beside it ---- */
+  /* ---- the side panel ---- */
   function drawSide() {
     const start = run.starts[selected], end = run.starts[selected + 1], node = e.node[start];
     const {nodes, was, logs} = run.standing(selected), used = run.fields.map((_, f) => [...nodes.values()].some(s => s[f]));
@@ -339,7 +344,8 @@ function view(element, model, from, back) {
       return html('td', {class: changed && 'new'}, changed && was.get(f) > 0 && html('s', {}, text(was.get(f))), changed && ' ', html('bdi', {}, now));
     };
     const row = n => html('tr', {class: n === here && 'here'}, html('th', {scope: 'row'}, n > SHARD ? `shard\u00a0${Math.floor(n / SHARD)},\u00a0${name(n % SHARD)}` : name(n)), fields.map(f => cell(n, f)), logs.size > 0 && html('td', {class: 'log'}, entries(n, nodes, logs)));
-    const ids = [...Array(run.nodes).keys()].map(i => i + 1), way = [], fits = run.ownFields() <= 2; /* a protocol of a user's own */
+    /* Few fields: a user's own protocol. */
+    const ids = [...Array(run.nodes).keys()].map(i => i + 1), way = [], fits = run.ownFields() <= 2;
     const own = (replicas.length ? [] : fits ? ids : [node]).flatMap(n => run.fieldsOf(n, selected).map(field => [n, ...field]));
     for (let i = 0; i < end; i++) if (run.kind(i) === 'send' && (run.arrival[i] < 0 || run.arrival[i] >= end)) way.push(i);
     side.replaceChildren(...[
@@ -368,7 +374,7 @@ function view(element, model, from, back) {
     return log.map((term, i) => html('span', {class: `t${Number(term) % 6}${last - log.length + 1 + i <= commit ? ' done' : ''}`, title: `entry ${last - log.length + 1 + i}`}, term));
   }
 
-  /* The whole run, the part of it that is here, and the step. */
+  /* The overview strip: the whole run, the part that is shown, and the current step. */
   function drawStrip() {
     const {from, span, counts: parts, marks} = run.whole, most = Math.max(...parts), W = 1000, H = 26, x = time => (time - from) / span * W;
     const bar = svg('svg', {viewBox: `0 0 ${W} ${H}`, preserveAspectRatio: 'none', 'aria-hidden': 'true'});
@@ -394,7 +400,8 @@ function view(element, model, from, back) {
       html('div', {class: 'slide'}, html('button', {'aria-label': 'one step back', onclick: () => move(-1)}, '‹'), range, html('button', {'aria-label': 'one step on', onclick: () => move(1)}, '›'), html('span', {class: 'count'}, label)));
   }
 
-  /* Where the page has the simulator: goes on from the end of that instant, whose hash is known unless it is the last one. */
+  /* If the page includes the simulator: continues from the end of this instant. Its hash is known unless it is the last
+   * instant. */
   function takeOver() {
     const time = e.time[run.starts[selected]];
     let step = selected;
@@ -416,7 +423,7 @@ function view(element, model, from, back) {
       drawStrip();
     }
     diagram.querySelector('.selected')?.scrollIntoView({block: 'nearest'});
-    if (!back) try { history.replaceState(null, '', '#' + (run.first + run.starts[selected])); } catch { /* a frame without an address */ }
+    if (!back) try { history.replaceState(null, '', '#' + (run.first + run.starts[selected])); } catch { /* a frame without a URL */ }
   }
   function key(event) {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
@@ -440,13 +447,14 @@ function view(element, model, from, back) {
   selected = near(from ?? run.stepOf[asked >= 0 && asked < run.count ? asked : matters]);
   draw();
   root.querySelector('.off')?.scrollIntoView({block: 'nearest', inline: 'end'});
-  const there = diagram.querySelector('.selected')?.getBoundingClientRect().top ?? 0; /* only the diagram scrolls: the verdict stays in sight */
+  /* Only the diagram scrolls: the verdict stays in sight. */
+  const there = diagram.querySelector('.selected')?.getBoundingClientRect().top ?? 0;
   diagram.scrollTop += there - diagram.getBoundingClientRect().top - diagram.clientHeight / 2;
   let width = diagram.clientWidth;
   new ResizeObserver(() => { if (Math.abs(diagram.clientWidth - width) > 8) { width = diagram.clientWidth; draw(); } }).observe(diagram);
 }
 
-/* The page of `quorate play`, in the place of this one, goes on from where the address says. */
+/* Replaces this page by that of `quorate play`, which continues from the given URL fragment. */
 async function play(address = location.hash) {
   const page = await unpacked('play').text(), back = address === location.hash ? '#' : location.hash;
   location.hash = address;

@@ -7,7 +7,7 @@
 #include "protocol/message.h"
 #include "view/view.h"
 
-#define VALUE_MAX 20 /* characters of it */
+#define VALUE_MAX 20 /* characters of a value */
 
 static void say(struct event_words *w, uint8_t look, const char *verb, const char *what) {
     w->look = look;
@@ -61,7 +61,7 @@ static void say_life(const qrt_event *e, struct event_words *w) {
     }
 }
 
-/* What the protocol calls it; false: nothing of its own. */
+/* Uses the protocol's own words for the event. False: it has no words for it. */
 static bool say_own(const struct word *words, const qrt_event *e, const char *peer, struct event_words *w) {
     const struct word *own = word_of(words, e->kind, e->detail);
     if (!own) return false;
@@ -70,7 +70,7 @@ static bool say_own(const struct word *words, const qrt_event *e, const char *pe
     return true;
 }
 
-/* Its bytes are for people: a transaction's are not. */
+/* Whether a value is readable text. A transaction's bytes are not. */
 static bool is_text(const json_t *value) {
     const char *text = json_string_value(value);
     for (size_t i = 0; i < json_string_length(value); i++)
@@ -78,7 +78,7 @@ static bool is_text(const json_t *value) {
     return text;
 }
 
-/* The value itself, where it is known. */
+/* Shows the value itself, if it is known. */
 static void say_value(const struct view_run *run, const qrt_event *e, const char *verb, const char *index,
                       struct event_words *w) {
     char name[20], value[VIEW_SAYS_MAX];
@@ -91,7 +91,7 @@ static void say_value(const struct view_run *run, const qrt_event *e, const char
     text_format(w->says, sizeof w->says, "%s%s%s", verb, known || *index ? gap : "", known ? value : index);
 }
 
-/* What a client asked, put x = a, or what it was told: "a". */
+/* A client's request (put x = a), or its reply ("a"). */
 static void say_operation(const struct history_operation *op, bool told, struct event_words *w) {
     struct buffer text = {0};
     if (told && op->result.data) {
@@ -169,7 +169,7 @@ static void say_other(const struct view_run *run, const qrt_event *e, const char
     }
 }
 
-/* A message's own words; the sender's event has its term. */
+/* Describes a message. Its term comes from the sender's event. */
 static void say_message(const qrt_event *e, const char *term, struct event_words *w) {
     if (e->kind == QRT_KIND_DROP) {
         static const char *const why[] = {"lost",    "lost",    "cut off",    "it is down",
@@ -215,7 +215,7 @@ void words_of(const struct view_run *run, const struct trace *t, uint64_t number
     if (e->group && used) text_format(w->says + used, sizeof w->says - used, ", shard %u", e->group);
 }
 
-/* ---- what it is about ---- */
+/* ---- topics ---- */
 
 const char *const view_topics[VIEW_TOPICS] = {"always",  "elections",       "log",      "protocol",
                                               "clients", "disk and timers", "detector", "lost messages"};
