@@ -1,21 +1,21 @@
-/* quorate-node: one node of a live cluster as a process of its own.
+/* quorate-node: one node of a live cluster, in its own process.
  *
- * By hand, or by systemd, on any host (docs/guides/deploy.md):
- *   quorate-node keygen FILE [NAME]                     keys for whoever has none in the cluster file, or a new one for NAME
- *   quorate-node format FILE ID                         the explicit first start of a node's data
+ * Started by hand or by systemd, on any host (docs/guides/deploy.md):
+ *   quorate-node keygen FILE [NAME]                   create the cluster file's missing keys, or a new key for NAME
+ *   quorate-node format FILE ID                       initialize a node's data before its first start
  *   quorate-node run FILE ID [--key KEYFILE] [--lost-data]
- *   quorate-node check FILE...                          is the cluster file sound? are those of several hosts the same?
- *   quorate-node rebuild FILE FOLDER... [--yes]         a new cluster from data folders of an old one
+ *   quorate-node check FILE...                        validate the cluster file; compare the files of several hosts
+ *   quorate-node rebuild FILE FOLDER... [--yes]       create a new cluster from the data folders of an old one
  *   quorate-node member FILE add ENDPOINT [--id N] | remove ID | list [--key KEYFILE] [--timeout S] [--json]
- *   quorate-node wait FILE [--key KEYFILE] [--timeout S] [--json]       until the next node may be restarted
- *   quorate-node backup FILE BACKUP [--key KEYFILE]     all data of the running cluster, in one file
- *   quorate-node restore FILE BACKUP                    a new cluster that begins with it
+ *   quorate-node wait FILE [--key KEYFILE] [--timeout S] [--json]       wait until the next node may be restarted
+ *   quorate-node backup FILE BACKUP [--key KEYFILE]   write all data of the running cluster to one file
+ *   quorate-node restore FILE BACKUP                  create a new cluster from a backup
  *
- * By the library, for clusters with transport ipc and tcp; of no use by hand:
+ * Started only by the library, for clusters with transport ipc or tcp:
  *   quorate-node node NUMBER
- *   quorate-node script NUMBER PROGRAM ARGUMENTS...     becomes an interpreter, whose code is the node
- *   quorate-node janitor FOLDER OWNER                   OWNER: process id of the owner
- *   quorate-node echo ENDPOINT                          sends back what comes: the baseline of quorate bench live */
+ *   quorate-node script NUMBER PROGRAM ARGUMENTS...   execute an interpreter, whose code is the node
+ *   quorate-node janitor FOLDER OWNER                 OWNER: process id of the owner
+ *   quorate-node echo ENDPOINT                        echo messages: the baseline of quorate bench live */
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,7 +63,7 @@ static bool is_one_of(const char *word, const char *option, const char *letter, 
     return !strcmp(word, option) || !strcmp(word, letter) || !strcmp(word, verb);
 }
 
-/* Says what was wrong before how it is said right. */
+/* Prints the mistake, then the usage. */
 static int misuse(const char *what, const char *word) {
     fprintf(stderr, "quorate-node: '%s' %s\n", word, what);
     return usage();
@@ -150,7 +150,7 @@ static int run(int argc, char **argv, uint16_t node) {
     return code;
 }
 
-/* On a terminal; where nobody can answer, it takes --yes. */
+/* Asks for confirmation on a terminal. Without a terminal, --yes is required. */
 static bool agreed(void) {
     char answer[16] = "";
     if (!isatty(STDIN_FILENO)) {
@@ -197,7 +197,7 @@ static int rebuild_asked(int argc, char **argv) {
 
 /* ---- a client of the running cluster ---- */
 
-/* What was asked for was right where the cluster could not do it. */
+/* If the cluster could not carry out a request, the exit code means failure, not wrong usage. */
 static int client_ended(const struct error *e) {
     int code = deploy_ended(e);
     return e->status <= QRT_ENOLEADER ? DEPLOY_FAILED : code;
@@ -251,7 +251,7 @@ static int member(const char *path, struct asked *a) {
     return client_ended(&e);
 }
 
-/* An option that every command of a client has, and its value; *i: the last that was taken. */
+/* Parses an option common to all client commands, with its value. *i becomes the last argument consumed. */
 static bool take_option(struct asked *a, int argc, char **argv, int *i) {
     bool more = *i + 1 < argc;
     if (!strcmp(argv[*i], "--json"))
