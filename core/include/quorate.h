@@ -117,13 +117,14 @@ QRT_API const char *qrt_version(void); /* "0.1.0"; static */
 QRT_API uint32_t qrt_abi_version(void);
 
 /* What this build offers. Static, or thread-local.
- * protocols: [{"name", "summary", "fault_model": {..}, "busy": {..}, "bugs": [{"name","mistake","property","source"}]}];
- *            busy: for protocols that assume a bound on delays, options with which the bound holds on a busy machine
+ * protocols: [{"name", "summary", "fault_model": {..}, "busy": {..}, "bugs": [{"name","mistake","property",
+ *            "source"}]}]; busy: for protocols that assume a bound on delays, options with which the bound holds on a
+ *            busy machine
  * options:   [{"section","name","type","unit","low","high","default","choices","help"}]; NULL for an unknown protocol
  * machines:  [{"name","summary","operations": {name: share}}]; share: in a workload without a mix
- * verbs:     of plans: [{"verb","method","fields": [{"name","type","unit","default","required","choices","positional","help"}],
- *            "help"}]; method: the cluster's method in Python and Lua; null: that method waits for the outcome;
- *            positional: the value may be given without its name, in the order of the fields */
+ * verbs:     of plans: [{"verb","method","fields": [{"name","type","unit","default","required","choices","positional",
+ *            "help"}],"help"}]; method: the cluster's method in Python and Lua; null: that method waits for the
+ *            outcome; positional: the value may be given without its name, in the order of the fields */
 QRT_API const char *qrt_protocols(void);
 QRT_API const char *qrt_options(const char *protocol);
 QRT_API const char *qrt_machines(void);
@@ -151,18 +152,19 @@ QRT_API qrt_status qrt_cluster_fork(qrt_cluster *c, qrt_cluster **out);
  * QRT_EINVAL: neither of the two is a fork of the other. */
 QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to);
 
-/* How the cluster stands:
- *   {"protocol","runtime","now","leader","ready","writable","reason","nodes":[{"node","up","paused","role","term","leader",
- *    "first","last","commit","applied","sent","received","rejected","persisted","bytes_sent","suspects","ready",
- *    "why_down"}],"counts":{..},"options":{..}}
- *   ready: the cluster takes requests: it has a leader, or needs none. Of a node: it takes requests, or knows which node
- *     does. writable: the cluster takes writes too: enough disks have room.
- *   Nodes that are processes also have "pid", "restarts", "refused" (connections of strangers), "shut" (connections that
- *     made it use too much memory), "unaccepted" (connections for which the system had no descriptor), "memory" and
- *     "memory_budget" (bytes). With metrics there is "metrics_port"; with a capture "capture": {"bytes", "lost" (inputs),
- *     "why"}. Nodes by hand have "injected": the faults that people have injected, since when, and what ends each.
- *   With a detector that uses samples each node has "sample": {"processor","memory" (shares),"queue" (requests),"disk"
- *     (seconds for a sync)}, from its last heartbeat; null: not known. */
+/* The cluster's status:
+ *   {"protocol","runtime","now","leader","ready","writable","reason","nodes":[{"node","up","paused","role","term",
+ *    "leader","first","last","commit","applied","sent","received","rejected","persisted","bytes_sent","suspects",
+ *    "ready","why_down"}],"counts":{..},"options":{..}}
+ *   ready: the cluster takes requests: it has a leader, or needs no leader. Of a node: it takes requests, or knows
+ *     which node does. writable: the cluster takes writes too: enough disks have room.
+ *   Nodes that are processes also have "pid", "restarts", "refused" (unauthenticated connections), "shut"
+ *     (connections closed for using too much memory), "unaccepted" (connections for which the system had no
+ *     descriptor), "memory" and "memory_budget" (bytes). With metrics there is "metrics_port"; with a capture
+ *     "capture": {"bytes", "lost" (inputs), "why"}. Nodes by hand have "injected": the faults that operators have
+ *     injected, since when, and what ends each.
+ *   With a detector that uses samples each node has "sample": {"processor","memory" (shares),"queue" (requests),
+ *     "disk" (seconds for a sync)}, from its last heartbeat; null: not known. */
 QRT_API const char *qrt_cluster_status(qrt_cluster *c);
 /* The protocol's own fields of one node: {"name": "value"}. */
 QRT_API const char *qrt_cluster_inspect(qrt_cluster *c, uint16_t node);
@@ -174,9 +176,9 @@ QRT_API qrt_status qrt_cluster_size(qrt_cluster *c, uint16_t *nodes);
  *   "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle", "ticket 7",
  *   "settled" (there is a leader that commits, and no change of leader or members is under way), "replicated"
  *   (also, all voters are up, and each shard has all its replicas), "replicated on 4" (also, node 4 has its share),
- *   "violated" (a property is; linearizability is judged by qrt_cluster_check alone), "violated >= 2" (so many are)
- * The time is virtual if the cluster is simulated. QRT_ETIMEOUT: the time passed first; the error says why that may
- * be. It does not return for the questions of repair=ask: use qrt_cluster_run for these. */
+ *   "violated" (a property is; linearizability is judged by qrt_cluster_check alone), "violated >= 2" (at least two)
+ * The time is virtual if the cluster is simulated. QRT_ETIMEOUT: the time passed first; the error says why that may be.
+ * It does not return for the questions of repair=ask: use qrt_cluster_run for these. */
 QRT_API qrt_status qrt_cluster_run_for(qrt_cluster *c, int64_t duration_ns, const char *condition);
 /* The same in slices, until an absolute time. QRT_MORE: call again with the same arguments. */
 QRT_API qrt_status qrt_cluster_run(qrt_cluster *c, int64_t until_ns, const char *condition);
@@ -194,11 +196,11 @@ QRT_API qrt_status qrt_cluster_leader(qrt_cluster *c, uint16_t *node);
 
 /* --- Proposals -------------------------------------------------------------------------------- */
 
-/* How a proposal or an operation stands, or ended. */
+/* The state or outcome of a proposal or an operation. */
 typedef struct qrt_result {
-    qrt_status
-        status;    /* QRT_OK: executed. QRT_ECAS, QRT_ENOTFOUND: executed, with that answer. QRT_EUNKNOWN: it may have
-                            been executed, or may yet be. Any other error: not executed */
+    /* QRT_OK: executed. QRT_ECAS, QRT_ENOTFOUND: executed, with that answer. QRT_EUNKNOWN: it may have been
+     * executed, or may yet be. Any other error: not executed. */
+    qrt_status status;
     uint16_t node; /* the node that proposed it, or the client; for nodes started by hand: the node that answered */
     uint16_t leader;
     uint64_t term, index;
@@ -224,7 +226,7 @@ QRT_API qrt_status qrt_cluster_elect(qrt_cluster *c, uint16_t node, uint64_t *ti
 QRT_API qrt_status qrt_cluster_await_for(qrt_cluster *c, uint64_t ticket, int64_t timeout_ns, qrt_result *result);
 /* The same in slices, until an absolute time. QRT_MORE: call again with the same arguments. */
 QRT_API qrt_status qrt_cluster_await(qrt_cluster *c, uint64_t ticket, int64_t until_ns, qrt_result *result);
-/* How it stands now, without running the cluster. QRT_MORE: it has not ended. */
+/* The current state, without running the cluster. QRT_MORE: it has not ended. */
 QRT_API qrt_status qrt_cluster_result(qrt_cluster *c, uint64_t ticket, qrt_result *result);
 
 /* --- Clients and workloads -------------------------------------------------------------------- */
@@ -265,15 +267,15 @@ QRT_API qrt_status qrt_client_read(qrt_cluster *c, uint16_t client, const char *
                                    uint64_t *ticket);
 QRT_API qrt_status qrt_client_read_raw(qrt_cluster *c, uint16_t client, const char *read, const uint8_t *data,
                                        size_t size, uint64_t *ticket);
-/* A transaction: it compares, and then it writes, all at one moment or not at all (docs/guides/shards.md). Steps are QRT_GET (the
- * key must have the value `expected`; NULL: it must be absent), QRT_PUT and QRT_DELETE. QRT_ECONFLICT: a key has another
- * value, and nothing was written. The answer has, for each step QRT_READ: u8 1 (0: absent), u32 size, the value.
- * again: it is the next try of the client's last transaction that met a conflict, and has the same id. */
+/* A transaction: it compares, and then it writes, all at one moment or not at all (docs/guides/shards.md). Steps are
+ * QRT_GET (the key must have the value `expected`; NULL: it must be absent), QRT_PUT and QRT_DELETE. QRT_ECONFLICT: a
+ * key has another value, and nothing was written. The answer has, for each step QRT_READ: u8 1 (0: absent), u32 size,
+ * the value. again: it is the next try of the client's last transaction that met a conflict, and has the same id. */
 QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qrt_command *steps, size_t count,
                                        bool again, uint64_t *ticket);
 
-/* Starts the clients of a workload (docs/guides/workloads.md). They run while the cluster runs; the condition "idle" means
- * that they are done. */
+/* Starts the clients of a workload (docs/guides/workloads.md). They run while the cluster runs; the condition "idle"
+ * means that they are done. */
 QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *workload_json);
 QRT_API qrt_status qrt_cluster_load_stop(qrt_cluster *c);
 /* {"clients","operations","ok","failed","unknown","latency":{"p50","p99","p999","max"},"by_operation":{..}} */
@@ -285,7 +287,7 @@ QRT_API const char *qrt_cluster_load_report(qrt_cluster *c);
 typedef enum qrt_vote {
     QRT_VOTE_YES = 1,
     QRT_VOTE_NO = 2,
-    QRT_VOTE_READ_ONLY = 3, /* it agrees to either outcome, and does not want to hear of it */
+    QRT_VOTE_READ_ONLY = 3, /* it accepts either outcome, and need not be told which */
 } qrt_vote;
 
 typedef struct qrt_participant {
@@ -301,7 +303,7 @@ typedef struct qrt_participant {
 QRT_API qrt_status qrt_cluster_transact(qrt_cluster *c, uint16_t coordinator, const qrt_participant *participants,
                                         size_t count, uint64_t *ticket);
 /* Runs until the transaction is answered or the time has come. If its coordinator crashes first, it runs until every
- * participant that is up has decided. QRT_MORE: call again. qrt_cluster_transaction says how it stands. */
+ * participant that is up has decided. QRT_MORE: call again. qrt_cluster_transaction gives its state. */
 QRT_API qrt_status qrt_cluster_transaction_await(qrt_cluster *c, uint64_t ticket, int64_t until_ns);
 /* {"index","coordinator","outcome":"commit"|"abort"|"unknown","why","latency","participants":[{"node","vote","state",
  *  "blocked" (s)}],"blocked":[{"transaction","name","node","waits_for","since","seconds","lasts"}]} */
@@ -309,13 +311,13 @@ QRT_API const char *qrt_cluster_transaction(qrt_cluster *c, uint64_t ticket);
 
 /* --- Faults ----------------------------------------------------------------------------------- */
 
-/* Injects one fault now: {"do": "crash", "node": 3, "disk": "unsynced"}. qrt_verbs lists every fault, docs/guides/plans.md has examples.
- * "given": [3, "unsynced"] are the same values without their names. */
+/* Injects one fault now: {"do": "crash", "node": 3, "disk": "unsynced"}. qrt_verbs lists every fault,
+ * docs/guides/plans.md has examples. "given": [3, "unsynced"] are the same values without their names. */
 QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *directive_json);
 /* Starts a plan of faults. Its times count from now: {"directives": [{"at": 1.5, "do": ...}, ...]}. */
 QRT_API qrt_status qrt_cluster_plan(qrt_cluster *c, const char *plan_json);
 
-/* Draws a plan from a seed, for a cluster of that protocol and size, that lasts so long. Its faults stay inside the
+/* Draws a plan from a seed, for a cluster of that protocol and size, that lasts duration_ns. Its faults stay inside the
  * protocol's fault model with default options. */
 QRT_API const char *qrt_plan_draw(const char *protocol, uint16_t nodes, uint64_t seed, int64_t duration_ns);
 /* The same for that cluster, whose protocol may be your own. */
@@ -325,7 +327,8 @@ QRT_API const char *qrt_cluster_draw(qrt_cluster *c, uint64_t seed, int64_t dura
  * | "fixed" | "weibull" | "lognormal" | {"weibull": shape} | {"lognormal": deviation}, "repair": a distribution for
  * repairs alone, "start", "until"}. The run's seed decides the times. Thread-local. */
 QRT_API const char *qrt_plan_random(const char *random_json);
-/* Checks a network (docs/guides/networks.md) and reads its CSV file. Gives the text for the option `network`. Thread-local. */
+/* Checks a network (docs/guides/networks.md) and reads its CSV file. Gives the text for the option `network`.
+ * Thread-local. */
 QRT_API const char *qrt_topology(const char *topology_json);
 /* Parses a plan and prints it in canonical form. Thread-local. */
 QRT_API const char *qrt_plan_canonical(const char *plan_json, uint16_t nodes);
@@ -350,21 +353,24 @@ QRT_API qrt_status qrt_cluster_verdict(qrt_cluster *c, qrt_verdict *verdict);
 QRT_API qrt_status qrt_cluster_check(qrt_cluster *c, double seconds, size_t memory);
 /* The report of the last complete check:
  *   {"verdict","hash","events","time","properties":[{"name","says","verdict","text","event","time","node"}],
- *    "consistency":{"of":"logs"|"decisions","share","first_inconsistent"},"consensus":{"at"},"history":{..},"counts":{..},
+ *    "consistency":{"of":"logs"|"decisions","share","first_inconsistent"},"consensus":{"at"},"history":{..},
+ *    "counts":{..},
  *    "availability":{"time","operations","fail_over","predicted","failures","mttf","mttr","detect","text"} or null}
  *   Atomic commit: "transactions":{"begun","committed","aborted","undecided","times_blocked","blocked":[as in
  *     qrt_cluster_transaction]}.
- *   A violated property has "explained":{"event","against" (the earlier event that it contradicts),"act" (where a mistake
- *     that is switched on mattered), each {"number","time","node","says"} or null; "quorums" ("shared", "apart" or null),
- *     "shared" (a node in both),"members","text" (all of it, at most ten lines)}. */
+ *   A violated property has "explained":{"event","against" (the earlier event that it contradicts),"act" (where a
+ *     mistake that is switched on mattered), each {"number","time","node","says"} or null; "quorums" ("shared", "apart"
+ *     or null),"shared" (a node in both),"members","text" (all of it, at most ten lines)}. */
 QRT_API const char *qrt_cluster_report(qrt_cluster *c);
-/* A report as readable text, or as HTML for a notebook. report_json: what a function such as qrt_cluster_report returned.
- * kind: "check", "status", "load", "campaign" and others, which docs/reference/c-api.md lists. Thread-local. */
+/* A report as readable text, or as HTML for a notebook. report_json: what a function such as qrt_cluster_report
+ * returned. kind: "check", "status", "load", "campaign" and others, which docs/reference/c-api.md lists.
+ * Thread-local. */
 QRT_API const char *qrt_report_text(const char *kind, const char *report_json);
 QRT_API const char *qrt_report_html(const char *kind, const char *report_json);
 
 /* Figures of the run so far: {name: number or null}. Times are seconds. Needs the whole trace recorded.
- *   leaderless: time without any leader; first_leader: time until there was one; elections: how often a node became leader
+ *   leaderless: time without any leader; first_leader: time until there was one
+ *   elections: how often a node became leader
  *   messages between nodes, bytes, writes (records), syncs, events
  *   operations of clients, ok, failed, unknown; availability: the share that is ok; p50, p99, p999, max: their latency;
  *   unavailable: the longest time without a success, after the first success */
@@ -382,9 +388,10 @@ typedef enum qrt_kind {
     QRT_KIND_PROPOSE = 5, /* value: hash of the proposed bytes; link: ticket of the proposal */
     QRT_KIND_PERSIST = 6, /* a write begins; link: ticket; index, term: what the record holds; value: checksum */
     QRT_KIND_STORED = 7,  /* that write is durable; link: ticket */
-    QRT_KIND_START = 8,   /* detail: qrt_start; term: durable term; index: last index; value: prefix hash there;
-                               peer: vote (0: none); link: commit index known from the checkpoint */
-    QRT_KIND_CRASH = 9,   /* detail: qrt_disk_fate; link: 1 if it came between two effects of a step, of which index
+    /* detail: qrt_start; term: durable term; index: last index; value: prefix hash there; peer: vote (0: none); link:
+     * commit index known from the checkpoint. */
+    QRT_KIND_START = 8,
+    QRT_KIND_CRASH = 9, /* detail: qrt_disk_fate; link: 1 if it came between two effects of a step, of which index
                                were carried out */
     QRT_KIND_PAUSE = 10,
     QRT_KIND_RESUME = 11,
@@ -397,8 +404,9 @@ typedef enum qrt_kind {
     QRT_KIND_APPEND = 16,   /* one entry enters the log: index, term of the entry; value: prefix hash up to it */
     QRT_KIND_TRUNCATE = 17, /* entries from index on leave the log */
     QRT_KIND_ACK = 18,      /* the node tells peer that its log is durable up to index; term: current term */
-    QRT_KIND_COMMIT = 19,   /* the commit index advances to index; term: current; value: prefix hash there;
-                               detail: 1: a leader decided it; 3: the last server of a chain did; 0: the node learnt it */
+    /* The commit index advances to index; term: current; value: prefix hash there. detail 1: a leader decided it;
+     * 3: the last server of a chain did; 0: the node learnt it. */
+    QRT_KIND_COMMIT = 19,
     QRT_KIND_APPLY = 20, /* index applied; term of the entry; value: prefix hash; link: hash of the machine's reply */
     QRT_KIND_CHECKPOINT = 21, /* a snapshot up to index, term is durable; value: prefix hash there */
     QRT_KIND_RESTORE = 22,    /* a peer's snapshot up to index replaced the machine; value: prefix hash */
@@ -420,8 +428,9 @@ typedef enum qrt_kind {
                                  value: the suspicion in millionths */
     QRT_KIND_LIE = 33,     /* the node sends peer a false message; detail: message kind; link: message id */
     QRT_KIND_ROOM = 34,    /* detail: 1: the node's disk is full, and it accepts nothing new; 0: it has room again */
-    /* Other members count for the node from now on. index: the entry that says so; 0: the first members. link: the
-     * voters, bit i - 1: node i. value: the voters of a second majority that is needed too; 0: one is enough. */
+    /* The node uses a new membership from now on. index: the entry that defines it; 0: the initial members. link: the
+     * voters, bit i - 1: node i. value: the voters of a second majority that is also needed; 0: one majority is
+     * enough. */
     QRT_KIND_MEMBERS = 35,
     /* The cluster repairs the node (option repair). detail: qrt_repair; peer: the leader that proposed it; term,
      * index: the entry that decided it; link: the nodes that did not hear this node, bit i - 1: node i; value: the
@@ -540,9 +549,9 @@ QRT_API size_t qrt_trace_line(const qrt_trace *t, size_t i, char *out, size_t si
 QRT_API const char *qrt_trace_svg(qrt_trace *t, uint64_t around);
 /* The same of every event from number `first` to `last`, at most 300. */
 QRT_API const char *qrt_trace_svg_between(qrt_trace *t, uint64_t first, uint64_t last);
-/* As qrt_trace_svg, or, unless both times are 0, of all that happened from one time to the other. wide: for a slide, 1280 by
- * 720 pixels on white, with text of at least 14; without times, of as much as has room there. QRT_ERANGE: the times are not
- * those of the run, or so much has no room; the error says until when there is room. */
+/* As qrt_trace_svg, or, unless both times are 0, of all events between the two times. wide: for a slide, 1280 by 720
+ * pixels on white, with text of at least 14 pixels; without times it shows as many events as fit. QRT_ERANGE: the times
+ * are outside the run, or the events do not fit; the error says up to which time they do. */
 QRT_API const char *qrt_trace_picture(qrt_trace *t, uint64_t around, int64_t from_ns, int64_t to_ns, bool wide);
 /* The run as one HTML page that opens without a network: the verdict, every message, each node's state at every step.
  * around: as for qrt_trace_svg. events: the most that the page has, most of them before that event (0: 200,000, which
@@ -551,32 +560,34 @@ QRT_API const char *qrt_trace_page(qrt_trace *t, uint64_t around, uint64_t event
 /* The same, compared with another run: the first event that differs, and what followed in both. other NULL: the same
  * run without the mistake that is switched on; qrt_trace_page has that too. */
 QRT_API const char *qrt_trace_page_beside(qrt_trace *t, qrt_trace *other, uint64_t around, uint64_t events);
-/* The same with the simulator in it: at any step people can go on as in the page of qrt_play_page. QRT_EUNSUPPORTED: this
- * build has no such page, or it cannot repeat this run; the error says why. */
+/* The same with the simulator in it: at any step the user can continue the run as in the page of qrt_play_page.
+ * QRT_EUNSUPPORTED: this build has no such page, or it cannot repeat this run; the error says why. */
 QRT_API const char *qrt_trace_page_play(qrt_trace *t, qrt_trace *other, uint64_t around, uint64_t events);
 /* Allows calls of the callbacks of your own protocol or state machine for as long as t lives. qrt_trace_page then
  * runs the simulation again, and shows what your nodes hold and say, as for built-in protocols. */
 QRT_API qrt_status qrt_trace_callable(qrt_trace *t);
-/* A page in which people click a cluster's nodes, messages and links, as one HTML file that opens without a network. It
- * runs the simulator itself. It begins with this protocol and these options, for up to 25 nodes; touches (NULL: none) is
- * what is done to the cluster, as "touch=" of the page's own address has it. The option "challenge" names one of the
- * page's challenges instead, which has a cluster of its own. QRT_EUNSUPPORTED: this build has no such page. Thread-local. */
+/* A page in which the user clicks a cluster's nodes, messages and links, as one HTML file that opens without a network.
+ * It runs the simulator itself. It begins with this protocol and these options, for up to 25 nodes. touches (NULL:
+ * none): the actions on the cluster, in the format of "touch=" in the page's URL. The option "challenge" names one of
+ * the page's challenges instead, which has its own cluster. QRT_EUNSUPPORTED: this build has no such page.
+ * Thread-local. */
 QRT_API const char *qrt_play_page(const char *protocol, const qrt_option *options, size_t count, const char *touches);
-/* The cluster's events from number `first` on in words, to follow a run while it goes on; the cost is that of what is new:
- *   [{"number","time" (seconds),"node","kind" ("send"),"peer","detail","term","index" (as of qrt_event),"message" (of
- *   messages: "#10000000005", as qrt_trace_line names them),"says","all" (in short, and with every field that a message
- *   carries),"look" ("good"|"bad"|""),"life" (from then on: "up"|"stands"|"leads"|"down"|"guest"|"asks"; "": as before),
- *   "topic","fields" (of the node that change: {"term": "3"}),"step","part","side" (its place in a diagram: docs/guides/view.md)}]
- * What messages carry is kept from the first call on. Of earlier ones it is known as well, but the run runs again for it. */
+/* The cluster's events from number `first` on, in words, for following a run in progress. Only new events cost time.
+ *   [{"number","time" (seconds),"node","kind" ("send"),"peer","detail","term","index" (as in qrt_event),"message" (for
+ *   messages: "#10000000005", as qrt_trace_line names them),"says","all" (in short, and with every field of a message),
+ *   "look" ("good"|"bad"|""),"life" (from then on: "up"|"stands"|"leads"|"down"|"guest"|"asks"; "": as before),
+ *   "topic","fields" (the node's fields that change: {"term": "3"}),"step","part","side" (its place in a diagram:
+ *   docs/guides/view.md)}]
+ * Message contents are recorded from the first call on. For earlier messages the run is repeated to get them. */
 QRT_API const char *qrt_cluster_tell(qrt_cluster *c, uint64_t first);
 /* The messages of a simulated cluster that are under way, in the order in which they arrive:
  *   [{"from","to","sent","arrives" (seconds; null: it waits for a paused node),"message","says","all"}] */
 QRT_API const char *qrt_cluster_under_way(qrt_cluster *c);
 /* The ballots in which a value was asked for or accepted, in the order of their first messages:
  *   [{"group","instance","ballot","round","node","value","quorum","time","proposed"}]
- *   node: the proposer; value: hash of the value (hexadecimal); quorum: the acceptors that accepted it, ascending; time:
- *   seconds until enough acceptors had accepted it for the value to be chosen, null: never; proposed: the value as text,
- *   null: not known. Needs the whole trace recorded. */
+ *   node: the proposer; value: hash of the value (hexadecimal); quorum: the acceptors that accepted it, ascending;
+ *   time: seconds until enough acceptors had accepted it for the value to be chosen, null: never; proposed: the value
+ *   as text, null: not known. Needs the whole trace recorded. */
 QRT_API const char *qrt_trace_ballots(qrt_trace *t);
 /* When the logs of all nodes, or the decisions that they knew, were the same: [{"time","same"}], with the start, each
  * change and the last event, in seconds. Empty if the protocol replicates and decides nothing. Needs the whole trace
@@ -588,8 +599,8 @@ QRT_API const char *qrt_trace_agreement(qrt_trace *t);
 /* What a node that is up holds now. Asking changes nothing. Not for nodes started by hand.
  *
  * The log's entries from index `first` (0: its first) to `last` (0: its last), in protocols that decide or replicate:
- *   {"committed","applied","entries":[{"index","term","committed","kind":"command"|"value"|"leader"|"session"|"sessions"|
- *   "members","says" ("put x = 1"),"operation","key","value"}]}; at most 100,000 entries or 16 MiB. */
+ *   {"committed","applied","entries":[{"index","term","committed","kind":"command"|"value"|"leader"|"session"|
+ *   "sessions"|"members","says" ("put x = 1"),"operation","key","value"}]}; at most 100,000 entries or 16 MiB. */
 QRT_API const char *qrt_cluster_log(qrt_cluster *c, uint16_t node, uint64_t first, uint64_t last);
 /* The value that the node's state machine has under a key. The register and the counter take no key; your own machine
  * takes a command. Where the protocol decides values: the value that the node knows to be decided in the instance of
@@ -605,15 +616,16 @@ QRT_API qrt_status qrt_cluster_fingerprint(qrt_cluster *c, uint64_t *fingerprint
  * "text": one line for each finding, "findings": [{"what": "dead" | "cut" | "slow" | "losing" | "failing" | "full" |
  * "skewed", "node": the node at fault, or null, "from": [..], "to": [..], "both": bool, "text"}]}. */
 QRT_API const char *qrt_cluster_diagnose(qrt_cluster *c);
-/* Load, keys and bytes of each shard and node, and the moves that would even out `by`: "load" (or NULL), "keys" or "bytes".
- * {"by", "shards": [..], "nodes": [..], "moves": [{"slot", "from", "to", ..}], ..}: see docs/guides/shards.md. */
+/* Load, keys and bytes of each shard and node, and the moves that would even out `by`: "load" (or NULL), "keys" or
+ * "bytes". {"by", "shards": [..], "nodes": [..], "moves": [{"slot", "from", "to", ..}], ..}: see
+ * docs/guides/shards.md. */
 QRT_API const char *qrt_cluster_balance(qrt_cluster *c, const char *by);
 /* With repair=ask: the question that the cluster has for you: {"node": 0 for no question, "what": as in
  * qrt_cluster_diagnose, "runs", "tried", "text"}. Calls that run the cluster in slices return QRT_MORE at a new
- * question. It stands until you answer it or the trouble is over. */
+ * question. It remains open until you answer it or the trouble is over. */
 QRT_API const char *qrt_cluster_ill(qrt_cluster *c);
 /* The answer: "restart", "replace", "hand-over", or "none" to be asked again a second later. QRT_ENOTFOUND: the
- * question no longer stands. */
+ * question is no longer open. */
 QRT_API qrt_status qrt_cluster_repair(qrt_cluster *c, uint16_t node, const char *act);
 
 /* --- Leaders, members, snapshots -------------------------------------------------------------- */
@@ -634,7 +646,7 @@ typedef enum qrt_change {
     QRT_CHANGE_PROMOTE = 3, /* a learner votes as soon as it has caught up */
     QRT_CHANGE_REMOVE = 4,  /* for good: its id is not used again */
 } qrt_change;
-/* Changes the members, in clusters with the option spares. nodes: the nodes to promote or remove, all at once; none
+/* Changes the members, in clusters with the option spares. nodes: the nodes to promote or remove, all at once; empty
  * with ADD. In the end *node is the node that ADD has added. QRT_EBUSY: another change is under way. */
 QRT_API qrt_status qrt_cluster_change(qrt_cluster *c, qrt_change what, const uint16_t *nodes, size_t count,
                                       int64_t until_ns, uint16_t *node);
@@ -646,8 +658,9 @@ QRT_API void qrt_reply_put(qrt_reply *r, const uint8_t *data, size_t size); /* a
 /* The callback failed; text (copied) says how. The node that ran it crashes and reports the text. */
 QRT_API void qrt_reply_raise(qrt_reply *r, const char *text);
 
-/* Within snapshot: whether a process of its own may write it, so that the node goes on meanwhile. If so, call fork(), then
- * qrt_reply_forked with its result, in both processes. The child goes on and returns; the parent returns at once. */
+/* Within snapshot: whether a child process may write it, so that the node keeps running meanwhile. If so, call fork(),
+ * then qrt_reply_forked with its result, in both processes. The child writes the snapshot and returns; the parent
+ * returns at once. */
 QRT_API bool qrt_reply_forks(const qrt_reply *r);
 QRT_API void qrt_reply_forked(qrt_reply *r, int64_t child);
 
@@ -689,9 +702,10 @@ QRT_API int qrt_node_machine(const qrt_machine *machine);
 
 /* --- Protocols of your own -------------------------------------------------------------------- */
 
-/* A node of your protocol, while one of its callbacks runs. The functions say what the node wants done. A step may ask for
- * at most 10,000 effects and 4 MiB, a message may have 512 KiB; more than that, or a call that makes no sense, crashes the
- * node as qrt_ctx_raise does. Sends, answers and decisions wait until what the node persisted before them is durable. */
+/* A node of your protocol, while one of its callbacks runs. The functions say what the node wants done. A step may ask
+ * for at most 10,000 effects and 4 MiB, a message may have 512 KiB; more than that, or a call that makes no sense,
+ * crashes the node as qrt_ctx_raise does. Sends, answers and decisions wait until what the node persisted before them
+ * is durable. */
 typedef struct qrt_ctx qrt_ctx;
 QRT_API void qrt_ctx_send(qrt_ctx *x, uint16_t to, const uint8_t *data, size_t size); /* to 0: all others */
 /* Sends without waiting for the disk: for messages that are right before the state is durable, or to show a mistake. */
@@ -708,13 +722,14 @@ QRT_API void qrt_ctx_decide(qrt_ctx *x, uint64_t instance, uint64_t ballot, uint
  * conditions also use role (peer: the leader), term and commit. */
 QRT_API void qrt_ctx_note(qrt_ctx *x, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,
                           uint64_t link, uint64_t value);
-/* Within propose: the client that proposes, and the number of its request. A client that gets no answer sends its request
- * again, and the network may duplicate it: both numbers are then the same, and a protocol that must not execute a request
- * twice remembers them. Session 0: the caller of qrt_cluster_propose, which sends nothing again. */
+/* Within propose: the client that proposes, and the number of its request. A client that gets no answer sends its
+ * request again, and the network may duplicate it: both numbers are then the same, and a protocol that must not execute
+ * a request twice remembers them. Session 0: the caller of qrt_cluster_propose, which sends nothing again. */
 QRT_API uint64_t qrt_ctx_session(const qrt_ctx *x);
 QRT_API uint64_t qrt_ctx_sequence(const qrt_ctx *x);
-/* Within propose, if judged_by names operations ("read write cas"): a client's operation on the register; 0: a proposal. Answer
- * QRT_OK, a read with the value; QRT_ENOTFOUND: nothing was written yet; QRT_ECAS: the register has another value. */
+/* Within propose, if judged_by names operations ("read write cas"): a client's operation on the register; 0: a
+ * proposal. Answer QRT_OK, a read with the value; QRT_ENOTFOUND: nothing was written yet; QRT_ECAS: the register has
+ * another value. */
 QRT_API qrt_status qrt_ctx_command(const qrt_ctx *x, qrt_command *command);
 /* Within message: no correct node sends these bytes. The message counts as dropped. */
 QRT_API void qrt_ctx_reject(qrt_ctx *x);
@@ -723,7 +738,7 @@ QRT_API uint64_t qrt_ctx_below(qrt_ctx *x, uint64_t n);   /* one such draw, belo
 QRT_API int64_t qrt_ctx_mono(qrt_ctx *x);                 /* the node's monotonic clock, ns: it never jumps */
 QRT_API int64_t qrt_ctx_wall(qrt_ctx *x);                 /* the node's wall clock, ns */
 QRT_API void qrt_ctx_raise(qrt_ctx *x, const char *text); /* the node's code failed: it crashes and reports the text */
-QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size); /* as events have it of proposed and decided bytes */
+QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size); /* the hash of proposed and decided bytes in events */
 
 /* Your protocol. Nodes must be deterministic: the same calls give the same effects. The callbacks are called only on
  * the thread that runs the cluster; they cannot call the cluster. node: the number that create returned.
@@ -746,7 +761,8 @@ typedef struct qrt_script {
     void (*propose)(void *context, uint64_t node, qrt_ctx *x, uint64_t ticket, const uint8_t *value, size_t size);
     /* With the option detector: the node begins or ceases to suspect that peer. NULL: the node is not told. */
     void (*opinion)(void *context, uint64_t node, qrt_ctx *x, uint16_t peer, bool suspected, double suspicion);
-    /* Live clusters: how to start the program of one node, which calls qrt_node_main with the same script. Both are copied. */
+    /* Live clusters: how to start the program of one node, which calls qrt_node_main with the same script. Both are
+     * copied. */
     const char *const *launch; /* program (looked for in PATH) and arguments, ended by NULL; NULL: simulated only */
     const uint8_t *cargo;      /* bytes that the program can read from descriptor 7 (/proc/self/fd/7) */
     size_t cargo_size;
@@ -783,12 +799,13 @@ QRT_API qrt_status qrt_serve(const char *file, uint16_t node, const char *key, b
 
 /* What a machine has to know of its earlier versions. */
 typedef struct qrt_upgrade {
-    /* The machine's state is that of the version `from` ("bank 1"): turns it into that of this version ("bank 2"). Called on
-     * every node at the same place of the log, once all nodes run this version. Until then this version executes the commands
-     * on the earlier state, and must do what the earlier version did. */
+    /* The machine's state is that of the version `from` ("bank 1"): turns it into that of this version ("bank 2").
+     * Called on every node at the same place of the log, once all nodes run this version. Until then this version
+     * executes the commands on the earlier state, and must do what the earlier version did. */
     void (*migrate)(void *context, uint64_t machine, const char *from, qrt_reply *reply);
 } qrt_upgrade;
-/* The same for a machine that also takes over the data of its earlier versions. The name must end in a higher number. */
+/* The same for a machine that also takes over the data of its earlier versions. The name must end in a higher
+ * number. */
 QRT_API qrt_status qrt_serve_upgrade(const char *file, uint16_t node, const char *key, bool lost_data,
                                      const qrt_machine *machine, const qrt_upgrade *upgrade);
 
@@ -821,37 +838,38 @@ QRT_API qrt_status qrt_history_check(qrt_history *h, const char *model, const ch
                                      size_t memory);
 /* The same of transactions, which have an isolation level. model: "list-append" or "rw-register"; or as above, with
  * isolation NULL. isolation: "read-uncommitted", "read-committed", "snapshot-isolation", "serializable" or
- * "strict-serializable"; NULL: the last one, which is also what qrt_history_check asks of transactions. Their check takes
- * about as long as parsing them: seconds and memory are for the other models. */
+ * "strict-serializable"; NULL: the last one, which is also what qrt_history_check asks of transactions. Their check
+ * takes about as long as parsing them: seconds and memory are for the other models. */
 QRT_API qrt_status qrt_history_judge(qrt_history *h, const char *model, const char *isolation, const char *initial,
                                      double seconds, size_t memory);
 /* The verdict of that check. If the last call returned QRT_MORE, this one finishes the check first. */
 QRT_API qrt_status qrt_history_verdict(qrt_history *h, qrt_verdict *verdict);
 /* {"verdict","seconds","operations","prefix","bad","event","line","explanation","key","partitions","states","order",
  *  "unread"}
- *   operations: how many the history has; bad: the number of the first that no order explains; event, line: where the
- *   file has its end, null: it is no file of events. "explained": as of a violated property of qrt_cluster_report, with
- *   numbers of operations. unread: the columns of the file that were not understood, with commas between them.
- * Of transactions also {"isolation","violates","anomalies": [{"name","violates","cycle","transactions": [{"number","event",
- *  "line","client","value"}],"reasons"}],"picture"}
- *   isolation: the level asked for; violates: the weakest level that is violated, or null; anomalies: one of each kind, the
- *   worst first. cycle: each transaction comes before the next one, and the last before the first, for these reasons.
- *   picture: the worst anomaly as SVG. */
+ *   operations: how many the history has; bad: the number of the first that no order explains; event, line: where that
+ *   one ends in the file, null if the file is not a list of events. "explained": as for a violated property in
+ *   qrt_cluster_report, with numbers of operations. unread: the file's columns that were not understood, separated by
+ *   commas.
+ * For transactions also {"isolation","violates","anomalies": [{"name","violates","cycle","transactions": [{"number",
+ *  "event","line","client","value"}],"reasons"}],"picture"}
+ *   isolation: the level asked for; violates: the weakest level that is violated, or null; anomalies: one of each kind,
+ *   the worst first. cycle: each transaction comes before the next one, and the last before the first, for these
+ *   reasons. picture: the worst anomaly as SVG. */
 QRT_API const char *qrt_history_report(qrt_history *h);
 
 /* --- Campaigns -------------------------------------------------------------------------------- */
 
 typedef struct qrt_campaign qrt_campaign; /* many seeds; each runs a cluster under its own faults and is checked */
 
-/* spec: {"protocol": "raft", "seeds": 1000, "first": 1, "nodes": 0, "bug": "", "plan": {..}, "jobs": 0, "outside": false,
- *        "damage": false, "changes": false, "events": 10000, "save": null, "options": {name: text, or [texts] to draw from},
- *        "workload": {..}, "code": {..}, "grade": {..}}
- *   nodes 0: drawn from 3 to 7; jobs 0: all cores; changes: members join and leave during a run; workload: replaces the fields
- *   of the clients' drawn workload that it has; code: for programs that run
- *   their own code, copied into the file of every run.
+/* spec: {"protocol": "raft", "seeds": 1000, "first": 1, "nodes": 0, "bug": "", "plan": {..}, "jobs": 0,
+ *        "outside": false, "damage": false, "changes": false, "events": 10000, "save": null,
+ *        "options": {name: text, or [texts] to draw from}, "workload": {..}, "code": {..}, "grade": {..}}
+ *   nodes 0: drawn from 3 to 7; jobs 0: all cores; changes: members join and leave during a run; workload: its fields
+ *   replace those of the clients' drawn workload; code: for programs that run their own code, copied into the file of
+ *   every run.
  *   grade: see qrt_campaign_new_script.
- *   save: a folder for failing runs, which are written when they are found. In the end it has the first ten. "file" of an
- *   entry in the report names its file; "unsaved" says why there is no file. */
+ *   save: a folder for failing runs, which are written when they are found. In the end it has the first ten. "file" of
+ *   an entry in the report names its file; "unsaved" says why there is no file. */
 QRT_API qrt_status qrt_campaign_new(qrt_campaign **out, const char *spec_json);
 QRT_API void qrt_campaign_free(qrt_campaign **c);
 /* Runs the seeds. QRT_MORE until all have run. done and total may be NULL. */
@@ -881,9 +899,9 @@ QRT_API qrt_status qrt_campaign_new_script(qrt_campaign **out, const qrt_script 
 QRT_API qrt_status qrt_campaign_next(qrt_campaign *c, qrt_cluster **out);
 QRT_API qrt_status qrt_campaign_enter(qrt_campaign *c, qrt_cluster *run);
 /* With "grade" in its spec, such a campaign gives points for each property of your own protocol:
- *   {"points": {property: number, default 1}, "properties": [names of your own], "secret": text from which the seeds are
- *    derived, "first": 1, "step": 1 (of the seeds' numbers; the spec's own "first" is then 0), "name": what is graded,
- *    "unheard": [handlers that nothing calls], "unloaded": why there is nothing to run}
+ *   {"points": {property: number, default 1}, "properties": [names of your own], "secret": text from which the seeds
+ *    are derived, "first": 1, "step": 1 (of the seeds' numbers; the spec's own "first" is then 0), "name": what is
+ *    graded, "unheard": [handlers that nothing calls], "unloaded": why there is nothing to run}
  * The report then has "grade":
  *   {"name","seeds","events","seconds","points","of","ok","hints":[..],"properties":[{"name","verdict","points","of",
  *    "held","seeds","first","text"}]}
@@ -937,8 +955,9 @@ QRT_API const char *qrt_cluster_shrunk(qrt_cluster *c);
 typedef struct qrt_sweep qrt_sweep; /* options times seeds: each pair is a row, one simulated run that is measured */
 
 /* spec: {"protocol": "raft", "over": {axis: [texts]}, "options": {name: text}, "seeds": 100, "first": 1,
- *        "time": 10 (seconds, of each run), "plan": {..} or "drawn" (one for each seed), "workload": {..}, "measure": [names,
- *        of qrt_cluster_measures], "own": [..], "jobs": 0, "save": file, "from": 0, "to": rows, "warmup": 0}
+ *        "time": 10 (seconds, of each run), "plan": {..} or "drawn" (one for each seed), "workload": {..},
+ *        "measure": [names, of qrt_cluster_measures], "own": [..], "jobs": 0, "save": file, "from": 0, "to": rows,
+ *        "warmup": 0}
  *   save: a file that keeps the rows as they come; the same sweep continues from it. from, to: run these rows alone.
  *   own: names of all columns, if the rows come from elsewhere; "measure" then says which of them are measures.
  * Rows are in the order of the options, the last option changes first, then of the seeds. A workload without
@@ -949,8 +968,8 @@ QRT_API void qrt_sweep_free(qrt_sweep **s);
 QRT_API qrt_status qrt_sweep_run(qrt_sweep *s, uint64_t *done, uint64_t *total);
 /* Ends the sweep early, once the runs under way are done. Missing rows stay missing. */
 QRT_API qrt_status qrt_sweep_stop(qrt_sweep *s);
-/* The same over your own protocol (NULL: the spec's), or with columns of your own. You run the rows: qrt_sweep_next gives
- * the cluster of a missing row (NULL: no row is missing), with its options, seed, plan and workload;
+/* The same over your own protocol (NULL: the spec's), or with columns of your own. You run the rows: qrt_sweep_next
+ * gives the cluster of a missing row (NULL: no row is missing), with its options, seed, plan and workload;
  * qrt_cluster_replay_run takes it to the end of its time; qrt_sweep_enter takes a value for each column that is not in
  * "measure" (NaN: none). Then free the cluster. */
 QRT_API qrt_status qrt_sweep_new_script(qrt_sweep **out, const qrt_script *script, const char *spec_json);
@@ -962,10 +981,10 @@ QRT_API qrt_status qrt_sweep_enter(qrt_sweep *s, qrt_cluster *run, const double 
 /* The values, row by row; they live as long as s. hashes: of the rows' traces; 0: the row is missing. This function and
  * the next two return NULL while the sweep runs. */
 QRT_API const double *qrt_sweep_values(qrt_sweep *s, size_t *rows, size_t *columns, const uint64_t **hashes);
-/* {"protocol","over":[{"name","values"}],"columns":[..],"seeds","first","rows","done","hash","version","commit","seconds","unsaved","points":
- *  [{"options":{..},"medians":{column:[median, low, high]}}]}
- *  From low to high: the interval that holds the true median with 95 %; null for fewer than 6 seeds. A measure that a run
- *  does not have, as it never had a leader, counts as larger than all others. */
+/* {"protocol","over":[{"name","values"}],"columns":[..],"seeds","first","rows","done","hash","version","commit",
+ *  "seconds","unsaved","points":[{"options":{..},"medians":{column:[median, low, high]}}]}
+ *   low, high: the 95 % confidence interval of the median; null for fewer than 6 seeds. A measure that a run lacks, for
+ *   example because it never had a leader, counts as larger than all others. */
 QRT_API const char *qrt_sweep_report(qrt_sweep *s);
 QRT_API const char *qrt_sweep_csv(qrt_sweep *s); /* one line for each row: options, seed, columns */
 
@@ -987,13 +1006,14 @@ QRT_API qrt_status qrt_replay_verdict(qrt_replay *r, qrt_verdict *verdict);
 /* What the nodes did, as far as it is judged, in the order of the replay. If a step differs, it is the last. Free it
  * yourself. */
 QRT_API qrt_status qrt_replay_trace(qrt_replay *r, qrt_trace **out);
-/* {"verdict", "protocol", "steps", "matched", "uncompared", "gaps", "differs", "nodes", "notes": [{"node", "text"}], "events",
- *  "hash", "judged_until": null or seconds, "properties": [{"name", "says", "verdict", "text", "node"}], "history", "text"}
+/* {"verdict", "protocol", "steps", "matched", "uncompared", "gaps", "differs", "nodes", "notes": [{"node", "text"}],
+ *  "events", "hash", "judged_until": null or seconds, "properties": [{"name", "says", "verdict", "text", "node"}],
+ *  "history", "text"}
  *   uncompared: steps that a kill cut short, or that come after a gap or a difference
  *   differs: the first step that does: {"node", "incarnation", "step", "time", "input", "recorded": {"state", "events",
  *     "died"}, "replayed": {..}}, or null
- *   nodes: [{"node", "bytes", "gaps", "version", "incarnations": [{"incarnation", "time", "steps", "matched", "uncompared",
- *     "unfinished", "unrecovered", "differs"}]}]
+ *   nodes: [{"node", "bytes", "gaps", "version", "incarnations": [{"incarnation", "time", "steps", "matched",
+ *     "uncompared", "unfinished", "unrecovered", "differs"}]}]
  *   hash: of the replay's merged trace
  *   history: the answers that clients got, from their own capture or the nodes', checked for linearizability: {"of":
  *     "clients"|"nodes", "operations", "ok", "failed", "unknown", "whole"}, or null
@@ -1004,34 +1024,41 @@ QRT_API const char *qrt_replay_report(qrt_replay *r);
 
 /* What a protocol costs. spec: {"protocol", "nodes": 5, "seed": 1, "clients": 4, "operations": 400, "plan": {..},
  * "options": {name: text}}; only protocol is required. Thread-local. One run of that load under that plan gives:
- *   operations, ok, failed, unknown, p50, p99, unavailable (seconds: the longest time without a success), messages between
- *   nodes, bytes, writes (records), syncs, verdict, hash
- *   ratios "x/(x+y)" to "x/(x+v)". x: messages with the coordinator (the leader, else the node that was proposed to last); y:
- *   messages among the others; z, w: steps of the coordinator, of the others; u, v: their writes
+ *   operations, ok, failed, unknown, p50, p99, unavailable (seconds: the longest time without a success), messages
+ *   between nodes, bytes, writes (records), syncs, verdict, hash
+ *   ratios "x/(x+y)" to "x/(x+v)". x: messages with the coordinator (the leader, else the node that was proposed to
+ *   last); y: messages among the others; z, w: steps of the coordinator, of the others; u, v: their writes
  * A second run of single proposals, without faults, with equal message delays and disks that take no time, gives:
  *   proposal: {messages, delays, writes} of one proposal, without the traffic that goes on anyway */
 QRT_API const char *qrt_compare(const char *spec_json);
 
 /* Tries every order of messages, timeouts, crashes and proposals within bounds, with the protocol's real code. spec:
- * {"protocol": "paxos", "proposals": ["a", "b"], "nodes": 3, "crashes": 0, "timeouts": 0, "bug": name, "memory": bytes (1 GiB),
- * "seconds": 0 (no limit), "jobs": 0, "early_timeouts": false, option: value, ..}: docs/guides/explore.md. Thread-local. The first violation ends it:
+ *   {"protocol": "paxos", "proposals": ["a", "b"], "nodes": 3, "crashes": 0, "timeouts": 0, "bug": name,
+ *    "memory": bytes (1 GiB), "seconds": 0 (no limit), "jobs": 0, "early_timeouts": false, option: value, ..}
+ * See docs/guides/explore.md. Thread-local. The first violation ends the search. The report has:
  *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, or SIGINT came
- *   complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds, properties: {name: verdict}
- *   repeats_after: with "eventually": "decided" (docs/guides/progress.md), the steps after so many repeat for ever; else null
+ *   complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds,
+ *     properties: {name: verdict}
+ *   repeats_after: with "eventually": "decided" (docs/guides/progress.md), the number of steps after which the
+ *     remaining steps repeat forever; else null
  *   steps: the shortest run to the violation, [{"says", "then": [texts]}]; text: all of this in words
- *   violations: that run as in qrt_campaign_report, if the simulator has `confirmed` it; spec's "save" names a folder for it */
+ *   violations: that run as in qrt_campaign_report, if the simulator has `confirmed` it; the spec's "save" names a
+ *     folder for it */
 QRT_API const char *qrt_explore(const char *spec_json);
 typedef struct qrt_watcher { /* Is called on the thread that began the search. A callback may be NULL. */
     void *context;
     bool (*progress)(void *context, uint64_t distinct, uint32_t depth); /* from time to time; false ends the search */
-    /* For each of the spec's "invariants" (names). nodes: by id, 0 if down or Byzantine. Any text in reply is a violation. */
+    /* For each of the spec's "invariants" (names). nodes: by id, 0 if down or Byzantine. Any text in reply is a
+     * violation. */
     void (*judge)(void *context, uint32_t invariant, const uint64_t *nodes, size_t count, qrt_reply *reply);
 } qrt_watcher;
-/* The same for your own protocol (NULL: the spec's), with a watcher (or NULL). It compares what `save` gives, and never loads. */
+/* The same for your own protocol (NULL: the spec's), with a watcher (or NULL). It compares the states that `save`
+ * gives, and never calls `load`. */
 QRT_API const char *qrt_explore_script(const qrt_script *script, const char *spec_json, const qrt_watcher *watcher);
 
 typedef struct qrt_bench qrt_bench;
-/* name: a group (sim, costs, paxos, store, checkpoint, live, large, place, detect, check, explore), or the name of one result. */
+/* name: a group (sim, costs, paxos, store, checkpoint, live, large, place, detect, check, explore), or the name of one
+ * result. */
 QRT_API qrt_status qrt_bench_new(qrt_bench **out, const char *name);
 QRT_API void qrt_bench_free(qrt_bench **b);
 /* One measurement in each call; QRT_MORE until all are made. If your program handles SIGINT, the signal ends the call
@@ -1105,7 +1132,8 @@ QRT_API qrt_status qrt_jump_many(const uint64_t *keys, size_t count, uint32_t bu
 QRT_API qrt_status qrt_maglev_fill(const uint32_t *offsets, const uint32_t *skips, size_t count, uint32_t *table,
                                    uint32_t size);
 QRT_API qrt_status qrt_maglev_names(const char *const *names, size_t count, uint32_t *table, uint32_t size);
-/* The same for backends with weights, all above 0; NULL: all 1. A backend gets a share of the entries in proportion to its weight. */
+/* The same for backends with weights, all above 0; NULL: all 1. A backend gets a share of the entries in proportion to
+ * its weight. */
 QRT_API qrt_status qrt_maglev_weighted(const char *const *names, const double *weights, size_t count, uint32_t *table,
                                        uint32_t size);
 /* Rendezvous hashing: the index of the node that wins each key. weights may be NULL. */
@@ -1160,7 +1188,8 @@ QRT_API qrt_status qrt_detector_set_parameter(qrt_detector *d, double parameter)
 QRT_API qrt_status qrt_detector_evaluate(qrt_detector *d, int64_t now_ns, double *suspicion, bool *suspected);
 QRT_API qrt_status qrt_detector_evaluate_many(qrt_detector *d, const int64_t *times_ns, size_t count,
                                               double *suspicions, uint8_t *suspected);
-/* As evaluate. But a phi-exponential detector that was not asked for long concludes that its own node stood still. */
+/* As evaluate. But a phi-exponential detector that was not polled for a long time concludes that its own node was
+ * paused. */
 QRT_API qrt_status qrt_detector_poll(qrt_detector *d, int64_t now_ns, bool *suspected);
 QRT_API qrt_status qrt_detector_deadline(qrt_detector *d, int64_t *deadline_ns); /* INT64_MAX: none */
 /* phi, phi-exponential: the intervals in the window. */
@@ -1235,13 +1264,14 @@ QRT_API qrt_status qrt_nfd_configure(const qrt_network *n, double detection, dou
 
 /* --- For bindings ----------------------------------------------------------------------------- */
 
-/* Reserves a handle for this thread until it has called qrt_release as often. Between its calls, too, other threads
- * get QRT_EBUSY, or wait if they share it. For calls in slices, and for a returned text or result while you use it. */
+/* Reserves a handle for this thread until it has called qrt_release equally often. Even between its calls, other
+ * threads get QRT_EBUSY, or wait if they share the handle. Use it for calls in slices, and while you use a returned
+ * text or result. */
 QRT_API qrt_status qrt_hold(void *handle);
 QRT_API qrt_status qrt_release(void *handle); /* keeps the handle's last error */
 /* Frees everything that the handle owns, but not the handle: later calls get QRT_ECLOSED, until qrt_x_free frees the
- * rest. So another thread may still come with the pointer. QRT_EBUSY: a call is under way; those of threads that share
- * a live cluster end first, as if their time were up. Closing twice, or NULL, does nothing. */
+ * rest. So another thread may safely still use the pointer. QRT_EBUSY: a call is under way. In a shared live cluster,
+ * the other threads' calls end first, as if they had timed out. Closing twice, or NULL, does nothing. */
 QRT_API qrt_status qrt_close(void *handle);
 
 /* The text of a user, safe for a terminal: control characters, changes of direction and bytes that are not UTF-8
@@ -1251,7 +1281,7 @@ QRT_API const char *qrt_shown(const char *text);
  * Thread-local. */
 QRT_API const char *qrt_hint(const char *name, const char *known);
 /* Can a file that a user named be read whole? QRT_EIO: no, and the error says why: a pipe would block, a device might
- * never end, and a file of more than 1 GiB is no plan, run, history or script. */
+ * never end, and a file of more than 1 GiB is too large for a plan, run, history or script. */
 QRT_API qrt_status qrt_file_check(const char *path);
 /* Its text as UTF-8 without a byte-order mark, however an editor saved it. Thread-local. */
 QRT_API const char *qrt_file_text(const char *path);
@@ -1263,12 +1293,12 @@ QRT_API qrt_status qrt_duration_to_ns(const char *text, int64_t *ns);           
 
 /* The path of quorate-node; NULL: it is not there. Thread-local. */
 QRT_API const char *qrt_node_program(void);
-/* In the process of a node: why its script or machine cannot be made, for the cluster. The process should end then. */
+/* In a node's process: tells the cluster why its script or machine cannot be made. The process should then end. */
 QRT_API void qrt_node_fail(const char *why);
-/* There, too: the full text of an error that the node's code is about to raise, for qrt_cluster_tracebacks. */
+/* In a node's process: the full text of an error that its code is about to raise, for qrt_cluster_tracebacks. */
 QRT_API void qrt_node_traceback(const char *text);
-/* Errors that your code raised on the nodes of a live cluster, in full: ["...", ..]. Simulated, you have them
- * already. */
+/* Errors that your code raised on the nodes of a live cluster, in full: ["...", ..]. In a simulated cluster, your
+ * callbacks have seen them already. */
 QRT_API const char *qrt_cluster_tracebacks(qrt_cluster *c);
 
 /* For campaigns whose parts run in other processes. qrt_campaign_part: what has run, as text. qrt_campaign_add enters
