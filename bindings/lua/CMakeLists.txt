@@ -1,6 +1,6 @@
 # The Lua module quorate.core, with the core inside it. liblua is not linked: the interpreter that loads the module
-# has the symbols. Installed where Lua looks, of 5.4: the Lua files below share/lua/5.4, the module below lib/lua/5.4
-# (plain lib, whatever the library folder is called, because that is what Lua searches). LuaRocks names others.
+# has the symbols. Installed where Lua 5.4 looks: the Lua files below share/lua/5.4, the module below lib/lua/5.4
+# (plain lib, whatever the library folder is called, because that is what Lua searches). LuaRocks sets other folders.
 set(QUORATE_LUA_DIR share/lua/${lua_version} CACHE STRING "Where the Lua files are installed")
 set(QUORATE_LUA_CDIR lib/lua/${lua_version} CACHE STRING "Where the Lua module is installed")
 

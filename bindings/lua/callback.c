@@ -1,18 +1,20 @@
-/* State machines and protocols of the user's own: the callbacks of qrt_machine and qrt_script, as calls of Lua functions.
+/* User-defined state machines and protocols: the callbacks of qrt_machine and qrt_script, as calls of Lua functions.
  *
- * The Lua side (lua/quorate/machine.lua, node.lua) gives a driver: a table with functions for some callbacks, and its machines or
- * nodes by number, whose methods are the others. wrappers.c has the callbacks themselves, which end here. They run inside lua_pcall on a state of their own: an error becomes qrt_ctx_raise or
- * qrt_reply_raise with its traceback. The driver belongs to the userdata that may call it (user value 1), so that code that refers
- * to its own cluster is no leak; here it is only known weakly.
+ * The Lua side (lua/quorate/machine.lua, node.lua) provides a driver. This is a table with functions for some
+ * callbacks. It also holds the machines or nodes by number, whose methods are the remaining callbacks. The C callbacks
+ * are in wrappers.c and call into this file. They run inside lua_pcall on a separate Lua state: an error becomes
+ * qrt_ctx_raise or qrt_reply_raise with its traceback. The userdata that may call the driver owns it (user value 1),
+ * and this file holds only a weak reference, so code that refers to its own cluster does not leak.
  *
- * What `lua` does on Ctrl-C is a hook of the main state that raises "interrupted!" at its next instruction. On a state apart a
- * handler is not cut short, which would be a crash of its node; the error comes once C has returned to the script. Hooks that
- * debuggers and tools for coverage have set on the main state hold for callbacks as well.
+ * On Ctrl-C, `lua` sets a hook on the main state that raises "interrupted!" at its next instruction. A handler runs on
+ * a separate state, so it is not interrupted, which would crash its node. The error is raised once C has returned to
+ * the script. Hooks that debuggers and coverage tools set on the main state also apply to callbacks.
  *
- * A step of a protocol may execute INSTRUCTIONS_MAX instructions of the virtual machine; then it is taken for an endless loop, at the
- * same instruction in every run. Lua counts for each coroutine by itself, and on from one step to the next. So instructions are
- * counted in parts, and the first part of a coroutine in a step, which may have begun in an earlier one, is not held against the
- * step. A coroutine has the hook of whoever made it; one that is older than the step gets the step's when it is resumed. */
+ * A protocol step may execute INSTRUCTIONS_MAX instructions of the virtual machine. After that it counts as an endless
+ * loop, at the same instruction in every run. Lua counts instructions per coroutine and does not reset the count
+ * between steps. So instructions are counted in parts, and a coroutine's first part in a step, which may have begun in
+ * an earlier step, is not charged to the step. A coroutine inherits the hook of its creator. A coroutine that is older
+ * than the step gets the step's hook when it is resumed. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,15 +26,15 @@
 #define INSTRUCTIONS_MAX 10000000
 #define INSTRUCTIONS_PART 100000
 
-static const char OWN;        /* the driver's key: what its callbacks are called with */
-static const char ARGV;       /* likewise: the command that starts an interpreter */
-static const char DRIVERS;    /* the registry's key: struct own -> its driver, weak */
-static const char COROUTINES; /* likewise: coroutine, weak -> the last step in which a part of it was counted */
+static const char OWN;        /* key in the driver: the context that its callbacks receive */
+static const char ARGV;       /* key in the driver: the command that starts an interpreter */
+static const char DRIVERS;    /* key in the registry: struct own -> its driver, weak */
+static const char COROUTINES; /* key in the registry: coroutine, weak -> the last step that counted a part of it */
 
 struct own {
     lua_State *main, *state;
-    bool steps; /* a protocol's: a step may execute so many instructions */
-    bool plain; /* a machine's: its snapshots are plain data, and need nothing of the process */
+    bool steps; /* for a protocol: the instruction limit applies to each step */
+    bool plain; /* for a machine: its snapshots are plain data, independent of the process */
     union {
         qrt_machine machine;
         qrt_script script;
@@ -40,7 +42,7 @@ struct own {
     } table;
 };
 
-struct call { /* what goes through lua_pcall */
+struct call { /* the argument passed through lua_pcall */
     const struct own *own;
     const char *name;
     const char *types;
@@ -55,7 +57,7 @@ static _Thread_local struct {
     lua_Integer number, instructions;
 } step;
 
-/* On this thread: the node whose handler runs, NULL between handlers; and whose callback does. */
+/* Per thread: the node whose handler is running (NULL between handlers), and the driver whose callback is running. */
 static _Thread_local qrt_ctx *now;
 static _Thread_local const struct own *caller;
 
@@ -77,9 +79,9 @@ static void push_weak(lua_State *L, const void *key, const char *mode) {
     lua_rawsetp(L, LUA_REGISTRYINDEX, key);
 }
 
-/* ---- how long a step may take ---- */
+/* ---- the instruction limit of a step ---- */
 
-/* Whether a part of this coroutine has been counted in this step before; from now on one has. */
+/* Whether this step has already counted a part of this coroutine. Marks the coroutine as counted. */
 static bool counted_before(lua_State *L) {
     push_weak(L, &COROUTINES, "k");
     lua_pushthread(L);
@@ -92,13 +94,13 @@ static bool counted_before(lua_State *L) {
     return before;
 }
 
-/* Every INSTRUCTIONS_PART instructions. Who is over the limit raises at each, or a handler that catches errors in a loop would
- * go on for ever. */
+/* Runs every INSTRUCTIONS_PART instructions. Beyond the limit it raises at every instruction; otherwise a handler that
+ * catches errors in a loop would run forever. */
 static void count_part(lua_State *L, lua_Debug *at) {
     (void)at;
     if (!step.main || step.instructions < INSTRUCTIONS_MAX) {
         lua_sethook(L, count_part, LUA_MASKCOUNT, INSTRUCTIONS_PART);
-        if (!step.main) return; /* a handler's coroutine, resumed by somebody else */
+        if (!step.main) return; /* a handler's coroutine, resumed outside a step */
         if (L != step.main && !counted_before(L)) return;
         step.instructions += INSTRUCTIONS_PART;
         if (step.instructions < INSTRUCTIONS_MAX) return;
@@ -119,13 +121,13 @@ int callback_limit(lua_State *L) {
 
 /* ---- calls ---- */
 
-/* Pushes the driver; nil while the garbage collector takes it together with its last cluster. Its type. */
+/* Pushes the driver and returns its type. It is nil while the garbage collector frees it with its last cluster. */
 static int push_driver(lua_State *L, const void *own) {
     push_weak(L, &DRIVERS, "v");
     return lua_rawgetp(L, -1, own);
 }
 
-/* Keeps the traceback for `cluster.tracebacks`. It begins with the error, because the core cuts at the end. */
+/* Saves the traceback for `cluster.tracebacks`. The error comes first, because the core truncates the end. */
 static int explain(lua_State *L) {
     const char *text = luaL_tolstring(L, 1, NULL);
     luaL_traceback(L, L, text, 1);
@@ -139,7 +141,8 @@ static int explain(lua_State *L) {
     return 1;
 }
 
-/* The values that are left. Returns how many; -1: a message is malformed, as a lie can make it. */
+/* Pushes the remaining values and returns their count. -1: a message is malformed, which a Byzantine fault can
+ * cause. */
 static int push_values(lua_State *L, const char *types, va_list *values) {
     for (const char *type = types; *type; type++) {
         if (*type == 'i')
@@ -169,7 +172,7 @@ static int call_driver(lua_State *L) {
     luaL_checkstack(L, 16, "a callback");
     if (push_driver(L, call->own) != LUA_TTABLE) return 0;
     int method = lua_getfield(L, -1, call->name) == LUA_TNIL;
-    if (method) { /* of the node, whose number comes first */
+    if (method) { /* a method of the node, whose number is the first value */
         lua_rawgeti(L, -2, va_arg(call->values, lua_Integer));
         lua_getfield(L, -1, call->name);
         lua_insert(L, -2);
@@ -191,7 +194,7 @@ static int call_driver(lua_State *L) {
     return 0;
 }
 
-/* Takes over the main state's hook; whether there is one. */
+/* Copies the main state's hook. Returns whether there is a hook. */
 static bool hooked(lua_State *main, lua_State *L) {
     int mask = lua_gethookmask(main), count = lua_gethookcount(main);
     bool interrupts = mask == (LUA_MASKCALL | LUA_MASKRET | LUA_MASKLINE | LUA_MASKCOUNT) && count == 1;
@@ -200,7 +203,7 @@ static bool hooked(lua_State *main, lua_State *L) {
     return hook != NULL;
 }
 
-/* The error, or NULL; it lies on the stack until the caller resets its top. */
+/* Returns the error, or NULL. The error stays on the stack until the caller resets the top. */
 static const char *perform(struct call *call) {
     lua_State *L = call->own->state;
     if (!lua_checkstack(L, 16)) return "out of Lua's stack";
@@ -237,7 +240,7 @@ uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *r
     caller = outer;
     if (failure) {
         char text[480];
-        if (own->steps && !x) /* a question about a node's state: no call that the user made */
+        if (own->steps && !x) /* a query of a node's state, not a call by the user */
             snprintf(text, sizeof text, "%.*s", (int)strcspn(failure, "\n"), failure);
         else
             snprintf(text, sizeof text, "%s() raised %s", name, failure);
@@ -250,7 +253,7 @@ uint64_t callback_call(void *context, const char *name, qrt_ctx *x, qrt_reply *r
 
 /* ---- drivers ---- */
 
-/* Lives as long as the driver at that index. */
+/* The result lives as long as the driver at that index. */
 static struct own *own_of(lua_State *L, int driver, bool steps) {
     luaL_checktype(L, driver, LUA_TTABLE);
     lua_rawgetp(L, driver, &OWN);
@@ -271,7 +274,7 @@ static struct own *own_of(lua_State *L, int driver, bool steps) {
     return own;
 }
 
-/* A text of the driver, which keeps it. */
+/* Returns a string field of the driver, which keeps the string alive. */
 static const char *text_of(lua_State *L, int driver, const char *field, const char *what) {
     lua_getfield(L, driver, field);
     const char *text = face_text(L, -1, what);
@@ -345,7 +348,7 @@ const qrt_watcher *watcher_of(lua_State *L, int driver) {
     return &own->table.watcher;
 }
 
-/* As math.random: (): a float in [0, 1); (n): 1 to n; (m, n): m to n. One draw each, as Python's. */
+/* Like math.random: (): a float in [0, 1); (n): 1 to n; (m, n): m to n. Each call draws once, as in Python. */
 int callback_random(lua_State *L) {
     qrt_ctx *x = callback_context(L);
     if (lua_isnoneornil(L, 2)) {

@@ -1,4 +1,5 @@
-/* Columns: those of a trace are userdata that read C memory in place, and keep their trace alive; those of a sweep go by rows. */
+/* Columns. A trace's columns are userdata that read C memory in place and keep the trace alive. A sweep's columns are
+ * copied from its rows. */
 #include <math.h>
 #include <string.h>
 
@@ -14,7 +15,7 @@ struct column {
     uint8_t size;
 };
 
-/* How many events, and the number of the first. */
+/* Returns the number of events and the number of the first event. */
 static int trace_count(lua_State *L) {
     const qrt_columns *c = qrt_trace_columns(face_handle(L, 1, FACE_TRACE));
     lua_pushinteger(L, (lua_Integer)c->count);
@@ -22,7 +23,7 @@ static int trace_count(lua_State *L) {
     return 2;
 }
 
-/* _column(name); nil where there is none of that name. */
+/* _column(name); nil if no column has that name. */
 static int trace_column(lua_State *L) {
     const qrt_columns *c = qrt_trace_columns(face_handle(L, 1, FACE_TRACE));
     const char *name = luaL_checkstring(L, 2);

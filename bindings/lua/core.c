@@ -3,7 +3,7 @@
 #include "base/text.h"
 #include "face.h"
 
-/* Raises misuse that Lua code finds: the same form, the same place. */
+/* Raises a usage error that Lua code detected, with the same format and position as errors from C. */
 static int core_raise(lua_State *L) {
     face_raise(L, "%s", luaL_checkstring(L, 1));
 }
@@ -24,7 +24,7 @@ static int core_to_ns(lua_State *L) {
     return 1;
 }
 
-/* string.format, apart from the script's locale: files of numbers and texts of options must not change with it. */
+/* string.format, independent of the script's locale: files of numbers and option strings must not depend on it. */
 static int core_format(lua_State *L) {
     luaL_getsubtable(L, LUA_REGISTRYINDEX, LUA_LOADED_TABLE);
     lua_getfield(L, -1, LUA_STRLIBNAME);

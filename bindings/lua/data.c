@@ -1,11 +1,10 @@
 /* Lua values as bytes, and back.
  *
- * Plain data has one form for each value: deterministic CBOR (RFC 8949, section 4.2), as the Python package writes it. It is nil,
- * booleans, finite numbers, strings (text where they are UTF-8, else bytes), and tables of these: lists, or tables whose keys are
- * strings and whole numbers. Floats are 64 bits.
+ * Plain data has one encoding for each value: deterministic CBOR (RFC 8949, section 4.2), as the Python package writes
+ * it. Plain data is nil, booleans, finite numbers, strings (text if they are UTF-8, else bytes), and tables of these:
+ * lists, or tables whose keys are strings and integers. Floats have 64 bits.
  *
- * JSON is written in the same way, with fields in order of their names: Lua's tables have no order that lasts from one process to
- * the next. */
+ * JSON is written by the same code, with fields sorted by name: the order of a Lua table differs between processes. */
 #include <jansson.h>
 #include <math.h>
 #include <string.h>
@@ -16,9 +15,9 @@
 
 #define DEPTH_MAX 64
 #define MIB_MAX 512
-#define SIZE_KEPT ((size_t)1 << 20) /* between uses */
+#define SIZE_KEPT ((size_t)1 << 20) /* the largest buffer kept between uses */
 
-struct place { /* where a value stands, for messages: a chain towards the root */
+struct place { /* the path of a value, for error messages: a chain towards the root */
     const struct place *above;
     const char *name;
     lua_Integer number; /* when name is NULL */
@@ -30,7 +29,7 @@ struct pair {
 
 enum form { PLAIN, SNAPSHOT, JSON }; /* a state machine's snapshot: its strings are bytes, UTF-8 or not */
 
-/* What is being written; kept between uses, so that an error of Lua loses nothing. */
+/* The output. It is kept between uses, so that a Lua error leaks nothing. */
 static _Thread_local struct buffer out;
 static _Thread_local enum form form;
 
@@ -62,7 +61,7 @@ static void push_place(lua_State *L, const struct place *p) {
     lua_concat(L, 2);
 }
 
-/* What cannot be written as it is a state machine may still write itself. */
+/* A hint for error messages: a state machine can serialize a value that is not plain data itself. */
 static const char *other_way(void) {
     return form == SNAPSHOT ? ", or write snapshot() and restore()" : "";
 }
@@ -98,7 +97,7 @@ static void put_float(lua_State *L, int index, const struct place *p) {
     uint64_t bits;
     if (form == JSON) {
         if (!isfinite(v)) face_raise(L, "JSON has no number %s", face_printed(L, index));
-        buffer_real(&out, v); /* a whole one without a point: a node may be given as 3.0 */
+        buffer_real(&out, v); /* whole numbers get no point: a node may be given as 3.0 */
         return;
     }
     if (isnan(v)) refuse(L, p, "is nan, which is not plain data");
@@ -111,7 +110,7 @@ static void put_float(lua_State *L, int index, const struct place *p) {
 
 static void put_value(lua_State *L, int index, const struct place *p, int depth);
 
-/* JSON's lists and objects: a separator follows each entry, also the last. */
+/* Closes a JSON list or object. Removes the separator that was written after the last entry. */
 static void put_end(lua_Unsigned count, const char *bracket) {
     if (form != JSON) return;
     if (count) out.size -= 2;
@@ -139,7 +138,7 @@ static int compare_pairs(const void *a, const void *b) {
                          bytes_of(out.data + y->start, y->key_end - y->start));
 }
 
-/* Pairs were written as they came; they are put into the order of their keys' bytes. */
+/* Sorts the pairs, which were written in iteration order, by the bytes of their keys. */
 static void sort_pairs(lua_State *L, struct pair *pairs, size_t count, size_t start) {
     qsort(pairs, count, sizeof *pairs, compare_pairs);
     size_t size = out.size - start, at = 0;
@@ -153,7 +152,7 @@ static void sort_pairs(lua_State *L, struct pair *pairs, size_t count, size_t st
     lua_pop(L, 1);
 }
 
-/* The key below the top. */
+/* Writes the key at stack index -2. */
 static void put_key(lua_State *L, const struct place *p, struct place *item) {
     if (lua_type(L, -2) == LUA_TSTRING) {
         item->name = lua_tostring(L, -2);
@@ -239,7 +238,7 @@ static void put_value(lua_State *L, int index, const struct place *p, int depth)
     }
 }
 
-/* Pushes the value at that index as bytes. Raises, naming the place, where it cannot be written. */
+/* Pushes the value at that index as bytes. If a part cannot be encoded, raises an error with its path. */
 static const char *encode(lua_State *L, int index, const char *place, enum form as) {
     struct place root = {NULL, place, 0};
     out.size = 0;
@@ -255,7 +254,7 @@ int data_plain_encode(lua_State *L) {
     return 1;
 }
 
-/* An empty table is an object where `object` says so. */
+/* If `object` is set, an empty table becomes a JSON object. */
 static const char *json_of(lua_State *L, int index, bool object) {
     if (object && lua_istable(L, index)) {
         lua_pushnil(L);
@@ -310,7 +309,7 @@ static void push_value(lua_State *L, struct input *in, int depth) {
     if (in->at == in->end || depth > DEPTH_MAX + 1) malformed(L);
     uint8_t first = *in->at++, major = first >> 5;
     uint64_t n = take_number(L, in, first & 31), left = (uint64_t)(in->end - in->at);
-    if (major >= 2 && major <= 5 && n > left) malformed(L); /* an item takes a byte at least */
+    if (major >= 2 && major <= 5 && n > left) malformed(L); /* an item takes at least one byte */
     luaL_checkstack(L, 4, "plain data");
     switch (major) {
     case 0:
@@ -324,7 +323,7 @@ static void push_value(lua_State *L, struct input *in, int depth) {
         in->at += n;
         return;
     case 4:
-    case 5: /* a list's keys are its places */
+    case 5: /* a list's keys are its indices */
         lua_createtable(L, major == 4 ? (int)n : 0, major == 5 ? (int)n : 0);
         for (uint64_t i = 1; i <= n; i++) {
             major == 4 ? lua_pushinteger(L, (lua_Integer)i) : push_value(L, in, depth + 1);
@@ -383,7 +382,7 @@ static int push_root(lua_State *L) {
     return 1;
 }
 
-/* Pushes the value of a JSON text; false: the text is malformed, and e says why. An error of Lua in the middle loses nothing. */
+/* Pushes the value of a JSON text. false: the text is malformed, and e says why. A Lua error leaks nothing. */
 static bool read_json(lua_State *L, const char *text, size_t size, size_t flags, json_error_t *e) {
     json_t *root = text_to_json(text, size, JSON_DECODE_ANY | flags, e);
     if (!root) return false;

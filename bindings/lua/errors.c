@@ -1,4 +1,4 @@
-/* Errors and arguments: one sentence each, and the place in the user's script that it is about. */
+/* Errors and argument checks. An error is one sentence, with the position in the user's script that caused it. */
 #include <math.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "face.h"
 
-static const char HOME; /* the registry's key of the prefix of quorate's own Lua files */
+static const char HOME; /* key in the registry: the path prefix of quorate's own Lua files */
 
 int face_home(lua_State *L) {
     luaL_checkstring(L, 1);
@@ -23,7 +23,7 @@ static void push_where(lua_State *L) {
     const char *home = luaL_optstring(L, -1, "\n");
     for (int level = 1; lua_getstack(L, level, &at); level++) {
         lua_getinfo(L, "Sl", &at);
-        if (at.currentline < 0 || !strncmp(at.source, home, strlen(home))) continue; /* of C, of Lua, or our own */
+        if (at.currentline < 0 || !strncmp(at.source, home, strlen(home))) continue; /* C, Lua's or our own code */
         lua_pushfstring(L, "%s:%d: ", at.short_src, at.currentline);
         return;
     }
@@ -48,7 +48,7 @@ void face_raise(lua_State *L, const char *format, ...) {
     raise_text(L, text);
 }
 
-/* Misuse is the script's mistake; so is what should never happen. The rest is for the script to handle. */
+/* Misuse is a mistake in the script, or an error that should never happen. The script should handle all others. */
 static bool is_misuse(qrt_status s) {
     if (s == QRT_EPARSE) return false;
     return s >= QRT_ENOTFOUND || s == QRT_EINTERNAL || s == QRT_ENOMEM;

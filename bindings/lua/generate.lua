@@ -6,13 +6,13 @@
 --   const char *, const uint8_t * with a size    text; for a parameter "x_json" also a table
 --   const T * with a count, const qrt_option *   a list; a table of options. Lists that share a count are equally long
 --   T *, const T ** with a count, qrt_x **       results, in their order: numbers, tables for structs, handles
---   const qrt_machine *, const qrt_script *      a driver: see callback.c, which the callbacks of these structs call
+--   const qrt_machine *, const qrt_script *      a driver: the callbacks of these structs call callback.c
 --   qrt_status                                   errors raise or give nil, message, name; while it is QRT_MORE the call
 --                                                goes on (face_loop)
 --
--- Text may be nil where the core takes NULL. Times are ns; of a detector, they are in its own unit. A field `x_ns` of a
--- struct is `x` in seconds. Each enum is a table of `core` with its names in lower case. The tables below say what the
--- types do not. A parameter of an unknown kind ends the build, with the function's name.
+-- Text may be nil where the core takes NULL. Times are in ns, but a detector's times are in its own unit. A struct
+-- field `x_ns` becomes `x` in seconds. Each enum is a table of `core` with its names in lower case. The tables below
+-- add what the types do not express. A parameter of an unknown kind fails the build, with the function's name.
 
 local function set(names)
    local found = {}
@@ -32,10 +32,10 @@ local LEFT_OUT = set [[
    qrt_cluster_run_for qrt_cluster_await_for
    qrt_cluster_verdict qrt_history_check qrt_history_verdict qrt_campaign_verdict qrt_replay_verdict
    qrt_cluster_replay qrt_serve qrt_maglev_fill qrt_sweep_put qrt_ring_lookup_texts qrt_explore]]
--- A Lua state is one thread's, so no other thread has the pointer. Lua runs in slices, so that signals are handled.
--- Reports have the verdict as text. qrt_history_judge does all checks. For the last six: qrt_cluster_replay_script
--- without a script, qrt_serve_upgrade, qrt_maglev_names, a sweep's own rows, single keys (joining them costs more), and
--- qrt_explore_script.
+-- Why these are left out. A Lua state belongs to one thread, so no other thread has the pointer. Lua runs in slices, so
+-- that signals are handled. Reports have the verdict as text. qrt_history_judge does all checks. The last six are
+-- replaced by: qrt_cluster_replay_script without a script, qrt_serve_upgrade, qrt_maglev_names, a sweep's own rows,
+-- lookups of single keys (joining them costs more), and qrt_explore_script.
 
 local JSON = set [[
    qrt_protocols qrt_options qrt_machines qrt_verbs qrt_compare qrt_keygen qrt_backup_read qrt_restore
@@ -43,13 +43,13 @@ local JSON = set [[
    qrt_cluster_tell qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
    qrt_cluster_load_report qrt_cluster_draw qrt_cluster_measures qrt_cluster_diagnose qrt_cluster_ill qrt_cluster_report
    qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_campaign_report qrt_sweep_report
-   qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their text is given as a value
+   qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their JSON result is decoded
 
-local MAY_BE_NULL = set "qrt_ring_node qrt_detector_kind" -- and that is no error
+local MAY_BE_NULL = set "qrt_ring_node qrt_detector_kind" -- NULL is not an error
 
 local SO_FAR = set [[
    qrt_cluster_transfer.leader qrt_cluster_checkpoint.index qrt_cluster_change.node qrt_backup.progress
-]] -- given to the next slice as it came back from the last; at first 0
+]] -- passed from one slice to the next; initially 0
 
 local NOT_YET = set "qrt_cluster_result" -- QRT_MORE gives false, because the call runs nothing
 
@@ -67,7 +67,7 @@ local LENGTHS = { -- of arrays that a function fills, or reads without a size_t;
    ["qrt_mixture_score.scores"] = "count", ["qrt_mixture_failure.probabilities"] = "count",
 }
 
-local STANDARD = { -- where nil is given
+local STANDARD = { -- defaults for nil
    ["qrt_cluster_check.seconds"] = "0", ["qrt_cluster_check.memory"] = "0", ["qrt_history_judge.seconds"] = "60",
    ["qrt_history_judge.memory"] = "0", ["qrt_trace_svg.around"] = "UINT64_MAX",
    ["qrt_trace_picture.around"] = "UINT64_MAX", ["qrt_detector_observe.value"] = "NAN",
@@ -77,7 +77,7 @@ local STANDARD = { -- where nil is given
    ["qrt_ctx_note.peer"] = "0", ["qrt_trace_page_play.around"] = "UINT64_MAX", ["qrt_trace_page_play.events"] = "0",
 }
 
-local WORDS = { -- what errors call a parameter whose name does not say it
+local WORDS = { -- names in error messages, for parameters whose C name is unclear
    until_ns = "a deadline",
    ["qrt_cluster_propose.data"] = "a proposed value", ["qrt_cluster_step.count"] = "a number of events",
    ["qrt_participant.work"] = "what a participant is to do", ["qrt_client_read_raw.data"] = "a command",
@@ -162,12 +162,12 @@ end
 
 -- Writing C: templates, in which $name stands for a field of a table.
 
-local INTEGERS = { -- least and most that Lua gives for them
+local INTEGERS = { -- the range that Lua may pass
    int = { "INT32_MIN", "INT32_MAX" }, int64_t = { "INT64_MIN", "INT64_MAX" }, uint8_t = { "0", "UINT8_MAX" },
    uint16_t = { "0", "UINT16_MAX" }, uint32_t = { "0", "UINT32_MAX" }, uint64_t = { "0", "INT64_MAX" },
    size_t = { "0", "INT64_MAX" },
 }
-local BITS = { seed = true, hash = true, link = true, value = true } -- any 64 of them
+local BITS = { seed = true, hash = true, link = true, value = true } -- these accept any 64 bits
 local LISTS = { double = "DOUBLE", int64_t = "INT64", uint64_t = "UINT64", uint32_t = "UINT32", uint16_t = "UINT16",
    uint8_t = "FLAG", char = "TEXT" }
 
@@ -377,7 +377,7 @@ function Wrapper:list(p)
       p.element, p.inner = LISTS[p.type], p.type == "char" and "const *" or ""
       self:read('const $type *$inner$name = face_list(L, $at, "$what", FACE_$element, &$size);', p)
       self.doubtful = true
-      if p.name == "samples" then -- each of as many numbers as the mixture has dimensions
+      if p.name == "samples" then -- one number per dimension of the mixture
          p.mixture = self.handles[1]
          self:read("$size = face_rows(L, $size, $mixture);", p)
       end
@@ -392,7 +392,7 @@ function Wrapper:input(p, i)
    local after = self.f[i + 1]
    p.size = self:size(i, 0)
    if p.type == "qrt_ctx" then
-      self:read("qrt_ctx *$name = callback_context(L);", self:argument(p)) -- of the node, whose handler runs
+      self:read("qrt_ctx *$name = callback_context(L);", self:argument(p)) -- of the node whose handler runs
    elseif p.type == "void" then -- any handle
       self:read("void *$name = *(void **)lua_touserdata(L, $at);", self:argument(p))
    elseif header.callbacks[p.type] then
@@ -414,7 +414,7 @@ function Wrapper:input(p, i)
       self:read('size_t $size;\n    const $type *$name = (const $type *)face_bytes(L, $at, "$what", &$size);',
          self:argument(p))
       self.sizes[p.size] = p.size
-   elseif p.stars == 1 and p.name == "data" then -- whose parts have sizes
+   elseif p.stars == 1 and p.name == "data" then -- other parameters give the sizes of its parts
       self:read("const $type *$name = (const $type *)luaL_checkstring(L, $at);", self:argument(p))
    elseif p.stars == 1 and p.type == "char" then
       self.described = self.described or p.name:match "_json$"
@@ -539,7 +539,7 @@ function Wrapper:status(call)
    line((self.doubtful or self.described) and "face_warn();")
    line("if (returned < 0) return face_fail(L, returned, "
       .. (two and "qrt_last_status($two) == returned ? (const void *)$two : $one);" or "$one);"))
-   local whole = self.whole or #self.given == 0 -- there are no numbers so far
+   local whole = self.whole or #self.given == 0 -- no progress numbers to report
    if not self:sliced() then
       line "if (returned) return lua_pushboolean(L, false), 1;"
    elseif whole then

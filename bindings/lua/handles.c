@@ -1,4 +1,4 @@
-/* Userdata that own a handle: made before the handle, so that no error can lose one. */
+/* Userdata that own a handle. The userdata is created first, so that an error cannot leak the handle. */
 #include "face.h"
 
 void **face_new(lua_State *L, const char *type) {
@@ -60,7 +60,7 @@ int face_loop(lua_State *L, lua_CFunction slice) {
         int values = -1 - given;
         if (lua_getiuservalue(L, 1, 2) == LUA_TNIL) {
             lua_pop(L, 1);
-            lua_pushcfunction(L, nothing); /* a call: a hook of Ctrl-C raises there */
+            lua_pushcfunction(L, nothing); /* a call lets the Ctrl-C hook raise */
         }
         lua_insert(L, -1 - values);
         lua_callk(L, values, 0, (lua_KContext)slice, go_on);

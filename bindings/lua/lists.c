@@ -1,5 +1,5 @@
-/* Lua tables as the arrays of C, and tables of options. What is made lives in userdata on the stack: the
- * caller's lua_settop, or its return, frees it, and an error on the way loses nothing. */
+/* Converts Lua tables to C arrays and to options. Results live in userdata on the stack: the caller's lua_settop or
+ * return frees them, and an error leaks nothing. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -84,7 +84,7 @@ struct face_options face_options(lua_State *L, int index) {
     return o;
 }
 
-/* Puts the value on top into a place of an array. */
+/* Stores the value on top of the stack in an array element. */
 static void put(lua_State *L, const char *what, enum face_element of, void *place) {
     int type = lua_type(L, -1);
     if (of == FACE_FLAG) {
@@ -105,7 +105,7 @@ static void put(lua_State *L, const char *what, enum face_element of, void *plac
     }
 }
 
-/* Copies a table, rows within it one after the other; with out NULL only counts. */
+/* Copies a table, flattening nested rows. If out is NULL, only counts. */
 static size_t copy(lua_State *L, int index, const char *what, enum face_element of, uint8_t *out) {
     size_t count = 0;
     lua_Integer length = luaL_len(L, index);
@@ -143,7 +143,7 @@ void *face_structs(lua_State *L, int index, const char *what, size_t size, size_
     return face_array(L, *count, size);
 }
 
-/* The unit of the detector at 1: its user value. */
+/* The unit is the user value of the detector at stack index 1. */
 static void times_to_ns(lua_State *L, const double *times, size_t count, int64_t *ns) {
     lua_getiuservalue(L, 1, 1);
     qrt_status s = qrt_times_to_ns(times, count, lua_isnil(L, -1) ? "s" : lua_tostring(L, -1), ns);

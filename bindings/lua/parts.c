@@ -1,4 +1,4 @@
-/* Functions that Lua wants in another shape than the generated wrappers have, or quicker. */
+/* Hand-written wrappers, for functions that need another signature than the generated one, or more speed. */
 #include <math.h>
 
 #include "face.h"
@@ -9,14 +9,14 @@
 
 /* --- clusters --- */
 
-/* _value(node, key); nothing where the node has nothing, which is no mistake */
+/* _value(node, key). Returns nothing if the node has no such value, which is not an error. */
 static int cluster_value(lua_State *L) {
     qrt_cluster *c = face_handle(L, 1, FACE_CLUSTER);
     size_t key_size, size;
     const uint8_t *data;
     const char *key = face_bytes(L, 3, "a key", &key_size);
     uint16_t nodes = 0, node = face_node(L, 2);
-    qrt_cluster_size(c, &nodes); /* before: a call takes the last one's error away */
+    qrt_cluster_size(c, &nodes); /* first, because every call clears the last error */
     qrt_status s = qrt_cluster_value(c, node, (const uint8_t *)key, key_size, &data, &size);
     if (s == QRT_ENOTFOUND && node && node <= nodes) return 0;
     if (s) return face_fail(L, s, c);
@@ -26,7 +26,8 @@ static int cluster_value(lua_State *L) {
 
 /* --- rings --- */
 
-/* Pushes the node of the key at that index: text, or a whole number. As a wrapper: 1, or what went wrong. */
+/* Pushes the node of the key (a string or an integer) at that index. Returns like a wrapper: 1, or the error
+ * results. */
 static int push_node(lua_State *L, qrt_ring *r, int index) {
     uint32_t slot = 0;
     size_t size;
@@ -72,7 +73,7 @@ static int jump(lua_State *L) {
     return 1;
 }
 
-/* observe(time, value), of a mixture observe(time, {sample}): the detector, so that calls can be chained */
+/* observe(time, value), or observe(time, {sample}) for a mixture. Returns the detector, so calls can be chained. */
 static int detector_observe(lua_State *L) {
     qrt_detector *d = face_handle(L, 1, "quorate.detector");
     int64_t time = face_time(L, 2);
@@ -85,7 +86,7 @@ static int detector_observe(lua_State *L) {
     return 1;
 }
 
-/* Without its suspicion, which takes longer. */
+/* Does not compute the suspicion level, which is slower. */
 static int detector_suspected(lua_State *L) {
     qrt_detector *d = face_handle(L, 1, "quorate.detector");
     bool suspected = false;
