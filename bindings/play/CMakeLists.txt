@@ -1,5 +1,5 @@
-# The core as WebAssembly, for the page of `quorate play`. The target `play` of the main build configures this project with the
-# toolchain file beside it, and packs the page.
+# The core as WebAssembly, for the page of `quorate play`. The target `play` of the main build configures this project
+# with the toolchain file beside it, and packs the page.
 cmake_minimum_required(VERSION 3.25...4.0)
 project(quorate_play LANGUAGES NONE)
 
@@ -7,10 +7,10 @@ set(root ${CMAKE_CURRENT_SOURCE_DIR}/../..)
 set(QUORATE_JANSSON "" CACHE PATH "The sources of jansson")
 list(APPEND CMAKE_MODULE_PATH ${root}/cmake)
 include(QuorateCompiler)
-set_property(TARGET quorate_flags PROPERTY INTERFACE_LINK_OPTIONS "") # lld for WebAssembly knows none of them
+set_property(TARGET quorate_flags PROPERTY INTERFACE_LINK_OPTIONS "") # lld for WebAssembly supports none of these options
 include(QuorateSources) # core_sources
 
-# The simulator, its protocols and checkers: not what runs many clusters, or live ones.
+# Only the simulator, its protocols and checkers: no code for campaigns or live clusters.
 list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|campaign|explore|replay|deploy|bench)/")
 list(FILTER core_sources EXCLUDE REGEX "/(interrupt|mapping|apart|base/pool)\\.c$") # signals, processes, threads
 

@@ -10,8 +10,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-VIEW = Path(__file__).parents[2] / "core/src/view"  # has what the page of a recorded run uses too
-SIMULATOR = ["touches", "core", "simulator"]  # what runs in a thread of its own
+VIEW = Path(__file__).parents[2] / "core/src/view"  # files shared with the page of a recorded run
+SIMULATOR = ["touches", "core", "simulator"]  # the scripts of the worker thread
 PAGE = ["touches", "dom", "run", "address", "stage", "diagram", "branches", "verdict", "challenges"]
 PAGE += ["page", "hands", "start"]
 

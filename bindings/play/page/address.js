@@ -1,19 +1,19 @@
-/* The address keeps a run: its setup, its touches and the place where one looks. A script in Python repeats it. */
+/* The URL stores a run: its setup, its touches and the time shown. A Python script can repeat the run. */
 'use strict';
 
-/* Messages and disks so slow that one sees them. */
+/* Messages and disks are slow enough to watch. */
 const USUAL = {nodes: '5', seed: '7', delay: '2ms', jitter: '2ms', sync: '1ms', bug: ''};
-/* Nodes that may join: where members can change. They change nothing until then. */
+/* Protocols with membership changes get spares. Spares do not affect the run until they join. */
 const usual = protocol => ({...USUAL, spares: ['raft', 'multi-paxos'].includes(protocol) ? '4' : ''});
 
-/* From #protocol=raft&nodes=3&seed=2&touch=crash~1@194.612402&at=200&hash=e2a9c9a1 (times in ms). `wrong` names the parts that
- * make no sense; what is left is shown all the same. `hash` is that of the run when its address was written. */
+/* Parses #protocol=raft&nodes=3&seed=2&touch=crash~1@194.612402&at=200&hash=e2a9c9a1 (times in ms). `wrong` lists the
+ * invalid parts; the rest is shown anyway. `hash` is the run's trace hash at the time the URL was written. */
 function readAddress(text) {
   const options = {};
   const wrong = [];
   const address = {touches: [], at: null, hash: ''};
   let protocol = 'raft';
-  let recorded; /* it has the clients that its touches say, and no others */
+  let recorded; /* a recorded run has only the clients that its touches create */
   for (const part of text.replace(/^#/, '').split('&').filter(Boolean)) {
     const [name, value = ''] = part.split(/=(.*)/s);
     try {
@@ -67,7 +67,7 @@ function pythonScript(run, t, {hash, events}) {
     );
   let now = 0;
   const pass = to => {
-    lines.push(`    c.run("${to - now}ns")`); /* 0ns: what else belongs to that instant */
+    lines.push(`    c.run("${to - now}ns")`); /* 0ns runs the remaining events of that instant */
     now = to;
   };
   for (const touch of run.touchesAt(t)) {

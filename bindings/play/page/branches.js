@@ -1,4 +1,4 @@
-/* The line below: this run, and those that people have left, each where it leaves this one. A click returns. */
+/* The timeline at the bottom: this run, and each abandoned run where it branches off. A click returns to that run. */
 'use strict';
 
 function drawBranches() {

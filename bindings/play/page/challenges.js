@@ -1,4 +1,4 @@
-/* Tasks, which the page judges. `solved` gets how the nodes stand and what has happened, up to the moment that is shown. */
+/* Tasks that the page checks. `solved` receives the nodes' states and the events up to the moment shown. */
 'use strict';
 
 const leadersOf = ({nodes}) => nodes.filter((node, i) => i && node.up && !node.paused && node.life === 'leads');

@@ -1,4 +1,4 @@
-/* quorate.h for JavaScript: strings, pointers and errors. A cluster is its pointer; nothing is decided here. */
+/* quorate.h for JavaScript: strings, pointers and errors. A cluster is a pointer. This file has no logic of its own. */
 'use strict';
 
 async function loadCore(bytes) {
@@ -10,7 +10,7 @@ async function loadCore(bytes) {
     return new TextDecoder().decode(all.slice(at, all.indexOf(0, at)));
   };
 
-  /* Of WASI there are a clock, random bytes and a place for messages. Everything else is refused. */
+  /* The WASI calls provided are a clock, random bytes and message output. All others are refused. */
   const REFUSED = 52;
   const BAD_FILE = 8;
   const system = {
@@ -46,7 +46,7 @@ async function loadCore(bytes) {
 
   const place = core.malloc(16); /* for what calls return through pointers */
   const encode = text => new TextEncoder().encode(text);
-  /* Calls with strings that live as long as the call. */
+  /* Copies the strings into WebAssembly memory for the duration of the call. */
   function withStrings(strings, call) {
     const places = strings.map(text => {
       const encoded = encode(`${text}\0`);
@@ -64,7 +64,7 @@ async function loadCore(bytes) {
   }
   const json = (cluster, at) => (at ? JSON.parse(textAt(at)) : checked(cluster, -1));
   function wholeCall(cluster, call) {
-    /* long calls return now and then */
+    /* long calls return periodically */
     const MORE = 1;
     while (checked(cluster, call()) === MORE);
   }
@@ -94,7 +94,7 @@ async function loadCore(bytes) {
       wholeCall(cluster, () => core.qrt_cluster_run(cluster, BigInt(until), 0));
     },
     step: (cluster, count) => core.qrt_cluster_step(cluster, BigInt(count)),
-    /* Until then, or until so many properties are violated; says whether they are. */
+    /* Runs until `until`, or until `count` properties are violated. Returns whether they are. */
     runUntilViolated(cluster, until, count) {
       const TIMEOUT = -26;
       const MORE = 1;
@@ -114,14 +114,14 @@ async function loadCore(bytes) {
         cluster,
         withStrings([JSON.stringify(directive)], text => core.qrt_cluster_fault(cluster, text)),
       ),
-    /* Changes of members too: unlike the calls for them, a plan does not wait for their end. */
+    /* Also used for membership changes: unlike their own calls, a plan does not wait for them to finish. */
     plan: (cluster, directives) =>
       checked(
         cluster,
         withStrings([directives], text => core.qrt_cluster_plan(cluster, text)),
       ),
     client: cluster => checked(cluster, core.qrt_client_new(cluster, place)) /* its id is the next of CLIENTS */,
-    /* One operation of a client; `how` only of reads, '': linearizable. */
+    /* One operation of a client. `how` applies only to reads; '' means linearizable. */
     ask(cluster, client, {operation, key, value = '', expected = null, how = ''}) {
       const command = core.malloc(28); /* qrt_command: operation, three pointers, three sizes */
       const texts = [key, value, expected ?? ''];
@@ -148,7 +148,7 @@ async function loadCore(bytes) {
       );
       return memory().getBigUint64(place, true);
     },
-    /* Why a proposal failed; '': it did not, or has no answer yet. */
+    /* Why a proposal failed; '' if it succeeded or has no answer yet. */
     refusal(cluster, ticket) {
       const result = core.malloc(64);
       const answered = core.qrt_cluster_result(cluster, ticket, result) === 0;

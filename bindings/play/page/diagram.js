@@ -1,11 +1,12 @@
-/* The diagram: who said what to whom, growing downwards. It is the scene (drawing.js), scaled to the clock that people see. */
+/* The message diagram; time runs downwards. It is the scene (drawing.js), scaled to display time. */
 'use strict';
 
 const SECOND = 84; /* pixels */
 const HEAD = 26; /* for the nodes' names */
 const LEFT = 88; /* for the times */
 const ROW = 16;
-const UNSPOKEN = ['cut', 'reconnect', 'lose', 'delay', 'promote', 'remove', 'plan']; /* touches that no node's words tell */
+/* Touches that no node event describes. */
+const UNSPOKEN = ['cut', 'reconnect', 'lose', 'delay', 'promote', 'remove', 'plan'];
 
 const clockOf = t => inMs(t).slice(0, -3);
 
@@ -26,7 +27,7 @@ function drawDiagram() {
   pen.fillRect(0, y(s) + 11, width, 1.5);
   for (const shape of drawing.shapes) paint(pen, shape);
   if (seen > s) {
-    /* what lies ahead is pale */
+    /* the future is pale */
     Object.assign(pen, {fillStyle: colorOf('bg'), globalAlpha: 0.6}).fillRect(0, y(s) + 13, width, height);
     pen.globalAlpha = 1;
   }
@@ -41,7 +42,7 @@ function drawDiagram() {
   canvas.timeOf = at => top + (at - HEAD - 8) / SECOND;
 }
 
-/* The events of moment i that tell what nodes do. */
+/* The events of moment i that describe what nodes do. */
 function deedsOf(run, i) {
   const deeds = [];
   for (let number = Math.max(run.first, run.moments[i - 1]?.end ?? 0); number < run.moments[i].end; number++) {
@@ -59,7 +60,7 @@ function deedsOf(run, i) {
 function addScene(drawing, {run, y, from, to}, explained) {
   const begun = run.standingAt(from);
   const lifeOf = id => (id < CLIENTS[0] ? begun.nodes[id]?.life : begun.clients[id]?.at(-1).life || 'up');
-  const lives = new Map(run.present.map(id => [id, [[y(from), lifeOf(id)]]])); /* none: it joins later */
+  const lives = new Map(run.present.map(id => [id, [[y(from), lifeOf(id)]]])); /* undefined: the node joins later */
   const events = [];
   const show = (e, at, more) => events.push({...e, y: y(at), clock: clockOf(e.t), ...more});
   const first = run.momentAt(from);
@@ -86,7 +87,7 @@ function addScene(drawing, {run, y, from, to}, explained) {
   drawing.steps(stepsOf(events.sort((a, b) => a.number - b.number)));
 }
 
-/* What people did, where no node's words tell it. */
+/* Draws the user's touches, with a label if no node event describes them. */
 function addTouches(drawing, {run, y, from, to}) {
   for (const touch of run.touches) {
     const at = run.shownAt(touch.t);
@@ -98,7 +99,7 @@ function addTouches(drawing, {run, y, from, to}) {
   }
 }
 
-/* The end of it in words, for those who cannot see it. */
+/* The latest events as text, for screen readers. */
 function drawStory() {
   const {run, s} = state;
   const lines = [];

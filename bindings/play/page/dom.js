@@ -3,7 +3,7 @@
 
 const $ = id => document.getElementById(id);
 
-/* Sizes and colours are looked up once: asking the browser in each frame makes it lay out the page each time. */
+/* Sizes and colours are cached: querying them in each frame makes the browser lay out the page each time. */
 const looks = {sizes: new Map(), colors: new Map(), styles: new Map()};
 function forgetLooks() {
   looks.sizes.clear();
@@ -16,7 +16,7 @@ function colorOf(name) {
   return looks.colors.get(name);
 }
 
-/* A canvas to draw on in the page's own units, cleared. */
+/* A cleared canvas that is scaled to the page's units. */
 function canvasOf(id) {
   const canvas = $(id);
   const pen = canvas.getContext('2d');
@@ -32,7 +32,7 @@ function canvasOf(id) {
   return {canvas, pen, width, height};
 }
 
-/* What drawing.css says of a kind of shape. */
+/* The style that drawing.css gives a kind of shape. */
 function styleOf(kind) {
   if (!looks.styles.has(kind)) {
     $('sample').setAttribute('class', kind);

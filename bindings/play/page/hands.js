@@ -1,4 +1,4 @@
-/* Hands: the menus of nodes and messages, the keys, the buttons. */
+/* User input: the menus of nodes and messages, the keys, the buttons. */
 'use strict';
 
 /* ---- menus ---- */
@@ -7,7 +7,7 @@ function openMenu(title, actions, x, y, more) {
   const played = state.playing || state.menu?.played;
   const from = document.activeElement;
   shutMenu();
-  play(false); /* until one has chosen */
+  play(false); /* until the user has chosen */
   const items = actions
     .filter(Boolean)
     .map(([key, text, given]) =>
@@ -85,7 +85,7 @@ function openClient(id) {
     {client: id},
   );
 }
-/* The other client, if the menu of one is open. */
+/* Opens the first client's menu, or the second client's if the first is open. */
 const nextClient = () => {
   if (STORES.includes(state.run.setup.protocol)) openClient(CLIENTS[state.menu?.client === CLIENTS[0] ? 1 : 0]);
 };
@@ -113,7 +113,7 @@ function nextMessage(message) {
   if (list.length) openMessage(list[(list.indexOf(message) + 1) % list.length]);
 }
 
-/* ---- what has no menu ---- */
+/* ---- actions without a menu ---- */
 
 function touchLink(a, b) {
   const {run, s} = state;
@@ -125,7 +125,7 @@ function valueGiven() {
   state.letters++;
   $('value').value = '';
 }
-/* At the leader of the highest term, or else at the first node that is up. */
+/* Proposes at the leader of the highest term, or else at the first node that is up. */
 function propose() {
   const {nodes} = state.run.standingAt(state.s);
   const is = takenBy(state.run.setup.protocol);
@@ -149,11 +149,11 @@ function playOrPause() {
   if (stopped()) goOn();
   else play(!state.playing);
 }
-/* What to type for a node: where there are more than nine, two digits. */
+/* The keys that select a node. With more than nine nodes, a number has two digits. */
 const present = () => state.run.standingAt(state.s).nodes.length - 1;
 const numbers = () => (present() > 9 ? `01–${present()}` : `1–${present()}`);
 let typed = '';
-/* The node whose number is complete with this digit; 0: none. */
+/* The node whose number this digit completes, or 0. */
 function nodeOf(key) {
   typed = /^\d$/.test(key) ? typed + key : '';
   if (present() > 9 && typed.length === 1) {
@@ -214,7 +214,7 @@ async function copy(text, button) {
   try {
     await navigator.clipboard.writeText(text);
   } catch {
-    /* an old way, for pages without the right to it */
+    /* a legacy fallback, for pages without clipboard permission */
     const area = html('textarea', {}, text);
     document.body.append(area);
     area.select();
@@ -280,7 +280,7 @@ function listen() {
     if (event.buttons) go($('runs').find(event.offsetX, 0)[1]);
   });
   for (const one of document.querySelectorAll('select, #speed'))
-    one.addEventListener('change', () => one.blur()); /* keys are the run's again */
+    one.addEventListener('change', () => one.blur()); /* keys control the run again */
   addEventListener('keydown', pressKey);
   new ResizeObserver(() => {
     layOutStage();

@@ -1,11 +1,11 @@
 /* The page: which run it shows, and how time passes in it. */
 'use strict';
 
-const AHEAD = 4; /* seconds that are simulated before they are shown, so that a message knows when it arrives */
+const AHEAD = 4; /* seconds simulated ahead of the display, so that a message's arrival time is known */
 const NODES_MAX = 25;
-const PORTION = 20e6; /* ns that the simulator is asked for at once */
+const PORTION = 20e6; /* ns simulated per request */
 
-/* s: the time that is shown. goal: where it stops by itself. others: runs that people have left, and may come back to. */
+/* s: the time shown. goal: the time at which playback stops. others: abandoned runs that the user may return to. */
 const state = {
   run: null,
   others: [],
@@ -23,7 +23,7 @@ const state = {
 
 /* ---- the simulator's thread ---- */
 
-let simulator; /* asks it something, and promises the answer */
+let simulator; /* sends a request and returns a promise of the answer */
 async function startSimulator() {
   const address = URL.createObjectURL(new Blob([await unpacked('simulator').text()], {type: 'text/javascript'}));
   const worker = new Worker(address);
@@ -43,7 +43,7 @@ async function startSimulator() {
   return simulator('load', {bytes: await unpacked('core').arrayBuffer()});
 }
 
-/* Simulates until so much can be shown. Two questions at a time make no sense. */
+/* Simulates ahead of the display. A run has at most one request pending. */
 const canGrow = run => !run.bad && !run.full && !run.gone;
 function more(run) {
   run.coming ||= simulator('reach', {run: run.number, t: run.t + PORTION}).then(news => {
@@ -66,7 +66,7 @@ function release(run) {
 
 /* ---- runs ---- */
 
-/* One act after the other, however fast people are. */
+/* Actions run one at a time, however fast the user is. */
 let turn = Promise.resolve();
 function inTurn(act) {
   const done = turn.then(act);
@@ -107,11 +107,11 @@ async function startNow(setup, touches, at) {
   layOutStage();
   settle();
 }
-/* What an address says; and what is wrong with it. */
+/* Starts the run that a URL describes, and reports the URL's invalid parts. */
 async function startFrom(text) {
   const {setup, touches, at, wrong, hash, challenge} = readAddress(text);
   state.challenge = CHALLENGES.find(one => one.name === challenge) || null;
-  if (state.challenge && !hash) await chooseChallenge(challenge); /* nobody has begun it: it has a cluster of its own */
+  if (state.challenge && !hash) await chooseChallenge(challenge); /* not begun: use its own setup */
   else await start(setup, touches, at);
   if (challenge && !state.challenge)
     wrong.push(`challenge=${challenge}; there are ${CHALLENGES.map(one => one.name).join(', ')}`);
@@ -122,7 +122,7 @@ async function startFrom(text) {
   return at;
 }
 
-/* Does something to the cluster at the time that is shown. */
+/* Applies a touch to the cluster at the time shown. */
 function touch(x) {
   const resume = state.playing || state.menu?.played;
   shutMenu();
@@ -163,7 +163,7 @@ function returnTo(run, s) {
   });
   return go(s);
 }
-/* Simulates the run that is shown once more, until a time that it has forgotten. */
+/* Simulates the current run again, up to a time whose events were discarded. */
 async function recall(s) {
   const was = state.run;
   const {setup, touches, seen} = was;
@@ -175,7 +175,7 @@ async function recall(s) {
   Object.assign(state, {run, s: Math.min(s, run.end)});
   clearMessages();
 }
-/* The same touches, with another option. */
+/* Restarts the run with the same touches and other options. */
 async function again(options) {
   const {setup, touches} = state.run;
   await start(
@@ -188,7 +188,7 @@ async function again(options) {
   }
   play(true);
 }
-/* Beyond a violation, to the next. */
+/* Continues after a violation, up to the next violation. */
 const goOn = () =>
   inTurn(async () => {
     const {run} = state;
@@ -220,14 +220,14 @@ const go = s =>
     state.s = Math.max(0, Math.min(s, state.run.end));
     settle();
   });
-/* To an event of a report. If the run has forgotten it, the first step comes only close. */
+/* Goes to an event of a report. If the run has discarded the event, the first jump is only approximate. */
 async function goToEvent({number, time}) {
   const t = Math.round(time * 1e9);
   await go(state.run.shownAt(t));
   await reachTime(state.run, t);
   await go(state.run.shownOf(number));
 }
-/* To where the last thing happened, or the next. */
+/* Goes to the previous or next notable moment. */
 async function step(by) {
   const {run, s} = state;
   const at = run.momentAt(s);
@@ -242,7 +242,7 @@ async function step(by) {
 }
 
 let last = 0;
-let moving = false; /* whether the next frame is asked for: a page that stands still needs no processor */
+let moving = false; /* whether a frame is requested: a paused page uses no processor time */
 function frame(now) {
   const passed = Math.min(0.1, Math.max(0, now - last) / 1000);
   const {run, goal} = state;
@@ -276,7 +276,7 @@ function draw() {
     state.shown = shown;
     drawNodes();
     drawLinks();
-    if (state.challenge) judgeChallenge(); /* by all events */
+    if (state.challenge) judgeChallenge(); /* needs all events */
     else run.forgetBefore(s);
   }
   drawMessages();
@@ -284,7 +284,7 @@ function draw() {
   drawBranches();
   $('clock').textContent = `${(run.timeAt(s) / 1e6).toFixed(3)} ms`;
 }
-/* Time stands still. What takes a while to say comes after what people wait for. */
+/* Called when playback stops. Slow updates are deferred until after those that the user waits for. */
 function settle() {
   const {run, s} = state;
   run.seen = Math.max(run.seen, s);
@@ -307,7 +307,7 @@ async function drawHash() {
   try {
     history.replaceState(null, '', state.address);
   } catch {
-    /* a frame without an address */
+    /* the page is in a frame without a URL */
   }
 }
 function say(text) {

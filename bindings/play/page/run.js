@@ -1,24 +1,25 @@
-/* A run as people see it: its events, and from them its messages and how its nodes stand.
+/* A run as the page shows it: its events, and the messages and node states derived from them.
  *
- * There are two clocks: `t` is the simulation's, in ns; `s` is what people see, in seconds. Where much happens a microsecond
- * has room, and a silence is short. Every event has its place in both.
+ * There are two clocks: `t` is simulated time in ns, and `s` is display time in seconds. Busy periods are stretched and
+ * idle periods are shortened. Every event has a time on both clocks.
  *
- * A run forgets events long before what is shown, so its memory does not grow. The simulator tells them again if people go back. */
+ * A run discards events long before the time shown, so its memory does not grow. The simulator sends them again if the
+ * user goes back. */
 'use strict';
 
 const DISK = 'disk and timers'; /* a topic of events */
 const MARK_EVERY = 500; /* events */
-const KEPT = {events: 4000, seconds: 60}; /* at least so much stays before what is shown */
-const DRAWN = 40; /* seconds before what is shown that a picture needs */
+const KEPT = {events: 4000, seconds: 60}; /* the minimum kept before the time shown */
+const DRAWN = 40; /* seconds before the time shown that a picture needs */
 
-/* How many seconds a silence of so many ms takes, where a ms takes `pace` seconds; and back. A long one passes faster. */
+/* Converts between an idle period in ms and its display seconds, at `pace` seconds per ms. Long periods pass faster. */
 const LONG = 1.5;
 const secondsOf = (ms, pace) => (ms * pace < LONG ? ms * pace : LONG + (ms * pace - LONG) / 10);
 const msOf = (seconds, pace) => (seconds < LONG ? seconds : LONG + (seconds - LONG) * 10) / pace;
 
 const newNode = () => ({fields: {}, log: [], up: true, paused: false, writes: 0, life: 'up'});
 
-/* How nodes stand after the first `count` events, and what clients (by id) have asked and were told. */
+/* The nodes' states after the first `count` events, and each client's requests and replies (by id). */
 class Standing {
   constructor(nodes) {
     this.count = 0;
@@ -36,9 +37,9 @@ class Standing {
     this.count++;
     if (!e.node || e.kind === 'fault') return;
     if (e.node >= CLIENTS[0]) return this.takeAnswer(e);
-    const node = (this.nodes[e.node] ||= newNode()); /* it joins */
+    const node = (this.nodes[e.node] ||= newNode()); /* a node that joins */
     if (e.life) node.life = e.life;
-    if (e.kind === 'start') node.fields = {}; /* what it has lost it does not say */
+    if (e.kind === 'start') node.fields = {}; /* no event reports the state that a crash lost */
     Object.assign(node.fields, e.fields);
     const others = node.log.filter(entry => entry.index !== e.index);
     switch (e.kind) {
@@ -92,17 +93,17 @@ class Standing {
 class Run {
   constructor(setup, touches) {
     Object.assign(this, {setup, touches, nodes: +setup.options.nodes, number: 0, t: 0, seen: 0, bad: null});
-    this.first = 0; /* the number of the first event that is not forgotten */
+    this.first = 0; /* the number of the first event still kept */
     this.events = [];
     this.moments = [{t: 0, s: 0, end: 0, tells: false, pace: 0.007}]; /* an instant: events up to number `end` */
     this.messages = [];
     this.underWay = new Map(); /* messages by name */
-    this.said = new Map(); /* what a node said last to another */
+    this.said = new Map(); /* the last message from each node to each other node */
     this.paused = new Set(); /* nodes */
-    this.present = allNodes(this.nodes); /* ids of all nodes that there ever are, and of the clients that do something */
+    this.present = allNodes(this.nodes); /* ids of all nodes of the run, and of the active clients */
     this.standing = new Standing(this.nodes); /* after the last event */
-    this.marks = [this.copyState()]; /* between two instants */
-    this.leaders = []; /* moments in which somebody was elected */
+    this.marks = [this.copyState()]; /* checkpoints, each between two instants */
+    this.leaders = []; /* moments in which a leader was elected */
   }
   get count() {
     return this.first + this.events.length;
@@ -116,7 +117,7 @@ class Run {
 
   /* ---- the past ---- */
 
-  /* What the next event builds on, as this run or one of its marks has it. */
+  /* Copies the state that the next event builds on, from this run or from one of its marks. */
   copyState({standing, said, paused, present} = this) {
     return {standing: standing.clone(), said: new Map(said), paused: new Set(paused), present};
   }
@@ -138,7 +139,7 @@ class Run {
     for (let number = count; number < shared; number++) run.event(this.eventAt(number));
     return run;
   }
-  /* Of what is long before s, only the moments of elections and touches stay: the line below the diagram shows them. */
+  /* Discards events long before s. Only the moments of elections and touches stay, because the timeline shows them. */
   forgetBefore(s) {
     const shown = this.moments[this.momentAt(s)].end;
     const most = Math.min(shown - KEPT.events, this.moments[this.momentAt(s - KEPT.seconds)].end);
@@ -157,7 +158,7 @@ class Run {
     return this.first > 0 && this.moments[this.momentAt(s - DRAWN)].end < this.first;
   }
 
-  /* ---- what the simulator says ---- */
+  /* ---- input from the simulator ---- */
 
   take({t, bad, events}) {
     for (const e of events) this.event(e);
@@ -178,7 +179,7 @@ class Run {
       moment.least = last.s;
     }
     if (news && !moment.tells) {
-      /* what one wants to read has room before it */
+      /* a notable event gets a pause before it */
       moment.tells = true;
       if (moment.least !== undefined) moment.s = Math.max(moment.s, moment.least + 0.24);
     }
@@ -193,7 +194,7 @@ class Run {
     moment.pace = this.pace();
     this.standing.take(e);
   }
-  /* Time passes slowly while something new is under way, and fast while nothing is. */
+  /* Time passes slowly while a fresh message is in flight, and fast otherwise. */
   pace() {
     let pace = 0.007;
     for (const {to, fresh} of this.underWay.values()) {
@@ -203,7 +204,7 @@ class Run {
     }
     return pace;
   }
-  /* Fresh is what its sender has not just said to that node. */
+  /* A message is fresh if it differs from the last message of its kind from that sender to that receiver. */
   send(e, number, moment) {
     const words = e.all.replace(/(round|number) \d+/g, '');
     const way = `${e.node} ${e.peer} ${e.detail}`;
@@ -232,7 +233,7 @@ class Run {
 
   /* ---- the two clocks ---- */
 
-  /* Until when it can be shown. */
+  /* The last display time available. */
   get end() {
     if (this.bad) return this.shownAt(this.bad.t);
     const last = this.moments.at(-1);
@@ -267,7 +268,7 @@ class Run {
     return this.moments[firstOf(this.moments, moment => moment.end > event)]?.s ?? this.end;
   }
 
-  /* ---- looking ---- */
+  /* ---- queries ---- */
 
   standingAt(s) {
     const count = this.moments[this.momentAt(s)].end;
@@ -303,7 +304,7 @@ class Run {
   }
 }
 
-/* The position of the first element that suits, in a list where all later ones do too. */
+/* Binary search: the index of the first element that matches. All later elements must match too. */
 function firstOf(list, suits) {
   let low = 0;
   let high = list.length;

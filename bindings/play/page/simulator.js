@@ -1,7 +1,7 @@
 /* The simulator's thread: it runs clusters, and the page asks it for what happened.
  *
- * A run is a function of its setup and its touches. To touch it in the past is to make another run, which begins with a copy
- * of the cluster from before the touch. */
+ * A run is a function of its setup and its touches. A touch in the past creates a new run, which starts from a copy of
+ * the cluster from before the touch. */
 'use strict';
 
 const COPIES_MAX = 16; /* of a run's cluster */
@@ -12,9 +12,9 @@ let nextRun = 1;
 const runs = new Map();
 
 const violatedOf = report => report.properties.filter(one => one.verdict === 'violated');
-const UNORDERED = 'linearizability'; /* judged after answers alone: it takes the whole history */
+const UNORDERED = 'linearizability'; /* checked only after replies: it needs the whole history */
 
-/* The last copy of what that run shares with any run, itself included, that is not from after t. */
+/* The latest copy, at or before t, from the prefix that this run shares with any run, itself included. */
 function copyBefore(run, t) {
   let best;
   for (const other of runs.values()) {
@@ -36,7 +36,7 @@ class SimulatedRun {
     this.cluster = core.make(this.setup.protocol, this.setup.options);
     if (STORES.includes(this.setup.protocol) && !this.setup.recorded) CLIENTS.forEach(() => core.client(this.cluster));
   }
-  /* Not after t, and as late as there is a copy. */
+  /* Starts from the latest copy at or before t. */
   beginLate(t) {
     const copy = copyBefore(this, t);
     if (!copy) return this.begin();
@@ -51,16 +51,16 @@ class SimulatedRun {
     const {events} = core.hash(this.cluster);
     this.copies.push({t, done, events, cluster: core.fork(this.cluster)});
     if (this.copies.length <= COPIES_MAX) return;
-    /* Every other one goes, and so old ones become rare. */
+    /* Drops every second copy, so old copies become sparse. */
     const gone = this.copies.filter((_, i) => i % 2 && i < COPIES_MAX - 4);
     this.copies = this.copies.filter(copy => !gone.includes(copy));
     for (const copy of gone) core.free(copy.cluster);
   }
 
-  /* Simulates until then, with the touches of that instant. With `stops`, it ends in the instant of a violation. */
+  /* Simulates until t, including the touches at t. With `stops`, ends at the instant of a violation. */
   runTo(t, stops = false) {
     for (let touch; (touch = this.touches[this.done]) && touch.t <= t; this.done++) {
-      const amid = touch.steps !== undefined; /* others of that instant come after it */
+      const amid = touch.steps !== undefined; /* more events of that instant follow the touch */
       if ((!amid || touch.t - 1 > this.t) && this.pass(touch.t - amid, stops)) return;
       if (amid) core.step(this.cluster, touch.steps);
       this.t = touch.t;
@@ -98,14 +98,14 @@ class SimulatedRun {
       touch.refused = error.message;
     }
   }
-  /* What has happened since the last question, until then or until a violation. */
+  /* Returns the events since the last request, up to `until` or a violation. */
   reach(until) {
     if (!this.bad) this.runTo(until, true);
     const news = this.news();
     if (!this.bad && news.events.some(e => e.kind === 'return')) this.judgeAnswers();
     return {...news, ...this.state()};
   }
-  /* The page gets what came after such a violation too, and does not show it. */
+  /* Checks linearizability. The page also receives the events after such a violation, but does not show them. */
   judgeAnswers() {
     const report = this.known.includes(UNORDERED) ? {properties: []} : this.judge();
     const found = violatedOf(report).find(one => one.name === UNORDERED);
@@ -122,7 +122,7 @@ class SimulatedRun {
     for (const e of events) {
       e.t = Math.round(e.time * 1e9);
       if (e.kind !== 'append' && e.kind !== 'decide') continue;
-      const entry = core.entry(this.cluster, e.node, e.index); /* what entries say is not in the trace */
+      const entry = core.entry(this.cluster, e.node, e.index); /* the trace has no entry contents */
       e.value = entry && entry.kind !== 'leader' ? entry.says : '';
       e.brief = {session: 'client', members: 'nodes'}[entry?.kind] || entry?.value || e.value;
     }
@@ -135,7 +135,7 @@ class SimulatedRun {
     core.free(copy);
     return report;
   }
-  /* The trace hash of what has happened by then. */
+  /* The trace hash at time t. */
   hashAt(t) {
     const past = new SimulatedRun(
       this.setup,
@@ -149,25 +149,25 @@ class SimulatedRun {
   }
 }
 
-/* What the page can ask. `run` is a number. */
+/* The requests that the page can make. `run` is a number. */
 const answers = {
   async load({bytes}) {
     core = await loadCore(bytes);
     return core.protocols();
   },
-  /* A run, simulated until `until`; violations from before `now` do not stop it. What it has in common with the run
-   * `from` is not told again: its first `shared` events. */
+  /* Creates a run and simulates it until `until`. Violations before `now` do not stop it. The first `shared` events,
+   * which it has in common with the run `from`, are not sent again. */
   begin({setup, touches, from, now, until}) {
     const run = new SimulatedRun(setup, touches);
     const other = runs.get(from);
-    const t = other ? Math.min(now, parting(touches, other.touches).t) - 1 : -1; /* so long they are the same */
+    const t = other ? Math.min(now, parting(touches, other.touches).t) - 1 : -1; /* same until t */
     if (t >= 0) {
       run.beginLate(t);
       run.runTo(t);
       run.told = core.hash(run.cluster).events;
     } else run.begin();
     const shared = run.told;
-    core.tell(run.cluster, shared); /* it listens from now on */
+    core.tell(run.cluster, shared); /* starts collecting events */
     run.keepCopy();
     while (run.t < now - 1) {
       run.runTo(Math.min(now - 1, run.t + 1e9));
@@ -185,7 +185,7 @@ const answers = {
     return {...news, run: number, shared, refused: touches.map(touch => touch.refused), properties};
   },
   reach: ({run, t}) => runs.get(run).reach(t),
-  /* Beyond a violation, to the next. */
+  /* Continues after a violation, up to the next violation. */
   goOn({run: number}) {
     const run = runs.get(number);
     run.known = violatedOf(run.bad.report).map(one => one.name);

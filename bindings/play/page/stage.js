@@ -2,8 +2,9 @@
 'use strict';
 
 const IN_A_ROW = ['chain-replication'];
-const CROWD = 10; /* so many nodes are smaller, and say less */
-/* places: of nodes and clients by id. dots: messages in the document. taken: where nodes and their words stand. */
+const CROWD = 10; /* from this count on, nodes are smaller and have less text */
+/* places: positions of nodes and clients by id. dots: the messages' elements. taken: areas of nodes and their
+ * labels. */
 const stage = {width: 0, height: 0, places: {}, dots: new Map(), taken: [], near: null, moved: 0};
 
 function layOutStage() {
@@ -24,7 +25,7 @@ function layOutStage() {
     });
     return;
   }
-  /* In a circle, as wide as there is room: outside of it stand the nodes' logs. */
+  /* A circle, as wide as possible. The nodes' logs are outside it. */
   const TOP = 94;
   const BOTTOM = 118;
   const many = nodes > 6;
@@ -44,7 +45,7 @@ function layOutStage() {
 function layOutCrowd(members) {
   const {width, height} = stage;
   const STEPS = 720;
-  const MARGIN = 62; /* for what nodes say */
+  const MARGIN = 62; /* for the nodes' labels */
   const points = Array.from({length: STEPS + 1}, (_, i) => {
     const turn = (i / STEPS) * 2 * Math.PI;
     return {sine: Math.sin(turn), down: -Math.cos(turn)};
@@ -77,7 +78,7 @@ function drawNodes() {
   const standing = state.run.standingAt(state.s);
   if (state.run.members.length !== stage.nodes) {
     clearStage();
-    layOutStage(); /* others have joined */
+    layOutStage(); /* nodes have joined */
   }
   for (const id of state.run.members) drawNode(id, standing.nodes[id]);
   for (const id of CLIENTS) if (stage.places[id]) drawClient(id, standing.clients[id] || []);
@@ -146,7 +147,7 @@ function drawNode(i, node) {
   button.setAttribute('aria-label', `n${i}: ${about}${log && `; log: ${log}`}`);
   button.title = stage.crowd ? about : '';
 }
-/* What a client asked and was told, the last three. */
+/* Draws a client's last three requests and their replies. */
 function drawClient(id, past) {
   const [button, text] = elementsOf(id, openClient);
   const {x, y, side} = stage.places[id];
@@ -192,7 +193,7 @@ function drawLinks() {
   const lines = [];
   const {nodes} = run.standingAt(s);
   const shown = [...cuts, nodes.length, run.setup.protocol, stage.width, stage.height].join();
-  if (shown === stage.links) return; /* it takes a while with many nodes */
+  if (shown === stage.links) return; /* redrawing is slow with many nodes */
   stage.links = shown;
   $('wires').classList.toggle('crowd', stage.crowd);
   for (let a = 1; a < nodes.length; a++)
@@ -223,7 +224,7 @@ function drawLinks() {
     .querySelector('.wires')
     .replaceChildren(...lines);
 }
-/* From node to node by hand: their link. */
+/* Dragging from one node to another selects their link. */
 function dragFrom(from, button, pressed) {
   const line = $('wires').querySelector('.drag');
   const box = $('stage').getBoundingClientRect();
@@ -254,7 +255,7 @@ function dragFrom(from, button, pressed) {
 
 /* ---- messages ---- */
 
-/* Requests and answers pass each other on two sides of a line. */
+/* Bends a message's path, so that requests and replies pass on opposite sides of the link. */
 function bow(from, to) {
   const a = stage.places[from];
   const b = stage.places[to];
@@ -267,7 +268,7 @@ function bow(from, to) {
 }
 const leftAt = message => message.left.s;
 const arrivesAt = message => message.arrived?.s ?? Infinity;
-/* How far it has come, from 0 to 1. */
+/* A message's progress, from 0 to 1. */
 function wayOf(message, s) {
   const passed = s - leftAt(message);
   const takes = arrivesAt(message) - leftAt(message);
@@ -297,7 +298,7 @@ function messagesUnderWay() {
   }
   return list;
 }
-/* Those that one can still touch, what is new first. */
+/* The messages that the user can still touch, fresh messages first. */
 const messagesInReach = () =>
   messagesUnderWay()
     .filter(message => state.s < arrivesAt(message))
@@ -320,7 +321,7 @@ function drawMessages() {
     const dot = stage.dots.get(message) || newDot(message);
     const [x, y] = pointOf(message, s);
     const lost = s >= lostAt(message);
-    /* What goes to many is said once; in a crowd, what many say. */
+    /* A broadcast gets one label. In a large cluster, so do equal messages from different senders. */
     const group = stage.crowd ? message.says : `${message.from} ${leftAt(message)} ${message.says}`;
     const near = message === stage.near;
     const says = lost || near || (message.fresh && !(many && told.has(group)));
@@ -354,7 +355,7 @@ function newDot(message) {
   return dot;
 }
 
-/* A place for words beside a point where nothing is written yet, if possible on the side where they stood before. */
+/* Finds a free place for a label beside a point, preferably on the same side as before. */
 function placeFor(words, x, y, taken, dot) {
   const wide = widthOf(words);
   const HIGH = 18;
@@ -376,7 +377,7 @@ function placeFor(words, x, y, taken, dot) {
   return null;
 }
 
-/* The message at the pointer waits for the hand that reaches for it. */
+/* Selects the message nearest to the pointer, which then waits so that the user can click it. */
 function reachFor(event) {
   const box = $('stage').getBoundingClientRect();
   const x = event.clientX - box.left;

@@ -1,4 +1,4 @@
-/* Begins: with what the address says, or else with what the page was made for. */
+/* Starts the run in the URL, or else the run that the page was built with. */
 'use strict';
 
 (async () => {

@@ -1,12 +1,14 @@
-/* What people can do to a cluster: a list that the simulator carries out, the address keeps, and a Python script repeats.
+/* A touch is a user's action on a cluster. The simulator applies a list of touches, the URL stores it, and a Python
+ * script repeats it.
  *
- * A touch has its kind (`is`), its time `t` in ns, a node (or the number of a client), and what else its kind needs. The page
- * and the simulator's thread both have this file. */
+ * A touch has a kind (`is`), a time `t` in ns, a node (or a client's number), and the other fields that its kind needs.
+ * Both the page and the simulator's thread load this file. */
 'use strict';
 
-const EVENTS_MAX = 200000; /* of a run: more than a browser's memory wants */
+const EVENTS_MAX = 200000; /* per run, to limit the browser's memory */
 const CLIENTS = [0x8001, 0x8002]; /* their ids */
-const STORES = ['raft', 'multi-paxos', 'primary-backup', 'chain-replication', 'versions']; /* clients read and write them */
+/* Clients read and write them. */
+const STORES = ['raft', 'multi-paxos', 'primary-backup', 'chain-replication', 'versions'];
 const isDrawn = id => id <= CLIENTS[1]; /* a recorded load may have more clients */
 const nameOf = id => (id < CLIENTS[0] ? `n${id}` : `c${id - CLIENTS[0] + 1}`);
 
@@ -70,7 +72,7 @@ const TOUCHES = {
     says: x => `n${x.node} begins a transaction`,
     python: (x, nodes) => `c.transaction_later(${pythonParts(partsOf(x, nodes))}, coordinator=${x.node})`,
   },
-  /* What else was done to a recorded run, as JSON. */
+  /* Any other action in a recorded run, as JSON. */
   plan: {
     says: x => saysPlan(JSON.parse(x.value).directives),
     change: x => x.value,
@@ -142,14 +144,14 @@ function saysPlan([{id, at, ...fault}, ...more]) {
   if (what !== 'partition') return Object.entries(fault).flat().slice(1).join(' ');
   return node ? `n${node} cut off` : `partition ${groups ? groups.map(group => group.join(' ')).join(' | ') : shape}`;
 }
-/* The links that a partition cuts at once. */
+/* The links that a partition cuts immediately. */
 function cutBy({at, groups, node}, nodes) {
   const side = i => (node ? i === node : groups?.findIndex(group => group.includes(i)));
   const all = at || !(node || groups) ? [] : allNodes(nodes);
   return all.flatMap(a => all.filter(b => a < b && (side(a) !== side(b) || side(a) === -1)).map(b => `${a} ${b}`));
 }
 
-/* Who takes part in a transaction: [node, vote, work]. */
+/* The participants of a transaction: [node, vote, work]. */
 const YES = 1;
 const NO = 2;
 const READ_ONLY = 3;
@@ -172,8 +174,9 @@ function pythonParts(parts) {
 const allNodes = nodes => Array.from({length: nodes}, (_, i) => i + 1);
 const saysTouch = x => TOUCHES[x.is].says(x);
 
-/* In the address: what~node~to~message~by~value@time in ms. Empty parts at the end are left out. Of a recorded run, ~steps
- * may follow: so many events of that instant come before it, and after the touch before it; the others come later. */
+/* Format in the URL: what~node~to~message~by~value@time in ms. Empty parts at the end are left out. In a recorded run,
+ * ~steps may follow: the number of events of that instant between the previous touch and this one. The other events of
+ * that instant come after it. */
 const inMs = t => (t / 1e6).toFixed(6);
 function writeTouch(x) {
   const value = x.value && encodeURIComponent(x.value).replace(/[.~!*'()]/g, c => `%${c.charCodeAt(0).toString(16)}`);
@@ -182,14 +185,14 @@ function writeTouch(x) {
     .join('~')
     .replace(/~+$/, '')}@${inMs(x.t)}${x.steps === undefined ? '' : `~${x.steps}`}`;
 }
-/* The longest time that an address may name: a day. */
+/* The longest time that a URL may name: a day. */
 function readTime(text) {
   const t = Math.round(text * 1e6);
   const LONGEST = 86400e9;
   if (!text || !(t >= 0 && t <= LONGEST)) throw new Error(text);
   return t;
 }
-/* NULL: it is none. */
+/* Returns null if the text is not a valid touch. */
 function readTouch(text) {
   try {
     const [what, at] = text.split('@');
@@ -206,7 +209,7 @@ function readTouch(text) {
     if (message) x.message = message;
     if (by) x.by = Math.round(by) || 1;
     if (value) x.value = decodeURIComponent(value);
-    TOUCHES[is].python(x, 1); /* fails if its value makes no sense */
+    TOUCHES[is].python(x, 1); /* throws if the value is invalid */
     saysTouch(x);
     return x;
   } catch {
@@ -214,7 +217,7 @@ function readTouch(text) {
   }
 }
 
-/* Where two lists of touches part: how many they share, and the time of the first that they do not. */
+/* Where two lists of touches diverge: the length of their common prefix, and the time of the first difference. */
 function parting(a, b) {
   let same = 0;
   while (same < a.length && same < b.length && writeTouch(a[same]) === writeTouch(b[same])) same++;

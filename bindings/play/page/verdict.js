@@ -1,4 +1,4 @@
-/* The head of the page: what runs, and the verdict. */
+/* The page header: the run's setup and the verdict. */
 'use strict';
 
 const TAKES = {
@@ -7,12 +7,12 @@ const TAKES = {
   bully: 'elect',
   ring: 'elect',
   timestamp: 'elect',
-}; /* others take values */
+}; /* other protocols take proposals */
 const LABELS = {transact: 'begin a transaction', elect: 'start an election', propose: 'propose'};
 const takenBy = protocol => TAKES[protocol] || 'propose';
 
 const mistakesOf = protocol => state.protocols.find(one => one.name === protocol)?.bugs.filter(bug => !bug.shards) || [];
-/* Mistakes of leases need one. */
+/* Lease bugs need a lease to be configured. */
 const needs = bug => (/^cache-/.test(bug) ? {cache_lease: '500ms'} : /lease/.test(bug) ? {lease: '150ms'} : {});
 const changes = ({options}) => +options.spares; /* whether nodes may join and leave */
 
@@ -37,7 +37,7 @@ function drawSetup() {
   $('propose').textContent = LABELS[takenBy(protocol)];
 }
 
-/* Which violation the run stands still for. */
+/* The violation that stopped the run. */
 function violationOf({bad}) {
   const violated = bad.report.properties.filter(one => one.verdict === 'violated');
   return violated.find(one => one.event === bad.event) || violated[0];

@@ -1,4 +1,4 @@
-/* Functions of a libc that wasi-libc lacks, and what needs signals. */
+/* libc functions that wasi-libc lacks, and stubs for functions that need signals. */
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@ bool interrupt_seen(void) {
     return false;
 }
 
-/* Stable, as glibc's is, and for short lists. */
+/* An insertion sort: stable like glibc's, and meant for short lists. */
 void qsort_r(void *all, size_t count, size_t size, int (*order)(const void *, const void *, void *), void *context) {
     char *a = all, *kept = malloc(size);
     for (size_t i = 1; i < count; i++) {

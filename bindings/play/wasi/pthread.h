@@ -1,4 +1,4 @@
-/* Threads for WebAssembly, which has one: locks that nobody else wants, and no second thread. */
+/* pthread stubs for single-threaded WebAssembly: locks always succeed, and creating a thread fails. */
 #pragma once
 
 #include <errno.h>

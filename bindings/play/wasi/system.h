@@ -1,4 +1,4 @@
-/* What the core's sources expect of a system, and wasi-libc lacks. Every source is compiled with this file in front. */
+/* System definitions that the core needs and wasi-libc lacks. This file is included before every source file. */
 #pragma once
 
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 #define F_DUPFD_CLOEXEC F_GETFL
 #define FALLOC_FL_KEEP_SIZE 1
 
-typedef unsigned char sigset_t; /* no signal ever comes */
+typedef unsigned char sigset_t; /* there are no signals */
 #define SIG_SETMASK 0
 #define sigfillset(set) (*(set) = 0)
 #define sigdelset(set, number) ((void)(set), (void)(number))

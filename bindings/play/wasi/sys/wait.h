@@ -1,1 +1,1 @@
-/* Not there: only functions that the page never calls want it. */
+/* A stub: only functions that the page never calls need this header. */
