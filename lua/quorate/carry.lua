@@ -121,7 +121,7 @@ function Packer:value(value, place)
    if kind == "nil" then
       return { 3 }
    elseif kind == "number" and math.type(value) == "float" then
-      return { 4, string.pack("<d", value) } -- infinities, and no numbers, too
+      return { 4, string.pack("<d", value) } -- also infinities and NaN
    elseif kind == "number" or kind == "boolean" or kind == "string" then
       return { 1, value }
    end
@@ -181,7 +181,7 @@ end
 function carry.pack(value, place)
    local packer = packer_of(named())
    local root, globals = packer:value(value, place), {}
-   for name, held in pairs(_G) do -- of which those are sent that can be: apart, each is tried first
+   for name, held in pairs(_G) do -- sends the globals that can be packed; each is tried separately first
       if type(name) == "string" and not OWN[name] and pcall(Packer.value, packer_of(packer.known), held, name) then
          globals[name] = packer:value(held, name)
       end

@@ -6,7 +6,7 @@ local results = require "quorate.results"
 
 local Client = {}
 
--- Answers, by what they mean.
+-- Decoders for answers.
 
 local function answer(r)
    if r.message and r.status ~= "ok" then
@@ -50,7 +50,7 @@ local CONVERT <const> = {
    write = done, add = integer, acquire = or_other(integer), release = or_other(found),
 }
 
-local asked <const> = {} -- one for all: the core reads it at once
+local asked <const> = {} -- reused by all calls: the core reads it at once
 
 local function submit(client, operation, read, key, value, expected)
    if (operation == "acquire" or operation == "release") and (value or "") == "" then
@@ -157,7 +157,7 @@ local function attempt(client, work, again)
    end
    table.move(writes, 1, worked and #writes or 0, #steps + 1, steps)
    local sent, message, name = true, nil, nil
-   if #steps > (worked and 0 or 1) then -- reads of different moments may have caused an error: then it is a conflict
+   if #steps > (worked and 0 or 1) then -- an error may come from inconsistent reads; then it is a conflict
       sent, message, name = commit(client, steps, again)
    end
    if not sent then

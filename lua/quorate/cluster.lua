@@ -14,7 +14,7 @@ require "quorate.history"
 require "quorate.trace"
 
 local NEVER <const> = math.maxinteger
-local HOUR <const> = 3600000000000 -- of virtual time: a wait without an end ends then, as the core's own do
+local HOUR <const> = 3600000000000 -- of virtual time: the limit of an unbounded wait, as in the core
 
 local metatable = core.Cluster
 local primitives = metatable.__index
@@ -40,7 +40,7 @@ local function slip(self, name)
       type(self))
 end
 
--- Life.
+-- Creating and closing.
 
 -- For `quorate run`: the environment variable QUORATE_REPORT names a file for the last check or, without a check, for
 -- the hash of the last cluster closed.
@@ -79,7 +79,7 @@ local function treat(cluster, ill, decide)
    local act = decide(ill) or "none"
    arguments.is(act, "string", "repair gives \"restart\", \"replace\", \"hand-over\" or nil, not a")
    local done, message, name = cluster:_repair(ill.node, act)
-   arguments.need(done or name == "not-found", "%s", message) -- which it is when it has healed meanwhile
+   arguments.need(done or name == "not-found", "%s", message) -- not-found: the node has recovered meanwhile
 end
 
 --- Sets what is called between two slices of a call that waits.
@@ -211,8 +211,8 @@ function Cluster:members()
    return parts
 end
 
--- Faults: the verbs of plans, as the core lists them. Each takes effect now. Values are given in the order of the
--- verb's fields, and named ones in a table after them. verbs.meta.lua has them for editors.
+-- Faults: the verbs of plans, as the core lists them. Each takes effect now. Positional values follow the order of the
+-- verb's fields; named values go in a table after them. verbs.meta.lua has them for editors.
 
 --- A method that hands its arguments to the core as they are: which says what is wrong with them.
 local function fault(verb)
@@ -310,7 +310,7 @@ function Cluster:transaction_later(work, named)
    end
    function begun.convert()
       return results.through(function(found)
-         found.committed, found.blocked = found.outcome == "commit", nil -- each time apart: `participants` say it
+         found.committed, found.blocked = found.outcome == "commit", nil -- `participants` has the blocked times
          return results.as("transaction", found)
       end, self:_transaction(begun.ticket))
    end
@@ -344,7 +344,7 @@ function Cluster:stop_load()
    return self:load_report()
 end
 
--- What it shows.
+-- Checks and reports.
 
 function Cluster:check(named)
    named = arguments.named(named, "check", "memory", "seconds")
@@ -388,7 +388,7 @@ end
 
 -- `c.run(1)` for `c:run(1)` is a common slip.
 for name, verb in pairs(Cluster) do
-   if name ~= "step" then -- which looks for itself: a step of a hundred events lasts as long as ten calls
+   if name ~= "step" then -- step checks this itself: a step of a hundred events costs only as much as ten calls
       Cluster[name] = function(self, ...)
          if getmetatable(self) ~= metatable then
             slip(self, name)

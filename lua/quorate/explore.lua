@@ -7,7 +7,7 @@ local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
 local results = require "quorate.results"
 
-local LOOKS <const> = 100 -- steps after each of which the shared variables are compared; they are at the end, too
+local LOOKS <const> = 100 -- the shared variables are compared every LOOKS steps, and at the end
 
 --- Any value as text. how.known: what counts by its identity. how.as_it_is: for people, in the order of `pairs`;
 --- otherwise sorted. how.hidden is set where the value hides its state. seen: numbers what was met; nil: a key.

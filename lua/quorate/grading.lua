@@ -13,7 +13,7 @@ results.kind "grade".__index = {
    to_json = function(grade) return core.json_encode(grade, true) end,
 }
 
-local LOADING <const> = 1000000000 -- instructions: some seconds
+local LOADING <const> = 1000000000 -- instructions: a few seconds
 
 --- The protocol that a hand-in returns, or the reason why it is not one.
 local function hand_in(path)

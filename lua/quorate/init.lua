@@ -5,7 +5,7 @@
 --- short name ("no-leader"). Misuse (an unknown option, a wrong type, a closed cluster) raises an error.
 local core = require "quorate.core"
 
--- Errors are reported at the place of the user's call: the first outside of the folder of this file.
+-- Errors are reported at the user's call: the first one outside this file's folder.
 core.home((debug.getinfo(1, "S").source:gsub("init%.lua$", "")))
 
 local campaign = require "quorate.campaign"

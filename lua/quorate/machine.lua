@@ -10,7 +10,7 @@ local machine = {}
 
 local Base = {}
 
-local begun = setmetatable({}, { __mode = "k" }) -- by machine: its fields beside `state` as it was made
+local begun = setmetatable({}, { __mode = "k" }) -- by machine: its fields other than `state`, at creation
 
 --- The fields beside `state`, each as bytes by which a change shows; false: not plain data.
 local function fields_beside(own)
@@ -27,7 +27,7 @@ end
 --- Turns the state of an earlier version into that of this one. By default it stays as it is.
 function Base:migrate(_) end
 
-local OTHERS <const> = "\255" -- begins no plain data: behind it are the state and the other fields that have changed
+local OTHERS <const> = "\255" -- never begins plain data; precedes the state and the other changed fields
 
 function Base:snapshot()
    local changed, before = {}, begun[self] or {}

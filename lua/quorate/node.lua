@@ -9,7 +9,7 @@ local encode, decode = core.plain_encode, core.plain_decode
 local send, send_now, answer, note = Base._send, Base._send_now, Base._answer, Base._note
 local OK <const>, FAILED <const> = core.status.ok, core.status.efailed
 
--- A coroutine that is older than the step in which it is resumed gets that step's limit of instructions, too.
+-- A coroutine that is older than the step that resumes it also gets that step's instruction limit.
 local resume, wrap = coroutine.resume, coroutine.wrap
 
 rawset(coroutine, "resume", function(thread, ...)
@@ -64,7 +64,7 @@ end
 
 function Base:reply(ticket, text, named)
    local status = OK
-   if (text == nil or type(text) == "boolean") and is_register(self) then -- of an operation
+   if (text == nil or type(text) == "boolean") and is_register(self) then -- the answer to an operation
       status, text = text and OK or text == nil and core.status.enotfound or core.status.ecas, nil
    end
    answer(self, ticket, status, nil, named and named.term or 0, named and named.index or 0, text or "")
@@ -260,7 +260,7 @@ function node.driver(class, copied)
       name = type(class.name) == "string" and class.name or "script",
       judged_by = judged_by(class),
       fault_model = core.json_encode(model, true),
-      opinion = opinion, -- whether it is told of these
+      opinion = opinion, -- whether the protocol receives the detector's opinions
       tracebacks = {},
       latest = {}, -- the number of the node made last, by id
    }

@@ -7,7 +7,7 @@ local owncode = {}
 
 local UNSOUND <const> = "the run file's \"code\" does not say where its protocol and properties are found"
 
-local met = setmetatable({}, { __mode = "v" }) -- what campaigns of this state were given, by place
+local met = setmetatable({}, { __mode = "v" }) -- what this Lua state's campaigns were given, by place
 
 local read = arguments.read_file
 
@@ -20,7 +20,7 @@ local function file_of(thing)
       local found
       for name, value in pairs(thing) do
          if type(value) == "function" and (not found or tostring(name):find "^on_") then
-            found = value -- a handler, if it has one: other functions may come from elsewhere
+            found = value -- prefer a handler: other functions may be defined elsewhere
          end
       end
       return found and file_of(found)

@@ -14,7 +14,8 @@ local function run_of(made)
    local driver = debug.getuservalue(made)
    return setmetatable({
       seed = math.tointeger(tonumber(made:status().options.seed)), cluster = made, report = made:_seed_report(),
-      driver = driver or {}, latest = driver and driver.latest and arguments.copy(driver.latest), -- a fork has others
+      -- `latest` is copied, because a fork creates other nodes.
+      driver = driver or {}, latest = driver and driver.latest and arguments.copy(driver.latest),
    }, Run)
 end
 
@@ -134,7 +135,7 @@ function Runs:finish(made)
       asked[question] = true
    end
    for _, property in ipairs(asked.properties and self.names or {}) do
-      for _, judged in ipairs(run.report.properties) do -- whose verdict it would hide
+      for _, judged in ipairs(run.report.properties) do -- the same name would hide a built-in verdict
          arguments.need(judged ~= property, "%s is judged already: give the property of your own another name",
             property)
       end
@@ -155,7 +156,7 @@ function Runs:shares(seed)
    end
    local first = hash(carry.apart(self.pristine))
    return hash(self.pristine, carry.apart) ~= first
-      and hash(carry.apart(self.pristine)) == first -- else it differs whatever nodes share
+      and hash(carry.apart(self.pristine)) == first -- else it differs even without sharing
 end
 
 return ownruns

@@ -193,7 +193,7 @@ function parts.detector(kind, options)
    local given = arguments.copy(options)
    local unit = given.unit
    given.unit = nil
-   core.times_to_ns({}, unit or "s") -- raises where there is no such unit
+   core.times_to_ns({}, unit or "s") -- raises for an unknown unit
    local made = core.detector(kind, given)
    return unit and debug.setuservalue(made, unit) or made
 end
@@ -253,7 +253,7 @@ function parts.measure_opinions(times, suspected, given)
    return meter:_read(stop)
 end
 
--- The time to detect each crash, after which no heartbeat would have come.
+-- The detection time for each crash, assuming that no heartbeat arrives after it.
 local function noticed(detector, arrivals, crashes)
    local twin <close>, fed, found = detector:copy(), 0, {}
    for i, crash in ipairs(crashes) do

@@ -18,7 +18,7 @@ end
 
 --- As `result`, with a deadline in nanoseconds since the run began.
 function Pending:await_until(deadline)
-   if self.reach then -- a transaction's, which has more to tell while nodes wait for its decision
+   if self.reach then -- a transaction's own wait, which also reports on blocked nodes
       return self.reach(deadline)
    elseif not self.outcome then
       settle(self, self.cluster:_await(self.ticket, deadline))

@@ -63,7 +63,7 @@ local function longer(self, when, time, verb, fields)
    end
    local whole = own(self, true)
    whole[#whole + 1] = directive
-   return sound(canonical(whole)) -- where that is refused the error names the place in the whole plan
+   return sound(canonical(whole)) -- if this is refused, the error gives the position in the whole plan
 end
 
 for _, when in ipairs { "at", "after", "every" } do

@@ -57,7 +57,7 @@ local remote = { keygen = core.keygen, read_backup = core.backup_read, restore =
 
 function remote.connect(file, named)
    return results.through(function(made)
-      return setmetatable({ cluster = made, own = client(made, 0) }, metatable) -- 0: any that is free
+      return setmetatable({ cluster = made, own = client(made, 0) }, metatable) -- 0: any free client
    end, cluster.connect(file, arguments.named(named, "connect", "key").key))
 end
 

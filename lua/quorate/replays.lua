@@ -86,7 +86,7 @@ function replays.shrink(given, progress, named)
    if named.keep then
       done, why, what = c:_shrink_keep(named.keep)
    end
-   if done and runs then -- each trial here, because it calls the user's code
+   if done and runs then -- each trial runs here, because it calls the user's code
       done, why, what = ownruns.all(c, "_shrink_next", "_shrink_enter", runs, function(tries)
          progress(tries, 0)
       end)

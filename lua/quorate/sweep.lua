@@ -33,7 +33,8 @@ function metatable.__tostring(result)
    for i, point in ipairs(result.points) do
       local medians = {}
       for name, m in pairs(point.medians) do
-         medians[name] = { m[1] or "never", m[2] or "never", m[3] or "never" } -- JSON's lists have no holes
+         -- A Lua list cannot hold nil for JSON's null.
+         medians[name] = { m[1] or "never", m[2] or "never", m[3] or "never" }
       end
       data.points[i] = { options = point.options, medians = medians }
    end
@@ -107,7 +108,7 @@ function sweep.run(given, progress)
    spec.measure = names
    local class = type(given.protocol) == "table" and given.protocol
    local parameters = parameters_of(class, given.over)
-   if next(parameters) then -- the user's table stays as it is
+   if next(parameters) then -- copy, to leave the user's table unchanged
       class = setmetatable(arguments.copy(class), getmetatable(class))
    end
    local apart = class or #own > 0
