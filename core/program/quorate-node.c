@@ -204,7 +204,7 @@ static int client_ended(const struct error *e) {
 }
 
 struct asked {
-    const char *key, *whom;
+    const char *key, *target;
     double timeout;
     bool json;
     enum deploy_change what;
@@ -237,7 +237,7 @@ static int member(const char *path, struct asked *a) {
     struct error e = {0};
     struct buffer list = {0};
     int64_t patience = (int64_t)(a->timeout * 1e9);
-    if (!deploy_member(path, a->key, a->what, a->whom, patience, &a->node, &list, &e)) {
+    if (!deploy_member(path, a->key, a->what, a->target, patience, &a->node, &list, &e)) {
         if (a->json)
             puts(buffer_text(&list));
         else if (a->what == DEPLOY_LIST)
@@ -274,7 +274,7 @@ static int member_asked(int argc, char **argv) {
     if (!lists && (argc < 5 || *argv[4] == '-'))
         return misuse(adds ? "needs the address of the new node" : "needs a node's id", verb);
     a.what = adds ? DEPLOY_ADD : removes ? DEPLOY_REMOVE : DEPLOY_LIST;
-    a.whom = lists ? NULL : argv[4];
+    a.target = lists ? NULL : argv[4];
     if (removes && !(a.node = number_of(*argv[4] == 'n' ? argv[4] + 1 : argv[4])))
         return misuse("is not a node's id: ids are numbers from 1", argv[4]);
     for (int i = lists ? 4 : 5; i < argc; i++) {

@@ -30,7 +30,7 @@ static bool on_disk(uint32_t over) {
 /* With large values the log keeps few entries, so that the kernel's work for fresh memory is not measured. folder: for
  * the data, or for the capture. */
 static struct cluster *live_cluster(const struct bench_case *k, uint32_t over, const char *folder, struct error *e) {
-    const char *kept = k->bytes ? "256" : "8192", *behind = k->bytes ? "0" : "1024";
+    const char *kept = k->bytes ? "256" : "8192", *keep = k->bytes ? "0" : "1024";
     const char *transport = over == OVER_INPROC || over == CAPTURED ? "inproc" : "tcp";
     const char *curve = over == OVER_CURVE ? "true" : "false", *disk = on_disk(over) ? "folder" : "memory";
     qrt_option settings[] = {{"runtime", "live"},
@@ -43,7 +43,7 @@ static struct cluster *live_cluster(const struct bench_case *k, uint32_t over, c
                              {"curve", curve},
                              {"election_timeout", "2"},
                              {"snapshot_threshold", kept},
-                             {"snapshot_keep", behind},
+                             {"snapshot_keep", keep},
                              {over == CAPTURED ? "capture" : "data", folder},
                              {"capture_size", "64GiB"}};
     size_t count = sizeof settings / sizeof *settings - (over == CAPTURED ? 0 : on_disk(over) ? 1 : 2);

@@ -106,9 +106,9 @@ static inline uint16_t deploy_own(const struct deploy_config *c) { /* this node'
 }
 #define DEPLOY_FOLDER_MAX (OPTION_TEXT_MAX + 64)
 /* The path of a node's data folder, such as data/n2, followed by `suffix`. */
-static inline void deploy_folder(const struct deploy_config *c, uint16_t node, const char *behind,
+static inline void deploy_folder(const struct deploy_config *c, uint16_t node, const char *suffix,
                                  char path[DEPLOY_FOLDER_MAX]) {
-    text_format(path, DEPLOY_FOLDER_MAX, "%s/n%u%s", c->data, node, behind);
+    text_format(path, DEPLOY_FOLDER_MAX, "%s/n%u%s", c->data, node, suffix);
 }
 uint16_t deploy_latest(const struct deploy_config *c); /* the highest number that was ever used */
 /* The next node number whose place is free; 0 if there is no such number. */

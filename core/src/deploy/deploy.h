@@ -81,8 +81,8 @@ struct cluster *deploy_cluster(const struct deploy_file *f, struct error *e);
  * the node to remove, or the node that was added. patience: ns; 0: the file's `timeout`. out: JSON [{"node", "part",
  * "up", "leads", "endpoint"}]. */
 enum deploy_change { DEPLOY_LIST = 0, DEPLOY_ADD = 1, DEPLOY_REMOVE = 2 };
-qrt_status deploy_member(const char *path, const char *key, enum deploy_change what, const char *whom, int64_t patience,
-                         uint16_t *node, struct buffer *out, struct error *e);
+qrt_status deploy_member(const char *path, const char *key, enum deploy_change what, const char *endpoint,
+                         int64_t patience, uint16_t *node, struct buffer *out, struct error *e);
 
 /* live/wait.c: waits until the cluster takes writes and every member has all entries that were committed by then, so
  * that the next node may be restarted. patience: ns. out: JSON {"leader", "members", "applied", "text"}. */

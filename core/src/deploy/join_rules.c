@@ -121,7 +121,7 @@ static struct join_verdict belongs(const struct join_facts *j) {
     return verdict(JOIN_BEHIND, joins(j) ? JOIN_ADDED : JOIN_STRANGER, stranger);
 }
 
-static bool somebody_began(const struct join_facts *j) {
+static bool any_peer_began(const struct join_facts *j) {
     bool begun = false;
     for (uint16_t i = 1; i <= j->members; i++) begun = begun || (heard(j, i) && j->answers[i].standing.begun);
     return begun;
@@ -132,7 +132,7 @@ static struct join_verdict judge_old(const struct join_facts *j, bool patient) {
     if (patient && unheard) return verdict(JOIN_WAITS, JOIN_ASKS, unheard);
     if (!enough_answered(j)) return too_few(j);
     bool added = joins(j), empty = j->lost || (added && !j->own.begun);
-    if (empty && !somebody_began(j) && !first_in(j, JOIN_SILENT)) return verdict(JOIN_WAITS, JOIN_NOBODY, 0);
+    if (empty && !any_peer_began(j) && !first_in(j, JOIN_SILENT)) return verdict(JOIN_WAITS, JOIN_NOBODY, 0);
     struct join_verdict v = witness(j);
     if (j->lost) return verdict(JOIN_BEHIND, added && v.step == JOIN_SOUND ? JOIN_ADDED : JOIN_LOST, 0);
     return v.step == JOIN_SOUND && !j->own.begun ? belongs(j) : v;
@@ -170,7 +170,7 @@ static struct join_verdict judge_new(const struct join_facts *j, bool patient) {
 struct join_verdict join_judge(const struct join_facts *j, bool patient) {
     for (uint16_t i = 1; i <= j->members; i++)
         if (heard(j, i) && j->answers[i].doubled) return verdict(JOIN_WAITS, JOIN_DOUBLED, i);
-    bool old = joins(j) || j->own.begun || j->lost || somebody_began(j) || witness(j).step == JOIN_BEHIND;
+    bool old = joins(j) || j->own.begun || j->lost || any_peer_began(j) || witness(j).step == JOIN_BEHIND;
     return old ? judge_old(j, patient) : judge_new(j, patient);
 }
 

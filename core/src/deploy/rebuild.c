@@ -98,14 +98,14 @@ static uint64_t list_lineage(const struct rebuild *r, struct buffer *out) {
 /* Refuses folders of cluster copies that ran separately. Each copy has acknowledged writes, and no log has them all.
  * The operator must choose. */
 static qrt_status refuse_parted(const struct rebuild *r, struct error *e) {
-    struct buffer kin = {0};
-    uint64_t since = list_lineage(r, &kin);
+    struct buffer lineages = {0};
+    uint64_t since = list_lineage(r, &lineages);
     if (since)
         error_set(e, QRT_EFOREIGN,
                   "the data of these folders differs since entry %llu, as copies of a cluster ran on their own. The "
                   "folders in one pair of brackets agree: %.260s. Decide which data is right, and pass only those",
-                  (unsigned long long)since, buffer_text(&kin));
-    buffer_free(&kin);
+                  (unsigned long long)since, buffer_text(&lineages));
+    buffer_free(&lineages);
     return since ? e->status : QRT_OK;
 }
 

@@ -98,8 +98,8 @@ static void note(struct replay *r, uint16_t node, const char *text, struct bytes
 /* ---- incarnations ---- */
 
 static struct replay_incarnation *current(struct replay_node *n) {
-    static struct replay_incarnation nobody;
-    return n->count ? &n->incarnations[n->count - 1] : &nobody;
+    static struct replay_incarnation placeholder;
+    return n->count ? &n->incarnations[n->count - 1] : &placeholder;
 }
 
 static void node_stop(struct replay_node *n) {

@@ -20,7 +20,7 @@
 #define SHOWN_NS INT64_C(1000000000)
 #define LOCK_NS INT64_C(10000000000)
 
-struct txn_client {
+struct member_change {
     const char *path;
     struct deploy_file *file;
     struct deploy_config *known; /* the members according to the cluster */
@@ -29,7 +29,7 @@ struct txn_client {
     uint16_t leader;
 };
 
-static bool late(const struct txn_client *c) {
+static bool late(const struct member_change *c) {
     return cluster_now(c->cluster) >= c->until;
 }
 
@@ -38,7 +38,7 @@ static void pause_shortly(void) {
 }
 
 /* Asks that node for the members. */
-static qrt_status ask(struct txn_client *c, uint16_t node, struct error *e) {
+static qrt_status ask(struct member_change *c, uint16_t node, struct error *e) {
     const char *text = deploy_ask(c->cluster->runtime, node, "{\"ask\": \"members\"}", e);
     if (!text) return e->status;
     struct roster *r = mem_alloc(sizeof *r);
@@ -53,7 +53,7 @@ static qrt_status ask(struct txn_client *c, uint16_t node, struct error *e) {
 }
 
 /* Asks the leader for the members. */
-static qrt_status look(struct txn_client *c, struct error *e) {
+static qrt_status look(struct member_change *c, struct error *e) {
     for (;; pause_shortly()) {
         *e = (struct error){0};
         if (!cluster_leader(c->cluster, &c->leader, e) && !ask(c, c->leader, e)) return QRT_OK;
@@ -63,7 +63,7 @@ static qrt_status look(struct txn_client *c, struct error *e) {
 }
 
 /* Without a leader: asks all nodes that answer. */
-static qrt_status look_around(struct txn_client *c, struct error *e) {
+static qrt_status look_around(struct member_change *c, struct error *e) {
     struct error why = *e;
     bool answered = false;
     for (uint16_t i = 1; i <= c->cluster->config.options.nodes; i++) {
@@ -82,13 +82,13 @@ static bool passes(qrt_status status) {
 }
 
 /* Whether the member of that number is the one that was to be added, and not another admin's. */
-static bool is_ours(const struct txn_client *c, const struct deploy_node *new) {
+static bool is_ours(const struct member_change *c, const struct deploy_node *new) {
     const struct deploy_node *there = &c->known->nodes[deploy_place(c->known, new->node)];
     return !strcmp(there->public_key, new->public_key) && !strcmp(there->endpoint, new->endpoint);
 }
 
 /* Repeats the request until the cluster shows the node as added or removed. */
-static qrt_status carry_out(struct txn_client *c, json_t *question, uint16_t node, bool adds, struct error *e) {
+static qrt_status carry_out(struct member_change *c, json_t *question, uint16_t node, bool adds, struct error *e) {
     char *text = text_of_json(question, JSON_COMPACT);
     struct error refusal = {0};
     bool asked = false, done = false;
@@ -117,7 +117,7 @@ static qrt_status carry_out(struct txn_client *c, json_t *question, uint16_t nod
                      adds ? "a member" : "removed");
 }
 
-static qrt_status write_file(const struct txn_client *c, struct error *e) {
+static qrt_status write_file(const struct member_change *c, struct error *e) {
     struct buffer text = {0};
     qrt_status status = deploy_list(c->known, c->path, &text, e);
     if (!status) status = deploy_text_write(c->path, &text, e);
@@ -126,7 +126,7 @@ static qrt_status write_file(const struct txn_client *c, struct error *e) {
 }
 
 /* Checks the future cluster file first, so that a bad address is found before the cluster is asked. */
-static qrt_status check_file(struct txn_client *c, const struct deploy_node *new, struct error *e) {
+static qrt_status check_file(struct member_change *c, const struct deploy_node *new, struct error *e) {
     struct deploy_config *with = mem_copy(c->known, sizeof *with);
     struct buffer text = {0};
     uint16_t place = deploy_place(with, new->node);
@@ -141,7 +141,7 @@ static qrt_status check_file(struct txn_client *c, const struct deploy_node *new
 
 /* The member with that address that an earlier attempt added but did not write to the file; 0 if there is no such
  * member. */
-static uint16_t added_before(const struct txn_client *c, const char *endpoint) {
+static uint16_t added_before(const struct member_change *c, const char *endpoint) {
     for (uint16_t i = 1; i <= c->known->last; i++) {
         const struct deploy_node *n = &c->known->nodes[i];
         if (deploy_is_member(c->known, i) && !c->file->config.nodes[i].line && !strcmp(n->endpoint, endpoint))
@@ -151,7 +151,7 @@ static uint16_t added_before(const struct txn_client *c, const char *endpoint) {
 }
 
 /* Adds the node, creating its key. QRT_OK with *taken: another admin has added a node with that number. */
-static qrt_status add_as(struct txn_client *c, struct deploy_node *new, bool *taken, struct error *e) {
+static qrt_status add_as(struct member_change *c, struct deploy_node *new, bool *taken, struct error *e) {
     char name[16];
     bool made = false;
     *taken = false;
@@ -169,7 +169,7 @@ static qrt_status add_as(struct txn_client *c, struct deploy_node *new, bool *ta
     return status;
 }
 
-static qrt_status add(struct txn_client *c, const char *endpoint, uint16_t *node, struct error *e) {
+static qrt_status add(struct member_change *c, const char *endpoint, uint16_t *node, struct error *e) {
     struct deploy_node new = {.part = DEPLOY_LEARNER};
     uint16_t wanted = *node, before = added_before(c, endpoint);
     bool taken = true;
@@ -191,7 +191,7 @@ static qrt_status add(struct txn_client *c, const char *endpoint, uint16_t *node
     return QRT_OK;
 }
 
-static qrt_status take_away(struct txn_client *c, uint16_t node, struct error *e) {
+static qrt_status take_away(struct member_change *c, uint16_t node, struct error *e) {
     json_t *question = json_pack("{s:s, s:s, s:i}", "ask", "member", "do", "remove", "node", node);
     qrt_status status = carry_out(c, question, node, false, e);
     json_decref(question);
@@ -199,7 +199,7 @@ static qrt_status take_away(struct txn_client *c, uint16_t node, struct error *e
 }
 
 /* Lists the members with their states. */
-static void tell(const struct txn_client *c, struct buffer *out) {
+static void tell(const struct member_change *c, struct buffer *out) {
     json_t *nodes = json_array();
     for (uint16_t node = 1, i; node <= deploy_latest(c->known); node++) {
         struct node_view v = {0};
@@ -212,7 +212,7 @@ static void tell(const struct txn_client *c, struct buffer *out) {
     print_value(nodes, JSON_INDENT(1), out);
 }
 
-static qrt_status begin(struct txn_client *c, const char *key, enum deploy_change what, int64_t patience,
+static qrt_status begin(struct member_change *c, const char *key, enum deploy_change what, int64_t patience,
                         struct error *e) {
     if (deploy_file_read(c->file, c->path, true, e) || deploy_identity(c->file, c->path, 0, key, e)) return e->status;
     c->known = mem_copy(&c->file->config, sizeof *c->known);
@@ -224,13 +224,13 @@ static qrt_status begin(struct txn_client *c, const char *key, enum deploy_chang
     return look(c, e) && passes(e->status) && what == DEPLOY_LIST ? look_around(c, e) : e->status;
 }
 
-qrt_status deploy_member(const char *path, const char *key, enum deploy_change what, const char *whom, int64_t patience,
-                         uint16_t *node, struct buffer *out, struct error *e) {
-    struct txn_client c = {.path = path, .file = mem_zero(1, sizeof *c.file)};
+qrt_status deploy_member(const char *path, const char *key, enum deploy_change what, const char *endpoint,
+                         int64_t patience, uint16_t *node, struct buffer *out, struct error *e) {
+    struct member_change c = {.path = path, .file = mem_zero(1, sizeof *c.file)};
     int lock = -1;
     qrt_status status = what == DEPLOY_LIST ? QRT_OK : deploy_lock(path, patience > 0 ? patience : LOCK_NS, &lock, e);
     if (!status) status = begin(&c, key, what, patience, e);
-    if (!status && what == DEPLOY_ADD) status = add(&c, whom, node, e);
+    if (!status && what == DEPLOY_ADD) status = add(&c, endpoint, node, e);
     if (!status && what == DEPLOY_REMOVE) status = take_away(&c, *node, e);
     if (!status && what != DEPLOY_LIST) status = write_file(&c, e);
     if (!status) tell(&c, out);

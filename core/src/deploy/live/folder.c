@@ -139,7 +139,7 @@ bool folder_suits(const struct deploy_config *c, const char *machine) {
 }
 
 /* Sets the fixed options for this start: the file's, except for the sessions and machine that the log began with. */
-static qrt_status take_terms(const struct deploy_config *c, struct member *m, struct error *e) {
+static qrt_status take_fixed_options(const struct deploy_config *c, struct member *m, struct error *e) {
     char ours[OPTION_TEXT_MAX + 64], theirs[OPTION_TEXT_MAX + 64];
     struct fixed_options *old = mem_copy(&m->terms, sizeof m->terms);
     const struct fixed_option *was, *now = NULL;
@@ -182,7 +182,7 @@ static qrt_status read_member(const struct deploy_config *c, const struct found 
     m->standing.begun = !f->marked && !f->lost;
     if (f->lost) m->standing = (struct standing){.number = draw_number()};
     if (!status) status = check_owner(c, m, e);
-    return status ? status : take_terms(c, m, e);
+    return status ? status : take_fixed_options(c, m, e);
 }
 
 static qrt_status open_disk(struct live *l, struct live_node *n, const struct deploy_config *c, struct disk *disk,

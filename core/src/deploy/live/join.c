@@ -498,7 +498,7 @@ static qrt_status save(struct join *j, struct error *e) {
 
 /* Saves unproven fixed options once an election quorum runs with them. So a wrong cluster file at the first start
  * leaves no trace. */
-static void prove_terms(struct live *l) {
+static void prove_fixed_options(struct live *l) {
     struct join *j = deploy_of(l)->join;
     struct error ignored;
     if (!j->folder.member.unproven || !(l->hosting->leader(l) || l->config.protocol->leaderless)) return;
@@ -516,7 +516,7 @@ static qrt_status confirm(struct live *l, struct error *e) {
 }
 
 /* Marks the node as stale. Its protocol must be able to recover lost data. */
-static qrt_status fall_behind(struct live *l, const char *why, struct error *e) {
+static qrt_status mark_stale(struct live *l, const char *why, struct error *e) {
     struct live_node *n = &l->nodes[deploy_of(l)->self];
     const struct protocol *p = l->config.protocol;
     const struct deploy_config *c = deploy_of(l)->config;
@@ -545,7 +545,7 @@ static qrt_status decide(struct live *l, struct join_verdict v, struct error *e)
     join_text(named(l, v), why, sizeof why);
     /* If the store has found damage, it has already reported that. */
     bool damaged = start_forgot(l->nodes[deploy_of(l)->self].start);
-    if (v.step == JOIN_BEHIND && !damaged && fall_behind(l, why, e)) return e->status;
+    if (v.step == JOIN_BEHIND && !damaged && mark_stale(l, why, e)) return e->status;
     if (getrandom(&random, sizeof random, 0) != sizeof random) random = (uint16_t)live_now(l);
     join_founders(&j->joining, &m->standing);
     uint64_t next = join_incarnation(&j->joining, random);
@@ -737,7 +737,7 @@ qrt_status join_tick(struct live *l, struct error *e) {
     j->synced = now;
     sessions_tick(l);
     upgrade_tick(l);
-    prove_terms(l);
+    prove_fixed_options(l);
     if (!j->folder.file) return QRT_OK;
     struct error ignored; /* a power failure may lose what was heard since; the store reports disk errors */
     (void)!member_sync(j->folder.file, &ignored);

@@ -113,7 +113,7 @@ int64_t members_look(struct actor *a) {
 
 /* ---- applying a new roster --------------------------------------------------------------- */
 
-static void tell_people(const struct live *l, const struct deploy_config *old, const struct deploy_config *new) {
+static void log_changes(const struct live *l, const struct deploy_config *old, const struct deploy_config *new) {
     static const char *const says[] = {"", "votes", "receives all data, and does not vote yet", "was removed"};
     for (uint16_t i = 1; i <= new->last; i++) {
         const struct deploy_node *n = &new->nodes[i], *was = &old->nodes[i];
@@ -155,7 +155,7 @@ static void take_over(struct live *l, const struct roster *r) {
     struct deploy_config *new = mem_copy(h->config, sizeof *new), *old = h->config;
     m->roster = *r;
     deploy_merge(new, r);
-    tell_people(l, old, new);
+    log_changes(l, old, new);
     meet_successors(l, old, new);
     if (roster_save(m->folder, new, &e)) log_line(l->log, LOG_ERROR, h->self, "%s", e.text);
     deploy_take(l, new);

@@ -101,7 +101,7 @@ static void prepare(struct live_node *n) {
 }
 
 /* Checked before binding, because ZeroMQ would take over the path of an ipc socket that is in use. */
-static bool somebody_listens(const char *endpoint) {
+static bool is_in_use(const char *endpoint) {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int s = strncmp(endpoint, "ipc://", 6) ? -1 : socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (s < 0) return false;
@@ -121,7 +121,7 @@ static qrt_status say_unbound(const struct live *l, int why, struct error *e) {
 }
 
 /* Logs key problems with a peer at once, because operators do not watch a node's connection states. */
-static void say_stands(struct net *n, uint16_t peer, uint8_t state) {
+static void log_reach(struct net *n, uint16_t peer, uint8_t state) {
     const struct live *l = live_of(n);
     if (state == REACH_REFUSED)
         log_line(l->log, LOG_WARN, deploy_of(l)->self,
@@ -158,7 +158,7 @@ static qrt_status begin(struct live *l, struct error *e) {
     deploy_folder(deploy_of(l)->config, deploy_own(deploy_of(l)->config), "", folder);
     if (!status) status = members_new(l, folder, e);
     /* Bind before opening the folder, so that a refused start changes nothing there. */
-    if (!status && somebody_listens(l->net.peers.endpoints[self])) status = say_unbound(l, EADDRINUSE, e);
+    if (!status && is_in_use(l->net.peers.endpoints[self])) status = say_unbound(l, EADDRINUSE, e);
     if (!status && sockets_bind(&n->actor.sockets, LISTEN_BY_NAME, e)) status = say_unbound(l, zmq_errno(), e);
     if (!status && n->actor.sockets.everywhere)
         log_line(l->log, LOG_INFO, self,
@@ -188,7 +188,7 @@ static qrt_status start(struct live *l, struct error *e) {
     l->net.owed = mem_zero(GUARD_DESCRIPTORS, sizeof *l->net.owed);
     l->net.spread = l->net.answers = true;
     l->net.knows = deploy_knows;
-    l->net.stands = say_stands;
+    l->net.stands = log_reach;
     l->net.cluster_id = h->config->cluster_id;
     l->client_bytes = LIVE_LINK_BYTES * h->config->client_count;
     begin_time(l);

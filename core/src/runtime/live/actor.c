@@ -143,12 +143,12 @@ static void send_troubled(struct actor *a, struct link *k, const struct parcel *
 }
 
 /* Nodes by hand have places for members that have not been added yet, or that have left. */
-static bool is_nobody(const struct actor *a, uint16_t to) {
+static bool is_vacant(const struct actor *a, uint16_t to) {
     return a->live->net.spread && to <= live_node_count(a->live) && !a->sockets.out[to];
 }
 
 static void send_parcel(struct actor *a, const struct parcel *p) {
-    if (is_nobody(a, p->head.to)) return;
+    if (is_vacant(a, p->head.to)) return;
     struct link *k = link_of(a, p->head.from, p->head.to);
     k->sequence++;
     if (!atomic_load_explicit(&a->live->calm, memory_order_acquire))

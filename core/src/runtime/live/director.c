@@ -190,7 +190,7 @@ void director_enter(struct live *l) {
 }
 
 /* Called with the mutex held: yields it to waiting threads. */
-static void breathe(struct director *d) {
+static void yield_mutex(struct director *d) {
     while (atomic_load(&d->wanted)) {
         pthread_mutex_unlock(&d->mutex);
         nanosleep(&(struct timespec){0, 20000}, NULL);
@@ -207,7 +207,7 @@ static void *director_main(void *live) {
     while (!atomic_load(&d->quit)) {
         bool more = tick(l, live_now(l), AT_ONCE);
         if (d->repairer) director_repair(l);
-        breathe(d);
+        yield_mutex(d);
         if (more || atomic_load(&d->quit)) continue;
         pthread_mutex_lock(&l->fault_mutex);
         int64_t next = faults_next(l->faults);

@@ -49,10 +49,10 @@ struct call_log *call_log_clone(const struct call_log *from) {
 }
 
 static struct call *note(struct sim *s, enum call_kind kind, uint16_t who, struct bytes data) {
-    static struct call nobody;
+    static struct call discarded;
     struct call_log *c = s->calls;
     if (c->data.size + data.size + c->count * sizeof *c->all > CALLS_MAX) c->lost = true;
-    if (c->lost) return &nobody;
+    if (c->lost) return &discarded;
     c->all = mem_grow(c->all, &c->capacity, c->count + 1, sizeof *c->all);
     struct call *at = &c->all[c->count++];
     bool amid = s->heap.count && s->heap.keys[0].time <= s->now, follows = at > c->all && at[-1].now == s->now;

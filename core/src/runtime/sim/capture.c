@@ -5,7 +5,7 @@
 #include "runtime/sim/sim.h"
 
 struct sim_capture {
-    struct trace_sink behind;
+    struct trace_sink next_sink;
     uint16_t nodes;
     struct capture *clients;
     struct capture *of[]; /* [1..n] */
@@ -14,7 +14,7 @@ struct sim_capture {
 static void on_event(void *captures, const qrt_event *e, uint64_t number) {
     struct sim_capture *k = captures;
     if (e->node >= 1 && e->node <= k->nodes) capture_event(k->of[e->node], e);
-    if (k->behind.event && k->behind.kinds >> e->kind & 1) k->behind.event(k->behind.context, e, number);
+    if (k->next_sink.event && k->next_sink.kinds >> e->kind & 1) k->next_sink.event(k->next_sink.context, e, number);
 }
 
 void sim_capture_begin(struct sim *s) {
@@ -22,7 +22,7 @@ void sim_capture_begin(struct sim *s) {
     if (!*o->capture) return;
     struct sim_capture *k = mem_zero(1, sizeof *k + ((size_t)o->nodes + 1) * sizeof *k->of);
     k->nodes = (uint16_t)o->nodes;
-    k->behind = s->trace.sink;
+    k->next_sink = s->trace.sink;
     for (uint16_t i = 1; i <= k->nodes; i++) k->of[i] = capture_open(o->capture, i, o->capture_size);
     k->clients = capture_history_open(o->capture, o->capture_size, &s->history);
     s->trace.sink = (struct trace_sink){UINT64_MAX, on_event, k};

@@ -107,13 +107,13 @@ static void count_failures(struct reach *r, uint16_t peer, uint16_t event) {
     if (failed || event == ZMQ_EVENT_CLOSED) r->missed[peer] = true;
 }
 
-static void stand(struct sockets *s, uint16_t peer, uint8_t state) {
+static void set_state(struct sockets *s, uint16_t peer, uint8_t state) {
     uint8_t before = atomic_exchange(&s->reach->state[peer], state);
     if (before != state && s->net->stands) s->net->stands(s->net, peer, state);
 }
 
 /* Whether the peer's name has untried addresses, or a lookup is pending. */
-static bool hopes(const struct reach *r, uint16_t peer) {
+static bool has_untried(const struct reach *r, uint16_t peer) {
     return r->names[peer] && !name_tried(r->names[peer]);
 }
 
@@ -128,11 +128,11 @@ void reach_look(struct sockets *s, uint16_t peer) {
         now = state_after(now, event);
         count_failures(r, peer, event);
     }
-    if (before == REACH_NONE && now == REACH_ABSENT && hopes(r, peer)) return;
-    stand(s, peer, now);
+    if (before == REACH_NONE && now == REACH_ABSENT && has_untried(r, peer)) return;
+    set_state(s, peer, now);
 }
 
-static void make_anew(struct sockets *s, uint16_t peer) {
+static void recreate_socket(struct sockets *s, uint16_t peer) {
     struct error e = {0};
     sockets_disconnect(s, peer);
     sockets_connect_to(s, peer, &e); /* a failure is retried later */
@@ -147,7 +147,7 @@ static bool turns(struct sockets *s, uint16_t peer) {
     if (!n) return false;
     bool other = name_turn(n, missed && reach_state(s, peer) != REACH_OPEN, net_now(s->net));
     atomic_store(&r->unnamed[peer], name_unknown(n));
-    if (name_unknown(n)) stand(s, peer, REACH_ABSENT);
+    if (name_unknown(n)) set_state(s, peer, REACH_ABSENT);
     if (other) r->failures[peer] = 0;
     return other;
 }
@@ -158,7 +158,7 @@ void reach_pace(struct sockets *s, uint16_t peer) {
     bool other = turns(s, peer), slow = r->failures[peer] == SLOW_AFTER;
     if (!other && (slow == r->slow[peer] || (!slow && r->failures[peer]))) return;
     r->slow[peer] = slow;
-    make_anew(s, peer);
+    recreate_socket(s, peer);
 }
 
 int64_t reach_tick(struct sockets *s) {
@@ -169,7 +169,7 @@ int64_t reach_tick(struct sockets *s) {
     for (uint16_t i = 1; i <= s->net->nodes; i++) {
         reach_look(s, i);
         reach_pace(s, i);
-        waits = waits || (hopes(r, i) && reach_state(s, i) != REACH_OPEN);
+        waits = waits || (has_untried(r, i) && reach_state(s, i) != REACH_OPEN);
     }
     return r->look = now + (waits ? NAME_LOOK_NS : REACH_LOOK_NS);
 }
@@ -184,7 +184,7 @@ void reach_failed(struct sockets *s, uint16_t peer) {
     r->last[peer] = now;
     if (now - r->since[peer] < REACH_NS) return;
     r->since[peer] = now;
-    if (!r->slow[peer]) make_anew(s, peer);
+    if (!r->slow[peer]) recreate_socket(s, peer);
 }
 
 void reach_other(struct sockets *s, uint16_t peer, bool other) {

@@ -12,7 +12,7 @@
 #define LINK_LOOK_NS 500000
 
 /* A socket is writable only once its handshake is complete. */
-static bool stands(const struct actor *a, uint16_t peer) {
+static bool is_connected(const struct actor *a, uint16_t peer) {
     const struct hosting *hosting = a->live->hosting;
     if (!a->sockets.out[peer] || (peer && hosting->down && hosting->down(a->live, peer))) return true;
     return has_room(a->sockets.out[peer]);
@@ -24,8 +24,8 @@ uint16_t links_wait(struct actor *a, int64_t patience) {
     for (uint16_t i = 0; i <= live_node_count(a->live); i++) {
         char who[16] = "the clients";
         if (i) snprintf(who, sizeof who, "n%u", i);
-        while (!stands(a, i) && live_now(a->live) < until) nanosleep(&(struct timespec){0, LINK_LOOK_NS}, NULL);
-        if (stands(a, i)) continue;
+        while (!is_connected(a, i) && live_now(a->live) < until) nanosleep(&(struct timespec){0, LINK_LOOK_NS}, NULL);
+        if (is_connected(a, i)) continue;
         log_line(a->live->log, LOG_WARN, a->id,
                  "there is no connection to %s after %.3g s: messages sent there are lost", who,
                  (double)patience / 1e9);

@@ -26,7 +26,7 @@
 #include "runtime/live/process/share.h"
 #include "shard/owners.h"
 
-enum { LETTERS = 3, MEMORY = 4, LISTENER = 5, PIPE = 6, CARGO = 7 };
+enum { IPC_SOCKET = 3, MEMORY = 4, LISTENER = 5, PIPE = 6, CARGO = 7 };
 enum { OUT_MAX = 65536 }; /* bytes of IPC messages buffered until the end of a burst */
 #define LOOK_NS INT64_C(1000000000)
 
@@ -272,7 +272,7 @@ static qrt_status plug_in(struct live *l, struct error *e) {
     n->shown = &s->shown;
     n->clock = &s->clock;
     qrt_status status = net_open(&l->net, live_node_count(l) + 16, e);
-    if (!status) status = actor_init(&n->actor, l, s->node, &s->journal, &s->ring, LETTERS, e);
+    if (!status) status = actor_init(&n->actor, l, s->node, &s->journal, &s->ring, IPC_SOCKET, e);
     node_init(n);
     actor_sink(&n->actor, UINT64_C(1) << QRT_KIND_SEND | log_kinds(l), count_sends, l);
     n->actor.journal.crowded = on_crowded;
@@ -298,7 +298,7 @@ static qrt_status start(struct live_node *n, struct error *e) {
 /* Until ORDER_START, the node only learns its clock and the faults. False: it cannot start, and has reported why. */
 static bool begin(struct live *l, struct error *e) {
     struct live_node *n = node_of(l);
-    struct pollfd wait = {LETTERS, POLLIN, 0};
+    struct pollfd wait = {IPC_SOCKET, POLLIN, 0};
     for (;;) {
         struct order *o = read_order(owner_of(l));
         if (!o) {
@@ -338,7 +338,7 @@ static void close_from(unsigned first) { /* descriptors that user code left open
 
 /* Keeps a script's child processes from inheriting the passed descriptors. */
 static void keep_given(void) {
-    for (int fd = LETTERS; fd <= CARGO; fd++) fcntl(fd, F_SETFD, FD_CLOEXEC); /* harmless if it is not open */
+    for (int fd = IPC_SOCKET; fd <= CARGO; fd++) fcntl(fd, F_SETFD, FD_CLOEXEC); /* harmless if it is not open */
 }
 
 static int refuse(void) {
@@ -349,7 +349,7 @@ static int refuse(void) {
 }
 
 int process_main(const struct protocol *protocol, const struct machine_class *machine) {
-    struct owner owner = {.mail = {.fd = LETTERS}};
+    struct owner owner = {.mail = {.fd = IPC_SOCKET}};
     struct log_place log;
     struct error e = {0};
     pthread_t watcher;
