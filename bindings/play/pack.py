@@ -17,25 +17,25 @@ PAGE += ["page", "hands", "start"]
 
 
 def script(names: list[str], first: str = "") -> str:
-    """That text and those files of the folder page as one script."""
+    """Join `first` and the named files of page/ into one script."""
     texts = [Path(__file__).with_name("page").joinpath(f"{name}.js").read_text() for name in names]
     return "'use strict';\n" + first + "\n".join(text.replace("'use strict';\n", "") for text in texts)
 
 
 def source(text: str) -> str:
-    """What a policy calls a script or a style that may be used."""
+    """The hash by which a content security policy allows a script or a style."""
     return f"'sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}'"
 
 
 def packed(data: bytes) -> str:
-    """What unpack.js turns into that data again. Zopfli writes the format of gzip, 5 % smaller."""
+    """Compress data for unpack.js. Zopfli writes the format of gzip, 5 % smaller."""
     with tempfile.NamedTemporaryFile() as file:
         Path(file.name).write_bytes(data)
         return base64.b64encode(subprocess.check_output(["zopfli", "--i5", "-c", file.name])).decode()
 
 
 def main(wasm: str, out: str) -> None:
-    """Puts it together."""
+    """Assemble the page."""
     folder = Path(__file__).with_name("page")
     style = VIEW.joinpath("drawing.css").read_text() + folder.joinpath("style.css").read_text()
     page = script(PAGE, VIEW.joinpath("drawing.js").read_text())
