@@ -7,7 +7,8 @@ set(root ${CMAKE_CURRENT_SOURCE_DIR}/../..)
 set(QUORATE_JANSSON "" CACHE PATH "The sources of jansson")
 list(APPEND CMAKE_MODULE_PATH ${root}/cmake)
 include(QuorateCompiler)
-set_property(TARGET quorate_flags PROPERTY INTERFACE_LINK_OPTIONS "") # lld for WebAssembly supports none of these options
+# lld for WebAssembly supports none of the usual link options.
+set_property(TARGET quorate_flags PROPERTY INTERFACE_LINK_OPTIONS "")
 include(QuorateSources) # core_sources
 
 # Only the simulator, its protocols and checkers: no code for campaigns or live clusters.
