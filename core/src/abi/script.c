@@ -30,23 +30,24 @@ struct own_script {
     struct own_launch launch;
     struct error failed;       /* the first state that could not be saved or loaded */
     int64_t time_ns;           /* processor time that its calls may take in a run; 0: any */
-    int64_t spent_ns, lost_ns; /* what they have taken in this run; and those that raised an error, in all runs */
-    int64_t away_ns;           /* real time in its calls without a processor, in this run, */
-    int64_t lost_away_ns;      /* and in those that raised an error, in all runs */
+    int64_t spent_ns, lost_ns; /* time used in this run; time of calls that raised an error, in all runs */
+    int64_t away_ns;           /* real time in its calls without a processor, in this run */
+    int64_t lost_away_ns;      /* the same for calls that raised an error, in all runs */
     int64_t queued_ns;         /* stopwatch_queued_ns when the run began */
-    int64_t entered_ns;        /* when it was called */
-    char late[ERROR_TEXT_MAX]; /* why it has no time left; "": it has */
+    int64_t entered_ns;        /* start of the current call */
+    char late[ERROR_TEXT_MAX]; /* why the time limit is exceeded; "": it is not */
 };
 
 static _Thread_local char raised[ERROR_TEXT_MAX - 100]; /* the last error raised in the current call */
 
-/* ---- its time ----
+/* ---- the time limit ----
  *
- * The limit counts processor time, so a busy machine changes no grade. Code that sleeps or blocks takes none, and has a
- * second limit: WAIT_FACTOR times as long, not counting the time in which it only lacked a processor.
+ * The limit counts processor time, so a busy machine changes no grade. Code that sleeps or blocks uses no processor,
+ * so it has a second limit: WAIT_FACTOR times as long, not counting the time in which it only lacked a processor.
  *
  * To read the processor time costs about as much as a small handler. So a call that is shorter than EXACT_NS counts
- * with its real time, and a longer one with the processor time since a reading that is at most EXACT_NS older than it. */
+ * with its real time, and a longer one with the processor time since a reading that is at most EXACT_NS older than
+ * it. */
 
 #define WAIT_FACTOR 10
 #define EXACT_NS 100000
@@ -84,13 +85,14 @@ static void own_end(struct own_script *s, const char *how, int64_t ns, bool lost
                 raised);
 }
 
-/* Of so much time without a processor in this run, its calls have slept or blocked at least this long. */
+/* A lower bound on the part of away_ns that the calls slept or blocked, rather than waited for a processor. */
 static int64_t own_waited(const struct own_script *s, int64_t away_ns) {
     int64_t waited = away_ns - (stopwatch_queued_ns() - s->queued_ns);
     return waited > 0 ? waited : 0;
 }
 
-/* An endless loop may be stopped soon, and crash one node. So what fails has no more time in all runs than a run has. */
+/* An endless loop may be stopped early and crash only one node, run after run. So the failing calls of all runs
+ * together get only the time limit of one run. */
 static void own_leave(struct own_script *s) {
     if (!s->time_ns) return;
     int64_t real = stopwatch_ns() - s->entered_ns, wait_max = WAIT_FACTOR * s->time_ns;

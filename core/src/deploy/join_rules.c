@@ -178,7 +178,7 @@ bool join_answer_counts(const struct join_answer *a, bool connected) {
     return connected || !a->doubled;
 }
 
-/* A peer that was there may hang, so patience ends; and one connection that fails keeps nobody out. */
+/* After the wait a majority is enough: a peer may have stalled, and one failed connection must not keep a node out. */
 enum join_told join_judge_echo(const struct join_echo *echo, bool patient) {
     if (!echo->pending && !echo->ended) return JOIN_TAKES_PART;
     if (echo->pending && patient) return JOIN_TELLS_ON;

@@ -77,16 +77,16 @@ bool join_answer_counts(const struct join_answer *a, bool connected);
 /* What the peers that have answered say of the start that this node has told them. */
 struct join_echo {
     uint16_t members;
-    uint16_t known;   /* so many have taken it */
-    uint16_t pending; /* so many have not yet, and are connected */
-    uint16_t ended;   /* so many have not, and their connection has closed */
+    uint16_t known;   /* peers that have accepted it */
+    uint16_t pending; /* peers that have not yet, and are connected */
+    uint16_t ended;   /* peers that have not, and whose connection has closed */
 };
 
 enum join_told { JOIN_TELLS_ON, JOIN_TAKES_PART, JOIN_ASKS_AGAIN };
 
-/* patient: as for join_judge. Nobody waits for a peer that has ended. */
+/* patient: as for join_judge. A node never waits for a peer that has ended. */
 enum join_told join_judge_echo(const struct join_echo *echo, bool patient);
-/* The founders, as far as they are known: what is written down with JOIN_CONFIRMS, and before the node takes part. */
+/* Copies the known founders to *own, which is stored at JOIN_CONFIRMS and before the node takes part. */
 void join_founders(const struct join_facts *j, struct standing *own);
 /* The incarnation of the next start, higher than any that this node or a peer knows. `random` makes it unique. */
 uint64_t join_incarnation(const struct join_facts *j, uint16_t random);

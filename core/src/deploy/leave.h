@@ -14,7 +14,7 @@
 
 struct leave {
     int64_t until; /* it ends then at the latest; 0: it has not begun to leave */
-    int64_t again; /* when it tries the next transfer; 0: none has failed */
+    int64_t again; /* when it tries the next transfer; 0: no transfer has failed */
     uint64_t owes; /* the end of its log when it heard of the new leader; 0: it has not */
 };
 

@@ -635,10 +635,10 @@ static bool has_ended(const struct live *l, uint16_t peer) {
     return reach_state(&l->nodes[deploy_of(l)->self].actor.sockets, peer) == REACH_ABSENT;
 }
 
-/* What the others say of this start. */
+/* What the peers say about this start. */
 struct echo {
     struct join_echo own;
-    uint16_t later, who; /* so many have taken a later one, `who` among them */
+    uint16_t later, who; /* peers that have accepted a later start; `who` is one of them */
 };
 
 static struct echo hear_echo(const struct live *l) {
@@ -703,12 +703,12 @@ static void say_unreached(const struct live *l) {
     j->unreached = true;
 }
 
-/* The others have not taken this start: it asks anew, as what it knows grows old. */
+/* The peers have not accepted this start. The node asks again, because their earlier answers are getting old. */
 static qrt_status ask_again(struct live *l) {
     struct join *j = deploy_of(l)->join;
     for (uint16_t i = 1; i <= deploy_of(l)->config->last; i++)
         if (has_ended(l, i)) j->answered[i] = 0;
-    j->joining.own.incarnation = j->folder.member.standing.incarnation; /* some may have taken it */
+    j->joining.own.incarnation = j->folder.member.standing.incarnation; /* some peers may have accepted it */
     pthread_mutex_lock(&deploy_of(l)->mutex);
     j->phase = ASKS;
     pthread_mutex_unlock(&deploy_of(l)->mutex);

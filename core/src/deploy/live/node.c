@@ -316,7 +316,7 @@ enum deploy_state deploy_tick(void *runtime, struct error *e) {
     return dead ? DEPLOY_DEAD : h->stops && live_now(l) >= h->stops ? DEPLOY_STOPS : DEPLOY_RUNS;
 }
 
-/* The node's thread. It looks at its connections only twice a second otherwise. */
+/* Runs on the node's thread, which otherwise checks its connections only twice a second. */
 static void look_at_connections(struct actor *a, struct order *o) {
     (void)o;
     for (uint16_t i = 1; i <= live_there(a->live); i++) reach_look(&a->sockets, i);

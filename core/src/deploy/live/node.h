@@ -76,7 +76,7 @@ struct deploy {
     struct request *requests, *last;
     size_t request_count;
     struct error death; /* why the node's thread has no sockets any more */
-    int64_t stops;      /* when it ends, because an admin said so; 0: he did not */
+    int64_t stops;      /* when to stop, after an admin's request; 0: not requested */
     struct leave leave;
     struct join *join;     /* join.h */
     struct verify *verify; /* verify.h; NULL if the protocol does not promise identical replicas */

@@ -126,7 +126,7 @@ bool sockets_may_spin(const struct sockets *s, int64_t now) {
     return !s->net->apart && s->pace.mean <= SPIN_NS && is_alone(s, now);
 }
 
-/* True: something has come, and there is no need to sleep. */
+/* Spins for input. True: something has arrived, so there is no need to sleep. */
 static bool spin(struct sockets *s, int64_t now) {
     if (!sockets_may_spin(s, now)) return false;
     for (int64_t until = now + SPIN_NS; now < until; now = net_now(s->net)) {

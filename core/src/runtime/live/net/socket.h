@@ -94,7 +94,7 @@ static inline bool has_room(void *socket) {
 
 /* Sleeps until `until` (0: only polls), until something is pending or, if `inputs` is set, until a message arrives. */
 void sockets_sleep(struct sockets *s, bool inputs, int64_t until);
-/* Parts of it. A thread among threads notes each sleep and its processor; from these follows whether it spins first. */
+/* Parts of sockets_sleep. If nodes are threads, each records its sleeps and processor to decide whether to spin. */
 void sockets_note_pace(struct sockets *s, int64_t now, int cpu);
 bool sockets_may_spin(const struct sockets *s, int64_t now);
 void sockets_wake(struct sockets *s); /* from another thread, one at a time: something is pending */
