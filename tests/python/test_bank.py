@@ -8,6 +8,7 @@ import pytest
 import quorate as q
 from live_support import PatientCluster
 from sharded import place, unfinished
+from sizes import sized
 
 OPTIONS = {"nodes": 6, "shards": 3}
 KINDS = ["bank", "list-append"]
@@ -16,7 +17,7 @@ KINDS = ["bank", "list-append"]
 @pytest.mark.parametrize(("protocol", "kind"), [("raft", "bank"), ("multi-paxos", "list-append")])
 def test_campaign(protocol, kind):
     """Half of a hundredth of each campaign that docs/reference/speed.md names."""
-    result = q.campaign(protocol, seeds=50, nodes=6, shards=3, workload={"transactions": kind})
+    result = q.campaign(protocol, seeds=sized(10, 50), nodes=6, shards=3, workload={"transactions": kind})
     assert result.ok, str(result)
     assert ("bank-total" in str(result)) == (kind == "bank") and "strict-serializability" in str(result)
 

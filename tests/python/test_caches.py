@@ -6,6 +6,7 @@ import pytest
 import quorate as q
 from live_support import PatientCluster
 from quorate.cli import main
+from sizes import sized
 from test_readme import ROOT
 
 BOTH = pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
@@ -145,7 +146,7 @@ def test_clocks_may_drift_by_one_percent(protocol, drift, told):
 
 @BOTH
 def test_campaigns_hold_within_the_drift_and_fail_beyond(protocol):
-    inside = q.campaign(protocol, seeds=200, cache_lease="200ms", save=None)
+    inside = q.campaign(protocol, seeds=sized(40, 200), cache_lease="200ms", save=None)
     assert inside.ok, inside
     outside = q.campaign(protocol, seeds=40, cache_lease="200ms", outside=True, save=None)
     assert {tuple(v.properties) for v in outside.violations} == {("linearizability",)}

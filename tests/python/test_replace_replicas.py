@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 from sharded import place
+from sizes import sized
 
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/takeover.py"))
 KEYS = {f"mine{i}": str(i) for i in range(24)}
@@ -193,7 +194,7 @@ def test_reports_follow_the_new_members():
 
 @BOTH
 def test_random_faults(protocol):
-    result = q.campaign(protocol, seeds=30, nodes=5, shards=3, replace_after="100ms", save=None)
+    result = q.campaign(protocol, seeds=sized(10, 30), nodes=5, shards=3, replace_after="100ms", save=None)
     assert result.ok, str(result)
 
 

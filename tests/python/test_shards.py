@@ -4,6 +4,7 @@ import pytest
 import quorate as q
 from live_support import PatientCluster
 from sharded import place
+from sizes import sized
 
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
@@ -113,7 +114,7 @@ def test_runs_repeat_and_fork():
 
 def test_random_faults():
     for protocol in ("raft", "multi-paxos"):
-        result = q.campaign(protocol, seeds=60, nodes=6, shards=3, save=None)
+        result = q.campaign(protocol, seeds=sized(12, 60), nodes=6, shards=3, save=None)
         assert result.ok, str(result)
 
 
@@ -123,7 +124,7 @@ def test_a_learner_that_lags_under_load_is_not_stuck():
 
 
 def test_a_mistake_is_found_and_names_its_shard():
-    result = q.campaign("raft", seeds=100, nodes=6, shards=3, bug="vote-before-sync", save=None)
+    result = q.campaign("raft", seeds=sized(12, 100), nodes=6, shards=3, bug="vote-before-sync", save=None)
     assert not result.ok
     assert result.violations[0].text.startswith("shard ")
 
