@@ -77,6 +77,7 @@ def test_recommended_options_are_accepted(name):
     call(**options)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("call", "wrong"),
     [

@@ -123,6 +123,7 @@ def test_tasks_that_share_a_simulated_cluster_repeat():
     assert awaited(work(0)) == awaited(work(0.01))
 
 
+@pytest.mark.slow
 def test_the_loop_is_not_held_up():
     """Neither by a simulated cluster under load nor by a check, a campaign, a live cluster."""
 
@@ -253,6 +254,7 @@ def test_several_tasks_wait_for_one_cluster():
     awaited(work())
 
 
+@pytest.mark.slow
 def test_what_is_not_a_cluster():
     """Comparison, grades, histories, replays."""
 

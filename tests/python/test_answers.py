@@ -162,6 +162,7 @@ class Cached(q.Node):
         self.reply(ticket, str(self.squares[len(value)] * self.rounds))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("kind", "name"),
     [
@@ -180,6 +181,7 @@ def test_nodes_that_share_a_variable_lose_points(kind: type[q.Node], name: str) 
     assert judged.text.startswith("nodes share ") and name.replace("\\", "") in judged.text
 
 
+@pytest.mark.slow
 def test_a_cache_costs_nothing() -> None:
     """It makes no run go otherwise; nor is the class left changed."""
     before = dict(vars(Cached))

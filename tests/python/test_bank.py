@@ -14,6 +14,7 @@ OPTIONS = {"nodes": 6, "shards": 3}
 KINDS = ["bank", "list-append"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("protocol", "kind"), [("raft", "bank"), ("multi-paxos", "list-append")])
 def test_campaign(protocol, kind):
     """Half of a hundredth of each campaign that docs/reference/speed.md names."""

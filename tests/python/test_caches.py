@@ -144,6 +144,7 @@ def test_clocks_may_drift_by_one_percent(protocol, drift, told):
         assert ("clock rates differ by at most one percent" in str(verdict)) == (told == "old")
 
 
+@pytest.mark.slow
 @BOTH
 def test_campaigns_hold_within_the_drift_and_fail_beyond(protocol):
     inside = q.campaign(protocol, seeds=sized(40, 200), cache_lease="200ms", save=None)
@@ -153,6 +154,7 @@ def test_campaigns_hold_within_the_drift_and_fail_beyond(protocol):
     assert "assumption broken by skew" in str(outside)
 
 
+@pytest.mark.slow
 @BOTH
 @pytest.mark.parametrize("bug", [b["name"] for b in q.bugs("raft") if b["name"].startswith("cache-")])
 def test_mistakes_are_caught(protocol, bug):

@@ -15,6 +15,7 @@ def test_a_mistake_is_caught_by_its_property_and_its_run_replays():
         assert c.check().hash == violation.run["hash"]
 
 
+@pytest.mark.slow
 def test_a_failing_run_is_made_small():
     """The same property is violated under fewer faults, sooner; what does not fail, or not so, is refused."""
     violation = q.campaign("raft", seeds=40, bug="vote-before-sync").violations[0]
@@ -36,6 +37,7 @@ def test_a_failing_run_is_made_small():
         q.shrink(sound)
 
 
+@pytest.mark.slow
 def test_beyond_the_fault_model_the_broken_assumption_is_named():
     result = q.campaign("raft", seeds=120, outside=True)
     lied = [v for v in result.violations if v.assumption["broken_by"] == "lie"]

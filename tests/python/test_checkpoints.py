@@ -45,6 +45,7 @@ def test_by_the_clock(protocol: str) -> None:
         assert saved(c) == before  # nothing new, nothing written
 
 
+@pytest.mark.slow
 def test_drawn_checkpoints_among_crashes() -> None:
     """A node dies between any two effects of the step in which it saves, and nothing is lost."""
     for seed in range(30):

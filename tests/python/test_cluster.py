@@ -266,6 +266,7 @@ def test_status_and_inspect():
             c.inspect(1)
 
 
+@pytest.mark.slow
 def test_bug_is_caught():
     """A switched mistake violates its property within a few seeds; the seed is replayed to the same hash."""
     result = q.campaign("raft", seeds=60, bug="vote-before-sync")

@@ -76,6 +76,7 @@ def test_a_node_that_takes_no_proposals_says_so():
         assert c.propose("x").answer == b"x"
 
 
+@pytest.mark.slow
 def test_bench():
     """Single decrees take ten messages each among three, learning included; simulated ones retry at times."""
     [bare], [simulated] = q.bench("paxos/n3"), q.bench("paxos/n3-sim")
@@ -84,6 +85,7 @@ def test_bench():
     assert 10 <= float(simulated["note"].split()[0]) < 10.5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_campaign(protocol: str):
     """Default seeds are clean, make progress, and meet every condition; with jobs as without."""

@@ -34,6 +34,7 @@ def test_a_card_limits_large_values():
     assert report.goodput == pytest.approx(10 * 2**20 / (2 * 4100), rel=0.1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("share", [0, 0.1, 0.25, 0.5, 1])
 def test_chain_replication_is_as_fast_as_its_busiest_server(share: float):
     """Clients that resend after 0.2 s make no difference."""

@@ -80,6 +80,7 @@ def test_the_page_lists_every_lesson() -> None:
     assert lessons == sorted(path.stem for path in COURSE.glob("*.ipynb")) == list(SHOWN)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("lesson", SHOWN)
 def test_lesson(lesson: str, capsys: pytest.CaptureFixture[str]) -> None:
     """It shows what it speaks of, in some seconds of work, and is stored without outputs."""

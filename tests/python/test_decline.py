@@ -12,6 +12,7 @@ from live_support import PatientCluster
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/decline.py"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("strain", BENCH["STRAINS"])
 def test_who_fails_by_and_by_is_given_up_before_it_dies(strain):
     for seed in range(3):

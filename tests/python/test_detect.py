@@ -96,6 +96,7 @@ def test_heartbeats_for_a_wanted_quality():
         q.measure_network([1, 2])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("covariance", ["full", "diag"])
 def test_mixture_is_scikit_learns(covariance):
     mixture = pytest.importorskip("sklearn.mixture")

@@ -12,6 +12,7 @@ from live_support import PatientCluster, eventually
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/diagnosis.py"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", BENCH["KINDS"], ids=lambda kind: kind.__name__)
 def test_the_culprit_is_named(kind):
     right, wrong = BENCH["tried"](100, lambda r: [kind], 3)

@@ -234,6 +234,7 @@ def directed(verb, fields):
         return str(error)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("verb", [verb["verb"] for verb in q.verbs()])
 def test_fields_of_plans(verb):
     fields = {field["name"]: field for field in q.verbs()[verb]["fields"]}
@@ -279,6 +280,7 @@ WORKLOAD = {
 OPERATIONS = {"kv": "get", "register": "read", "counter": "read", "lock": "acquire", "values": "propose"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("machine", OPERATIONS)
 def test_fields_of_workloads(machine):
     """Each changes the run, or warns that it means nothing to the machine."""
@@ -511,6 +513,7 @@ def test_workloads_of_larger_calls_warn_too(call):
         call("raft", seeds=1, workload=load, **({"machine": "counter"} if call is q.sweep else {}))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("call", LARGER, ids=lambda call: call.__name__)
 def test_parameters_of_larger_calls(call):
     def shown(**named):

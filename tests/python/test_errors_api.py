@@ -181,6 +181,7 @@ def _own_methods(one: Any) -> list[str]:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("shown", OBJECTS)
 def test_every_method_says_what_is_wrong(shown: str) -> None:
     """Each with a fresh object, which it may use up."""
@@ -191,6 +192,7 @@ def test_every_method_says_what_is_wrong(shown: str) -> None:
     assert not found, "\n" + "\n".join(found)
 
 
+@pytest.mark.slow
 def test_every_function_says_what_is_wrong() -> None:
     """And every class that users make: those that are given a handle are made by others."""
     inner = {"Trace", "Client", "Pending", "History", "Remote", "Node", "StateMachine", "SeedRun"}

@@ -30,6 +30,7 @@ def test_a_lost_write_is_a_step():
     assert "from n1; it crashes before its write is durable" in result.steps[1]["says"]
 
 
+@pytest.mark.slow
 def test_each_reduction_can_be_switched_off(capsys: pytest.CaptureFixture[str]):
     both = q.explore("raft", proposals=RIVALS, timeouts=1)
     assert "symmetry: on, of nodes and values; partial order: on" in str(both)

@@ -187,6 +187,7 @@ def test_the_order_of_a_dict_counts_only_where_it_matters():
     assert q.explore(unordered, proposals=["a"]).distinct == 4**3
 
 
+@pytest.mark.slow
 def test_byzantine_nodes():
     """Of four nodes one may lie, and two may not."""
     bracha = loaded(str(EXAMPLES / "bracha.py"))

@@ -78,6 +78,7 @@ def outage(timeout: float, seed: int) -> float:
         return (c.now - crash) * 1e3
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("timeouts", ["12-24", "25-50", "50-100", "100-200", "150-300"])
 def test_elections_take_as_long_as_published(timeouts):
     """The paper's network is not described exactly: one latency fits all rows."""
@@ -88,6 +89,7 @@ def test_elections_take_as_long_as_published(timeouts):
     assert abs(np.mean(found) / float(published["mean"]) - 1) < 0.12
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew", [0.5, 0.99, 1.0, 2.5])
 def test_keys_follow_zipf(skew):
     """Key k of n is asked for with a probability in proportion to k ** -skew."""
@@ -148,6 +150,7 @@ def test_a_probability_is_the_share_of_messages(verb, arrive):
     assert abs(len(found) / sent - arrive) < 5 * (0.2 * 0.8 / sent) ** 0.5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("latency", [0.1, 0.2])
 def test_votes_split_as_often_as_three_candidates_stand_at_once(latency):
     """Of four survivors whose timeouts are uniform: Ongaro 2014, section 9.3."""

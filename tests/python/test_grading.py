@@ -64,6 +64,7 @@ def hand_ins(tmp_path):
     return tmp_path
 
 
+@pytest.mark.slow
 def test_one_hand_in_keeps_no_other_from_its_marks(hand_ins, capsys, monkeypatch):
     """An endless loop, a syntax error, nothing at all: each has a grade, and a reason."""
     monkeypatch.setattr(watchdog, "_PERIOD", 0.02)

@@ -36,6 +36,7 @@ def test_a_scan_goes_on_behind_the_longest_keys():
         assert [k for k, _ in client.scan()] == keys
 
 
+@pytest.mark.slow
 def test_clients_that_are_done_make_room_for_others():
     with q.Cluster(seed=7, record="none") as c:
         for _ in range(40):

@@ -10,6 +10,7 @@ import shutil
 import signal
 from pathlib import Path
 
+import pytest
 import quorate as q
 from live_support import PATIENCE, ByHand, eventually
 
@@ -43,6 +44,7 @@ def power_cut(c: q.Cluster, choose: random.Random, nodes: int) -> None:
     c.heal()
 
 
+@pytest.mark.slow
 def test_nothing_is_lost_that_one_log_has() -> None:
     """The leader's log has all that was acknowledged. An empty log may be a wrong disk's: then the nodes
     wait.

@@ -127,6 +127,7 @@ def test_a_plan_and_a_fork_know_of_it(protocol: str) -> None:
             assert c.hash == other.hash and c.check().ok
 
 
+@pytest.mark.slow
 @BOTH
 def test_a_campaign_draws_changes(protocol: str) -> None:
     result = q.campaign(protocol, 40, changes=True)

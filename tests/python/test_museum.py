@@ -14,6 +14,7 @@ from quorate.prove import listed, prove
 QUORATE = [sys.executable, "-m", "quorate"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("exhibit", EXHIBITS, ids=lambda x: x.name)
 def test_exhibit(exhibit: Exhibit):
     """Within 1,000 seeds (these need fewer), by the named property; the story is told."""

@@ -54,6 +54,7 @@ def few_events(run):
     return "too many events" if run.cluster.events > 12000 else None
 
 
+@pytest.mark.slow
 def test_a_class_runs_in_campaigns_and_its_failing_run_is_found_again(tmp_path):
     result = q.campaign(FirstWins, seeds=12, events=1000, properties=[everybody_knows], save=tmp_path)
     assert result.properties["agreement"] and result.properties["everybody-knows"]

@@ -145,6 +145,7 @@ def test_live_nodes_read_so_too():
         assert c.check()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", ["commit-in-lease", "lease-from-answer"])
 def test_mistakes_with_leases_are_caught(bug):
     """Their campaigns draw leases, and leaders that are cut off while they have one."""

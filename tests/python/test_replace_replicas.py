@@ -49,6 +49,7 @@ def test_one_of_nine_nodes_dies_under_load(protocol):
         assert max(m["times"][shard, True]) < 1.5 * max(m["times"][shard, False])
 
 
+@pytest.mark.slow
 @BOTH
 def test_the_new_member_learns_and_votes_before_the_old_one_goes(protocol):
     with cluster(protocol) as c:
@@ -87,6 +88,7 @@ def test_a_shard_without_its_majority_is_not_rebuilt(protocol):
         assert members(c)[0] == [2, 3, 4] and read(c.client()) == KEYS
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("fault", ["crash", "fill"])
 @BOTH
 def test_a_learner_that_fails_is_replaced_too(protocol, fault):
@@ -146,6 +148,7 @@ def test_a_replaced_node_returns_and_takes_a_share_again(protocol, disk):
         assert set(held(c).values()) == {3} and read(c.client()) == KEYS and c.check().ok
 
 
+@pytest.mark.slow
 @BOTH
 def test_a_replacement_continues_after_a_restart_of_all_nodes(protocol):
     with cluster(protocol) as c:
@@ -192,6 +195,7 @@ def test_reports_follow_the_new_members():
         c.run_until("replicated", timeout=1)
 
 
+@pytest.mark.slow
 @BOTH
 def test_random_faults(protocol):
     result = q.campaign(protocol, seeds=sized(10, 30), nodes=5, shards=3, replace_after="100ms", save=None)

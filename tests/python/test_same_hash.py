@@ -15,6 +15,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 SCENARIO = ROOT / "tests" / "scenarios" / "same_hash"
 BUILD = Path(os.environ.get("QUORATE_BUILD", ROOT / "build" / "dev"))
+pytestmark = pytest.mark.quick
 
 
 def printed(command: list[str], **environment: str) -> str:

@@ -63,6 +63,7 @@ class Forgetful(abd.Register):
     writes_back = False
 
 
+@pytest.mark.slow
 def test_abd_is_linearizable_only_if_reads_write_back():
     assert len((EXAMPLES / "register.py").read_text().splitlines()) < 60
     load = {"clients": 8, "think": "20ms", "timeout": "30ms", "mix": {"read": 19, "write": 1}}
@@ -216,6 +217,7 @@ def test_bad_byzantine_nodes_are_refused(protocol, byzantine, error, says):
 # ---- many nodes ----
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes, seeds", [(10, 100), (100, 40), (1000, 3)])
 def test_push_gossip_takes_the_rounds_of_the_theory(nodes, seeds):
     mean = statistics.mean(gossip.rounds(nodes, seed)[0] for seed in range(1, seeds + 1))

@@ -297,6 +297,7 @@ def test_the_random_stream_is_the_clusters():
         assert first != other.propose("x", node=1).answer
 
 
+@pytest.mark.slow
 def test_refusals_take_time():
     """A node that refuses at once is asked again, but never twice at one time: the call ends."""
     with q.Cluster(Stubborn, seed=1) as c:
@@ -359,6 +360,7 @@ def test_what_is_no_protocol_is_refused():
         q.Cluster(Unjudged)
 
 
+@pytest.mark.slow
 def test_twice_names_the_first_event_that_differs():
     """A seed of a deterministic script runs alike in fresh processes; one that goes by a set's order does
     not.
@@ -376,6 +378,7 @@ def test_twice_names_the_first_event_that_differs():
         q.twice(Local)
 
 
+@pytest.mark.slow
 def test_grades():
     """Points a property, all or nothing; seeds behind a secret; JSON."""
 

@@ -112,6 +112,7 @@ def test_runs_repeat_and_fork():
     assert c.hash == fork.hash and c.fingerprint == fork.fingerprint
 
 
+@pytest.mark.slow
 def test_random_faults():
     for protocol in ("raft", "multi-paxos"):
         result = q.campaign(protocol, seeds=sized(12, 60), nodes=6, shards=3, save=None)
@@ -123,6 +124,7 @@ def test_a_learner_that_lags_under_load_is_not_stuck():
     assert q.campaign("raft", seeds=range(422, 423), nodes=6, shards=3, replace_after="100ms", save=None).ok
 
 
+@pytest.mark.slow
 def test_a_mistake_is_found_and_names_its_shard():
     result = q.campaign("raft", seeds=sized(12, 100), nodes=6, shards=3, bug="vote-before-sync", save=None)
     assert not result.ok

@@ -169,6 +169,7 @@ def events(c):
     return c.measures()["events"]
 
 
+@pytest.mark.slow
 def test_a_workload_asks_until_the_end_and_as_often_as_its_cluster_says():
     """Also where a function measures; `client_retry` counts unless the workload says otherwise."""
     fields = {"seeds": 1, "nodes": 3, "time": 5}
@@ -217,6 +218,7 @@ def test_the_shell_reads_a_file(tmp_path):
         assert wrong.returncode == 2 and said in wrong.stderr and "Traceback" not in wrong.stderr
 
 
+@pytest.mark.slow
 def test_dask_gives_the_same(swept):
     distributed = pytest.importorskip("distributed", reason="dask.distributed is not installed")
     with (
@@ -236,6 +238,7 @@ def plain(report):
     return {name: value for name, value in report.items() if name not in ("seconds", "jobs")}
 
 
+@pytest.mark.slow
 def test_campaigns_are_joined_from_what_workers_ran(tmp_path):
     fields = {"bug": "vote-before-sync", "seeds": range(1, 41)}
     here = q.campaign("raft", save=tmp_path / "here", **fields)

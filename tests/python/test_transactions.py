@@ -79,6 +79,7 @@ def test_three_phase_commit_does_not_block():
         assert verdict.ok and verdict.transactions["undecided"] == verdict.transactions["times_blocked"] == 0
 
 
+@pytest.mark.slow
 def test_three_phase_commit_is_split_by_a_partition():
     """Outside of its fault model: a seed finds it, and the broken assumption is named."""
     result = q.campaign("3pc", seeds=100, outside=True, jobs=1)
@@ -123,6 +124,7 @@ def test_values_and_load():
             c.load(clients=1, operations=1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", ["commit-before-decision-durable", "refuse-after-yes"])
 def test_mistakes_are_caught(bug: str):
     """By the property that the list of mistakes names."""

@@ -250,6 +250,7 @@ def test_staleness_follows_the_formula(case):
     assert abs(STALENESS["stale"](*case, trials) - p) <= 3 * (p * (1 - p) / trials) ** 0.5
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("write", "p"), [("SSD", 0.974), ("DISK", 0.439)])
 def test_fresh_reads_as_published(write, p):
     trials = 300

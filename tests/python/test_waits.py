@@ -146,6 +146,7 @@ def test_an_interrupted_campaign_keeps_what_it_found(tmp_path: Path) -> None:
     assert q.replay(tmp_path / files[0]).check().verdict == "violated"
 
 
+@pytest.mark.slow
 def test_the_files_are_those_of_the_first_seeds(tmp_path: Path) -> None:
     """Whatever the jobs; and a folder that is none is told before anything runs."""
     campaigns = [
