@@ -268,6 +268,7 @@ def test_what_is_no_time():
         d.observe(1700000000000)  # milliseconds since 1970
 
 
+@pytest.mark.quick  # the check for live clusters would come between the caller and the warning
 def test_figures_that_cannot_be_seconds():
     """One warning, at the user's line, where nearly every arrival is a mistake, or nobody waits so long."""
     ms = [100.0 * i for i in range(5000)]
