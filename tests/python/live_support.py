@@ -19,10 +19,9 @@ from typing import Any
 
 import pytest
 import quorate as q
-from quorate.remote import node_command
+from quorate._deploy.remote import node_command
 
 PATIENCE = 120.0  # seconds; only a hang reaches this, however busy the machine is
-LONG_FORM = "QUORATE_LONG" in os.environ  # make test-long
 STEADY = {"election_timeout": "600ms"}  # for tests that need one leader throughout
 
 

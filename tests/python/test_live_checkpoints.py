@@ -8,7 +8,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from live_support import LONG_FORM, STEADY, PatientCluster
+from live_support import STEADY, PatientCluster
+from sizes import LONG_FORM
 
 VALUE = "v" * (255 * 1024)
 KEYS = 256 if LONG_FORM else 64  # 64 MiB, or 16

@@ -14,7 +14,8 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import LONG_FORM, PATIENCE, PatientCluster, eventually
+from live_support import PATIENCE, PatientCluster, eventually
+from sizes import LONG_FORM
 from test_readme import FIRST_CLUSTER, ROOT, blocks, lua_environment
 
 APART = ("ipc", "tcp")

@@ -9,10 +9,10 @@ from types import SimpleNamespace
 
 import pytest
 import quorate as q
-from live_support import LONG_FORM
 from quorate._soak.growth import SPARE, Amounts, Growth, growth
 from quorate._soak.soak import FAULTS, PATIENCE, _write, choose_faults, soak, trouble
 from quorate.cli import main
+from sizes import LONG_FORM
 
 
 def live() -> None:
