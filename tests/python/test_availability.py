@@ -12,6 +12,7 @@ import quorate as q
 BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/availability.py"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("nodes", [3, 5])
 @pytest.mark.parametrize("mttf", BENCH["RATES"])
 def test_availability_is_what_the_formula_says(nodes, mttf):

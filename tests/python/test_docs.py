@@ -41,11 +41,12 @@ def command_lines(page: Path) -> Iterator[str]:
 @pytest.mark.parametrize("page", DOCS, ids=name_of)
 def test_command_lines_are_ones(page: Path) -> None:
     """The command line's own parser takes each of them."""
+    arguments = parser()
     for line in command_lines(page):
         words = shlex.split(line, comments=True)[1:]
         try:
             with contextlib.redirect_stderr(io.StringIO()) as said:
-                parser().parse_args(words)
+                arguments.parse_args(words)
         except SystemExit:
             # One that is only named stands for its help: `quorate grade`.
             assert len(words) == 1 and "required" in said.getvalue(), f"{line}: {said.getvalue()}"

@@ -138,6 +138,7 @@ def needs_of(option, table, folder):
     return met, unmet
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_options(protocol, tmp_path):
     table = {option["name"]: option for option in q.options(protocol)}

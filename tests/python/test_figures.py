@@ -130,6 +130,7 @@ def flights(plan: q.Plan | None = None, **options: object) -> tuple[np.ndarray, 
         return np.array([(time - sent[link]) / 1e6 for link, time in came]), len(sent)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", SPREADS)
 def test_messages_take_the_time_of_their_distribution(name):
     given, quantile = SPREADS[name]

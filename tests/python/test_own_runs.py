@@ -114,6 +114,7 @@ def test_the_states_of_built_in_protocols():
     assert int(q.replay(found.run).check()["terms"].text) > 0
 
 
+@pytest.mark.slow
 def test_the_commands_take_a_file_and_say_when_it_has_changed_or_is_gone(tmp_path, capsys):
     def command(code: int, *words: object) -> str:
         assert main(list(map(str, words))) == code
@@ -254,6 +255,7 @@ def no_value_twice(run):
     assert len(values) == len(set(values))
 
 
+@pytest.mark.slow
 def test_a_request_that_is_sent_again_can_be_recognised():
     """Clients resend, and networks duplicate: a node that does not look executes requests twice."""
     common = {"seeds": 20, "nodes": 1, "events": 1000, "properties": [no_value_twice]}
