@@ -7,6 +7,7 @@ The last two need no mark: the test is skipped when it tries. A test that is mar
 from __future__ import annotations
 
 import functools
+import multiprocessing.process
 import subprocess
 from collections.abc import Generator
 from typing import Any
@@ -42,8 +43,9 @@ def allow_only_simulation(patch: pytest.MonkeyPatch) -> None:
             pytest.skip("not quick: it opens a live cluster")
         open_cluster(*args, **options)
 
-    def start_no_process(process: subprocess.Popen[Any], *args: Any, **options: Any) -> None:
+    def start_no_process(*args: Any, **options: Any) -> None:
         pytest.skip("not quick: it starts a process")
 
     patch.setattr(q.Cluster, "__init__", open_simulated)
     patch.setattr(subprocess.Popen, "__init__", start_no_process)
+    patch.setattr(multiprocessing.process.BaseProcess, "start", start_no_process)

@@ -276,6 +276,7 @@ def test_campaigns_take_a_workload():
     assert many.hash != few.hash
 
 
+@pytest.mark.slow
 def test_a_fault_model_bounds_crashes():
     """Without recovery at most so many nodes crash and stay down, and the others make progress."""
 

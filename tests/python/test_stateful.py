@@ -6,9 +6,13 @@ from __future__ import annotations
 
 import contextlib
 
+import pytest
 import quorate as q
 from hypothesis import HealthCheck, settings, strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
+from sizes import sized
+
+pytestmark = pytest.mark.slow
 
 NODES = 5
 KEYS = ["a", "b", "c"]
@@ -127,5 +131,5 @@ class Breaker(RuleBasedStateMachine):
 
 TestBreaker = Breaker.TestCase
 TestBreaker.settings = settings(
-    max_examples=150, stateful_step_count=50, deadline=None, suppress_health_check=list(HealthCheck)
+    max_examples=sized(40, 150), stateful_step_count=50, deadline=None, suppress_health_check=list(HealthCheck)
 )

@@ -254,6 +254,7 @@ def test_campaigns_are_joined_from_what_workers_ran(tmp_path):
     assert files[0] == files[1]
 
 
+@pytest.mark.slow
 def test_grades_and_proofs_are_the_same_from_workers():
     from quorate.museum import EXHIBITS
     from quorate.prove import prove
