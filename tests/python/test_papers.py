@@ -13,6 +13,8 @@ pytest.importorskip("pandas")
 pytest.importorskip("matplotlib").use("Agg")
 from matplotlib import pyplot as plt  # noqa: E402
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).resolve().parents[2]
 PAPERS = ROOT / "examples" / "papers"
 
@@ -37,7 +39,6 @@ def elections():
     return run("raft-elections", TRIALS=200)["table"]
 
 
-@pytest.mark.slow
 def test_raft_is_without_a_leader_as_long_as_published(elections):
     assert elections.ratio.tolist() == pytest.approx([1] * 9, abs=0.12)
 
@@ -56,14 +57,12 @@ def test_chain_replication_is_ahead_of_primary_backup():
     assert (table.chain > table.primary).iloc[1:-1].all()
 
 
-@pytest.mark.slow
 def test_every_node_makes_a_leader_slower():
     table = run("leader-bottleneck", SEEDS=1, CLIENTS=[1, 16])["table"]
     for name in ("raft", "multi-paxos"):
         assert table[name].tolist() == pytest.approx(table.formula.tolist(), rel=0.03)
 
 
-@pytest.mark.slow
 def test_detectors_trade_mistakes_for_time():
     found = run("accrual-detectors", HEARTBEATS=100_000)
     table = found["table"].query("quality != 'duration'")  # rare long mistakes need the whole run

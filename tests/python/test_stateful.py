@@ -131,5 +131,8 @@ class Breaker(RuleBasedStateMachine):
 
 TestBreaker = Breaker.TestCase
 TestBreaker.settings = settings(
-    max_examples=sized(40, 150), stateful_step_count=50, deadline=None, suppress_health_check=list(HealthCheck)
+    max_examples=sized(40, 150),
+    stateful_step_count=50,
+    deadline=None,
+    suppress_health_check=list(HealthCheck),
 )
