@@ -1,4 +1,4 @@
-/* Campaigns in tests: run one, look at its report. What goes wrong ends the test with the report's own words. */
+/* Runs a campaign in a test and checks its report. A failed check ends the test with the text of the report. */
 #pragma once
 
 #include <jansson.h>
@@ -6,18 +6,19 @@
 
 #include "support/sanitized.h"
 
-/* Whether random tests run all their seeds: with QUORATE_LONG (make test-long), and never under a sanitizer, which looks
- * for other mistakes and takes ten times as long. */
+/* Whether random tests run all their seeds: with QUORATE_LONG (make test-long), and never under a sanitizer, which
+ * looks for other mistakes and takes ten times as long. */
 #define LONG_FORM (!SANITIZED && getenv("QUORATE_LONG") != NULL)
 /* How many of `count` seeds a test runs. */
 #define CAMPAIGNS_SEEDS(count) (LONG_FORM ? (count) : (count) / 5)
 
-/* The report of the campaign of that spec (JSON), run to its end; the caller's, for json_decref. */
+/* Runs the campaign of that spec (JSON) to its end and returns the report. The caller calls json_decref. */
 json_t *campaigns_run(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* No violation, no stuck run and no error. Every condition that such a campaign must meet was met; this is not asked
  * under a sanitizer. */
 void campaigns_expect_clean(const json_t *report);
 /* How many seeds violated that property. */
 json_int_t campaigns_hits(const json_t *report, const char *property);
-/* The property catches the mistake within `limit` seeds. It stops at the first seeds that do. */
+/* Expects the property to catch the mistake within `limit` seeds. The campaign stops at the first seeds that catch
+ * it. */
 void campaigns_expect_caught(const char *protocol, const char *bug, const char *property, int limit);

@@ -1,4 +1,4 @@
-/* A folder for one test, on a disk and not in memory; cmocka's set-up and tear-down. */
+/* A folder for one test, on a real disk and not in memory; cmocka's set-up and tear-down. */
 #pragma once
 
 extern char folder[64]; /* its path */

@@ -1,5 +1,5 @@
-/* The inbox of one actor, number 0, with its authentication and guard as in a live cluster, and nobody else: what comes is taken by the
- * test. Its peers are to be found nowhere. */
+/* The inbox of a single actor, number 0, with authentication and guard as in a live cluster. No other actor runs: the
+ * test takes the messages that arrive, and the actor's peers are unreachable. */
 #pragma once
 
 #include "runtime/live/live.h"

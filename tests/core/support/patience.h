@@ -13,6 +13,6 @@ static inline void nap(void) {
     nanosleep(&(struct timespec){0, 1000000}, NULL);
 }
 
-/* Until it holds, or patience ends. The test asserts afterwards what it has waited for. */
+/* Waits until the condition holds or the time limit is reached. The test asserts the condition afterwards. */
 #define WAIT_UNTIL(condition) \
     for (int left_ = PATIENCE_MS; left_ && !(condition); left_--) nap()

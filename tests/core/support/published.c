@@ -9,7 +9,7 @@ static bool is_line(const char *line, const char *text) {
     return !strncmp(line, text, strlen(text)) && line[strlen(text)] == '\n';
 }
 
-/* An expectation that has empty lines itself stands between two pairs of dashes. */
+/* An expected output that contains empty lines is enclosed by two pairs of dashes. */
 static void read_wanted(FILE *f, struct buffer *wanted) {
     char line[1024];
     bool framed = false, first = true;

@@ -1,6 +1,6 @@
-/* The tables of changes of members. Their library makes any number of changes in one call, of which the caller says whether it is
- * `simple` or joint, and keeps where each node's next entry lies; ours are asked for what each does to a configuration, and whether two
- * are so near that one step leads from one to the other. See published.h. */
+/* The tables of membership changes. Their library makes any number of changes in one call, which the caller marks as
+ * `simple` or joint, and tracks each node's next index. Our code computes the effect of each change on a configuration,
+ * and whether two configurations are close enough for a single step. See published.h. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,7 +17,7 @@ static bool takes_part(const struct configuration *c, int id) {
     return set_has(&c->voters, id) || set_has(&c->before, id) || set_has(&c->learners, id);
 }
 
-/* "v1 l2 r3 u4": votes, learns, is removed, is told something that is no part of this. NULL, or why not. */
+/* Applies "v1 l2 r3 u4": add a voter, add a learner, remove, update (ignored here). Returns NULL or the error. */
 static const char *apply(struct changer *c, const char *text) {
     for (text += strspn(text, " \n"); *text; text += strspn(text, " \n")) {
         char what = *text, *end;
@@ -71,7 +71,7 @@ static void print_set(struct buffer *out, const char *name, const struct member_
     buffer_printf(out, ")");
 }
 
-/* Who still votes in the old configuration learns only once that is left. */
+/* A voter of the old configuration becomes a learner only when the cluster leaves that configuration. */
 static void print(const struct changer *c, struct buffer *out) {
     struct member_set now = c->config.learners, later = c->config.learners;
     for (size_t i = 0; i < QUORUM_WORDS; i++) {

@@ -46,7 +46,7 @@ static void case_read(struct table_case *c, const char *line) {
     if (values) values_read(c, strchr(values, '('));
 }
 
-/* A bar as long as the number of voters behind this one. */
+/* Each voter's bar is as long as the number of voters with a lower index. */
 static void picture_print(const struct table_case *c, struct buffer *out) {
     struct member_set all = set_union(&c->raft.config.voters, &c->raft.config.before);
     int n = (int)set_count(&all);

@@ -1,9 +1,9 @@
-/* The scripts: what is done to nodes, and how each stands behind every block. Ours agree where no message is under way; else theirs may
- * have another one out. Differences that are none:
+/* The scripts: commands to nodes, and the state of each node after every block. Our states agree where no message is in
+ * flight; elsewhere their library may have sent a different message. Two differences are compensated for:
  *
- *   - Their nodes begin with a snapshot, ours with nothing: ours count from there, and `base` is added.
- *   - They tell a follower at once what is committed, ours with the next request: so `stabilize` ends with a heartbeat of a leader whose
- *     followers do not know it yet.
+ *   - Their nodes start with a snapshot and ours start empty, so `base` is added to our indices.
+ *   - They tell a follower the commit index at once, and we do so with the next request. So `stabilize` ends with a
+ *     heartbeat from each leader whose followers do not know it yet.
  *
  * See published.h. */
 #include <stdlib.h>
@@ -12,16 +12,17 @@
 #include "support/published.h"
 #include "support/raft_net.h"
 
-#define ELECTION_TICKS 3 /* theirs, of an election timeout */
+#define ELECTION_TICKS 3 /* their ticks per election timeout */
 
 struct script {
     struct net *net;
     uint64_t base;
-    unsigned patience[NET_NODES + 1]; /* ticks after which it stands for election; 0: one timeout */
+    unsigned patience[NET_NODES + 1]; /* ticks until the node starts an election; 0: one timeout */
     bool empty[NET_NODES + 1];        /* began later, without their snapshot */
 };
 
-/* "1 2 drop=(3,4)": from where numbers begin. Those that are no node's are an index, or a value. */
+/* Parses the numbers at the start of a text such as "1 2 drop=(3,4)". Numbers too large for a node are indices or
+ * values, and are skipped. */
 static struct member_set numbers(const char *text) {
     struct member_set found = {0};
     char *end;
@@ -38,9 +39,9 @@ static uint16_t first_of(const struct member_set *s) {
     return i;
 }
 
-/* ---- what is done ---- */
+/* ---- commands ---- */
 
-/* From the beginning, and not by a change. */
+/* Makes them learners in the initial configuration, without a membership change. */
 static void add_learners(struct script *s, const struct member_set *learners) {
     for (uint16_t i = 1; i <= s->net->count; i++) {
         net_start(s->net, i);
@@ -57,7 +58,7 @@ static void add_nodes(struct script *s, const char *arguments) {
     const char *inflight = strstr(arguments, "inflight=");
     uint16_t count = (uint16_t)strtoul(arguments, NULL, 10);
     char most[16];
-    if (s->net) { /* one that the others know already */
+    if (s->net) { /* starts nodes that the others already know */
         for (uint16_t i = 1; i <= s->net->count && count; i++) {
             if (s->net->nodes[i].up) continue;
             s->empty[i] = true;
@@ -88,7 +89,7 @@ static void add_nodes(struct script *s, const char *arguments) {
     }
 }
 
-/* Its time alone has passed. */
+/* Times out this node only. */
 static void time_out(struct script *s, uint16_t node, bool stands) {
     struct raft *r = net_raft(s->net, node);
     r->contact_mono -= r->options.election_timeout;
@@ -114,7 +115,7 @@ static void drop(struct script *s, const struct member_set *to) {
         if (set_has(to, s->net->frames[i].to)) net_drop(s->net, i);
 }
 
-/* Some follower among them has not heard what it has committed. */
+/* Whether one of these followers has not yet learned the leader's commit index. */
 static bool is_ahead(const struct script *s, uint16_t leader, const struct member_set *among) {
     const struct raft *l = s->net->nodes[leader].state;
     if (!l || !set_has(among, leader) || !raft_leads(l)) return false;
@@ -135,7 +136,7 @@ static void stabilize(struct script *s, struct member_set among) {
     }
 }
 
-/* What only shows or reports something changes nothing. */
+/* Commands that only print something are ignored. */
 static void carry_out(struct script *s, const char *command) {
     const char *arguments = command + strcspn(command, " ");
     struct member_set who = numbers(arguments), dropped = {0};
@@ -166,7 +167,7 @@ static void carry_out(struct script *s, const char *command) {
     }
 }
 
-/* ---- how they stand ---- */
+/* ---- states of the nodes ---- */
 
 static void print_node(const struct script *s, uint16_t id, struct buffer *out) {
     static const char *const roles[] = {[QRT_ROLE_FOLLOWER] = "Follower",
@@ -184,7 +185,7 @@ static void print_node(const struct script *s, uint16_t id, struct buffer *out) 
     buffer_printf(out, "\n");
 }
 
-/* What the reference has behind the next block; true: nothing is under way there. */
+/* Reads the reference states after the next block. Returns true if no message is in flight there. */
 static bool read_states(FILE *states, char *head, size_t size, struct buffer *wanted) {
     char line[4096];
     long at = ftell(states);

@@ -42,7 +42,7 @@ void net_drop_all(struct net *n) {
 bool net_message(const struct net *n, size_t i, struct message *m) {
     return wire_decode_unsealed(n->frames[i].data, m);
 }
-/* What others know of a member that sent this. */
+/* Records what this message proves to others about its sender's term and log. */
 static void net_prove(struct net *n, uint16_t to, const struct message *m) {
     struct proof p, *old = &n->nodes[m->from].proved;
     if (!n->nodes[to].up || !raft_proves(n->nodes[to].state, m, &p)) return;
@@ -94,7 +94,7 @@ static void net_checkpoint(struct net_node *node, const struct effect *e, struct
     blob_unref(&node->checkpoint_blob);
     node->checkpoint_blob = blob;
     node->checkpoint_due = true;
-    /* Records in front that the checkpoint makes superfluous go, durable or not: they were flushed first. */
+    /* Drops the leading records that the checkpoint supersedes. All records are flushed first. */
     node->durable = node->record_count;
     size_t gone = 0;
     while (gone < node->record_count && node->records[gone].index <= e->index) gone++;
@@ -218,7 +218,7 @@ static void net_tell_checkpoint(struct net *n, uint16_t id, bool recovered) {
     blob_unref(&blob);
 }
 
-/* Everything written is durable: what waited for it goes, then the protocol hears of it. */
+/* Makes all writes durable, sends the messages that waited for them, and then notifies the protocol. */
 void net_flush(struct net *n, uint16_t id) {
     struct net_node *node = &n->nodes[id];
     if (!node->up) return;
@@ -275,7 +275,8 @@ void net_step(struct net *n, uint16_t id, struct event *event) {
     net_after(n, id);
 }
 
-/* It has what it has proved, but for what others committed for it as a leader, which its own disk may not have come to yet. */
+/* Checks that a restarted node still has what its messages proved. A leader is exempt: its followers may have committed
+ * entries that had not reached its own disk. */
 static void net_recall(struct net *n, uint16_t id) {
     struct net_node *node = &n->nodes[id];
     const struct proof *p = &node->proved;

@@ -1,14 +1,13 @@
-/* A small cluster of Raft instances for tests: a bag of messages delivered in any order, disks that forget
- * what was not flushed, crashes between any two effects, and the promises of the paper checked as they are
- * made:
+/* A small cluster of Raft instances for tests: a bag of messages delivered in any order, disks that forget what was not
+ * flushed, crashes between any two effects, and the promises of the paper checked as they are made:
  *
  *   - at most one leader a term (5.2);
  *   - what is applied at an index is the same entry, with the same history, everywhere (5.4.3);
  *   - a read is answered from a state that holds all that was applied anywhere when it was asked (6.4);
- *   - what a member's messages have proved of it, it still has after a restart with its disk.
+ *   - a member that restarts with its disk still has the term and entries that its messages proved.
  *
- * A broken promise is recorded in net.broken rather than asserted, because some tests switch a mistake on and
- * want to see it. The machine is its own prefix hash: a snapshot is (index, hash) and some padding. */
+ * A broken promise is recorded in net.broken rather than asserted, because some tests switch a mistake on and want to
+ * see it. The machine is its own prefix hash: a snapshot is (index, hash) and some padding. */
 #pragma once
 
 #include "protocol/raft/raft.h"
@@ -43,22 +42,22 @@ struct net_node {
     int64_t mono, timers[NET_TIMERS]; /* deadlines; INT64_MAX: not set */
     struct net_record *records;       /* the disk; the first `durable` of them are synced */
     size_t record_count, record_capacity, durable;
-    uint64_t written, stored; /* records of this life, and how many of them were told to be durable */
+    uint64_t written, stored; /* records written since the node started, and how many of them were reported durable */
     struct net_held *held;
     size_t held_count, held_capacity;
     uint64_t checkpoint_index, checkpoint_term, checkpoint_hash;
     struct buffer checkpoint_meta;
     struct blob *checkpoint_blob;
-    bool checkpoint_due; /* durable, not yet told */
+    bool checkpoint_due; /* durable, not yet reported */
     uint64_t applied, applied_hash;
     int lives;
-    struct proof proved; /* the latest that a message of it has proved to anybody, */
-    bool led;            /* by its word as a leader */
+    struct proof proved; /* the latest term and entry that one of its messages has proved */
+    bool led;            /* it sent that message as a leader */
 };
 
 struct net {
-    uint16_t count, spares, members[NET_NODES]; /* spares: the last ones; who is added is started */
-    uint16_t places;                            /* there may be successors, so that count grows; 0: none */
+    uint16_t count, spares, members[NET_NODES]; /* spares are the last nodes; they start when added */
+    uint16_t places;                            /* places for successors, which raise count; 0: no successors */
     struct raft_options options;
     uint64_t bugs, seed;
     struct random random;
@@ -101,7 +100,7 @@ void net_start(struct net *n, uint16_t node); /* nothing when it is up */
 void net_crash(struct net *n, uint16_t node, enum net_fate fate);
 void net_flush(struct net *n, uint16_t node);
 void net_step(struct net *n, uint16_t node, struct event *event);
-/* It takes a snapshot now, and keeps so many of the entries before it. */
+/* The node takes a snapshot now, and keeps that many of the entries before it. */
 void net_compact(struct net *n, uint16_t node, uint64_t keep);
 /* Feeds a message that no node sent. */
 void net_inject(struct net *n, uint16_t to, struct message *m, uint16_t from);
@@ -112,8 +111,7 @@ void net_drop_all(struct net *n);
 void net_duplicate(struct net *n, size_t i);
 bool net_message(const struct net *n, size_t i, struct message *m);
 void net_settle(struct net *n); /* in order, until nothing is left */
-/* Delivers, in order, the messages of that kind between those two (0: any), and those of that kind that
- * follow. */
+/* Delivers, in order, the messages of that kind between those two nodes (0: any), including those sent as a result. */
 void net_deliver_kind(struct net *n, uint8_t kind, uint16_t from, uint16_t to);
 /* Elects that node, with everything that can be delivered delivered; fails the test when it does not come to
  * lead. */
@@ -121,7 +119,7 @@ void net_elect(struct net *n, uint16_t node);
 /* How many messages of that kind are under way from one node to another (0: any). */
 size_t net_count(const struct net *n, uint8_t kind, uint16_t from, uint16_t to);
 
-/* Moves the clock to the earliest timer of an up node and fires it; false when none is set. */
+/* Moves the clock to the earliest timer of an up node and fires it; false if no timer is set. */
 bool net_fire_next(struct net *n);
 void net_timer(struct net *n, uint16_t node, uint32_t id);
 /* The node's election timeout has passed and its timer fires. */
@@ -134,7 +132,8 @@ uint16_t net_leader(struct net *n); /* of the highest term; 0 none */
 
 uint64_t net_propose(struct net *n, uint16_t node, const char *text); /* the token */
 uint64_t net_read(struct net *n, uint16_t node);
-/* Asks a node for a change of the cluster itself (enum change); why it refuses. whom 0: nobody by name. */
+/* Asks a node for a change of the cluster (enum change), and returns the reason if it refuses. A node id of 0 names no
+ * particular node. */
 qrt_status net_change(struct net *n, uint16_t node, uint8_t what, uint16_t whom);
 qrt_status net_change_all(struct net *n, uint16_t node, const struct wish *w);
 void net_cut(struct net *n, uint16_t node, bool cut); /* both ways, from everyone */

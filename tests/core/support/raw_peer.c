@@ -116,7 +116,7 @@ bool raw_hello(struct raw_peer *p, int fd, const uint8_t server[32]) {
     return crypto_box_beforenm(p->common, p->theirs, p->own_secret) == 0;
 }
 
-/* Box [C' + S] (C -> S'), behind its nonce: the long-term key's word for the short-term one. */
+/* Box [C' + S] (C -> S'), after its nonce: the long-term key vouches for the short-term key. */
 static bool vouch(const struct raw_peer *p, const uint8_t server[32], const struct raw_key *key, uint8_t out[96]) {
     uint8_t nonce[24], plain[64];
     randombytes_buf(out, 16);

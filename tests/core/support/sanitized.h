@@ -1,4 +1,4 @@
-/* Whether a sanitizer watches, which makes everything slower and larger: gcc and clang say it each in their own way. */
+/* Whether a sanitizer is on, which costs time and memory. gcc and clang define different macros for it. */
 #pragma once
 
 #include <stdbool.h>

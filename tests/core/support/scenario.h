@@ -1,5 +1,5 @@
-/* Stories about a simulated cluster, told in few words: make it, let it run, break it, look at it. Everything that goes wrong
- * ends the test with the sentence that a user would read. */
+/* Short scenarios on a simulated cluster: create it, run it, inject faults, inspect it. Any error ends the test with
+ * the message that a user would read. */
 #pragma once
 
 #include "cluster/cluster.h"
@@ -25,7 +25,7 @@ struct node_view scenario_node(struct cluster *c, uint16_t node);
 const struct trace *scenario_trace(struct cluster *c);
 /* How many events of that kind and detail a node has in the trace. */
 uint64_t scenario_events(struct cluster *c, uint16_t node, uint8_t kind, uint8_t detail);
-/* That many events, and after each the states' own consistency (struct protocol.invariants) of every node that is up. */
+/* Runs that many events. After each, checks the invariants (struct protocol.invariants) of every node that is up. */
 void scenario_step_soundly(struct cluster *c, int events);
 /* Checks all and fails, with the report, when something is violated or unknown. */
 void scenario_expect_sound(struct cluster *c, const char *story);

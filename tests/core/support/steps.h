@@ -1,5 +1,5 @@
-/* One protocol instance, fed event by event, and what it wants done: for tests of a rule at a time. No driver stands
- * between, so a test sees the order of effects as the protocol gave it. */
+/* One protocol instance, fed event by event, and its effects: for tests of one rule at a time. There is no driver, so a
+ * test sees the effects in the order in which the protocol produced them. */
 #pragma once
 
 #include "protocol/protocol.h"
@@ -27,7 +27,7 @@ void steps_propose(struct steps *s, uint64_t token, const char *value);
 void steps_timer(struct steps *s, uint32_t id);
 /* Every record of the last event is durable: EVENT_STORED, as often as there were records. */
 void steps_stored(struct steps *s);
-/* The i-th message of that kind that the last event sends (from 0); fails the test when there is none. */
+/* The i-th message of that kind that the last event sends (from 0); fails the test if there is no such message. */
 struct message steps_sent(const struct steps *s, uint8_t kind, size_t i);
 size_t steps_count(const struct steps *s, uint8_t effect); /* enum effect_kind */
 size_t steps_count_sent(const struct steps *s, uint8_t kind);

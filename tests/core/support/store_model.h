@@ -1,5 +1,5 @@
-/* What the tests of the store share: small simulated disks, and records whose payload follows from their
- * group and index, so that a wrong one cannot hide. A helper that fails ends the test. */
+/* What the tests of the store share: small simulated disks, and records whose payload follows from their group and
+ * index, so that a wrong record is always detected. A helper that fails ends the test. */
 #pragma once
 
 #include "store/store.h"
@@ -8,7 +8,7 @@ enum { GROUPS = 3, PAYLOAD_MAX = 3000 };
 
 extern const struct store_identity model_me;
 
-/* What a recovery handed out, and the first thing that was wrong with it. */
+/* What a recovery returned, and the first error in it. */
 struct seen {
     uint64_t checkpoint[GROUPS], first[GROUPS], last[GROUPS];
     int32_t group;
@@ -37,5 +37,5 @@ qrt_status model_try(const struct disk *d, struct seen *seen, struct error *e);
 struct disk *model_damage(const struct disk *d, const char *name, uint64_t offset, struct bytes with);
 /* The last file whose name begins so, and how many there are. */
 struct model_file model_last_file(const struct disk *d, const char *prefix);
-/* The same disk for a store that frees it: it outlives the store, so that an opening can fail in its middle. */
+/* Wraps a disk so that it outlives the store that frees it. An opening can then fail halfway. */
 struct disk *model_lasting(struct disk *d);

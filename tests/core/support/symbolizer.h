@@ -1,5 +1,5 @@
-/* ThreadSanitizer starts a program to name functions when it first looks for one in its list of suppressions, and again when that
- * has ended: two pipes among a process's descriptors, which are nobody's of the project. */
+/* ThreadSanitizer starts a symbolizer process when it first looks up a function in its suppressions, and again if that
+ * process has ended. That adds two pipes to the descriptors of the process, which Quorate did not open. */
 #pragma once
 
 #if defined __has_feature
