@@ -94,7 +94,8 @@ static void test_abi_refuses_bad_options(void **unused) {
 
 /* ---- texts ---- */
 
-/* Bad input: a malformed plan, directive or workload names line and column, or the field; the cluster goes on as before. */
+/* Bad input: a malformed plan, directive or workload names line and column, or the field; the cluster goes on as
+ * before. */
 static void test_abi_refuses_malformed_texts(void **unused) {
     (void)unused;
     const char *plans[] = {"",
@@ -141,8 +142,8 @@ static void test_abi_refuses_malformed_texts(void **unused) {
     qrt_cluster_free(&c);
 }
 
-/* Bad input: a malformed history names line and column; a model that does not exist is named; text that is no UTF-8 in a
- * violated history comes back in a report that is JSON. */
+/* Bad input: a malformed history names line and column; a model that does not exist is named; text that is no UTF-8 in
+ * a violated history comes back in a report that is JSON. */
 static void test_abi_refuses_malformed_histories(void **unused) {
     (void)unused;
     const char *bad[] = {"{", "[{:process 0", "{:type :invoke", "{\"operations\": 3}", "\xff\xfe\xfd", "]"};
@@ -176,7 +177,7 @@ static void test_abi_refuses_malformed_histories(void **unused) {
     qrt_history_free(&h);
 }
 
-/* Transactions: the level that is violated, by either function; what is refused leaves no verdict behind. */
+/* Transactions: both functions report the violated isolation level. A refused call leaves no verdict. */
 static void test_abi_judges_isolation(void **unused) {
     (void)unused;
     const char *text = "[0 :invoke :txn [[:append :x 1]]] [0 :ok :txn [[:append :x 1]]]\n"
@@ -249,7 +250,7 @@ static void test_abi_refuses_null(void **unused) {
     qrt_cluster_free(&c);
 }
 
-/* One free contract: NULL, a pointer to NULL, twice; and the caller's pointer is nulled. */
+/* All free functions accept NULL, a pointer to NULL and a second call, and set the caller's pointer to NULL. */
 static void test_abi_free_accepts_null_and_nulls(void **unused) {
     (void)unused;
     qrt_cluster *c = make("3"), *none = NULL;
@@ -264,7 +265,7 @@ static void test_abi_free_accepts_null_and_nulls(void **unused) {
     qrt_bench_free(NULL);
 }
 
-/* Clients, operations and nodes that do not exist; values too large; keys that are not there. */
+/* Clients, operations and nodes that do not exist, values that are too large, and missing keys. */
 static void test_abi_refuses_what_does_not_exist(void **unused) {
     (void)unused;
     qrt_cluster *c = make("4");
@@ -305,7 +306,8 @@ static void test_abi_refuses_what_does_not_exist(void **unused) {
 
 /* ---- last_error ---- */
 
-/* The sentence is about the last failed call on that handle; a call that succeeds clears it; handles keep their own. */
+/* The error text describes the last failed call on that handle, and a successful call clears it. Each handle has its
+ * own. */
 static void test_abi_last_error_is_of_its_handle(void **unused) {
     (void)unused;
     qrt_cluster *a = make("5"), *b = make("6");
@@ -425,8 +427,8 @@ static void test_abi_refuses_calls_from_a_callback(void **unused) {
     assert_int_equal(o.alive, 0); /* every machine made was destroyed */
 }
 
-/* Bad input: an exception inside a user's machine is that node's crash, reported where the node is looked at; the call
- * comes back, and the cluster is still there to be looked at. */
+/* Bad input: an exception in a user's machine crashes that node, and is reported in the node's status. The call
+ * returns, and the cluster can still be inspected. */
 static void test_abi_a_machine_that_raises_crashes_its_node(void **unused) {
     (void)unused;
     struct own o;
@@ -504,7 +506,8 @@ static struct other_thread tried_elsewhere(qrt_cluster *c) {
     return o;
 }
 
-/* What a thread holds is its own between its calls too, as often as it holds it; its error outlives the release. */
+/* A thread that holds a handle owns it between calls too, until it has released it as often as it held it. Its error
+ * text outlives the release. */
 static void test_abi_a_held_handle_is_one_threads(void **unused) {
     (void)unused;
     qrt_cluster *c = make("8");
@@ -525,7 +528,8 @@ static void test_abi_a_held_handle_is_one_threads(void **unused) {
     qrt_cluster_free(&c);
 }
 
-/* A sentence is about the last failure of the thread that asks, whatever another one does with the handle meanwhile. */
+/* The error text describes the last failure of the calling thread, whatever other threads do with the handle
+ * meanwhile. */
 static void test_abi_an_error_is_its_threads(void **unused) {
     (void)unused;
     qrt_cluster *c = make("8");
@@ -536,7 +540,8 @@ static void test_abi_an_error_is_its_threads(void **unused) {
     qrt_cluster_free(&c);
 }
 
-/* Closing frees what a handle owns and leaves its pointer sound: every call is refused, closing again is nothing. */
+/* Closing frees what a handle owns and leaves its pointer valid: every call is refused, and closing again does
+ * nothing. */
 static void test_abi_a_closed_handle_refuses(void **unused) {
     (void)unused;
     qrt_cluster *c = make("8");
@@ -586,7 +591,7 @@ static void *step_until_closed(void *at) {
     return NULL;
 }
 
-/* Four threads on one handle, which a fifth closes under them: each call is let in alone, or refused. */
+/* Four threads use one handle while a fifth closes it: each call runs alone or is refused. */
 static void test_abi_closing_under_many_threads(void **unused) {
     (void)unused;
     enum { THREADS = 4 };
@@ -615,7 +620,8 @@ static void test_abi_closing_under_many_threads(void **unused) {
     }
 }
 
-/* After fork(2) a handle is its parent's: refused in the child, untouched in the parent; a new one works in the child. */
+/* After fork(2) a handle belongs to the parent: the child is refused, and the parent is unaffected. A new handle works
+ * in the child. */
 static void test_abi_refuses_a_handle_from_before_fork(void **unused) {
     (void)unused;
     qrt_cluster *c = make("8");
@@ -672,7 +678,7 @@ static void test_abi_a_trace_outlives_its_cluster(void **unused) {
     assert_null(t);
 }
 
-/* The verbs of single systems, as C has them. */
+/* The calls that are specific to single protocols, used from C. */
 static void test_abi_elects_and_compares(void **unused) {
     (void)unused;
     qrt_option options[] = {{"nodes", "3"}};

@@ -95,7 +95,7 @@ static qrt_status settle(qrt_cluster *c, uint64_t ticket) {
     return result.status;
 }
 
-/* Transfers and lists, also in a fork, which has copies of the transactions under way. */
+/* Transfer and list workloads, also in a fork, which copies the transactions in progress. */
 static void test_abi_transaction_workloads_and_balance(void **unused) {
     (void)unused;
     qrt_option options[] = {{"nodes", "6"}, {"shards", "3"}, {"seed", "5"}};
@@ -118,7 +118,7 @@ static void test_abi_transaction_workloads_and_balance(void **unused) {
     }
 }
 
-/* A client's, over keys of several shards: what it compares decides whether it writes. */
+/* A client's transaction over keys of several shards: its comparisons decide whether it writes. */
 static void test_abi_transaction_of_keys(void **unused) {
     (void)unused;
     qrt_option options[] = {{"nodes", "6"}, {"shards", "3"}, {"seed", "5"}};

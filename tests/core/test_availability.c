@@ -1,5 +1,5 @@
-/* Failures at random, and what they leave of a cluster: that directives alternate as their means say, that what makes no sense
- * is refused with the reason, and that the time in which a cluster was there is counted right from its events. */
+/* Random failures and availability: nodes fail and recover with the given mean times, invalid plans are refused with
+ * the reason, and the available time is computed correctly from the events. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -40,7 +40,8 @@ static void test_each_part_fails_by_itself(void **state) {
     plan_free(&disks);
 }
 
-/* The share of the time in which the only node is up, over some thousand failures; and that a plan survives being written. */
+/* Returns the share of time that the only node is up, over some thousand failures. Also checks that the plan can be
+ * written and read back. */
 static double share_up(const char *json) {
     struct plan p = drawn(json), read;
     struct buffer text = {0};
@@ -119,8 +120,8 @@ static void feed(struct checkers *c, int64_t time, uint16_t node, uint8_t kind, 
     sink.event(sink.context, &e, 0);
 }
 
-/* Ten seconds: n1 leads from 1 s to 4 s, when it dies; n2 sees that at 4.2 s and leads from 5 s on; n3 dies at 7 s, and from
- * then on there is no quorum until n1 is back at 8 s. */
+/* Ten seconds: n1 leads from 1 s to 4 s, when it dies; n2 sees that at 4.2 s and leads from 5 s on; n3 dies at 7 s, and
+ * from then on there is no quorum until n1 is back at 8 s. */
 static void test_time_is_counted_from_events(void **state) {
     (void)state;
     struct checkers *c = checkers_of_three();

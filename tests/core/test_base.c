@@ -1,5 +1,5 @@
-/* The ground that everything stands on: status words, byte cursors, random streams, real functions that have the same bits
- * everywhere, the event queue, the option table. */
+/* The base layer: status texts, byte cursors, random streams, real functions with the same bits everywhere, the event
+ * queue, the option table. */
 #include <jansson.h>
 #include <math.h>
 #include <setjmp.h>
@@ -30,7 +30,7 @@ static const qrt_status codes[] = {
     QRT_ENEWER,    QRT_EIO,        QRT_ESCRIPT, QRT_ENOMEM,   QRT_EINTERNAL,
 };
 
-/* STYLE: one list gives code, name and text; so every code has a name of its own, and a sentence. */
+/* One list defines code, name and text, so every code has its own name and message. */
 static void test_base_every_status_has_words_of_its_own(void **unused) {
     (void)unused;
     size_t n = sizeof codes / sizeof *codes;
@@ -43,14 +43,14 @@ static void test_base_every_status_has_words_of_its_own(void **unused) {
     }
 }
 
-/* Any number can come back over the ABI: one that is no code has words too, and no crash. */
+/* Any number can arrive over the ABI. A number that is no status code gets a text too, and causes no crash. */
 static void test_base_a_number_that_is_no_status_has_words(void **unused) {
     (void)unused;
     for (int i = -200; i < 200; i++) assert_non_null(status_text((qrt_status)i));
     assert_string_equal(status_name((qrt_status)-39), "unknown-status");
 }
 
-/* A long name from outside must not overrun the sentence that quotes it. */
+/* A long name from outside must not overflow the error text that quotes it. */
 static void test_base_errors_are_cut_to_their_room(void **unused) {
     (void)unused;
     struct error e;
@@ -91,7 +91,7 @@ static void test_base_reader_stops_at_its_end(void **unused) {
     assert_true(none.failed);
 }
 
-/* A length that lies, from a peer or a disk, is refused, and what follows is not read as something else. */
+/* A false length from a peer or a disk is refused, and the bytes after it are not read as something else. */
 static void test_base_reader_refuses_lengths_that_lie(void **unused) {
     (void)unused;
     const uint32_t lies[] = {5, 6, 1000, 0x7fffffff, 0xfffffffc, 0xffffffff};
@@ -191,7 +191,7 @@ static void test_base_keyed_draws_are_uniform_along_every_key(void **unused) {
     }
 }
 
-/* A stream per (node, purpose): nobody's draws repeat another's. */
+/* There is one stream per (node, purpose), and no stream repeats another's draws. */
 static void test_base_streams_of_nodes_and_purposes_differ(void **unused) {
     (void)unused;
     uint64_t seen[7 * 10 * 3];
@@ -261,7 +261,8 @@ static void test_base_log_and_exp_are_within_two_ulps_of_libm(void **unused) {
     }
 }
 
-/* pow loses the bits that y log x has beyond 53: some 2^-53 times its exponent. cos of a turn is for Box-Muller: 1e-15. */
+/* pow loses the bits that y log x has beyond 53: some 2^-53 times its exponent. cos of a turn is for Box-Muller:
+ * 1e-15. */
 static void test_base_pow_and_cos_are_near_libm(void **unused) {
     (void)unused;
     struct random r = random_stream(4, 0, RANDOM_BENCH);
@@ -316,7 +317,7 @@ static void test_base_real_functions_have_the_same_bits_everywhere(void **unused
 
 /* ---- percentiles ---- */
 
-/* However many times have come, in whatever order, a percentile is the one of them all sorted. */
+/* For any number and order of samples, a percentile equals the one found by sorting them all. */
 static void test_base_ranked_times_find_what_sorting_does(void **state) {
     (void)state;
     enum { COUNT = 4000 };
@@ -390,7 +391,7 @@ static void test_base_heap_gives_up_any_key(void **unused) {
     heap_free(&h);
 }
 
-/* fork() rests on it: a clone pops the same, and what is done to one is nothing to the other. */
+/* fork() needs this: a clone pops the same keys, and changing one heap does not affect the other. */
 static void test_base_heap_clone_is_equal_and_apart(void **unused) {
     (void)unused;
     struct heap a, b;
@@ -535,7 +536,7 @@ static void test_base_options_refuse_wrong_types_and_ranges(void **unused) {
     assert_int_equal(set(&s, "name", text, &e), QRT_OK);
 }
 
-/* Bad input: an unknown option names the nearest known one; a word that is near nothing names none. */
+/* Bad input: the error for an unknown option suggests the nearest known one, or no name if nothing is near. */
 static void test_base_an_unknown_option_names_the_nearest(void **unused) {
     (void)unused;
     struct sample s;
@@ -624,14 +625,15 @@ static void test_base_every_option_of_every_protocol_is_sound(void **unused) {
     assert_non_null(strstr(qrt_last_error(NULL), "no such protocol"));
 }
 
-/* A ledger keeps what is not forgotten, in whatever order that happens, and pages of the forgotten are freed. */
+/* A ledger keeps the records that were not forgotten, in any order of forgetting, and frees pages whose records are all
+ * forgotten. */
 static void test_base_ledger(void **unused) {
     (void)unused;
     struct ledger l = {.record = sizeof(uint64_t)}, copy;
     for (uint64_t i = 1; i <= 2000; i++) assert_int_equal(ledger_add(&l, &i), i);
     for (uint64_t i = 1; i <= 2000; i++)
         if (i % 7 || i < 600)
-            ledger_forget(&l, i * 1001 % 2001); /* a permutation of 1 to 2000, but for the seventh ones */
+            ledger_forget(&l, i * 1001 % 2001); /* a permutation of 1 to 2000; from 600 on, every seventh stays */
     ledger_clone(&copy, &l);
     ledger_forget(&l, 2000);
     uint64_t left = 0;

@@ -1,4 +1,5 @@
-/* Ben-Or's rules one by one on a single node, then clusters: rounds it takes, agreement under crashes, what it says twice. */
+/* Ben-Or's rules one by one on a single node, then clusters: the number of rounds, agreement under crashes, resent
+ * messages. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +31,7 @@ static struct wire_benor said(const struct steps *s) {
     return steps_sent(s, WIRE_BENOR, 0).as.benor;
 }
 
-/* The node of five proposes and its record is durable: it waits for two more reports. */
+/* One node of five proposes, and its record is durable. It waits for two more reports. */
 static struct steps *proposer(const char *value) {
     struct steps *s = steps_new("benor", 1, 5, NULL, 0);
     steps_propose(s, 9, value);
@@ -41,13 +42,14 @@ static struct steps *proposer(const char *value) {
     return s;
 }
 
-/* Ben-Or 1983, step 2: a majority of all that reports v suggests v; less suggests nothing, for all that were heard. */
+/* Ben-Or 1983, step 2: if a majority of all nodes reports v, the node suggests v. Otherwise it suggests no value, even
+ * if all reports that it heard agree. */
 static void test_benor_suggests_what_a_majority_reports(void **unused) {
     (void)unused;
     struct steps *s = proposer("a");
     hear(s, 2, REPORT, 1, "a");
     assert_int_equal(steps_count(s, FX_SEND), 0);
-    hear(s, 2, REPORT, 1, "a"); /* twice from one is once */
+    hear(s, 2, REPORT, 1, "a"); /* a duplicate counts once */
     assert_int_equal(steps_count(s, FX_SEND), 0);
     hear(s, 3, REPORT, 1, "a");
     assert_true(said(s).what == SUGGEST && said(s).has && said(s).round == 1);
@@ -59,7 +61,8 @@ static void test_benor_suggests_what_a_majority_reports(void **unused) {
     steps_free(s);
 }
 
-/* Step 3: f + 1 suggestions decide (3 of 5); one is the next estimate; none leaves it to the coin. */
+/* Step 3: f + 1 suggestions decide (3 of 5). One suggestion becomes the next estimate. Without any, the coin
+ * chooses. */
 static void test_benor_decides_by_f_plus_one_suggestions(void **unused) {
     (void)unused;
     for (int others = 0; others <= 2; others++) {
@@ -93,10 +96,10 @@ static void test_benor_decides_by_f_plus_one_suggestions(void **unused) {
         heads += *said(s).value.data == 'a';
         steps_free(s);
     }
-    assert_int_equal(heads, 1); /* the same draw of two reported values that stand in the other order */
+    assert_int_equal(heads, 1); /* the same coin toss, with the two reported values in opposite order */
 }
 
-/* A node that was silent takes the first value that it hears of for its estimate. */
+/* An idle node takes the first value that it hears as its estimate. */
 static void test_benor_wakes_with_what_it_hears(void **unused) {
     (void)unused;
     struct steps *s = steps_new("benor", 4, 5, NULL, 0);
@@ -107,13 +110,14 @@ static void test_benor_wakes_with_what_it_hears(void **unused) {
     steps_free(s);
 }
 
-/* Whoever asks about a phase that it has passed is answered with what it said there; nobody else is. */
+/* A node answers a request about a phase that it has passed with its message of that phase. A late message that
+ * requests nothing gets no answer. */
 static void test_benor_answers_those_behind(void **unused) {
     (void)unused;
     struct steps *s = proposer("a");
     hear(s, 2, REPORT, 1, "a");
     hear(s, 3, REPORT, 1, "a");
-    hear(s, 4, REPORT, 1, "b"); /* late, but it has been told */
+    hear(s, 4, REPORT, 1, "b"); /* late, but n4 was already sent the report */
     assert_int_equal(steps_count(s, FX_SEND), 0);
     struct message m = {.kind = WIRE_BENOR};
     m.as.benor = (struct wire_benor){.instance = 1, .round = 1, .what = REPORT, .asks = 1, .has = 1};
@@ -121,13 +125,13 @@ static void test_benor_answers_those_behind(void **unused) {
     steps_message(s, 4, &m);
     assert_int_equal(steps_count_sent(s, WIRE_BENOR), 1);
     assert_true(said(s).what == REPORT && !said(s).asks && bytes_equal(said(s).value, bytes_text("a")));
-    steps_timer(s, 1); /* it asks itself: all whose suggestion it has not heard */
+    steps_timer(s, 1); /* it asks all nodes whose suggestion it has not heard */
     assert_int_equal(steps_count_sent(s, WIRE_BENOR), 4);
     assert_true(said(s).what == SUGGEST && said(s).asks);
     steps_free(s);
 }
 
-/* What it said before a crash it says again, and nothing else, whatever is proposed then. */
+/* After a crash a node repeats what it sent before, and nothing else, whatever is proposed then. */
 static void test_benor_repeats_itself_after_a_crash(void **unused) {
     (void)unused;
     struct steps *s = steps_new("benor", 1, 5, NULL, 0);
@@ -141,7 +145,7 @@ static void test_benor_repeats_itself_after_a_crash(void **unused) {
     r = steps_recovered(s, 5); /* wiped: it says nothing any more, also after the next start */
     hear(r, 2, REPORT, 1, "b");
     assert_int_equal(steps_count(r, FX_SEND), 0);
-    hear(r, 2, DECIDED, 3, "b"); /* but learns */
+    hear(r, 2, DECIDED, 3, "b"); /* but it still learns the decision */
     assert_int_equal(steps_count_noted(r, QRT_KIND_DECIDE), 1);
     steps_free(r);
     steps_free(s);
@@ -187,7 +191,8 @@ static uint64_t decide(struct cluster *c, const char *const *values) {
     return round;
 }
 
-/* Who agrees from the beginning decides in the first round: 2n(n-1) messages, and then each tells its decision. */
+/* If all nodes propose the same value, they decide in the first round: 2n(n-1) messages, and then each announces its
+ * decision. */
 static void test_benor_unanimity_takes_one_round(void **unused) {
     (void)unused;
     static const char *const same[] = {"v", "v", "v", "v", "v"};
@@ -224,7 +229,7 @@ static void test_benor_expected_rounds(void **unused) {
     }
 }
 
-/* A clone is equal, and goes its own way. */
+/* A clone equals its original, and is independent of it. */
 static void test_benor_clones_are_independent(void **unused) {
     (void)unused;
     static const char *const values[] = {"a", "b", "c"};

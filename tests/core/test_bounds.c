@@ -1,4 +1,5 @@
-/* What a live run did to the assumptions of a protocol that needs a bound on delays (cluster/bounds.h), by traces made here. */
+/* Detects when a live run broke the assumptions of a protocol that needs bounded delays (cluster/bounds.h). The traces
+ * are made by hand. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -40,7 +41,7 @@ static void assert_breach(struct bounds *b, int64_t at, const char *how) {
     bounds_free(b);
 }
 
-/* A message that takes as long as the bound breaks nothing; one that takes longer is named, and so is the first only. */
+/* A message that takes exactly the bound breaks nothing. Of the messages that take longer, the first is reported. */
 static void test_a_late_message_is_named(void **state) {
     struct bounds *b = watch();
     (void)state;
@@ -55,7 +56,7 @@ static void test_a_late_message_is_named(void **state) {
     assert_breach(b, 72 * MS, "delay bound 50 ms, n1 to n3 took 71 ms");
 }
 
-/* Clients are no members: what they wait for is nobody's bound. */
+/* Clients are not members: the bound does not apply to their messages. */
 static void test_clients_have_no_bound(void **state) {
     struct bounds *b = watch();
     (void)state;
@@ -65,7 +66,8 @@ static void test_clients_have_no_bound(void **state) {
     assert_breach(b, -1, NULL);
 }
 
-/* A write counts from the sending of the message that caused it; one of its own from its beginning. */
+/* A write is timed from the sending of the message that caused it. A write without such a message is timed from its own
+ * start. */
 static void test_a_slow_write_is_named(void **state) {
     struct bounds *b = watch();
     (void)state;
@@ -79,12 +81,12 @@ static void test_a_slow_write_is_named(void **state) {
     assert_breach(b, 61 * MS, "delay bound 50 ms, n2 took 61 ms until the records that a message caused were durable");
 }
 
-/* What a plan did beyond the model, a message without a place to wait in, a timer: of several the earliest. */
+/* A fault outside the model, a message dropped by a full queue, a late timer: the earliest breach is reported. */
 static void test_the_earliest_breach_counts(void **state) {
     struct bounds *b = watch();
     (void)state;
     bounds_late(b, 1, 50 * MS, 10 * MS);
-    tell(b, 10 * MS, QRT_KIND_CRASH, QRT_DISK_UNSYNCED_LOST, 1, 0, 0); /* the model has room for it */
+    tell(b, 10 * MS, QRT_KIND_CRASH, QRT_DISK_UNSYNCED_LOST, 1, 0, 0); /* the model allows it */
     tell(b, 10 * MS, QRT_KIND_FAULT, FAULT_HEAL, 0, 0, 0);
     tell(b, 10 * MS, QRT_KIND_DROP, QRT_DROP_DOWN, 1, 2, 4);
     assert_int_equal(bounds_first(b)->at, -1);

@@ -12,7 +12,7 @@
 
 static const struct command get = {.operation = COMMAND_GET, .key = {(const uint8_t *)"k", 1}};
 
-/* The answer to the request of that number arrives; term 0: without a lease. Whether the cache has it at the time `now`. */
+/* Delivers the answer to that request (term 0: without a lease). Returns whether the cache has it at time `now`. */
 static bool keeps(struct cache *c, uint64_t number, uint64_t term, int64_t now) {
     struct buffer request = {0};
     struct wire_client_reply reply = {.number = number, .term = term, .data = bytes_text("value")}, kept;
@@ -25,7 +25,8 @@ static bool keeps(struct cache *c, uint64_t number, uint64_t term, int64_t now) 
     return found;
 }
 
-/* An answer needs a lease, ends with it, and is not kept behind its call-back. A later answer is. */
+/* An answer is cached only with a lease, and expires with it. An answer that arrives after its callback is not cached;
+ * the answer to a later request is. */
 static void test_caches_keep_only_what_is_leased(void **state) {
     (void)state;
     struct cache *c = cache_new(&(struct cache_config){.lease_ns = LEASE});

@@ -1,5 +1,5 @@
-/* Campaigns: many seeds, whatever the number of jobs the same; clean without a mistake, and with one caught by its property;
- * a failing run is a file that replays. */
+/* Campaigns: the result does not depend on the number of jobs; a correct protocol is clean, and a mistake is caught by
+ * its property; a failing run is a file that replays. */
 /* Not in `make quick`: it takes some seconds. */
 #include <jansson.h>
 #include <setjmp.h>
@@ -84,7 +84,8 @@ static void test_campaign_seeds_differ_in_kind(void **unused) {
     assert_int_equal(clients, 0x1fff0);
 }
 
-/* Where somebody looks at how machines do, they give out by and by, and are repaired: nothing is violated, and the end finds all well. */
+/* With a detector that watches the machines' health, campaigns also draw gradual failures. They are repaired, and every
+ * run ends with the verdict ok. */
 static void test_campaign_machines_give_out_where_that_is_heeded(void **unused) {
     (void)unused;
     json_t *options = json_pack("{s:s, s:s}", "repair", "restart", "detector", "threshold");
@@ -195,7 +196,8 @@ static void test_campaign_report_has_run_files_that_replay(void **unused) {
     json_decref(report);
 }
 
-/* Bad input: what is no campaign is refused; text that is no JSON with its line and column, a name with the nearest one. */
+/* Bad input: an invalid spec is refused. Invalid JSON is reported with line and column, an unknown name with the
+ * nearest known one. */
 static void test_campaign_refuses_malformed_specs(void **unused) {
     (void)unused;
     const struct {
@@ -227,7 +229,8 @@ static void test_campaign_refuses_malformed_specs(void **unused) {
     }
 }
 
-/* Bad input: a run file that is none, is of a newer format, or lies about its numbers is refused, and leaves nothing behind. */
+/* Bad input: a run file that is malformed, has a newer format or has impossible numbers is refused, and leaks
+ * nothing. */
 static void test_campaign_refuses_malformed_run_files(void **unused) {
     (void)unused;
     const char *whole = "{\"format\": %d, \"protocol\": \"raft\", \"events_min\": %s, \"hash\": \"00\", "
@@ -270,7 +273,7 @@ static void test_campaign_refuses_malformed_run_files(void **unused) {
     struct error ignored;
     struct buffer out = {0};
     assert_int_equal(spec_parse(&whatever, bytes_text(seedless), &ignored), QRT_OK);
-    print_spec(&whatever, 0, &out); /* what is left at its default is written as that */
+    print_spec(&whatever, 0, &out); /* the default seed is written explicitly */
     assert_non_null(strstr((char *)out.data, "\"seed\": \"1\""));
     buffer_free(&out);
     spec_free(&whatever);

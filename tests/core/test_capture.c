@@ -1,6 +1,7 @@
-/* Captures and their replay. A simulated cluster is captured, which makes every case repeatable: the replay must do in every
- * step what the run did, under every fault, and must name the first step that it does not; and files that are cut, damaged or
- * another cluster's are seen. Live captures have the same files (test_live.c, tests/python/test_capture.py). */
+/* Captures and their replay. A simulated cluster is captured, which makes every case repeatable: the replay must
+ * reproduce every step of the run, under every fault, and must name the first step that differs. Files that are
+ * truncated, damaged or from another cluster are detected. Live captures have the same files (test_live.c,
+ * tests/python/test_capture.py). */
 /* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -83,7 +84,7 @@ static const char *text(json_t *report, const char *name) {
     return json_string_value(json_object_get(report, name));
 }
 
-/* Everything was compared but what kills cut short, and nothing differs. */
+/* All steps were compared, except those that a kill cut short, and no step differs. */
 static void assert_whole(json_t *report) {
     if (strcmp(text(report, "verdict"), "ok")) print_error("%s\n", json_dumps(report, JSON_INDENT(1)));
     assert_string_equal(text(report, "verdict"), "ok");
@@ -134,8 +135,8 @@ static bool has_restored(struct cluster *c, uint16_t node) {
     return false;
 }
 
-/* A snapshot that has become durable although its node died before it knew: what the next life recovers is newer than all that the
- * one before had in its log, and nothing is missing all the same. */
+/* A snapshot becomes durable, and its node dies before it is notified. After the restart the node recovers state that
+ * is newer than its whole earlier log. The replay must not report a gap. */
 static void test_capture_replays_a_snapshot_that_nobody_was_told_of(void **state) {
     (void)state;
     const qrt_option slow[] = {{"snapshot_threshold", "10"}, {"snapshot_keep", "2"}, {"sync", "50ms"}};
@@ -183,7 +184,7 @@ static const char *linearizability(json_t *report, const char **why) {
     return "none";
 }
 
-/* What clients asked and were told comes back as it was, byte for byte: times, orders, nil and "", what is open. */
+/* The clients' requests and answers are read back byte for byte: times, order, nil and "", open operations. */
 static void test_capture_holds_the_history(void **state) {
     (void)state;
     struct captured_history h;
@@ -223,7 +224,7 @@ static void operate(struct cluster *c, uint16_t client, uint8_t operation, const
     buffer_free(&data);
 }
 
-/* A cut-off leader that serves reads: each node's steps are in order, and the clients' history tells. */
+/* A cut-off leader serves reads: each node's steps replay correctly, but the clients' history shows the violation. */
 static void test_capture_judges_the_history(void **state) {
     (void)state;
     const char *why = NULL;
@@ -233,7 +234,7 @@ static void test_capture_judges_the_history(void **state) {
     uint16_t reader = c->class->client(c->runtime, NULL), writer = c->class->client(c->runtime, NULL);
     run(c, SECOND);
     operate(c, writer, COMMAND_PUT, "old");
-    operate(c, reader, COMMAND_GET, ""); /* it knows the leader now */
+    operate(c, reader, COMMAND_GET, ""); /* the reader knows the leader now */
     int leader = c->class->leader(c->runtime), next = leader % 5 + 1, third = next % 5 + 1;
     snprintf(cut, sizeof cut, "[{\"at\": 0, \"do\": \"partition\", \"groups\": [[%d], [%d, %d, %d]]}]", leader, next,
              third, third % 5 + 1);
@@ -252,9 +253,9 @@ static void test_capture_judges_the_history(void **state) {
     capture_replay_free(r);
 }
 
-/* ---- what clients asked, as the nodes tell it ---- */
+/* ---- the clients' history, rebuilt from the nodes' captures ---- */
 
-/* Of the nodes' history: the operation of that function and written value, which workloads write once. */
+/* Finds the operation with that function and value in the nodes' history. Workloads write each value once. */
 static const struct history_operation *written(const struct history *h, const struct history_operation *op) {
     for (size_t i = 0; i < h->count; i++) {
         const struct history_operation *other = &h->operations[i];
@@ -264,8 +265,8 @@ static const struct history_operation *written(const struct history *h, const st
     return NULL;
 }
 
-/* The nodes' captures tell what clients were told: every write that a client knows of, with its answer, within the client's own
- * interval; what was never answered is open. It is linearizable, as the clients' own history is. */
+/* The history rebuilt from the nodes' captures has every write that a client saw complete, with its answer, within the
+ * client's own interval. Unanswered operations are open. It is linearizable, as the clients' own history is. */
 static void test_capture_nodes_tell_the_history(void **state) {
     (void)state;
     size_t compared = 0, told[2] = {0};
@@ -320,7 +321,7 @@ static void test_capture_replays_every_protocol(void **state) {
     }
 }
 
-/* A build that behaves in another way is seen, with the step, the input and both fingerprints. */
+/* A build that behaves differently is detected, and the report names the step, the input and both fingerprints. */
 static void test_capture_names_what_differs(void **state) {
     (void)state;
     struct cluster *c = cluster_of("raft", NULL, 0);
@@ -338,7 +339,8 @@ static void test_capture_names_what_differs(void **state) {
     assert_whole(replay(""));
 }
 
-/* What follows a life that differs is no gap, though more is recovered than was followed. */
+/* After a step differs, the replay goes on at the node's next restart. It reports no gap, although the node recovers
+ * more than the replay had followed. */
 static void test_capture_differs_and_goes_on(void **state) {
     (void)state;
     struct cluster *c = cluster_of("raft", NULL, 0);
@@ -349,7 +351,7 @@ static void test_capture_differs_and_goes_on(void **state) {
     json_t *report = replay("vote-before-sync");
     assert_string_equal(text(report, "verdict"), "differs");
     assert_int_equal(number(report, "gaps"), 0);
-    assert_true(number(report, "matched") > 500); /* of later lives, from what they recovered */
+    assert_true(number(report, "matched") > 500); /* steps after later restarts, from the recovered state */
     json_decref(report);
 }
 
@@ -398,7 +400,8 @@ static void assert_gap(json_t *report, const char *words) {
     assert_string_not_equal(text(report, "verdict"), "violated");
 }
 
-/* A file that ends anywhere is cut at its last sound record: said, counted, and all before it still matches. */
+/* A file truncated anywhere is read up to its last intact record. The cut is reported and counted, and all steps before
+ * it still match. */
 static void test_capture_truncated(void **state) {
     (void)state;
     char path[128];
@@ -417,7 +420,7 @@ static void test_capture_truncated(void **state) {
     buffer_free(&whole);
 }
 
-/* A bit flipped anywhere is found by a check, and nothing behind it is believed. */
+/* A checksum finds a bit flipped anywhere, and nothing after it is trusted. */
 static void test_capture_damaged(void **state) {
     (void)state;
     char path[128];
@@ -460,8 +463,8 @@ static void forge(enum capture_kind kind, size_t at) {
     buffer_free(&whole);
 }
 
-/* The first step that differs is of the node whose capture was changed: an input, of which the frame's seal does not hold any
- * more; the fingerprint of the state behind a step; that of the step's events. */
+/* The first step that differs belongs to the node whose capture was changed. Three changes are tried: an input, whose
+ * frame then fails its checksum; the fingerprint of the state after a step; and that of the step's events. */
 static void test_capture_forged(void **state) {
     (void)state;
     static const struct {
@@ -480,7 +483,7 @@ static void test_capture_forged(void **state) {
     }
 }
 
-/* Options that are not those of the segments, another format, no capture at all: each says so. */
+/* Options that do not match the segments, another format, no capture at all: each has its own error. */
 static void test_capture_foreign(void **state) {
     (void)state;
     char path[128];
@@ -511,7 +514,7 @@ static void test_capture_foreign(void **state) {
     buffer_free(&about);
 }
 
-/* One folder, one capture; and a segment that is missing is seen by its number. */
+/* A folder holds one capture, and a missing segment is detected by its number. */
 static void test_capture_folders(void **state) {
     (void)state;
     char path[128];
@@ -524,7 +527,7 @@ static void test_capture_folders(void **state) {
     path_of(path, 6, 1);
     write_whole(path, "of another cluster", 18);
     json_t *report = replay(NULL);
-    assert_string_equal(text(report, "verdict"), "ok"); /* it is not read, and said */
+    assert_string_equal(text(report, "verdict"), "ok"); /* the file is ignored, and the report says so */
     assert_non_null(strstr(text(report, "text"), "n6: its segments are ignored: the captured cluster has 5 nodes"));
     json_decref(report);
     path_of(path, 1, 1);
@@ -534,8 +537,8 @@ static void test_capture_folders(void **state) {
     json_decref(report);
 }
 
-/* Clients' files that are cut or damaged anywhere, or not there: nothing is ok that is not known, nothing is violated, and the
- * nodes' steps are compared all the same. */
+/* Clients' files that are truncated, damaged anywhere or missing: the verdict is unknown, never a false ok or a
+ * violation, and the nodes' steps are still compared. */
 static void test_capture_of_clients_damaged(void **state) {
     (void)state;
     char path[128];
@@ -581,7 +584,8 @@ static void test_capture_of_clients_damaged(void **state) {
     json_decref(report);
 }
 
-/* A history above its budget ends in the file, with the reason, and everything before it is there; the clients go on. */
+/* A history that exceeds its budget ends with the reason, and everything before that is in the file. The clients go
+ * on. */
 static void test_capture_of_clients_budget(void **state) {
     (void)state;
     static char value[4096];
@@ -611,7 +615,8 @@ static void test_capture_of_clients_budget(void **state) {
     history_free(&h);
 }
 
-/* A full disk (here: files may grow no further) stops captures, is counted and said, and the nodes go on as before. */
+/* A full disk (here: a limit on file size) stops the capture. That is counted and reported, and the nodes go on as
+ * before. */
 static void test_capture_disk_full(void **state) {
     (void)state;
     struct rlimit before, small = {0};
@@ -637,8 +642,8 @@ static void test_capture_disk_full(void **state) {
     json_decref(report);
 }
 
-/* The same where a file that has its blocks cannot be written all the same: a file system that copies on write, and is full; or
- * here, as the system answers both with the same signal, one that somebody has cut short. */
+/* The same if a write to a preallocated file fails, as on a full copy-on-write file system. Here the file is truncated
+ * instead, which raises the same signal. */
 static void test_capture_cut_short(void **state) {
     (void)state;
     struct sigaction before, after;

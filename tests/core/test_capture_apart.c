@@ -1,6 +1,7 @@
-/* Captures of hosts whose clocks are apart. The nodes here are bare hosts on a small network of one thread, each with a clock
- * of its own; clients are the actors of every runtime. The replay must take every frame behind its sending, whatever the clocks
- * say, and the history that the nodes' captures tell must be linearizable, because Raft's safety rests on no clock. */
+/* Captures of hosts whose clocks differ. The nodes are bare hosts on a small single-threaded network, each with its own
+ * clock; the clients are those of every runtime. The replay must order every receipt after its send, whatever the
+ * clocks say. The history rebuilt from the nodes' captures must be linearizable, because Raft's safety needs no
+ * clock. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -39,7 +40,7 @@ struct actor {
 };
 
 struct net {
-    int64_t now; /* true time, which nobody knows */
+    int64_t now; /* true time, which no node knows */
     int64_t ahead[NODES + 1];
     struct host hosts[NODES + 1];
     struct trace traces[NODES + 1];
@@ -166,7 +167,7 @@ static void ring(void) {
             }
 }
 
-/* `cut`: nobody hears that node while the time lasts. */
+/* `cut`: that node's messages are lost during this run. */
 static void run(int64_t time, uint16_t cut) {
     for (int64_t end = net.now + time; net.now < end; net.now += MS / 4) {
         size_t done = 0;
@@ -242,7 +243,8 @@ static void stop_all(void) {
     history_free(&net.history);
 }
 
-/* Three nodes whose clocks are that far ahead of the true time; their leader is cut off for a while, so that another one leads. */
+/* Three nodes whose clocks are that far ahead of the true time; their leader is cut off for a while, so that another
+ * one leads. */
 static void capture_apart(int64_t first, int64_t second, int64_t third) {
     struct workload w;
     cluster_free(configured(folder)); /* for its capture.json */
@@ -272,7 +274,7 @@ static struct capture_replay *replayed(void) {
     return r;
 }
 
-/* Whether every receive of a node's frame stands behind its send, and no time before the one before it. */
+/* Checks that every receipt of a node's frame comes after its send, and that time never goes back. */
 struct order {
     uint64_t sent[NODES + 1];
     int64_t time;
@@ -323,7 +325,8 @@ static void test_capture_clocks_apart(void **state) {
     }
 }
 
-/* An hour is too much to wait for: it is counted, and nothing is said to be violated in an order that never was. */
+/* The replay does not compensate for an offset of an hour. It counts that, and reports no violation based on a false
+ * order. */
 static void test_capture_clocks_an_hour_apart(void **state) {
     (void)state;
     capture_apart(-3600 * SECOND, 0, 3600 * SECOND);

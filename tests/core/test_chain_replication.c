@@ -53,15 +53,16 @@ static void test_chain_takes_what_the_paper_says(void **unused) {
     uint16_t client = c->class->client(c->runtime, NULL);
     struct command put = {.operation = COMMAND_PUT, .key = bytes_text("k"), .value = bytes_text("v")};
     struct command get = {.operation = COMMAND_GET, .key = bytes_text("k")};
-    latency(c, client, CLIENT_WRITE, &put); /* opens the session, and learns who is the head */
-    latency(c, client, CLIENT_READ, &get);  /* and who is the tail */
+    latency(c, client, CLIENT_WRITE, &put); /* opens the session, and finds the head */
+    latency(c, client, CLIENT_READ, &get);  /* finds the tail */
     assert_int_equal(latency(c, client, CLIENT_WRITE, &put), 94 * MS);
     assert_int_equal(latency(c, client, CLIENT_READ, &get), 7 * MS);
     scenario_expect_sound(c, "latencies");
     cluster_free(c);
 }
 
-/* Section 3: counted from the master's notice, clients hear of the new tail after two message delays. */
+/* Section 3: counted from the master's detection of the failure, clients hear of the new tail after two message
+ * delays. */
 static void test_chain_without_its_tail(void **unused) {
     (void)unused;
     struct cluster *c = chain(EXACT);
@@ -77,7 +78,7 @@ static void test_chain_without_its_tail(void **unused) {
     cluster_free(c);
 }
 
-/* Likewise: four until the updates that a middle server had swallowed reach the one behind it. */
+/* Likewise: four delays until the updates lost at a crashed middle server reach its successor. */
 static void test_chain_without_its_middle(void **unused) {
     (void)unused;
     struct cluster *c = chain(EXACT);
@@ -92,9 +93,10 @@ static void test_chain_without_its_middle(void **unused) {
     cluster_free(c);
 }
 
-/* Beside it, primary-backup, whose members have no master. The paper's five delays, here from a backup's notice until the others
- * have the new primary's first entry, are those of the modes that answer early. A synchronous one has its view granted, which takes
- * six until it leads, and the heartbeat after which it waits no longer for the one that is gone. */
+/* For comparison: primary-backup, which has no master. The modes that answer early take the paper's five delays, here
+ * from a backup's detection of the failure until the others have the new primary's first entry. The synchronous mode
+ * needs its view granted: six delays until it leads, plus the heartbeat interval for which it waits for the failed
+ * node. */
 static void test_chain_beside_a_primary_without_a_master(void **unused) {
     (void)unused;
     static const struct {
@@ -118,7 +120,8 @@ static void test_chain_beside_a_primary_without_a_master(void **unused) {
     }
 }
 
-/* The master changes who takes part: nobody counts acknowledgements against a quorum, and no verdict says so. */
+/* The master changes the membership, so acknowledgements are not counted against a quorum, and the report has no such
+ * property. */
 static void test_chain_is_judged_by_what_it_promises(void **unused) {
     (void)unused;
     struct cluster *c = chain(EXACT);
@@ -132,7 +135,8 @@ static void test_chain_is_judged_by_what_it_promises(void **unused) {
     cluster_free(c);
 }
 
-/* The head goes, and the next one is it after one delay; back again, a server is the tail, with all that it missed. */
+/* When the head fails, its successor is the head after one delay. A restarted server rejoins as the tail, with all
+ * updates that it missed. */
 static void test_chain_takes_servers_back(void **unused) {
     (void)unused;
     struct cluster *c = chain("nodes=4 seed=3");
@@ -149,7 +153,7 @@ static void test_chain_takes_servers_back(void **unused) {
     scenario_fault(c, "{\"do\": \"crash\", \"node\": 2}");
     scenario_fault(c, "{\"do\": \"crash\", \"node\": 3}");
     assert_int_equal(scenario_propose(c, "alone", &e), QRT_OK);
-    scenario_fault(c, "{\"do\": \"crash\", \"node\": 1}"); /* whoever was the last has it all on its disk */
+    scenario_fault(c, "{\"do\": \"crash\", \"node\": 1}"); /* the last server has everything on its disk */
     for (int i = 1; i <= 3; i++) scenario_fault(c, "{\"do\": \"restart\", \"node\": %d}", i);
     scenario_run(c, SECOND);
     assert_int_equal(scenario_propose(c, "all of them", &e), QRT_OK);
@@ -157,8 +161,8 @@ static void test_chain_takes_servers_back(void **unused) {
     cluster_free(c);
 }
 
-/* All servers stop while one of them joins, at any point of that, and come back in either order: no write comes that would tell the
- * new tail that it holds everything, so the chain has to find that out by itself. */
+/* All servers stop at any point while one of them joins, and restart in either order. No write follows that would tell
+ * the new tail that it is up to date, so the chain must find that out itself. */
 static void test_chain_goes_on_after_a_stop_during_a_join(void **unused) {
     (void)unused;
     for (int seed = 1; seed <= 60; seed++) {
@@ -185,7 +189,7 @@ static void test_chain_goes_on_after_a_stop_during_a_join(void **unused) {
     }
 }
 
-/* A hundredth of the campaign that must be clean. */
+/* One percent of the campaign that must be clean. */
 static void test_chain_campaigns(void **unused) {
     (void)unused;
     json_t *report = campaigns_run("{\"protocol\": \"chain-replication\", \"seeds\": %d}", CAMPAIGNS_SEEDS(200));
@@ -201,8 +205,8 @@ static bool violates(json_t *violation, const char *property) {
     return false;
 }
 
-/* Beyond the model a partition has the master drop a tail that is up and goes on answering reads: a seed finds it, and the report
- * names what was assumed. */
+/* Outside the fault model, a partition makes the master drop a tail that is up and still answers reads. A seed finds
+ * this, and the report names the broken assumption. */
 static void test_chain_assumes_that_the_silent_have_stopped(void **unused) {
     (void)unused;
     json_t *report = campaigns_run("{\"protocol\": \"chain-replication\", \"seeds\": 60, \"outside\": true}"),

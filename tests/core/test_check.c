@@ -50,7 +50,7 @@ static void append_(struct run *r, uint16_t node, const char *log) {
          (qrt_event){
              .kind = QRT_KIND_APPEND, .node = node, .term = term_of(log), .index = strlen(log), .value = prefix(log)});
 }
-/* Appends the entries of log behind the first `from`. */
+/* Appends the entries of log after the first `from`. */
 static void append_all(struct run *r, uint16_t node, const char *log, size_t from) {
     char part[64];
     for (size_t i = from + 1; i <= strlen(log); i++) {
@@ -207,7 +207,7 @@ static void test_log_matching(void **state) {
     append_all(&r, 1, "aab", 0);
     append_all(&r, 2, "cab", 0);
     expect(&r, "log-matching");
-    r = run_new(); /* it claims the entry and its hash, over a log that is not the one hashed */
+    r = run_new(); /* it claims the entry and its hash, but its log has another hash */
     append_all(&r, 1, "aab", 0);
     append_all(&r, 2, "cd", 0);
     append_(&r, 2, "aab");
@@ -299,7 +299,7 @@ static void test_state_machine_safety(void **state) {
     expect(&r, "state-machine-safety");
 }
 
-/* Entries are applied in order, once, from where the machine was; a restored snapshot moves it. */
+/* Entries are applied in order, once, from the machine's last index. A restored snapshot moves that index. */
 static void test_apply_in_order(void **state) {
     (void)state;
     struct run r = run_new();
@@ -329,7 +329,7 @@ static void test_apply_in_order(void **state) {
     expect(&r, "state-machine-safety");
 }
 
-/* A state machine is deterministic: every node's answers an index alike. */
+/* A state machine is deterministic: all nodes give the same reply for an index. */
 static void test_replies_agree(void **state) {
     (void)state;
     struct run r = run_new();
@@ -404,7 +404,7 @@ static void test_a_delayed_leader_may_truncate_a_committed_entry(void **state) {
 }
 
 /* A vote that left the node survives its crash: a node that came back without it must not vote again
- * (vote-before-sync). hashicorp/raft#661: forgetting a vote that never left is no fault. */
+ * (vote-before-sync). hashicorp/raft#661: forgetting a vote that was never sent is no fault. */
 static void test_votes_are_durable(void **state) {
     (void)state;
     struct run r = run_new();
@@ -441,7 +441,7 @@ static void test_votes_are_durable(void **state) {
     expect(&r, "durability");
 }
 
-/* What a node told a leader to be in its log is still there after a crash. */
+/* Entries that a node has acknowledged to a leader are still there after a crash. */
 static void test_acknowledged_entries_are_durable(void **state) {
     (void)state;
     struct run r = run_new();
@@ -481,7 +481,7 @@ static void test_overwritten_entries_may_come_back(void **state) {
     term_(&r, 2, 2);
     truncate_(&r, 2, 3);
     append_all(&r, 2, "aabbb", 2);
-    ack(&r, 2, 1, 4); /* held back until now; it speaks of the log before */
+    ack(&r, 2, 1, 4); /* delayed until now; it refers to the log before the truncation */
     restart(&r, 2, 2, 0, "aaaa");
     vote(&r, 2, 3, 1);
     term_(&r, 2, 3);
@@ -503,8 +503,7 @@ static void test_overwritten_entries_may_come_back(void **state) {
     expect(&r, "durability");
 }
 
-/* A truncation reached the disk, but the crash came before its event: entries of the newer leader tell the
- * tale. */
+/* A truncation reached the disk, but the node crashed before its event. The newer leader's entries reveal it. */
 static void test_a_truncation_may_be_noted_too_late(void **state) {
     (void)state;
     struct run r = run_new();
@@ -551,7 +550,7 @@ static void test_wiped_members_abstain(void **state) {
     role_(&r, 2, QRT_ROLE_RECOVERING, 0);
     term_(&r, 2, 2);
     append_all(&r, 2, "aaa", 0);
-    ack(&r, 2, 2, 3); /* it is told that this does not count */
+    ack(&r, 2, 2, 3); /* sent while recovering, so it does not count */
     caught_up(&r, 2, 3);
     vote(&r, 2, 3, 3);
     expect(&r, "");
@@ -603,7 +602,7 @@ static void test_commit_quorum(void **state) {
     }
 }
 
-/* Terms, commit indices and machines go forward only, but for a crash. */
+/* Terms, commit indices and applied indices only grow, except after a crash. */
 static void test_monotonic(void **state) {
     (void)state;
     struct run r = run_new();
@@ -632,8 +631,7 @@ static void test_monotonic(void **state) {
     expect(&r, "monotonic");
 }
 
-/* A snapshot keeps the entries behind it when the log holds its last entry, and replaces the log otherwise.
- * */
+/* A snapshot keeps the entries after it if the log holds its last entry, and replaces the log otherwise. */
 static void test_restore(void **state) {
     (void)state;
     struct run r = run_new();
@@ -678,10 +676,10 @@ static void test_restore_reaches_the_log_later(void **state) {
     struct run other = r;
     other.checkers = checkers_clone(r.checkers);
     other.sink = checkers_sink(other.checkers);
-    commit(&r, 2, 4, "aabbb", 0); /* now the log begins behind the snapshot */
+    commit(&r, 2, 4, "aabbb", 0); /* now the log begins after the snapshot */
     append_(&r, 2, "aabbbb");
     apply_(&r, 2, "aabbbb");
-    truncate_(&r, 2, 6); /* and what is in it is as safe as ever */
+    truncate_(&r, 2, 6); /* and the snapshot's entries are still protected */
     expect(&r, "committed-never-truncated");
     restart(&other, 2, 4, 0, "aab");
     vote(&other, 2, 5, 1);
@@ -698,7 +696,7 @@ static void test_restore_reaches_the_log_later(void **state) {
     expect(&r, "");
 }
 
-/* Logs of different groups have nothing to do with each other; a crash is the whole node's. */
+/* Logs of different groups are independent; a crash affects all groups of the node. */
 static void test_groups_are_apart(void **state) {
     (void)state;
     struct run r = run_new();
@@ -750,7 +748,7 @@ static void test_agreement(void **state) {
     expect(&r, "");
 }
 
-/* Beyond its memory a checker says that it does not know; what it had found stays found. */
+/* A checker that exceeds its memory budget returns unknown. Violations that it has already found stay. */
 static void test_memory_budget(void **state) {
     (void)state;
     struct check_config config = {
@@ -781,7 +779,7 @@ static void test_memory_budget(void **state) {
     checkers_free(c);
 }
 
-/* fork(): a clone goes its own way, and neither sees what the other does. */
+/* fork(): a clone and its original are independent. */
 static void entries(struct run *r, uint16_t node, uint64_t from, uint64_t to, uint64_t salt) {
     for (uint64_t i = from; i <= to; i++) {
         qrt_event e = {.kind = QRT_KIND_APPEND, .node = node, .term = 1, .index = i, .value = i + salt};
@@ -793,8 +791,8 @@ static void entries(struct run *r, uint16_t node, uint64_t from, uint64_t to, ui
     }
 }
 
-/* Of a long log the end is remembered. Who comes from far behind, or from nothing, raises no alarm; another entry among the last
- * does. */
+/* Only the end of a long log is remembered. A node that catches up from far back, or from an empty log, raises no
+ * alarm. A conflicting entry near the end does. */
 static void test_a_long_log_is_forgotten(void **state) {
     (void)state;
     struct check_config config = {

@@ -1,5 +1,5 @@
-/* The checker of atomic commit, on traces made by hand: it sees each broken property, and stays silent where a sound run looks
- * odd. */
+/* The checker of atomic commit, on traces made by hand: it sees each broken property, and stays silent where a sound
+ * run looks odd. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -65,7 +65,7 @@ static void expect(struct run *r, const char *violated) {
     checkers_free(r->checkers);
 }
 
-/* AC1: two nodes that decide otherwise, whoever is first. */
+/* AC1: two nodes decide differently, in either order. */
 static void test_atomic_sees_two_outcomes(void **unused) {
     (void)unused;
     for (int first = 0; first < 2; first++) {
@@ -105,7 +105,7 @@ static void test_atomic_sees_a_commit_without_the_votes(void **unused) {
     r = run_new(0);
     begin(&r, T1, 3);
     vote(&r, 1, QRT_VOTE_YES, T1);
-    vote(&r, 1, QRT_VOTE_YES, T1); /* twice is once */
+    vote(&r, 1, QRT_VOTE_YES, T1); /* a duplicate counts once */
     vote(&r, 2, QRT_VOTE_READ_ONLY, T1);
     decide(&r, 1, true, T1);
     expect(&r, "commit-validity");
@@ -139,7 +139,7 @@ static void test_atomic_sees_a_trivial_abort(void **unused) {
     expect(&r, "");
 }
 
-/* What is not known is not judged: a transaction whose beginning was not seen, votes of an election, other transactions. */
+/* The checker ignores transactions whose beginning it did not see, votes of an election, and other transactions. */
 static void test_atomic_is_silent_about_what_it_does_not_know(void **unused) {
     (void)unused;
     struct run r = run_new(0);
@@ -153,7 +153,7 @@ static void test_atomic_is_silent_about_what_it_does_not_know(void **unused) {
     expect(&r, "");
 }
 
-/* Who is blocked, since when and until when; a crash ends it, and so does the decision. */
+/* The checker measures which nodes are blocked, and for how long. A crash or the decision ends the blocking. */
 static void test_atomic_measures_blocking(void **unused) {
     (void)unused;
     struct run r = run_new(0);

@@ -1,5 +1,6 @@
 /* The checkers of primary-backup and of elections against the shortest sequences of events that break a property, each
- * beside the nearest sequence that is legal. A log is a string, one letter an entry: 'a' is of epoch 1, 'b' of epoch 2. */
+ * beside the nearest sequence that is legal. A log is a string, one letter an entry: 'a' is of epoch 1, 'b' of epoch
+ * 2. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -61,7 +62,7 @@ static uint64_t prefix(const char *log) {
 static void role(struct run *r, uint16_t node, uint8_t is, uint64_t epoch) {
     emit(r, (qrt_event){.kind = QRT_KIND_ROLE, .node = node, .detail = is, .term = epoch});
 }
-/* The node's log is now this; what differs from before leaves it first. */
+/* Sets the node's log. Entries that differ from the old log are truncated first. */
 static void write_log(struct run *r, uint16_t node, const char *before, const char *log) {
     size_t same = 0;
     char part[32];
@@ -91,7 +92,7 @@ static void decide(struct run *r, uint16_t node, uint64_t epoch, uint64_t leader
     emit(r, (qrt_event){.kind = QRT_KIND_DECIDE, .node = node, .term = epoch, .index = epoch, .value = leader});
 }
 
-/* A later primary's log is without what the one before acknowledged (detail 1) or answered early (detail 2). */
+/* A later primary's log lacks entries that the earlier primary acknowledged (detail 1) or answered early (detail 2). */
 static struct run lose(uint8_t detail, const char *kept) {
     struct run r = run_new("acknowledged-log");
     write_log(&r, 1, "", "aaa");
@@ -106,7 +107,7 @@ static struct run lose(uint8_t detail, const char *kept) {
     return r;
 }
 
-/* Issue: no acknowledged write lost. What was only in a log may go; so may nothing that was acknowledged. */
+/* No acknowledged write is lost: a new primary must have every entry that was acknowledged. */
 static void test_check_primary_acknowledged_writes(void **unused) {
     (void)unused;
     struct run r = lose(1, "aaa");
@@ -117,7 +118,7 @@ static void test_check_primary_acknowledged_writes(void **unused) {
     expect(&r, "no-acknowledged-write-lost");
 }
 
-/* Issue: the lost window is measured, in entries and in time, and no violation. */
+/* The lost window is measured, in entries and in time, and is not a violation. */
 static void test_check_primary_lost_window(void **unused) {
     (void)unused;
     struct run r = lose(2, "aaa");
@@ -128,7 +129,7 @@ static void test_check_primary_lost_window(void **unused) {
     expect(&r, "");
 }
 
-/* The old primary answers on its own while the new one has answered already: that is lost as well. */
+/* The old primary answers alone after the new one has already answered: those answers are lost too. */
 static void test_check_primary_late_answers_of_the_old_one(void **unused) {
     (void)unused;
     struct run r = run_new("acknowledged-log");
@@ -143,11 +144,11 @@ static void test_check_primary_late_answers_of_the_old_one(void **unused) {
     commit(&r, 1, 1, "aa", 2);
     assert_non_null(strstr(lost_window(&r), "1 answered entries were lost in 1 switch-overs"));
     apply(&r, 1, "a");
-    apply(&r, 1, "aa"); /* it was a primary's word, lost or not */
+    apply(&r, 1, "aa"); /* a primary answered it, so it may be applied even if lost */
     expect(&r, "");
 }
 
-/* A backup applies what a primary has acknowledged, from the first entry on; after a restore from where that is. */
+/* A backup applies what a primary has acknowledged, from the first entry on, or from the snapshot after a restore. */
 static void test_check_primary_backups_apply_a_prefix(void **unused) {
     (void)unused;
     struct run r = run_new("acknowledged-log");
@@ -171,7 +172,7 @@ static void test_check_primary_backups_apply_a_prefix(void **unused) {
     expect(&r, "backups-prefix");
 }
 
-/* One primary an epoch; one that crashed is not one again in the same epoch. */
+/* An epoch has one primary. A primary that crashed cannot be the primary again in the same epoch. */
 static void test_check_primary_one_an_epoch(void **unused) {
     (void)unused;
     struct run r = run_new("acknowledged-log");
@@ -189,7 +190,7 @@ static void test_check_primary_one_an_epoch(void **unused) {
     expect(&r, "one-primary-an-epoch");
 }
 
-/* An epoch has one leader, whoever says so and whenever. */
+/* An epoch has one leader, whichever node reports it, and whenever. */
 static void test_check_election_one_leader_an_epoch(void **unused) {
     (void)unused;
     struct run r = run_new("election");
@@ -208,7 +209,7 @@ static void test_check_election_one_leader_an_epoch(void **unused) {
     expect(&r, "one-leader-an-epoch");
 }
 
-/* At a time: a leader that stepped down, or crashed, is none. */
+/* One leader at a time: a leader that stepped down or crashed no longer counts. */
 static void test_check_election_one_leader_at_a_time(void **unused) {
     (void)unused;
     struct run r = run_new("leaders");

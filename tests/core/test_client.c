@@ -1,5 +1,5 @@
-/* Clients against a fake cluster: three nodes before one shared store, a leader that moves, links that lose,
- * delay and duplicate, refusals with true, stale and no hints. Time is virtual. */
+/* Clients against a fake cluster: three nodes that share one store, a leader that moves, links that lose, delay and
+ * duplicate, refusals with true, stale and no hints. Time is virtual. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -28,7 +28,7 @@ static const uint16_t NODE_IDS[NODES] = {1, 2, 3};
 struct due {
     uint16_t to;      /* node or client */
     uint32_t timer;   /* 0: a frame */
-    uint64_t setting; /* of the timer: an older one is void */
+    uint64_t setting; /* of the timer: an older setting is ignored */
     struct buffer frame;
 };
 
@@ -43,9 +43,9 @@ struct world {
     void *state;
     struct sessions *sessions;
     uint64_t index;
-    uint16_t leader; /* 0: nobody */
+    uint16_t leader; /* 0: no leader */
     double loss, duplicate, refuse_full;
-    bool ping_pong; /* node 1 hints 2, node 2 hints 3, node 3 hints 1: nobody leads */
+    bool ping_pong; /* node 1 hints 2, node 2 hints 3, node 3 hints 1: no node leads */
     bool moves;     /* the leader changes now and then */
     struct client *clients[CLIENTS];
     uint64_t settings[CLIENTS][TIMERS];
@@ -327,8 +327,8 @@ static void test_client_appends_exactly_once(void **unused) {
     assert_in_range(unknowns, 20, oks / 4); /* both happen */
 }
 
-/* A client that is done keeps its fingerprint when it retires; with work again it goes on in its history: its requests, values
- * and processes are new ones, also for what is still under way from before. */
+/* A finished client keeps its fingerprint when it retires. Given new work, it continues its history with new request
+ * numbers, values and processes, even if old messages are still in flight. */
 static void test_client_works_again(void **unused) {
     (void)unused;
     struct workload workload;
@@ -373,7 +373,7 @@ static void check_linear(const struct world *w, enum linear_model model) {
     linear_free(check);
 }
 
-/* What clients record of a store without faults is linearizable, for every machine, however bad the links. */
+/* Clients' histories of a correct store are linearizable, for every machine, however bad the links. */
 static void test_client_histories_are_linearizable(void **unused) {
     (void)unused;
     static const enum linear_model models[] = {LINEAR_KV, LINEAR_CAS_REGISTER, LINEAR_COUNTER, LINEAR_LOCK};
@@ -398,8 +398,8 @@ static void test_client_histories_are_linearizable(void **unused) {
     }
 }
 
-/* On a sound network nothing is resent: with the leader known, one request an operation; the history tells
- * what the store did, and a cas that fails is an ok operation with its status. */
+/* On a reliable network nothing is resent: once the leader is known, each operation takes one request. The history
+ * records what the store did, and a cas that fails is an ok operation with its status. */
 static void test_client_on_a_sound_network(void **unused) {
     (void)unused;
     struct workload workload;
@@ -457,7 +457,7 @@ static void test_client_clones_go_on_alike(void **unused) {
     assert_true(hashes[0] == hashes[2]);
 }
 
-/* While nobody leads and every node says so at once, a client does not spin. */
+/* A client does not spin while there is no leader and every node refuses at once. */
 static void test_client_does_not_spin(void **unused) {
     (void)unused;
     struct workload workload;
@@ -474,7 +474,8 @@ static void test_client_does_not_spin(void **unused) {
     world_free(w);
 }
 
-/* A load of so many operations ends also where no session is to be had: each fails after its patience, and nothing was sent. */
+/* A load with a fixed number of operations ends even if no session can be opened: each operation fails unsent after its
+ * timeout. */
 static void test_client_ends_without_a_leader(void **unused) {
     (void)unused;
     struct workload workload;
@@ -484,7 +485,7 @@ static void test_client_ends_without_a_leader(void **unused) {
     world_client(w, 0, &workload, 10);
     world_run(w, 10 * workload.timeout_ns - 1);
     assert_false(client_idle(w->clients[0]));
-    world_run(w, 11 * workload.timeout_ns); /* it is seen when the next request would be sent */
+    world_run(w, 11 * workload.timeout_ns); /* the timeout is noticed at the next retry */
     assert_true(client_idle(w->clients[0]));
     assert_int_equal(w->history.count, 10);
     assert_int_equal(ended(w, HISTORY_FAILED), 10);
@@ -492,7 +493,7 @@ static void test_client_ends_without_a_leader(void **unused) {
     world_free(w);
 }
 
-/* Nodes that send a client in circles are not followed at their pace for ever: it pauses after a round. */
+/* A client does not follow circular leader hints at full speed for ever: it pauses after each round. */
 static void test_client_pauses_between_circling_hints(void **unused) {
     (void)unused;
     struct workload workload;
@@ -594,8 +595,8 @@ static void test_client_by_hand(void **unused) {
     world_free(w);
 }
 
-/* Not answered in time: a write that was sent is unknown, one that never was (no session yet) and a read have
- * failed; the deadline is met to the nanosecond, and the client is usable afterwards, as a new process. */
+/* After a timeout, a write that was sent is unknown. A read has failed, and so has a write that was never sent (no
+ * session yet). The deadline is met to the nanosecond, and the client is usable afterwards, as a new process. */
 static void test_client_by_hand_times_out(void **unused) {
     (void)unused;
     struct world *w = world_new(10);
@@ -628,8 +629,8 @@ static void test_client_by_hand_times_out(void **unused) {
     world_free(w);
 }
 
-/* A runtime that knows that nothing left says so: then a write has failed, and who waits no longer ends it. What may have left
- * once stays unknown, whatever becomes of its copies. */
+/* If the runtime reports that a request was never sent, withdrawing the write makes it fail. A write that may have been
+ * sent once stays unknown, whatever happens to its retries. */
 static void test_client_by_hand_knows_what_never_left(void **unused) {
     (void)unused;
     struct world *w = world_new(12);
@@ -657,14 +658,14 @@ static void test_client_by_hand_knows_what_never_left(void **unused) {
     world_run(w, w->now + 2 * SECOND);
     assert_true(r->done && !r->unsent && r->outcome == HISTORY_UNKNOWN);
     w->loss = 0;
-    assert_int_equal(submit(w, CLIENT_WRITE, &put, SECOND), QRT_OK); /* the gap in its sequence harms nobody */
+    assert_int_equal(submit(w, CLIENT_WRITE, &put, SECOND), QRT_OK); /* the gap in its sequence numbers does no harm */
     world_run(w, w->now + 9 * SECOND);
     assert_int_equal(r->outcome, HISTORY_OK);
     check_processes(w);
     world_free(w);
 }
 
-/* Answers from strangers, to other requests, of impossible status or shape are not taken for the answer. */
+/* Answers from unknown nodes, to other requests, or with an impossible status or shape are ignored. */
 static void test_client_rejects_forged_answers(void **unused) {
     (void)unused;
     struct workload workload;

@@ -1,5 +1,5 @@
-/* The cluster as its user sees it: reasons instead of codes, proposals that find their leader, outcomes that are unknown,
- * conditions, verdicts as JSON, the published mistakes by name. */
+/* The cluster as its user sees it: reasons instead of codes, proposals that find their leader, outcomes that are
+ * unknown, conditions, verdicts as JSON, the published mistakes by name. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +23,7 @@ static void expect_no_leader(struct cluster *c, const char *why) {
     expect_text(e.text, why);
 }
 
-/* ---- why nobody leads ---- */
+/* ---- why there is no leader ---- */
 
 /* An error says why: "no leader: 2 of 5 nodes are up, 3 are needed". */
 static void test_cluster_too_few_nodes_up_is_said(void **unused) {
@@ -47,7 +47,7 @@ static void test_cluster_too_many_paused_is_said(void **unused) {
     cluster_free(c);
 }
 
-/* One of them is, in the singular. */
+/* The same for one paused node, in the singular. */
 static void test_cluster_one_too_many_paused_is_said(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new("nodes=3 seed=1");
@@ -141,7 +141,7 @@ static void test_cluster_a_follower_names_the_leader(void **unused) {
     cluster_free(c);
 }
 
-/* A proposal made while nobody leads waits and finds the leader to come; awaited, or as the condition of a run. */
+/* A proposal made without a leader waits for the next leader, whether it is awaited or is the condition of a run. */
 static void test_cluster_proposals_find_the_leader_to_come(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new("nodes=3 seed=3");
@@ -164,7 +164,7 @@ static void test_cluster_proposals_find_the_leader_to_come(void **unused) {
     cluster_free(c);
 }
 
-/* Nobody ever leads: the proposal was certainly not executed, and the reason is said. */
+/* No leader is ever elected: the proposal was certainly not executed, and the error gives the reason. */
 static void test_cluster_a_proposal_without_leader_ends_with_the_reason(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new("nodes=3 seed=3");
@@ -224,7 +224,8 @@ static void test_cluster_refuses_a_value_too_large(void **unused) {
 
 /* ---- conditions ---- */
 
-/* Conditions are data; each comes true at an event, and a time that comes first says why. */
+/* Conditions are data. A run stops at the event that makes its condition true; if it times out first, the error says
+ * why. */
 static void test_cluster_conditions_hold_when_they_say_so(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new("nodes=3 seed=6");
@@ -281,7 +282,7 @@ static void test_cluster_runs_until_a_property_is_violated(void **unused) {
     cluster_free(c);
 }
 
-/* Bad input: what is no condition is refused, quoting it and saying which there are; nothing runs. */
+/* Bad input: an invalid condition is refused with an error that quotes it and lists the valid ones. Nothing runs. */
 static void test_cluster_refuses_what_is_no_condition(void **unused) {
     (void)unused;
     const char *bad[] = {"",           "leder",      "leader == 3",   "leader !=",   "leader != x", "commit",
@@ -372,7 +373,8 @@ static void test_cluster_judges_every_property(void **unused) {
 
 /* ---- names ---- */
 
-/* Every published mistake can be switched on by its name; a mistyped one names the nearest, and so do machine and protocol. */
+/* Every published mistake can be switched on by its name; a mistyped one names the nearest, and so do machine and
+ * protocol. */
 static void test_cluster_names_are_known_or_the_nearest_is_named(void **unused) {
     (void)unused;
     struct error e = {0};
@@ -395,7 +397,7 @@ static void test_cluster_names_are_known_or_the_nearest_is_named(void **unused) 
     assert_int_equal(e.status, QRT_ENOTFOUND);
 }
 
-/* One value that is written over and over is no reason to keep all that it was: large entries make a snapshot due early. */
+/* Overwriting one large value again and again does not fill the log: large entries trigger a snapshot early. */
 static void test_cluster_takes_snapshots_by_bytes(void **unused) {
     (void)unused;
     struct error e = {0};
@@ -416,7 +418,7 @@ static void test_cluster_takes_snapshots_by_bytes(void **unused) {
     cluster_free(c);
 }
 
-/* How a proposal ended can be asked again, but not for ever: else a cluster would grow with every proposal. */
+/* The outcome of a proposal can be fetched again, but not for ever: otherwise memory would grow with every proposal. */
 static void test_cluster_forgets_what_it_told(void **unused) {
     (void)unused;
     struct error e = {0};
@@ -436,8 +438,8 @@ static void test_cluster_forgets_what_it_told(void **unused) {
     cluster_free(c);
 }
 
-/* A checkpoint that somebody wants, in as many calls as it takes: up to what was committed, at each node, also when one that is due
- * by itself is under way. */
+/* A requested checkpoint, polled until it is done, covers the commit index on every node, even if an automatic
+ * checkpoint is in progress. */
 static void test_cluster_saves_when_it_is_asked(void **unused) {
     (void)unused;
     static const char *const protocols[] = {"raft", "multi-paxos"};

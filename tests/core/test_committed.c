@@ -37,10 +37,11 @@ static void test_once_committed(void **unused) {
         size_t reads, bad;
     } cases[] = {
         {PUT("ok", "\"a\"") PUT("ok", "\"b\"") READ("\"a\""), 1, SIZE_MAX}, /* old */
-        {PUT("ok", "\"a\"") READ("nil") READ("\"a\""), 1, SIZE_MAX},        /* nothing is always old enough */
-        {PUT("info", "\"a\"") READ("\"a\""), 1, SIZE_MAX},                  /* perhaps */
-        {PUT("fail", "\"a\"") READ("\"a\""), 1, 1},                         /* never */
-        {PUT("ok", "\"a\"") READ("\"b\"") PUT("ok", "\"b\""), 1, 1},        /* not yet */
+        /* nil is the initial value, so always allowed */
+        {PUT("ok", "\"a\"") READ("nil") READ("\"a\""), 1, SIZE_MAX},
+        {PUT("info", "\"a\"") READ("\"a\""), 1, SIZE_MAX},           /* perhaps */
+        {PUT("fail", "\"a\"") READ("\"a\""), 1, 1},                  /* never */
+        {PUT("ok", "\"a\"") READ("\"b\"") PUT("ok", "\"b\""), 1, 1}, /* not yet */
         {PUT("ok", "\"a\""), 0, SIZE_MAX},
     };
     (void)unused;

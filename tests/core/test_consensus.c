@@ -1,5 +1,5 @@
-/* The checker of consensus against the shortest sequences of events that break a property, each beside the nearest that is
- * legal. */
+/* The checker of consensus against the shortest sequences of events that break a property, each beside the nearest that
+ * is legal. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -60,7 +60,7 @@ static void expect(struct run *r, const char *broken) {
     checkers_free(r->checkers);
 }
 
-/* Lynch 1996, 6.1: two decisions of an instance agree, whoever decides. */
+/* Lynch 1996, 6.1: two decisions of an instance agree, whichever nodes decide. */
 static void test_consensus_two_values_break_agreement(void **unused) {
     (void)unused;
     struct run r = run_new();
@@ -77,7 +77,7 @@ static void test_consensus_two_values_break_agreement(void **unused) {
     expect(&r, NULL);
 }
 
-/* What nobody proposed may not be decided; what anybody did, may. */
+/* A value may be decided only if some node proposed it. */
 static void test_consensus_an_invented_value_breaks_validity(void **unused) {
     (void)unused;
     struct run r = run_new();
@@ -90,7 +90,7 @@ static void test_consensus_an_invented_value_breaks_validity(void **unused) {
     expect(&r, "validity");
 }
 
-/* A node decides once in each life; after a crash it may learn the same again, and nothing else. */
+/* A node decides once between restarts. After a crash it may learn the same value again, and no other. */
 static void test_consensus_deciding_twice_breaks_integrity(void **unused) {
     (void)unused;
     struct run r = run_new();
@@ -113,7 +113,7 @@ static void test_consensus_deciding_twice_breaks_integrity(void **unused) {
     expect(&r, "integrity agreement");
 }
 
-/* A decision stands on a quorum of acceptances of that very ballot and value. */
+/* A decision needs a quorum of acceptances of the same ballot and value. */
 static void test_consensus_a_decision_needs_its_quorum(void **unused) {
     (void)unused;
     struct run r = run_new();
@@ -141,7 +141,7 @@ static void test_consensus_a_ballot_with_two_values(void **unused) {
     expect(&r, "ballot-quorum");
 }
 
-/* Where acceptors stand apart, their number makes the quorum, not that of the members. */
+/* If only some members are acceptors, the quorum is computed from the number of acceptors. */
 static void test_consensus_counts_the_acceptors(void **unused) {
     (void)unused;
     struct run r = run_new();

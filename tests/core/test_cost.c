@@ -1,4 +1,5 @@
-/* What messages cost nodes (runtime/sim/work.c): queues as queueing theory has them, a card each way, crashes, pauses, forks. */
+/* The cost of messages at nodes (runtime/sim/work.c): queues as in queueing theory, the network card in each direction,
+ * crashes, pauses, forks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -79,7 +80,7 @@ static void test_cost_messages_wait_as_in_an_md1_queue(void **unused) {
 
 /* ---- the card ---- */
 
-/* A card has so many bytes a second in each direction, for all links together; the other direction goes on beside it. */
+/* A network card has a fixed bandwidth in each direction, shared by all links. The two directions are independent. */
 static void test_cost_a_card_is_shared_by_all_links_each_way(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new_of("null", "nodes=3 delay_kind=constant delay=1ms card=1000000");
@@ -116,7 +117,7 @@ static size_t waiting(struct cluster *c, uint16_t node) {
     return n->waiting_count - n->waiting_first;
 }
 
-/* What waits at a node is lost when it crashes; its next life begins with an idle processor. */
+/* A crash loses the messages queued at a node. The node restarts with an idle processor. */
 static void test_cost_a_crash_loses_what_waits(void **unused) {
     (void)unused;
     for (int seed = 1; seed <= 5; seed++) {

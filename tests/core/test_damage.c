@@ -1,5 +1,5 @@
-/* Damaged logs in whole simulated clusters: a member keeps what is sound, takes the rest from its peers, and neither votes
- * nor counts before it has it; who has no peers to take it from halts, and says which record it was. */
+/* Damaged logs in simulated clusters. A member keeps the intact part, fetches the rest from its peers, and neither
+ * votes nor counts before it has caught up. A node without such peers halts, and names the damaged record. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,8 +18,8 @@ static void expect_text(const char *text, const char *part) {
     if (!strstr(text, part)) fail_msg("'%s' does not say '%s'", text, part);
 }
 
-/* A member dies under load and a synced sector of its log rots. It starts with the rest, says what it lost, catches up, and
- * the run is sound. (A sector that nobody needs any more may rot too: then it starts as ever.) */
+/* A member dies under load, and a synced sector of its log is corrupted. It restarts with the rest, reports the loss
+ * and catches up, and no property is violated. (If the sector is no longer needed, it restarts normally.) */
 static void test_damage_is_taken_from_the_peers(void **unused) {
     (void)unused;
     unsigned damaged = 0;
@@ -80,7 +80,8 @@ static void test_damage_outlives_further_crashes(void **unused) {
     }
 }
 
-/* Drawn runs with damaged and wiped disks of a minority, among all other faults, are clean, and the probe gets through. */
+/* Drawn runs with damaged and wiped disks of a minority, among all other faults, are clean, and the probe gets
+ * through. */
 static void test_damage_campaign_is_clean(void **unused) {
     (void)unused;
     json_t *report = campaigns_run("{\"protocol\": \"raft\", \"seeds\": %d, \"damage\": true}", CAMPAIGNS_SEEDS(200));
@@ -88,7 +89,7 @@ static void test_damage_campaign_is_clean(void **unused) {
     json_decref(report);
 }
 
-/* That a damaged member keeps still matters: with the published mistake it votes at once, and that is seen. */
+/* A damaged member must abstain: with the published mistake it votes at once, and a checker catches that. */
 static void test_damage_with_amnesia_is_caught(void **unused) {
     (void)unused;
     unsigned caught = 0;
@@ -149,7 +150,8 @@ static void test_damage_of_a_majority_waits_for_all(void **unused) {
     assert_true(met > CAMPAIGNS_SEEDS(5) && went_on > 0);
 }
 
-/* Who has no peers, and a protocol that stands no lost disk, halts as ever: the record is named, and why it stays so. */
+/* A node without peers halts, and so does a node whose protocol tolerates no lost disk. The error names the record, and
+ * says why it cannot be repaired. */
 static void test_damage_without_a_way_back_halts(void **unused) {
     (void)unused;
     static const struct {

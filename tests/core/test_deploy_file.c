@@ -51,7 +51,7 @@ static void test_reads_a_whole_file(void **state) {
     assert_string_equal(file.settings[1].value, "1000");
 }
 
-/* TOML that is none, or that is not used here. */
+/* Invalid TOML, and TOML features that are not supported. */
 static void test_refuses_malformed_text(void **state) {
     (void)state;
     refused("[cluster\n", "line 1: the table's name has no closing ]");
@@ -172,8 +172,7 @@ static void test_keygen(void **state) {
     assert_int_equal(deploy_identity(&file, path, 1, NULL, &e), QRT_OK);
     chmod(key, 0444);
     assert_int_equal(deploy_identity(&file, path, 0, key, &e), QRT_EDENIED);
-    chmod(key,
-          0440); /* as Kubernetes and systemd hand a secret out: it is root's, and the group of the process reads it */
+    chmod(key, 0440); /* as Kubernetes and systemd provide secrets: owned by root, readable by the process's group */
     assert_int_equal(deploy_identity(&file, path, 0, key, &e), geteuid() ? QRT_EDENIED : QRT_OK);
     if (!geteuid()) assert_int_equal(chown(key, 1, 1), 0);
     assert_int_equal(deploy_identity(&file, path, 0, key, &e), QRT_EDENIED);
@@ -193,7 +192,8 @@ static void write_copy(const char *name, const char *text) {
     fclose(f);
 }
 
-/* Two hosts' copies of the file: each place where they differ is named with its lines; what may differ does not make them unequal. */
+/* Two hosts' copies of the file are compared: each difference is named with its lines. Settings that may differ between
+ * hosts are ignored. */
 static void test_copies_are_compared(void **state) {
     (void)state;
     struct error e = {0};
@@ -220,7 +220,8 @@ static void test_copies_are_compared(void **state) {
     buffer_free(&out);
 }
 
-/* Others may be where one was that has left, and the cluster has as many founders as ever. The file follows what the cluster says. */
+/* A new member may use the address of a removed one, and the number of founders does not change. The file is updated to
+ * the cluster's membership. */
 static void test_members_that_came_and_went(void **state) {
     (void)state;
     struct error e;
@@ -254,7 +255,8 @@ static void test_members_that_came_and_went(void **state) {
     free(known);
 }
 
-/* Of all that had a place the latest counts, in whatever order the file has them; the numbers of all others are gone. */
+/* Of all nodes that had one place, the latest is the member, in any order of the file. The ids of the others cannot be
+ * used again. */
 static void test_members_that_have_successors(void **state) {
     (void)state;
     static const char text[] = "[cluster]\nname = \"a\"\n"

@@ -186,7 +186,7 @@ static void test_nfd_e_estimates(void **state) {
     detector_free(&d);
 }
 
-/* After `from`, in how many of the seconds up to `to` a peer that sends in each of them is suspected half a second later. */
+/* Counts the seconds from `from` to `to` in which a peer that sends every second is suspected half a second later. */
 static int seconds_wrong(struct detector *d, int from, int to, int number, bool numbered) {
     int wrong = 0;
     for (int second = from; second < to; second++, number++) {
@@ -196,8 +196,9 @@ static int seconds_wrong(struct detector *d, int from, int to, int number, bool 
     return wrong;
 }
 
-/* A host that slept for a minute goes on with the next heartbeat, whose number says nothing of the minute; a thousand intervals of
- * before must not outvote that. nfd-s goes by the sender's clock, so there its numbers must too. */
+/* A host that slept for a minute goes on with the next heartbeat number, which does not show the gap. The thousand
+ * earlier intervals must not keep the detector wrong. nfd-s uses the sender's clock, so there the numbers must follow
+ * that clock. */
 static void test_detectors_recover_from_a_pause(void **state) {
     (void)state;
     static const char *const kinds[] = {"timeout", "phi", "phi-exponential", "nfd-e", "bertier", "nfd-s"};
@@ -214,7 +215,7 @@ static void test_detectors_recover_from_a_pause(void **state) {
             }
 }
 
-/* Heartbeats that a network held up, and that came together, are late; their sender's schedule is what it was. */
+/* Heartbeats that the network delayed and delivered together are late; the sender's schedule has not changed. */
 static void test_nfd_e_keeps_a_schedule_that_was_held_up(void **state) {
     (void)state;
     struct detector *d = DETECTOR_PLAIN("nfd-e");
@@ -225,7 +226,8 @@ static void test_nfd_e_keeps_a_schedule_that_was_held_up(void **state) {
     detector_free(&d);
 }
 
-/* One lost heartbeat is one, also where nobody counts; and a sender a hundredth slower than it says loses none. */
+/* Without sequence numbers, one lost heartbeat still counts as one, and a sender that is one percent slower than
+ * declared is not taken to lose any. */
 static void test_arrivals_without_numbers(void **state) {
     (void)state;
     static const char *const kinds[] = {"nfd-e", "nfd-s", "bertier"};
@@ -285,7 +287,7 @@ static struct meter_quality quality_of(struct detector *d, const struct heartbea
     return meter_read(&m, end);
 }
 
-/* The example of the paper's section 5: a crash within 30 s, a mistake a month, of a minute at most. */
+/* The example of the paper's section 5: a crash within 30 s, a mistake a month, of at most a minute. */
 static void test_heartbeats_are_chosen_for_a_quality(void **state) {
     (void)state;
     struct nfd_network n = {.loss = .01, .delay_mean = .02, .delay_variance = .02};

@@ -1,4 +1,4 @@
-/* Failure detectors inside a cluster: every node watches every other, and its opinions reach protocol and trace. */
+/* Failure detectors inside a cluster: every node watches every other, and its suspicions reach protocol and trace. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -66,7 +66,8 @@ static void test_detectors_a_paused_peer_is_suspected_until_it_wakes(void **unus
     cluster_free(c);
 }
 
-/* All hosts sleep, and wake: the first heartbeats end the suspicions, and an election or two the change of leader. */
+/* All hosts sleep and wake. The first heartbeats end the suspicions, and leadership settles after an election or
+ * two. */
 static void test_detectors_a_pause_of_all_is_soon_over(void **unused) {
     (void)unused;
     for (size_t i = 0; i < DETECTORS; i++) {
@@ -87,7 +88,7 @@ static void test_detectors_a_pause_of_all_is_soon_over(void **unused) {
     }
 }
 
-/* Whoever never speaks is suspected as well. */
+/* A peer that was never heard is suspected too. */
 static void test_detectors_a_peer_that_was_never_heard_is_suspected(void **unused) {
     (void)unused;
     struct cluster *c = watched("timeout", "");
@@ -112,7 +113,7 @@ static int64_t outage(const char *options) {
     return took;
 }
 
-/* Raft acts on an opinion of its leader: the outage ends long before an election timeout is over. */
+/* Raft acts when the detector suspects its leader: the outage ends long before an election timeout. */
 static void test_detectors_a_suspected_leader_is_replaced_early(void **unused) {
     (void)unused;
     const char *manners[] = {"", " pre_vote=true", " check_quorum=true", " pre_vote=true check_quorum=true"};
@@ -125,7 +126,7 @@ static void test_detectors_a_suspected_leader_is_replaced_early(void **unused) {
     }
 }
 
-/* An opinion that is wrong costs at most an election: here heartbeats are late again and again. */
+/* A wrong suspicion costs at most an election. Here heartbeats are late again and again. */
 static void test_detectors_wrong_suspicions_do_no_harm(void **unused) {
     (void)unused;
     struct cluster *c = watched("bertier", "detector_interval=5ms");

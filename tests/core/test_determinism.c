@@ -1,6 +1,7 @@
-/* Same script and seed, same trace hash: whatever the language, compiler, machine, what is recorded, and however the run is cut
- * into calls. The script is that of tests/scenarios/same_hash.{py,lua}, with the data of same_hash.json; same_hash.txt holds
- * the hash that it has on every machine. When a protocol is meant to behave otherwise, write the new one:
+/* Same script and seed, same trace hash: whatever the language, compiler, machine, what is recorded, and however the
+ * run is cut into calls. The script is that of tests/scenarios/same_hash.{py,lua}, with the data of same_hash.json;
+ * same_hash.txt holds the hash that it has on every machine. When a protocol is meant to behave otherwise, write the
+ * new one:
  *
  *     build/dev/tests/test_determinism --hash >tests/scenarios/same_hash.txt
  *     build/dev/tests/test_determinism --protocols >tests/scenarios/protocols.txt */
@@ -26,7 +27,7 @@ struct manner {
     const char *record; /* NULL: the default, all */
     const char *check;  /* NULL: the default, true */
     int64_t slice_ns;   /* runs are cut at multiples of it; 0: one call */
-    bool forks;         /* goes on with a fork now and then, and lets the original go astray first */
+    bool forks;         /* continues with a fork now and then, after disturbing the original */
 };
 
 struct script {
@@ -81,7 +82,7 @@ static int64_t now_of(struct script *s) {
     return now;
 }
 
-/* What a fork or its original does afterwards is nothing to the other. */
+/* A fork and its original do not affect each other. */
 static void swap_with_fork(struct script *s) {
     qrt_cluster *fork = NULL;
     uint64_t before = 0, after = 0;
@@ -239,7 +240,7 @@ static void assert_recorded(const char *path, const char *actual, const char *ho
                  how, path);
 }
 
-/* The issue: the same hash with every compiler, at every level of optimisation, on every machine. */
+/* The hash is the same with every compiler, at every level of optimisation, on every machine. */
 static void test_determinism_same_hash_as_everywhere(void **unused) {
     (void)unused;
     char actual[32];
@@ -261,8 +262,8 @@ static void campaign_hash(const char *protocol, int jobs, char hash[32]) {
     qrt_campaign_free(&c);
 }
 
-/* What the nodes' states come to under a load and a crash. Captures of live nodes hold such fingerprints, so they are kept as
- * stored data is. */
+/* The fingerprint of the nodes' states after a load and a crash. Captures of live nodes contain such fingerprints, so
+ * they must stay as stable as a stored format. */
 static uint64_t state_of(const char *protocol) {
     qrt_option options[] = {{"nodes", "5"}, {"seed", "7"}};
     struct script s = {0};
@@ -315,7 +316,7 @@ static void test_determinism_same_hash_twice(void **unused) {
     assert_same_hash(&(struct manner){0}, "when run again");
 }
 
-/* The issue: recording on and off; checkers look, and touch nothing. */
+/* The hash is the same with recording on and off; checkers only observe. */
 static void test_determinism_same_hash_whatever_is_recorded_and_checked(void **unused) {
     (void)unused;
     assert_same_hash(&(struct manner){.record = "none"}, "when nothing is recorded");
@@ -323,7 +324,7 @@ static void test_determinism_same_hash_whatever_is_recorded_and_checked(void **u
     assert_same_hash(&(struct manner){.record = "none", .check = "false"}, "when nothing is checked");
 }
 
-/* The issue: in one call and in steps. */
+/* The hash is the same in one call and in several. */
 static void test_determinism_same_hash_in_pieces(void **unused) {
     (void)unused;
     assert_same_hash(&(struct manner){.slice_ns = 777777}, "when run in pieces of 0.78 ms");
@@ -336,8 +337,8 @@ static void test_determinism_same_hash_in_a_fork(void **unused) {
     assert_same_hash(&(struct manner){.slice_ns = 10 * MS, .forks = true}, "when it goes on in forks");
 }
 
-/* A fingerprint is of the pure state: two copies that do the same have the same, at any moment, and whatever became of the
- * cluster that they were forked from. */
+/* A fingerprint covers only the state: two copies that do the same have the same fingerprint at any moment, whatever
+ * became of the cluster that they were forked from. */
 static void test_determinism_forks_have_one_fingerprint(void **unused) {
     (void)unused;
     struct script s;
@@ -363,7 +364,7 @@ static void test_determinism_forks_have_one_fingerprint(void **unused) {
     script_end(&s);
 }
 
-/* The issue: in one call and in steps, event by event, under a plan and a load. */
+/* The hash is the same in one call and event by event, under a plan and a load. */
 static void test_determinism_same_hash_step_by_step(void **unused) {
     (void)unused;
     uint64_t hashes[3], events[3] = {0};

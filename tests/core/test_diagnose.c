@@ -1,4 +1,5 @@
-/* Diagnosis from reports alone: who is blamed for what nodes hear of each other, and with how few culprits. */
+/* Diagnosis from the nodes' reports alone: which nodes or links are blamed for missing heartbeats, with the fewest
+ * culprits. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -51,7 +52,8 @@ static void test_nothing_is_wrong(void **state) {
     expect("");
 }
 
-/* Nobody could tell them apart, whatever the node itself says. */
+/* A dead node and a cut-off node look the same to the others, so the diagnosis is the same, whatever the node itself
+ * reports. */
 static void test_dead_and_cut_off_are_one_answer(void **state) {
     (void)state;
     static const char says[] =

@@ -45,7 +45,8 @@ static uint64_t story(struct trace *t, uint64_t noise) {
     return emit(t, (qrt_event){.kind = QRT_KIND_TRUNCATE, .node = 2, .index = 4});
 }
 
-/* DESIGN: at most 300 events around what matters: the causal past, without what changed nothing. */
+/* An explanation shows at most 300 events around the violation: its causal past, without events that changed
+ * nothing. */
 static void test_explain_follows_the_causes(void **state) {
     (void)state;
     struct trace t;
@@ -148,7 +149,7 @@ static void test_diagram_shows_what_happened(void **state) {
     buffer_free(&out);
 }
 
-/* What a state or a note is called, its protocol says; where it says nothing, there is no mark. */
+/* The protocol supplies the names of states and notes. An event without a name gets no mark. */
 static void test_diagram_has_the_protocols_words(void **state) {
     (void)state;
     struct trace t;
@@ -180,7 +181,7 @@ static void test_diagram_joins_appends(void **state) {
     buffer_free(&out);
 }
 
-/* No events, strangers, too many, senders that are not in the picture: always a picture. */
+/* No events, unknown nodes, too many events, senders outside the picture: a picture is always drawn. */
 static void test_diagram_of_anything(void **state) {
     (void)state;
     for (uint32_t seed = 0; seed < 200; seed++) {

@@ -45,8 +45,8 @@ int fsync(int fd) {
     return sync_seen(fd, SYS_fsync);
 }
 
-/* What a drive has of the files whose pages a failed sync has left clean: the kernel goes back to it once it forgets the pages.
- * Only of one file, of `size` bytes; 0: of none. */
+/* The drive's contents of a file whose pages a failed sync has marked clean. The kernel reads them again once it evicts
+ * the pages. Holds one file of `size` bytes; 0: no file. */
 static struct {
     uint8_t *bytes;
     size_t size;
@@ -128,8 +128,8 @@ static void assert_names(struct disk *d, const char *expected) {
 
 /* ---- simulated --------------------------------------------------------------------------- */
 
-/* What was synced survives every crash but a wipe; unsynced sectors come out old or new, each whole; over
- * many seeds all is lost, all is kept, and all between. */
+/* Synced data survives every crash except a wipe. Each unsynced sector is wholly old or wholly new. Over many seeds all
+ * are lost, all are kept, and every mix occurs. */
 static void test_disk_sim_loses_only_what_is_unsynced(void **state) {
     (void)state;
     unsigned survivors[5] = {0};
@@ -155,7 +155,7 @@ static void test_disk_sim_loses_only_what_is_unsynced(void **state) {
     for (unsigned i = 0; i < 5; i++) assert_true(survivors[i] > 10);
 }
 
-/* Where a test wants to be sure, all of it is lost, names too. */
+/* A test can ask to lose everything unsynced, file names included. */
 static void test_disk_sim_loses_all_that_is_unsynced(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 50; seed++) {
@@ -183,8 +183,8 @@ static void test_disk_sim_keeps_or_wipes(void **state) {
     d->class->free(d);
 }
 
-/* Names are durable after the folder's sync only; before, the last operations may be undone, from the last
- * backwards, with the file that was displaced back in its place. */
+/* File names are durable only after the folder's sync. Before that a crash may undo the latest operations, in reverse
+ * order, and restore a file that was replaced. */
 static void test_disk_sim_loses_unsynced_names(void **state) {
     (void)state;
     unsigned old = 0, new = 0, removed = 0;
@@ -320,7 +320,7 @@ static void test_disk_posix_reads_what_it_wrote(void **state) {
     d->class->free(d);
 }
 
-/* A folder belongs to one node at a time; the second is told so. It is free again when the first has gone. */
+/* One node at a time may use a folder; a second gets an error. The folder is free again when the first has ended. */
 static void test_disk_posix_refuses_a_folder_in_use(void **state) {
     (void)state;
     struct disk *d = posix_ok();
@@ -335,8 +335,8 @@ static void test_disk_posix_refuses_a_folder_in_use(void **state) {
     assert_int_equal(e.status, QRT_EIO);
 }
 
-/* The file "lock" is removed as a stale one while the folder is in use: whoever comes next is refused all the same, and changes
- * nothing. So is he by a process that has locked that file alone. */
+/* The file "lock" is deleted as stale while the folder is in use: a second opening is still refused, and changes
+ * nothing. An opening is also refused if another process has locked only that file. */
 static void test_disk_posix_lock_is_not_the_file(void **state) {
     (void)state;
     struct disk *d = posix_ok();
@@ -416,8 +416,8 @@ static void test_disk_posix_store_survives_kill(void **state) {
     }
 }
 
-/* A store that says that it is durable has asked the system, before; and a new file's name is in a synced folder. What a kill
- * shows is the page cache, so only this tells. */
+/* A store calls the system's sync before it reports durability, and syncs the folder of a new file. A kill leaves the
+ * page cache intact, so only this test shows it. */
 static void test_disk_posix_really_syncs(void **state) {
     (void)state;
     unsigned folders = syncs.folders;
@@ -437,7 +437,7 @@ static void test_disk_posix_really_syncs(void **state) {
     store_free(&s);
 }
 
-/* A new data folder, and one for its node in it: the names of both are durable, in the folders that they are in. */
+/* Creating a data folder and a node's folder in it syncs the parent of each, so both names are durable. */
 static void test_disk_posix_syncs_where_its_folder_is(void **state) {
     (void)state;
     char data[80], node[90];
@@ -459,8 +459,8 @@ static void test_disk_posix_syncs_where_its_folder_is(void **state) {
     assert_false(folder_create(node));
 }
 
-/* After a failed sync the kernel has forgotten what it could not write, and the next one would succeed: nothing more is
- * written or synced, whatever the failure was (Rebello et al. 2020). */
+/* After a failed sync the kernel has forgotten what it could not write, and the next sync would succeed. So nothing
+ * more is written or synced, whatever the failure was (Rebello et al. 2020). */
 static void test_disk_posix_never_syncs_again(void **state) {
     (void)state;
     static const int failures[] = {EIO, ENOSPC, EINTR};
@@ -486,7 +486,7 @@ static void test_disk_posix_never_syncs_again(void **state) {
     }
 }
 
-/* The same of a store: what it could not sync it never says to be durable. */
+/* The same for a store: it never reports data as durable that it could not sync. */
 static void test_disk_posix_store_stops_with_its_sync(void **state) {
     (void)state;
     struct store *s = posix_store(true);
@@ -501,8 +501,9 @@ static void test_disk_posix_store_stops_with_its_sync(void **state) {
     store_free(&s);
 }
 
-/* After a failed sync the page cache has what the drive has not. Who opens the store next, in the same boot, recovers what the
- * drive has: else it would build on what a power cut takes away, and a second sync would not write it. */
+/* After a failed sync the page cache has data that the drive lacks. The next opening of the store, in the same boot,
+ * must recover what the drive has. Otherwise it would build on data that a power cut loses and that a second sync would
+ * not write. */
 static void test_disk_posix_believes_no_page(void **state) {
     (void)state;
     char log[96];
@@ -520,8 +521,8 @@ static void test_disk_posix_believes_no_page(void **state) {
     drive.size = 0;
 }
 
-/* What a disk that is full does to a child whose files may not grow: EFULL in words, and the store opens
- * again. */
+/* A full disk, simulated by a file size limit in a child process: the error is EFULL with a message, and the store
+ * opens again. */
 static void test_disk_posix_reports_a_full_disk(void **state) {
     (void)state;
     struct store *s = posix_store(true);
@@ -549,7 +550,7 @@ static void test_disk_posix_reports_a_full_disk(void **state) {
     store_free(&s);
 }
 
-/* What a file is: 0 where there is none. Of another file, another inode. */
+/* The stat of a file, or zeros if it does not exist. The inode tells files apart. */
 static struct stat about_file(const char *name) {
     char path[128];
     struct stat about = {0};
@@ -558,7 +559,8 @@ static struct stat about_file(const char *name) {
     return about;
 }
 
-/* create hands out the very file that was prepared, whole, and no other; what was prepared otherwise is made anew. */
+/* create uses the very file that was prepared, at its full size. A file prepared with another size, or removed since,
+ * is created again. */
 static void test_disk_posix_takes_over_what_it_prepared(void **state) {
     (void)state;
     enum { SIZE = 3 << 20 };
@@ -584,14 +586,14 @@ static void test_disk_posix_takes_over_what_it_prepared(void **state) {
     assert_int_equal(d->class->create(d, "gone", SIZE, NULL), QRT_OK);
     assert_int_equal(about_file("gone").st_size, SIZE);
     d->class->prepare(d, "last", SIZE);
-    d->class->free(d); /* ends it; the folder is free for the next one, which begins anew */
+    d->class->free(d); /* ends the preparation; the next owner of the folder starts over */
     d = posix_ok();
     assert_int_equal(d->class->create(d, "last", SIZE, NULL), QRT_OK);
     assert_int_equal(about_file("last").st_size, SIZE);
     d->class->free(d);
 }
 
-/* A file that could not be prepared is made when it is asked for, and only then somebody hears what is wrong. */
+/* A file that could not be prepared is created on demand, and only then is an error reported. */
 static void test_disk_posix_prepares_or_says_nothing(void **state) {
     (void)state;
     enum { SIZE = 3 << 20 };
@@ -621,8 +623,8 @@ static uint64_t append_many(struct store *s, uint64_t from) {
     return from + MANY;
 }
 
-/* The log's next file is begun while the last one still has room, and is the one that the log goes on in. What a node that
- * ends meanwhile leaves of it is removed. */
+/* The next log file is prepared while the current one still has room, and the log continues in it. If the node ends
+ * meanwhile, the unused file is removed. */
 static void test_disk_posix_next_log_file_is_there_in_time(void **state) {
     (void)state;
     static const char next[] = "wal-0000000000000002";
@@ -646,8 +648,8 @@ static void test_disk_posix_next_log_file_is_there_in_time(void **state) {
     store_free(&s);
 }
 
-/* Somebody removes files from the folder of a running node, puts a copy in their place, or removes the folder: they are there again
- * behind the next sync, or the next look, and whoever opens the store next finds all that was synced. */
+/* Files of a running node are deleted or replaced by copies, or its folder is deleted. The next sync or periodic check
+ * restores them, and the next opening finds all that was synced. */
 static void test_disk_posix_keeps_what_others_remove(void **state) {
     (void)state;
     static const char *const accidents[] = {"rm wal-*", "rm *", "cp wal-*1 copy; mv copy wal-*1", "rm -r $PWD"};
@@ -677,7 +679,8 @@ static void test_disk_posix_keeps_what_others_remove(void **state) {
     buffer_free(&told);
 }
 
-/* And so has another process by now, as people did not wait for this one's end: nothing of ours comes into it. */
+/* The folder is deleted, and a new store is created there before the old one has closed. The old store fails, and
+ * writes nothing into the new folder. */
 static void test_disk_posix_leaves_the_next_its_folder(void **state) {
     (void)state;
     struct store *s = posix_store(true);
@@ -698,8 +701,8 @@ static void test_disk_posix_leaves_the_next_its_folder(void **state) {
     buffer_free(&told);
 }
 
-/* What holds writes back hands the sync on behind them, and says what became of it: else a process would promise what only the page
- * cache has. */
+/* The disk that holds writes back passes a sync on after those writes, and returns its result. Otherwise a process
+ * would acknowledge data that is only in the page cache. */
 static void test_disk_held_really_syncs(void **state) {
     (void)state;
     struct error e = {0};
@@ -719,7 +722,7 @@ static void test_disk_held_really_syncs(void **state) {
     d->class->free(d);
 }
 
-/* Whoever dies loses what it had not synced, as if the power had failed; what it reads meanwhile is what it wrote. */
+/* A process that dies loses its unsynced writes, as in a power failure. Until then it reads what it wrote. */
 static void test_disk_held_loses_what_is_unsynced(void **state) {
     (void)state;
     for (int synced = 0; synced < 2; synced++) {

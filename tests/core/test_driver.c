@@ -1,5 +1,6 @@
-/* The driver, under a protocol of the test's own: each step carries out a script of effects, so that what leaves the node,
- * when, and in which order can be seen. Persist before send, numbered effects with crash points between, completions. */
+/* The driver, under a protocol of the test's own: each step carries out a script of effects, so that what leaves the
+ * node, when, and in which order can be seen. Persist before send, numbered effects with crash points between,
+ * completions. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -260,7 +261,8 @@ static void test_driver_before_durable_overtakes_the_disk(void **unused) {
     end(&b);
 }
 
-/* A large frame leaves in its turn like any other, the same to the byte; what its port keeps of it stays as it was. */
+/* A large frame is sent in order like any other, with the same bytes. A reference that the port keeps stays valid and
+ * unchanged. */
 static void test_driver_large_frames_leave_in_turn(void **unused) {
     (void)unused;
     struct bench small, large;
@@ -287,7 +289,7 @@ static void test_driver_large_frames_leave_in_turn(void **unused) {
     end(&large);
 }
 
-/* What a crash finds waiting for the disk is gone, large frames with it: the sanitizer would find one that is left. */
+/* A crash frees the frames that wait for the disk, large ones too. The sanitizer would report a leak. */
 static void test_driver_large_frames_die_with_their_host(void **unused) {
     (void)unused;
     struct bench b;
@@ -317,7 +319,7 @@ static void test_driver_written_but_unsynced_is_not_durable(void **unused) {
     end(&b);
 }
 
-/* A record that comes while a flush is under way belongs to the next: what stands behind it waits for that one. */
+/* A record written during a flush belongs to the next flush, and the effects after it wait for that one. */
 static void test_driver_a_record_during_a_flush_waits_for_the_next(void **unused) {
     (void)unused;
     struct bench b;
@@ -337,7 +339,7 @@ static void test_driver_a_record_during_a_flush_waits_for_the_next(void **unused
     end(&b);
 }
 
-/* Order of what waits is the outbox's, over many steps and flushes. */
+/* Waiting effects keep the order of the outbox, over many steps and flushes. */
 static void test_driver_keeps_the_order_of_what_waits(void **unused) {
     (void)unused;
     struct bench b;
@@ -384,8 +386,8 @@ static void test_driver_completions_that_persist_lose_no_cookie(void **unused) {
 
 /* ---- crashes between effects ---- */
 
-/* Effects are numbered, and a crash may fall between any two of them. Armed after k, exactly k are carried out and
- * nothing behind them, for every k; armed behind the last, it falls after all. */
+/* Effects are numbered, and a crash may fall between any two. For every k, a crash armed after k effects lets exactly k
+ * happen. Armed after the last effect, it still happens. */
 static void test_driver_a_crash_falls_between_any_two_effects(void **unused) {
     (void)unused;
     const char whole[] = "NsVtAsN";
@@ -418,7 +420,8 @@ static void test_driver_an_armed_crash_waits_for_a_step_that_is_long_enough(void
     end(&b);
 }
 
-/* Between a write and a send: the record was written down but nothing was promised, and what waited dies with the node. */
+/* A crash between a write and a send: the record was written but nothing was promised, and the waiting effects die with
+ * the node. */
 static void test_driver_a_crash_between_write_and_send_promises_nothing(void **unused) {
     (void)unused;
     for (uint64_t k = 1; k <= 3; k++) {
@@ -443,7 +446,8 @@ static void test_driver_a_crash_between_write_and_send_promises_nothing(void **u
     }
 }
 
-/* The crash may fall among what a finished sync sets free: exactly k of them leave, and no completion is told. */
+/* The crash may fall among the effects that a sync releases: exactly k of them happen, and no completion is
+ * reported. */
 static void test_driver_a_crash_falls_among_released_effects(void **unused) {
     (void)unused;
     for (size_t k = 0; k <= 4; k++) {
@@ -489,8 +493,8 @@ static uint64_t checkpoint_at_once(void) {
     return saved.hash;
 }
 
-/* Where it has one, flushes go on meanwhile and say nothing of it; its snapshot is that of the step, whatever was applied since; and
- * the protocol hears of it once, when the thread has ended. */
+/* If the disk has a thread, flushes go on during the checkpoint and do not report it. The snapshot is that of the step,
+ * whatever was applied since. The protocol is notified once, when the thread has ended. */
 static void test_driver_a_checkpoint_does_not_hold_up_its_node(void **unused) {
     (void)unused;
     uint64_t hash = checkpoint_at_once();
@@ -519,7 +523,7 @@ static void test_driver_a_checkpoint_does_not_hold_up_its_node(void **unused) {
     end(&b);
 }
 
-/* Two in one step: the second waits for the first on the node's thread, and is told. */
+/* Two checkpoints in one step: the node's thread waits for the first, and the protocol is notified of the second. */
 static void test_driver_a_second_checkpoint_is_told(void **unused) {
     (void)unused;
     struct bench b;
@@ -534,7 +538,8 @@ static void test_driver_a_second_checkpoint_is_told(void **unused) {
     end(&b);
 }
 
-/* A node that dies while the thread is at work: its next life hears of no saving, and finds the checkpoint or not. */
+/* A node dies while the thread saves. After the restart it gets no notification, and may or may not find the
+ * checkpoint. */
 static void test_driver_a_crash_ends_the_saving(void **unused) {
     (void)unused;
     struct bench b;
@@ -579,7 +584,8 @@ static void test_driver_clones_carry_what_waits(void **unused) {
 
 /* ---- bytes from peers ---- */
 
-/* Corrupt frames, and frames for or from somebody else, are rejected and counted; the protocol never sees them. */
+/* Corrupt frames, and frames with a wrong sender or receiver, are rejected and counted; the protocol never sees
+ * them. */
 static void test_driver_rejects_what_is_corrupt_or_foreign(void **unused) {
     (void)unused;
     const struct {

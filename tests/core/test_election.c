@@ -1,4 +1,4 @@
-/* Elections by timestamp and id, by bullying, on a ring: who wins, what it costs, what each stands and what it does not. */
+/* Timestamp, bully and ring elections: which node wins, the cost in messages, and which faults each tolerates. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -48,7 +48,8 @@ static size_t sends(struct cluster *c, uint8_t kind, uint64_t stage) { /* stage 
 
 /* ---- what it costs ---- */
 
-/* Everybody begins at once on a ring of that arrangement: messages until all know, confirmations apart. */
+/* All nodes start at once on a ring of that arrangement. Counts the messages until all know the leader, without
+ * confirmations. */
 static size_t ring_messages(int n, const char *arrangement, int shuffle) {
     char options[128];
     snprintf(options, sizeof options, "nodes=%d seed=1 arrangement=%s shuffle=%d", n, arrangement, shuffle);
@@ -72,8 +73,8 @@ static void test_election_ring_costs_at_worst_and_at_best(void **unused) {
     }
 }
 
-/* PROTOCOLS: n H_n + n on the average over the arrangements: n = 8 has 29.743; 1000 shuffles of a standard deviation below 5
- * have an average within 0.6 of it (3.8 sigma). */
+/* PROTOCOLS: n H_n + n on the average over the arrangements: n = 8 has 29.743; 1000 shuffles of a standard deviation
+ * below 5 have an average within 0.6 of it (3.8 sigma). */
 static void test_election_ring_costs_on_the_average(void **unused) {
     (void)unused;
     double expected = 8, sum = 0;
@@ -116,7 +117,7 @@ static void test_election_timestamp_costs(void **unused) {
     }
 }
 
-/* ---- who wins, whoever is down ---- */
+/* ---- which node wins when others are down ---- */
 
 static int set_size(unsigned set) {
     return __builtin_popcount(set);
@@ -168,7 +169,8 @@ static void test_election_terminates_whoever_is_down(void **unused) {
     }
 }
 
-/* The highest (timestamp, id): who started last wins, be its id the lowest; without a majority nobody does. */
+/* The highest (timestamp, id) wins: the node that started last, even with the lowest id. Without a majority no node
+ * wins. */
 static void test_election_timestamp_prefers_the_latest(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new_of("timestamp", "nodes=3 seed=5");
@@ -218,7 +220,8 @@ static enum verdict verdict_of(struct cluster *c, const char *name) {
     return VERDICT_UNKNOWN;
 }
 
-/* Beyond the model: a partition gives bully and ring two leaders; the timestamp election none on the smaller side. */
+/* Outside the fault model: a partition gives bully and ring two leaders. The timestamp election elects no leader on the
+ * smaller side. */
 static void test_election_apart_two_lead_or_one(void **unused) {
     (void)unused;
     for (int i = 0; i < 3; i++) {
@@ -342,7 +345,8 @@ static bool has_lie(json_t *violation) {
     return lie;
 }
 
-/* Outside of it, bully and ring have two leaders at a time; two of one epoch only where a node lies. */
+/* Outside the fault model, bully and ring have two leaders at a time. Two leaders of one epoch need a Byzantine
+ * node. */
 static void test_election_campaigns_outside_find_two_leaders(void **unused) {
     (void)unused;
     for (int i = 1; i < 3; i++) {
@@ -369,7 +373,7 @@ static void test_election_campaigns_catch_every_mistake(void **unused) {
             campaigns_expect_caught(elections[i], b->name, b->property, 300);
 }
 
-/* A run file says what its run was measured in, where no option does: a failing run replays. */
+/* A run file records the run's unit of time where no option gives it, so a failing run replays. */
 static void test_election_run_files_replay(void **unused) {
     (void)unused;
     json_t *report = campaign_of("bully", 3, ", \"bug\": \"leads-before-heard\"");

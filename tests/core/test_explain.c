@@ -1,5 +1,5 @@
-/* Explanations of runs that mistakes broke: the two events are the ones that contradict each other, as the events themselves
- * prove, whatever the checker has noted. */
+/* Explanations of runs that mistakes broke. The two events that an explanation shows must contradict each other, as
+ * proved from the events themselves and not from the checker's notes. */
 /* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -35,7 +35,7 @@ static bool violates(const struct runner *r, const char *property) {
     return false;
 }
 
-/* The first seed that violates that property, with its trace; the caller's. */
+/* Runs the first seed that violates that property, with its trace. The caller frees it. */
 static struct runner *violating_run(const char *protocol, const char *bug, const char *property, uint64_t *seed) {
     for (*seed = 1; *seed <= SEEDS; ++*seed) {
         struct runner *r = run_of(protocol, bug, *seed, false);
@@ -122,7 +122,7 @@ static void prove_history(const struct runner *r, const qrt_event *a, const qrt_
     assert_false(bytes_equal(shown, other->result.data ? other->result : other->value));
 }
 
-/* That these two cannot both be, by themselves and by the logs. */
+/* Proves from the events and the logs that these two events contradict each other. */
 static void prove(const struct runner *r, const struct explanation *x) {
     const struct trace *t = r->cluster->class->trace(r->cluster->runtime);
     const qrt_event *a = trace_at(t, x->against.number), *b = trace_at(t, x->event.number);
@@ -178,7 +178,7 @@ static void test_every_mistake_has_its_pair(void **state) {
     buffer_free(&text);
 }
 
-/* The act lies before the violation, at a node that took part in it, and without it the run is another. */
+/* The decisive event comes before the violation, at a node that was involved, and the run differs without it. */
 static void test_the_act_that_mattered_is_found(void **state) {
     (void)state;
     static const size_t some[] = {0, 1, 3, 4, 8, 12, 16, 17, 20};
@@ -209,7 +209,7 @@ static void test_a_sound_run_has_nothing_to_explain(void **state) {
     runner_free(r);
 }
 
-/* What is no longer kept is not made up. */
+/* An event that the trace no longer keeps is not made up. */
 static void test_a_forgotten_event_is_none(void **state) {
     (void)state;
     struct trace t;

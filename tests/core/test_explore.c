@@ -1,4 +1,5 @@
-/* Every order of events of a small cluster (explore/): what is complete, what is found, and what a budget leaves open. */
+/* Every order of events of a small cluster (explore/): what is complete, what is found, and what a budget leaves
+ * open. */
 /* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -33,8 +34,8 @@ static const char *text(const json_t *root, const char *name) {
     return json_string_value(json_object_get(root, name));
 }
 
-/* Two rivals, any delay, loss and repetition, and a crash: Paxos keeps all that it promises (Lamport 2001). The numbers of states are
- * those of the protocol's code; they change only with it. */
+/* Two rivals, any delay, loss and repetition, and a crash: Paxos keeps all that it promises (Lamport 2001). The numbers
+ * of states are those of the protocol's code; they change only with it. */
 static void test_paxos_holds_in_every_order(void **state) {
     (void)state;
     const char *name;
@@ -74,7 +75,7 @@ static void test_published_bugs_are_found_by_the_shortest_run(void **state) {
     }
 }
 
-/* The same of JSON that is written with single quotes. */
+/* The same for JSON that is written with single quotes. */
 static json_t *found_by(const char *most, const char *part) {
     char spec[200];
     text_format(spec, sizeof spec, "{%s%s}", most, part);
@@ -96,8 +97,8 @@ static void violates(const char *spec, const char *more, const char *property, s
     json_decref(root);
 }
 
-/* Every form of two-phase commit is atomic, whoever votes no, crashes or times out. A commit that is sent before it is durable shows
- * only if a crash loses a write. */
+/* Every form of two-phase commit is atomic, whichever node votes no, crashes or times out. A commit that is sent before
+ * it is durable shows only if a crash loses a write. */
 static void test_two_phase_commit(void **state) {
     (void)state;
     const char *spec = "'protocol': '2pc', 'proposals': ['a'], 'crashes': 1, 'timeouts': 2, ";
@@ -148,7 +149,7 @@ static void test_duplicates_have_a_bound(void **state) {
              "agreement", 10);
 }
 
-/* What was not tried is not in order. */
+/* A search that runs out of budget does not report ok. */
 static void test_a_spent_budget_is_no_verdict(void **state) {
     (void)state;
     json_t *root =
@@ -184,7 +185,8 @@ static void *search_with(struct search *s, const struct protocol *p, uint64_t bu
     return options;
 }
 
-/* One input for n2: a message that some order brings about, a proposal, or a timeout. What the node then sends and is like. */
+/* Gives n2 one input: a message that some order produces, a proposal, or a timeout. Records what it sends, and its new
+ * state. */
 static void react(const struct nodes *n, void *state, int64_t now, uint64_t draw, struct buffer *out) {
     struct outbox box = {.node = 2};
     struct message m;
@@ -210,7 +212,7 @@ static void react(const struct nodes *n, void *state, int64_t now, uint64_t draw
     outbox_free(&box);
 }
 
-/* How often a walk came to a state that was written like an earlier one. Each time, both must act alike. */
+/* Counts how often a walk reached a state with the same encoding as an earlier one. Each time, both must act alike. */
 static uint64_t compare_walks(const struct nodes *n) {
     const struct protocol *p = n->protocol;
     const int64_t hour = INT64_C(3600000000000);
@@ -250,8 +252,8 @@ static uint64_t compare_walks(const struct nodes *n) {
     return compared;
 }
 
-/* States of a node that its protocol writes alike do the same with the same input, however different their histories were. All that
- * the search leaves out rests on that. */
+/* Node states with the same encoding react alike to the same input, however different their histories were. All pruning
+ * in the search depends on this. */
 static void test_states_that_are_written_alike_act_alike(void **state) {
     (void)state;
     const struct protocol *p;
@@ -330,7 +332,7 @@ static bool note_sight(void *context, const struct nodes *n, const uint32_t *pla
     return false;
 }
 
-/* Whatever the three nodes can be like together, the pools have it. */
+/* The pools contain every combination of states that the three nodes can reach. */
 static void test_pools_miss_no_state_of_the_nodes(void **state) {
     (void)state;
     static const struct {
@@ -360,7 +362,8 @@ static void test_pools_miss_no_state_of_the_nodes(void **state) {
 }
 
 /* Proposers of Paxos are not alike: the higher id wins a tie. In 2pc, two requests to prepare one transaction come from
- * different runs. A protocol that declares otherwise gets the right answer all the same, from a search without that reduction. */
+ * different runs. A protocol that declares otherwise gets the right answer anyway, from a search without that
+ * reduction. */
 static void test_a_wrong_declaration_changes_no_answer(void **state) {
     (void)state;
     struct protocol p = *protocol_find("paxos");

@@ -1,5 +1,6 @@
-/* The search counts as another explorer does. The models are those of Stateright's examples: `2pc` and `paxos` (bench/models.h),
- * `single-copy-register` and `linearizable-register`. `quorate bench explore` checks the largest count, of Paxos with 3 clients. */
+/* The search counts as another explorer does. The models are those of Stateright's examples: `2pc` and `paxos`
+ * (bench/models.h), `single-copy-register` and `linearizable-register`. `quorate bench explore` checks the largest
+ * count, of Paxos with 3 clients. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,7 +23,8 @@ static void serve_single_copy(struct register_step *s, struct register_message m
 /* ---- Attiya, Bar-Noy and Dolev 1995 ----
  *
  * A server asks a majority for its versions, and then stores the newest one, or a new one, at a majority. A version is
- * clock << 4 | server << 2 | value. The tag of a message has the request in its upper half, and clock and server in its lower. */
+ * clock << 4 | server << 2 | value. The tag of a message has the request in its upper half, and clock and server in its
+ * lower. */
 
 enum { QUERY = REGISTER_OWN, VERSION, STORE, STORED };
 

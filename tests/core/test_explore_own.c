@@ -10,7 +10,8 @@
 
 #include "quorate.h"
 
-/* A node takes the first letter that it hears of, persists it, and tells the others. A proposal's letter may ask for more. */
+/* A node takes the first letter that it hears of, persists it, and tells the others. A proposal's letter may ask for
+ * more. */
 static uint8_t *ipc_of(uint64_t node) {
     return (uint8_t *)(uintptr_t)node;
 }
@@ -71,7 +72,7 @@ static void has(const char *text, const char *part) {
     if (text && !strstr(text, part)) fail_msg("no '%s' in: %s", part, text);
 }
 
-/* One value is safe, also with a crash; two are not. An error is found behind a timer and a draw. */
+/* One value is safe, also with a crash; two are not. The search finds an error that needs a timer and a random draw. */
 static void test_explore_finds_violations_of_a_script(void **state) {
     (void)state;
     has(qrt_explore_script(&script, "{\"proposals\": [\"a\"], \"crashes\": 1}", NULL), "\"verdict\": \"ok\"");

@@ -1,6 +1,5 @@
-/* The fault engine: when directives come due and end, how standing conditions compose, that a verdict
- * depends on nothing but its key, that shapes are what they are called, and that rates and delays have the
- * stated statistics. */
+/* The fault engine: when directives come due and end, how active conditions compose, that a verdict depends on nothing
+ * but its key, that shapes are what they are called, and that rates and delays have the stated statistics. */
 #include <math.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -42,8 +41,7 @@ static void apply(struct faults *f, const char *json, int64_t now) {
     plan_free(&p);
 }
 
-/* Takes everything due at `now` and answers for the runtime: node 1 leads, and whoever is asked for is
- * hit. */
+/* Takes everything due at `now` and plays the runtime: `leader` leads, and every target is hit. */
 static size_t take_all(struct faults *f, int64_t now, uint16_t nodes, uint16_t leader) {
     struct fault_action a;
     size_t count = 0;
@@ -108,7 +106,7 @@ static void test_faults_timing(void **state) {
     faults_free(f);
 }
 
-/* A plan that comes late counts its times from then; ids that are taken are given anew. */
+/* A plan added later counts its times from then. Directives whose ids are taken get new ones. */
 static void test_faults_add_counts_from_now(void **state) {
     (void)state;
     struct faults *f = engine("[{\"at\": 1, \"do\": \"heal\"}, {\"at\": 9, \"do\": \"heal\"}]", 1, 3);
@@ -125,8 +123,7 @@ static void test_faults_add_counts_from_now(void **state) {
     faults_free(f);
 }
 
-/* The end of a crash concerns exactly the nodes that the firing hit, and a node that a longer crash holds
- * stays down. */
+/* The end of a crash directive restarts exactly the nodes that it hit, except a node that a longer crash keeps down. */
 static void test_faults_end_concerns_whom_it_hit(void **state) {
     (void)state;
     struct faults *f = engine("[{\"at\": 1, \"for\": 2, \"do\": \"crash\", \"node\": \"leader\", \"disk\": \"wiped\"},"
@@ -153,7 +150,8 @@ static unsigned full_of(const struct faults *f, uint16_t nodes) {
     return full;
 }
 
-/* A disk stays full through heals until it is freed or its directive ends; others that the same directive filled stay full. */
+/* A disk stays full through heals until it is freed or its directive ends; others that the same directive filled stay
+ * full. */
 static void test_faults_fill_and_free(void **state) {
     (void)state;
     struct faults *f = engine("[{\"at\": 1, \"do\": \"fill\", \"node\": \"all\"},"
@@ -185,7 +183,7 @@ static void test_faults_fill_and_free(void **state) {
     faults_free(f);
 }
 
-/* Nobody leads: nobody is hit, and there is nothing to undo; a leader's partition cuts nothing. */
+/* Without a leader no node is hit, and there is nothing to undo. A partition around the leader cuts nothing. */
 static void test_faults_without_leader(void **state) {
     (void)state;
     struct faults *f = engine("[{\"at\": 1, \"for\": 1, \"do\": \"crash\", \"node\": \"leader\"},"
@@ -198,8 +196,8 @@ static void test_faults_without_leader(void **state) {
     faults_free(f);
 }
 
-/* The targets of a directive: as many as it says, distinct, among those that suit it, the same for the same bits. A majority and
- * a minority are as large for every verb. */
+/* The targets of a directive: as many as it says, distinct, among those that suit it, the same for the same bits. A
+ * majority and a minority are as large for every verb. */
 static void test_fault_targets(void **state) {
     (void)state;
     for (uint16_t n = 1; n <= 7; n++)
@@ -277,8 +275,8 @@ static void check_alone(const struct faults *f, uint16_t n, uint16_t alone) {
     assert_true(symmetric(f, n));
 }
 
-/* Majorities ring: everyone hears a majority, from four nodes on no two the same one; among three somebody
- * is cut. */
+/* Majorities ring: every node hears a majority. From four nodes on, no two hear the same one; with three, some link is
+ * cut. */
 static void check_ring(const struct faults *f, uint16_t n, bool one_way) {
     assert_false(faults_calm(f));
     assert_int_equal(symmetric(f, n), !one_way || n == 5 || n == 4);
@@ -358,7 +356,7 @@ static void test_partition_one_way(void **state) {
     faults_free(f);
 }
 
-/* A node in no group is cut from all; clients stand in no partition; ids beyond the cluster are no links. */
+/* A node in no group is cut from all. Partitions do not affect clients or ids beyond the cluster. */
 static void test_partition_groups(void **state) {
     (void)state;
     struct faults *f = partitioned("\"groups\": [[1, 2], [3]]", 1, 5, 1);
@@ -375,7 +373,7 @@ static void test_partition_groups(void **state) {
     faults_free(f);
 }
 
-/* Overlapping partitions compose: a link is open only when none that stands cuts it, and each ends alone. */
+/* Overlapping partitions compose: a link is open only if no active partition cuts it, and each ends separately. */
 static void test_partitions_compose(void **state) {
     (void)state;
     struct faults *f = engine("[{\"during\": [1, 3], \"do\": \"partition\", \"groups\": [[1], [2, 3, 4, 5]]},"
@@ -392,7 +390,7 @@ static void test_partitions_compose(void **state) {
     faults_free(f);
 }
 
-/* A heal ends partitions and link conditions, durings under way too, but no skew. */
+/* A heal ends partitions and link faults, including active `during` directives, but no clock skew. */
 static void test_heal_ends_what_stands(void **state) {
     (void)state;
     struct faults *f = engine("[{\"during\": [1, 9], \"do\": \"partition\", \"shape\": \"halves\"},"
@@ -408,7 +406,7 @@ static void test_heal_ends_what_stands(void **state) {
     faults_free(f);
 }
 
-/* What has begun ends as planned, and nothing else comes. */
+/* After a cancel, active faults end as planned, and no new fault begins. */
 static void test_cancel(void **state) {
     (void)state;
     struct faults *f = engine("[{\"id\": 1, \"every\": 1, \"for\": 0.5, \"do\": \"crash\", \"node\": 2},"
@@ -425,8 +423,8 @@ static void test_cancel(void **state) {
     faults_free(f);
 }
 
-/* A script's verbs: reported by faults_take, and one without an end replaces its like, so that a loss of 0
- * ends it. */
+/* Faults applied by a script are reported by faults_take. One without an end replaces an earlier one of its kind, so a
+ * loss of 0 ends a loss. */
 static void test_faults_apply(void **state) {
     (void)state;
     struct faults *f = faults_new(NULL, 1, 3);
@@ -554,8 +552,8 @@ static void test_verdicts_are_independent_of_other_directives(void **state) {
     plan_free(&all);
 }
 
-/* A verdict is no position in a stream: asked alone, in reverse, twice, or of a clone, it is the same;
- * another seed, link, or sequence has another. */
+/* A verdict does not depend on a position in a random stream: it is the same when asked alone, in reverse, twice, or of
+ * a clone. Another seed, link or sequence number gives another verdict. */
 static void test_verdicts_are_keyed(void **state) {
     (void)state;
     struct plan p = stormy();
@@ -646,7 +644,8 @@ static void test_verdict_rates(void **state) {
     }
 }
 
-/* A liar lies to the peers that the directive names, as often as it says, and clients hear the truth. */
+/* A Byzantine node sends false messages to the peers that the directive names, at the given rate, and true ones to
+ * clients. */
 static void test_a_liar_lies_to_its_peers(void **state) {
     (void)state;
     struct faults *f = engine("[{\"at\": 0, \"do\": \"lie\", \"from\": 2, \"probability\": 0.5}]", 1, 3);
@@ -761,8 +760,8 @@ static void test_distribution_golden(void **state) {
 
 /* State. */
 
-/* A clone goes its own way, alike as long as it is treated alike; the fingerprint sees a difference, and
- * no absolute time. */
+/* A clone is independent, and stays equal as long as it is treated alike. The fingerprint shows a difference, and
+ * ignores absolute time. */
 static void test_faults_clone_and_fingerprint(void **state) {
     (void)state;
     struct random r = random_stream(9, 0, RANDOM_PLAN);
@@ -787,7 +786,7 @@ static void test_faults_clone_and_fingerprint(void **state) {
         assert_int_equal(faults_fingerprint(a), faults_fingerprint(b));
         faults_free(a);
         take_all(b, 20 * S, 5, 1);
-        assert_true(faults_next(b) == NEVER && faults_calm(b)); /* a drawn plan leaves nothing behind */
+        assert_true(faults_next(b) == NEVER && faults_calm(b)); /* a drawn plan leaves no fault active */
         assert_int_equal(faults_offset(b, 1), 0);
         faults_free(b);
         faults_free(late);
@@ -815,7 +814,7 @@ static void partition(void *cast, const struct fault_action *a, uint16_t named) 
 
 static const struct director_means means = {hit, partition};
 
-/* A drawn plan, carried out: whoever it takes down comes back, at the latest at its end. */
+/* Every node that a drawn plan takes down comes back, at the latest when the plan ends. */
 static void test_drawn_plan_restarts_everyone(void **state) {
     (void)state;
     for (uint64_t seed = 0; seed < 1000; seed++) {
@@ -847,8 +846,8 @@ static void test_drawn_plan_restarts_everyone(void **state) {
     }
 }
 
-/* A script that breaks and heals all day long leaves nothing behind: finished directives give up their
- * place. */
+/* A script that injects and heals faults for ever does not accumulate them: the slots of finished directives are
+ * reused. */
 static void test_faults_apply_forever(void **state) {
     (void)state;
     struct faults *f = faults_new(NULL, 1, 5);

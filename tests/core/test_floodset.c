@@ -1,5 +1,5 @@
-/* FloodSet and its rounds: the synchroniser's arithmetic, the message count, crashes in the middle of every broadcast, nodes
- * that come back, and what happens outside of the model. */
+/* FloodSet and its rounds: the synchroniser's arithmetic, the message count, crashes in the middle of every broadcast,
+ * nodes that come back, and what happens outside of the model. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,8 +16,8 @@
 
 #define MS INT64_C(1000000)
 
-/* A message sent at a round's beginning and delayed by the bound reaches a node that began one bound earlier before that
- * node's same round ends. */
+/* A message sent at a round's beginning and delayed by the bound reaches a node that began one bound earlier before
+ * that node's same round ends. */
 static void test_rounds_outlast_the_bound(void **unused) {
     (void)unused;
     struct rounds early, late;
@@ -70,7 +70,7 @@ static void expect_told(struct cluster *c, uint64_t ticket, const char *value) {
         fail_msg("told %.*s, not %s", (int)r.size, (const char *)r.data, value);
 }
 
-/* Lynch 1996, 6.2: f + 1 rounds in which everybody speaks to everybody; the least value is decided, by all. */
+/* Lynch 1996, 6.2: f + 1 rounds in which every node sends to every other; the least value is decided, by all. */
 static void test_floodset_message_count_and_minimum(void **unused) {
     (void)unused;
     for (unsigned n = 2; n <= 7; n++)
@@ -114,7 +114,7 @@ static bool disagrees(struct cluster *c) {
     return false;
 }
 
-/* The node with the least value dies in the middle of its broadcast, behind each of its effects. */
+/* The node with the least value dies in the middle of its broadcast, after each of its effects. */
 static bool crashes_disagree(const char *options, int effects) {
     bool seen = false;
     for (int k = 0; k <= effects; k++) {
@@ -131,14 +131,15 @@ static bool crashes_disagree(const char *options, int effects) {
     return seen;
 }
 
-/* f + 1 rounds stand f crashes, wherever they fall; f rounds do not. */
+/* f + 1 rounds tolerate f crashes, wherever they fall; f rounds do not. */
 static void test_floodset_needs_one_round_more_than_faults(void **unused) {
     (void)unused;
     assert_false(crashes_disagree("nodes=4 faults=1 bound=1ms", 12));
     assert_true(crashes_disagree("nodes=4 faults=0 bound=1ms", 12));
 }
 
-/* A value that only dying nodes knew is lost with them, and the instance ends void for all; whoever waits proposes again. */
+/* A value that only crashed nodes knew is lost, and the instance ends void for all. A node with a waiting proposal
+ * proposes again. */
 static void test_floodset_a_void_instance_is_followed_by_the_next(void **unused) {
     (void)unused;
     struct cluster *c = steps_cluster("floodset", "nodes=3 faults=2 bound=1ms jitter=0");
@@ -153,7 +154,7 @@ static void test_floodset_a_void_instance_is_followed_by_the_next(void **unused)
     cluster_free(c);
 }
 
-/* A node that comes back listens first: it stays out of what began before, and takes part in what comes then. */
+/* A restarted node listens first: it stays out of instances that began earlier, and takes part in later ones. */
 static void test_floodset_a_returning_node_abstains(void **unused) {
     (void)unused;
     struct cluster *c = steps_cluster("floodset", "nodes=3 faults=1 bound=5ms");
@@ -234,8 +235,9 @@ static void test_floodset_rejects_and_notes(void **unused) {
     steps_free(s);
 }
 
-/* Nodes that came back may begin a third instance while two are under way here. Whoever has missed the beginning of one
- * stays out of it for good: begun late, it would decide without the others' values (seed 7606 of the default campaign). */
+/* Nodes that came back may begin a third instance while two are under way here. A node that has missed the beginning of
+ * an instance stays out of it for good: begun late, it would decide without the others' values (seed 7606 of the
+ * default campaign). */
 static void test_floodset_stays_out_of_a_third_instance(void **unused) {
     (void)unused;
     struct steps *s = steps_new("floodset", 1, 3, "faults=1 bound=1ms", 0);

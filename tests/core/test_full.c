@@ -1,5 +1,5 @@
-/* Simulated clusters of which some disks are full: those take nothing on and go on voting, the others go on; nothing that was
- * acknowledged is lost, and whoever gets room takes part again by itself. */
+/* Simulated clusters with some full disks. A full node accepts no entries but still votes, and the others go on. No
+ * acknowledged write is lost, and a node that gets space again rejoins automatically. */
 /* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -39,8 +39,8 @@ static qrt_status read_key(struct cluster *c, struct error *e) {
     return status ? status : result.status;
 }
 
-/* A leader whose disk is full makes room for one that has room, and a majority commits. Who is full votes, and takes no entry;
- * with room again it has what the others have. */
+/* A leader whose disk is full gives way to a node with space, and a majority commits. A full node votes but accepts no
+ * entry. With space again it catches up. */
 static void test_full_minority_costs_no_commit(void **state) {
     (void)state;
     struct error e = {0};
@@ -77,8 +77,8 @@ static void test_full_minority_costs_no_commit(void **state) {
     cluster_free(c);
 }
 
-/* Without a majority that has room nothing is acknowledged, and the error says why; reads are served all the same. With room
- * writes go on, and what was acknowledged before is there. */
+/* Without a majority that has space nothing is acknowledged, and the error says why. Reads are still served. With space
+ * again writes go on, and earlier acknowledged writes are there. */
 static void test_full_majority_refuses_and_still_reads(void **state) {
     (void)state;
     for (int leader_too = 0; leader_too < 2; leader_too++) {
@@ -108,7 +108,8 @@ static void test_full_majority_refuses_and_still_reads(void **state) {
     }
 }
 
-/* Nobody leads, and all disks are full: a leader is elected from the reserve, its first entry too, and it serves reads. */
+/* There is no leader, and all disks are full. The reserve suffices to elect a leader and to write its first entry, and
+ * it serves reads. */
 static void test_full_nodes_elect_a_leader_that_reads(void **state) {
     (void)state;
     struct error e = {0};
@@ -132,7 +133,7 @@ static void test_full_nodes_elect_a_leader_that_reads(void **state) {
     cluster_free(c);
 }
 
-/* Clients of a workload go on to whoever has room. */
+/* Clients of a workload move on to a leader that has space. */
 static void test_full_leader_sends_clients_on(void **state) {
     (void)state;
     struct cluster *c = scenario_new("nodes=3 seed=4");
@@ -164,8 +165,8 @@ static void break_at_random(struct cluster *c, struct random *r, uint16_t nodes)
     }
 }
 
-/* Disks fill and are freed while nodes die with what they had not synced, under load: all that was promised holds, and with
- * room and everybody back the cluster goes on at once. */
+/* Under load, disks fill and are freed while nodes crash and lose unsynced data. No property is violated, and the
+ * cluster goes on at once when all nodes are up and have space. */
 static void test_full_disks_lose_nothing(void **state) {
     (void)state;
     uint64_t refused = 0, dropped = 0, skipped = 0;
@@ -199,7 +200,7 @@ static void test_full_disks_lose_nothing(void **state) {
     assert_true(SANITIZED || (refused > 50 && dropped > 500 && skipped > 0));
 }
 
-/* Every protocol with a store stands it: what it promises holds, and with room it goes on. */
+/* Every protocol with a store tolerates full disks: its properties hold, and it goes on when there is space. */
 static void test_full_disks_break_no_protocol(void **state) {
     (void)state;
     static const char *const protocols[] = {"primary-backup", "paxos", "2pc", "3pc", "benor", "floodset"};
@@ -225,7 +226,7 @@ static void test_full_disks_break_no_protocol(void **state) {
         }
 }
 
-/* What was refused is refused in the replay too, which has no disk: step by step. */
+/* The replay has no disk, but refuses the same writes, step by step. */
 static void test_full_disks_replay(void **state) {
     (void)state;
     char options[128];

@@ -112,7 +112,7 @@ static void test_points_need_progress(void **state) {
     }
 }
 
-/* The first seed that violates a property is named; behind a secret it is its number. */
+/* The report names the first seed that violates a property. With secret seeds it gives the seed's position instead. */
 static void test_the_first_violation_is_named(void **state) {
     (void)state;
     enum ways way = ANSWERS;

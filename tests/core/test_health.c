@@ -1,4 +1,4 @@
-/* Nodes that say what their machines are like: whoever fails by and by is given up before it dies. */
+/* Nodes report the health of their machines, so that a node that fails gradually is suspected before it dies. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,7 +10,7 @@
 #include "fault/faults.h"
 #include "support/scenario.h"
 
-/* The next thing to do is due then, and is this. */
+/* Asserts the time, verb and node of the next action. */
 static void next_is(struct faults *f, int64_t seconds, uint8_t verb, uint16_t node) {
     struct fault_action a;
     assert_int_equal(faults_next(f), seconds * SECOND);
@@ -24,7 +24,8 @@ static int64_t strain(const struct faults *f, uint8_t verb, uint16_t node, int64
     return faults_strain(f, verb, node, seconds * SECOND);
 }
 
-/* What wears a node down kills it in the end, but none who was relieved; the directive's end undoes it. */
+/* A leak or a hog brings a node down in the end, unless the node is relieved first. The end of the directive undoes
+ * it. */
 static void test_health_strains_end_in_death(void **unused) {
     (void)unused;
     static const char json[] = "[{\"at\": 1, \"do\": \"leak\", \"node\": \"all\", \"within\": 4},"
@@ -105,7 +106,7 @@ static void test_health_gives_up_before_death(void **unused) {
     }
 }
 
-/* What is over is forgotten; a fork knows what the cluster did. */
+/* A relieved node is trusted again. A fork inherits the cluster's suspicions. */
 static void test_health_trusts_who_is_relieved(void **unused) {
     (void)unused;
     struct error e;
@@ -146,7 +147,7 @@ static void test_health_judges_by_limit_load_and_what_is_known(void **unused) {
     assert_false(health_suspected(&h));
     observe(&h, &c, 5, 600000, 11 * SAMPLE_WHOLE, 200);
     assert_true(health_suspected(&h));
-    observe(&h, &c, 6, SAMPLE_NONE, SAMPLE_NONE, 200); /* it cannot be read any more: nothing is thought of it */
+    observe(&h, &c, 6, SAMPLE_NONE, SAMPLE_NONE, 200); /* the metrics are unreadable: no suspicion */
     assert_false(health_suspected(&h));
     health_free(&h);
 }

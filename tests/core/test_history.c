@@ -165,8 +165,8 @@ static void test_history_reads_edn(void **state) {
     history_free(&h);
 }
 
-/* etcd's logs: a failed cas has seen another value, a read of nil found nothing, other loggers' lines are
- * none. */
+/* etcd's logs: a failed cas has seen another value, a read of nil found nothing, and lines of other loggers are
+ * ignored. */
 static void test_history_reads_log(void **state) {
     (void)state;
     struct history h;
@@ -286,7 +286,7 @@ static void test_history_refuses_deep_nesting(void **state) {
     }
 }
 
-/* Bytes that are no history, and histories with a few bytes changed, are refused or read, and never crash. */
+/* Random bytes, and histories with a few bytes changed, are refused or read, and never crash. */
 static void test_history_survives_random_bytes(void **state) {
     (void)state;
     static const char alphabet[] =

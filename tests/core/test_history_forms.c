@@ -1,4 +1,4 @@
-/* The forms in which other tools write histories: each text reads as a plain one beside it, or is refused with its reason. */
+/* The history formats of other tools: each text reads like the plain history beside it, or is refused with a reason. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +31,7 @@ static void summary_print(const struct history *h, struct buffer *out) {
     }
 }
 
-/* What is read of a text, or why nothing is. */
+/* The operations read from a text, or the error. */
 static const char *read(const char *text, size_t size, struct buffer *out) {
     struct history h;
     struct error e = {0};
@@ -125,7 +125,7 @@ static void test_forms_of_one_history(void **state) {
          WRITE_READ});
 }
 
-/* What did not happen, what nobody knows, and what is no client's. */
+/* Failed operations, unknown outcomes, and entries that belong to no client. */
 static void test_forms_of_outcomes(void **state) {
     (void)state;
     FORMS_CHECK({"a failed cas never happened, whatever the error says",
@@ -172,7 +172,7 @@ static void test_forms_of_outcomes(void **state) {
                  "line 2, column 44: a cas that did not swap ends with :fail"});
 }
 
-/* Any value is a name, and two names are two clients. */
+/* Any value can name a client, and two names are two clients. */
 static void test_forms_of_names(void **state) {
     (void)state;
     FORMS_CHECK(
@@ -203,7 +203,7 @@ static void test_forms_of_values(void **state) {
          "pending ok\n"});
 }
 
-/* Several registers, or one that holds pairs: their reads tell. */
+/* The reads show whether a history has several registers or one register that holds pairs. */
 static void test_forms_of_keys(void **state) {
     (void)state;
     FORMS_CHECK(
@@ -243,7 +243,8 @@ static void timed_print(const char *lines, struct buffer *out) {
                       time);
 }
 
-/* Lines are in order, unless times say that they are not: the log of one client after that of another, the newest first. */
+/* The order of lines is the order of events, unless times contradict it: one client's log after another's, or newest
+ * first. */
 static void test_forms_of_times(void **state) {
     (void)state;
     static const char sorted[] =
@@ -255,7 +256,7 @@ static void test_forms_of_times(void **state) {
         {"0 :ok :write 2 0.6  0 :invoke :write 2 0.5  1 :ok :read 1 0.4  1 :invoke :read nil 0.3  0 :ok :write 1 0.2  "
          "0 :invoke :write 1 0.1",
          sorted},
-        /* at one moment all overlap, but what one client did */
+        /* at equal times all operations overlap, except those of one client */
         {"0 :invoke :write 1 1  0 :ok :write 1 3  0 :invoke :write 2 3  0 :ok :write 2 5  1 :invoke :read nil 3  "
          "1 :ok :read 1 4",
          "[0,3] 0 write -- -- 1 -- ok ok\n[1,5] 0 write -- -- 2 -- ok ok after\n[2,4] 1 read -- -- -- 1 ok ok\n"},
@@ -276,8 +277,8 @@ static void test_forms_of_times(void **state) {
     }
 }
 
-/* Tables of spreadsheets, pandas and databases: the separator, the decimal point, quotes, a title, empty rows and columns are as their
- * owners have them. */
+/* Tables from spreadsheets, pandas and databases, with their own separators, decimal points, quotes, titles, and empty
+ * rows and columns. */
 static void test_forms_of_tables(void **state) {
     (void)state;
     FORMS_CHECK(
@@ -317,7 +318,7 @@ static void test_forms_of_cells(void **state) {
          "line 2, column 1: a spreadsheet has rounded"});
 }
 
-/* Columns by other names; and those that could change a verdict and are not known. */
+/* Columns with other names, and unknown columns that could change a verdict. */
 static void test_forms_of_columns(void **state) {
     (void)state;
     FORMS_CHECK(
@@ -370,7 +371,7 @@ static void test_forms_of_whole_operations(void **state) {
          "line 1, column 1: these operations have a start, but"});
 }
 
-/* Lines of a log among events, unless they may be half of one. */
+/* Log lines between events are skipped, unless they may be part of an event. */
 static void test_forms_among_lines(void **state) {
     (void)state;
     FORMS_CHECK(
@@ -388,7 +389,7 @@ static void test_forms_among_lines(void **state) {
         {"Python's own", "{'process': 0, 'type': 'invoke'}", "line 1, column 1: this is how Python prints a dict"});
 }
 
-/* Indices are the order; times that were taken a little early do not change it. */
+/* Indices give the order; timestamps that were taken a little early do not change it. */
 static void test_forms_of_indices(void **state) {
     (void)state;
     FORMS_CHECK({"sorted by what they do",

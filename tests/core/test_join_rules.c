@@ -1,5 +1,6 @@
-/* How nodes by hand begin (deploy/join_rules.h): the rules one by one, and then clusters of folders that are formatted anew, lost,
- * copied and put back between starts and kills in any order. A promise is a number that a member has told another. */
+/* How nodes started by hand join their cluster (deploy/join_rules.h). First the rules one by one. Then clusters whose
+ * folders are reformatted, lost, copied and restored, between starts and kills in any order. A promise is a number that
+ * a member has sent to another. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -47,7 +48,7 @@ static void expect(bool patient, enum join_step step, enum join_why why, uint16_
         fail_msg("step %d, why %d, who %u: %s", (int)v.step, (int)v.why, v.who, text);
 }
 
-/* A new cluster needs every member once, then every member's word that it knows them all. */
+/* A new cluster must hear from every member once, and then every member must confirm that it knows them all. */
 static void test_join_rules_new_cluster_meets_first(void **state) {
     (void)state;
     begin(3);
@@ -69,7 +70,8 @@ static void test_join_rules_new_cluster_meets_first(void **state) {
     expect(true, JOIN_CONFIRMS, JOIN_FINE, 0);
 }
 
-/* A founder that was not there when the others began does so when it hears of it; who was formatted later has lost something. */
+/* A founder that was absent when the others began starts when it hears of that. A folder that was formatted later has
+ * lost data. */
 static void test_join_rules_founders_are_known_by_their_number(void **state) {
     (void)state;
     begin(3);
@@ -88,7 +90,7 @@ static void test_join_rules_founders_are_known_by_their_number(void **state) {
     expect(false, JOIN_BEHIND, JOIN_STRANGER, 2);
 }
 
-/* Two have confirmed, then one is formatted anew: others may have begun with what it had. */
+/* Two nodes have confirmed, and then one is reformatted: others may already have begun with its old folder. */
 static void test_join_rules_confirmed_once(void **state) {
     (void)state;
     begin(3);
@@ -103,7 +105,8 @@ static void test_join_rules_confirmed_once(void **state) {
     expect(true, JOIN_WAITS, JOIN_REFORMATTED, 1);
 }
 
-/* A restarted member waits for a quorum and for whoever may answer, and believes those who know more than its folder. */
+/* A restarted member waits for a quorum, and for every peer that may still answer. It believes peers that know more
+ * than its folder. */
 static void test_join_rules_restart_asks(void **state) {
     (void)state;
     begin(3);
@@ -111,7 +114,7 @@ static void test_join_rules_restart_asks(void **state) {
     j.own.incarnation = 5 << 16;
     j.state[2] = j.state[3] = JOIN_ABSENT;
     expect(true, JOIN_WAITS, JOIN_FEW, 2);
-    j.state[2] = JOIN_SILENT; /* of the release */
+    j.state[2] = JOIN_SILENT; /* a peer of an older release */
     expect(true, JOIN_SOUND, JOIN_FINE, 0);
     hears(2)->incarnation = 5 << 16;
     expect(true, JOIN_SOUND, JOIN_FINE, 0);
@@ -128,7 +131,7 @@ static void test_join_rules_restart_asks(void **state) {
     expect(true, JOIN_SOUND, JOIN_FINE, 0);
 }
 
-/* Whoever elects alone starts alone. */
+/* A node that is an election quorum by itself starts alone. */
 static void test_join_rules_asks_as_many_as_elect(void **state) {
     (void)state;
     struct error e;
@@ -142,7 +145,7 @@ static void test_join_rules_asks_as_many_as_elect(void **state) {
     expect(true, JOIN_WAITS, JOIN_FEW, 3);
 }
 
-/* Its data is lost: it needs somebody who has some. */
+/* A node that has lost its data needs a peer that has data. */
 static void test_join_rules_lost_data(void **state) {
     (void)state;
     begin(3);
@@ -155,7 +158,7 @@ static void test_join_rules_lost_data(void **state) {
     expect(true, JOIN_BEHIND, JOIN_LOST, 0);
 }
 
-/* Other terms are no answer; a new cluster cannot begin with them. */
+/* An answer with different fixed options does not count, and a new cluster cannot begin with such a node. */
 static void test_join_rules_other_terms(void **state) {
     (void)state;
     begin(3);
@@ -219,7 +222,7 @@ static void start(struct world *w, uint16_t i) {
     m->asks = (struct join_facts){.self = i, .members = w->members, .quorum = &w->rule, .lost = m->lost};
 }
 
-/* A question and its answer; or nobody is there. */
+/* One node asks another, which answers or is absent. */
 static void ask(struct world *w, uint16_t i, uint16_t k) {
     struct node *m = &w->at[i], *peer = &w->at[k];
     if (!m->up || i == k || w->cut[i][k]) return;
@@ -230,7 +233,7 @@ static void ask(struct world *w, uint16_t i, uint16_t k) {
     m->asks.answers[k] = (struct join_answer){f->standing, f->heard_start[i], misses};
 }
 
-/* It has forgotten a promise that this member's folder still knows of. */
+/* Whether the node has forgotten a promise that this member's folder still knows of. */
 static bool forgot(const struct world *w, uint16_t i, uint16_t k) {
     const struct folder *f = &w->at[k].folder;
     return k != i && f->heard[i] > w->at[i].folder.promises && f->heard_in[i] >= w->at[i].folder.behind;
@@ -329,7 +332,7 @@ static void run(struct world *w, uint64_t seed, unsigned misfortunes, bool copie
     for (int steps = 0; steps < 600; steps++) event(w, seed, misfortunes, copies);
 }
 
-/* Everybody who can starts, asks and is asked, until nothing changes any more. */
+/* Every node that can start does so, asks and is asked, until nothing changes any more. */
 static unsigned settle(struct world *w, uint64_t seed, uint16_t absent) {
     unsigned takes_part = 0;
     memset(w->cut, 0, sizeof w->cut);
@@ -344,8 +347,8 @@ static unsigned settle(struct world *w, uint64_t seed, uint16_t absent) {
     return takes_part;
 }
 
-/* Kills and late starts alone: nobody is taken for one that has lost something, and nobody waits for ever, also when all begin at the
- * same time and one has gone for good. */
+/* With only kills and late starts, no node is thought to have lost data, and no node waits for ever, even if all start
+ * at the same time and one is gone for good. */
 static void test_join_rules_never_waits_for_ever(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 2000; seed++) {
@@ -359,7 +362,8 @@ static void test_join_rules_never_waits_for_ever(void **state) {
     }
 }
 
-/* Folders are lost and formatted anew, also several at once: whoever takes part has forgotten nothing that any folder still knows. */
+/* Folders are lost and reformatted, also several at once. A node that takes part has forgotten nothing that any folder
+ * still knows. */
 static void test_join_rules_after_lost_folders(void **state) {
     (void)state;
     unsigned new = 0, sound = 0, behind = 0;
@@ -373,7 +377,8 @@ static void test_join_rules_after_lost_folders(void **state) {
     assert_true(new > 2000 && sound > 5000 && behind > 500);
 }
 
-/* Old copies are put back as well: it takes part with one only if nobody who answers knows better. */
+/* Old copies are restored as well. A node takes part with an old copy only if no peer that answers knows that it is
+ * stale. */
 static void test_join_rules_after_old_copies(void **state) {
     (void)state;
     unsigned behind = 0;
@@ -385,8 +390,8 @@ static void test_join_rules_after_old_copies(void **state) {
     assert_true(behind > 500);
 }
 
-/* Whoever was added is no founder: his empty folder is behind, the first as any later one. Where members have changed, a majority of those
- * who vote now must answer. */
+/* An added node is not a founder: with an empty folder it must catch up, the first time and every later time. After
+ * membership changes, a majority of the current voters must answer. */
 static void test_join_rules_members_that_came_later(void **state) {
     (void)state;
     begin(4);
@@ -410,12 +415,14 @@ static void test_join_rules_members_that_came_later(void **state) {
     expect(false, JOIN_WAITS, JOIN_FEW, 3);
 }
 
-/* In a rolling restart a peer may answer a starting node, and end a moment later. Nobody waits for its next answer. */
+/* In a rolling restart a peer may answer a starting node, and end a moment later. The node does not wait for its next
+ * answer. */
 static void test_join_rules_nobody_waits_for_a_peer_that_has_ended(void **state) {
     (void)state;
     assert_true(join_answer_counts(&(struct join_answer){.doubled = true}, true));
     assert_false(join_answer_counts(&(struct join_answer){.doubled = true}, false));
-    assert_true(join_answer_counts(&(struct join_answer){.misses = true}, false)); /* a witness stays one */
+    /* evidence of lost data still counts */
+    assert_true(join_answer_counts(&(struct join_answer){.misses = true}, false));
     static const struct {
         struct join_echo echo;
         enum join_told patient, later;

@@ -1,5 +1,5 @@
-/* Copies of a cluster that ran apart are told from replicas of one (node/lineage.h), on many seeds; and which of several processes is a
- * member (deploy/holder.h). */
+/* Diverged copies of a cluster are told from replicas of one cluster (node/lineage.h), on many seeds. Also tests which
+ * of several processes is the member (deploy/holder.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -22,7 +22,7 @@ struct history {
     uint64_t last;
 };
 
-/* A leader writes some entries, in the term that was or in a later one. */
+/* A leader writes some entries, in the current term or in a later one. */
 static void lead(struct history *h, struct random *r, uint64_t term, uint64_t entries) {
     for (uint64_t i = 0; i < entries && h->last < ENTRIES; i++) {
         uint64_t index = ++h->last, content = i ? random_u64(r) : 0; /* the first says only that it leads */
@@ -36,7 +36,7 @@ static void go_on(struct history *h, struct random *r, int reigns) {
     for (int i = 0; i < reigns; i++) lead(h, r, term += 1 + random_below(r, 2), 2 + random_below(r, 100));
 }
 
-/* A replica that has applied so much, with starts from checkpoints and snapshots of others on the way. */
+/* A replica applies that many entries. On the way it restarts from checkpoints and installs snapshots of others. */
 static void apply(struct lineage *l, const struct history *h, struct random *r, uint64_t to) {
     for (uint64_t i = l->to + 1; i <= to; i++) {
         lineage_note(l, &h->at[i]);
@@ -65,7 +65,8 @@ static void test_lineage_accuses_no_replica(void **state) {
     free(h);
 }
 
-/* One of them may go on as it was, or both elect a leader at the same entry, in the same term. */
+/* The copies diverge either way: one goes on with its leader, or both elect a leader at the same entry, in the same
+ * term. */
 static void test_lineage_knows_copies_that_ran_apart(void **state) {
     (void)state;
     struct history *one = malloc(sizeof *one), *other = malloc(sizeof *other);

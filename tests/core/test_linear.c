@@ -132,7 +132,7 @@ static void test_linear_etcd_logs_are_quick(void **state) {
     assert_true(times[2] < 1.0);
 }
 
-/* One operation of a history written by hand: who, what, from when to when (0: open), arguments, answer. */
+/* One operation of a hand-written history: client, function, start and end (0: open), arguments, answer. */
 struct line {
     uint32_t process;
     uint8_t function;
@@ -204,7 +204,7 @@ static void test_linear_cas_register(void **state) {
         2);
 }
 
-/* Appends of one key may be seen in either order when they overlap, but not each alone. */
+/* Overlapping appends to one key may be seen in either order, but not each without the other. */
 static void test_linear_append_kv(void **state) {
     (void)state;
     for (int bad = 0; bad < 2; bad++) {
@@ -217,7 +217,8 @@ static void test_linear_append_kv(void **state) {
     }
 }
 
-/* A store's statuses are observations: what is absent, what a failed cas found, how long an append became. */
+/* A store's statuses are observations too: that a key is absent, what a failed cas found, the length after an
+ * append. */
 static void test_linear_kv(void **state) {
     (void)state;
     const char *const found[] = {"b", "a", "b", "b", "b"}, *const length[] = {"3", "3", "2", "3", "3"};
@@ -445,7 +446,7 @@ static void run_answer_number(struct run *r, uint32_t client, int64_t number) {
     run_answer(r, client, QRT_OK, digits);
 }
 
-/* The operation happens: the machine's own words, written apart from plain_step. */
+/* Executes the operation. This code is independent of plain_step. */
 static void run_happen(struct run *r, uint32_t client) {
     const struct history_operation *op = &r->history.operations[r->number[client]];
     struct plain *s = &r->truth, before = *s;
@@ -553,8 +554,7 @@ static void run_rename(struct run *r) {
     }
 }
 
-/* The prefix that a result shows is a legal order: every step possible, nothing before what returned before
- * it. */
+/* The prefix that a result shows is a legal order: every step is possible, and real-time order is respected. */
 static void prefix_verify(const struct run *r, const struct linear_result *result, uint64_t seed) {
     struct plain s = {.absent = true};
     uint64_t latest = 0;
@@ -567,8 +567,8 @@ static void prefix_verify(const struct run *r, const struct linear_result *resul
     }
 }
 
-/* 20,000 small random histories, half of them with a lie in them: the checker says what trying all orders
- * says, names the same first bad event, and the same in one go and in the smallest steps. */
+/* 20,000 small random histories, half of them with a changed answer or time. The checker agrees with trying all orders,
+ * and names the same first bad event, both in one call and in the smallest steps. */
 static void test_linear_agrees_with_brute_force(void **state) {
     (void)state;
     size_t violated = 0;
@@ -645,8 +645,7 @@ static void sleep_on(int number) {
     nanosleep(&(struct timespec){0, 600000000}, NULL);
 }
 
-/* What the program did not work is not spent: held up for longer than its budget in the middle of a search, it still finds
- * what it would have found. */
+/* The budget counts processor time. A search that is held up for longer than its budget still finds its result. */
 static void test_linear_counts_work_only(void **state) {
     (void)state;
     struct history h;
@@ -688,7 +687,7 @@ static void test_linear_honours_its_memory(void **state) {
     history_free(&h);
 }
 
-/* A hard key does not hide a violation on an easy one, wherever it stands. */
+/* A hard key does not hide a violation on an easy key, in any order of the keys. */
 static void test_linear_finds_the_easy_violation(void **state) {
     (void)state;
     struct history h;
@@ -706,7 +705,7 @@ static void test_linear_finds_the_easy_violation(void **state) {
     history_free(&h);
 }
 
-/* Several hard keys take turns, and none is searched from the beginning again. */
+/* Several hard keys take turns, and each search resumes where it stopped. */
 static void test_linear_goes_on_with_hard_keys(void **state) {
     (void)state;
     size_t states[3];

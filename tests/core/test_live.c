@@ -1,6 +1,6 @@
-/* The live runtime: the simulator's host and protocols on threads or processes and ZeroMQ, in real time: each test runs over
- * every transport. Every wait is for a condition, with a bound; what a run is judged by are the same checkers that judge
- * simulated ones. */
+/* The live runtime: the simulator's host and protocols on threads or processes and ZeroMQ, in real time: each test runs
+ * over every transport. Every wait is for a condition, with a bound; the same checkers judge live and simulated
+ * runs. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -57,7 +57,7 @@ static uint16_t wait_leader(struct cluster *c) {
     return c->class->leader(c->runtime);
 }
 
-/* Again if the outcome is unknown: on a busy machine a leader may go at any time. */
+/* Retries if the outcome is unknown: on a busy machine the leader may change at any time. */
 static qrt_status propose(struct cluster *c, const char *text) {
     qrt_result result = {.status = QRT_EUNKNOWN};
     int64_t until = c->class->now(c->runtime) + PATIENCE;
@@ -100,7 +100,8 @@ static void check_is_ok(struct cluster *c) {
     assert_int_equal(c->verdict, VERDICT_OK);
 }
 
-/* What waits at a node ends with it, at once and as unknown: here a leader that is cut off, so that nothing was decided. */
+/* A crash ends the proposals that wait at the node, at once and as unknown. Here the node is a cut-off leader, so
+ * nothing was decided. */
 static void test_live_a_crash_ends_what_waits(void **state) {
     (void)state;
     struct cluster *c = cluster_with(&(qrt_option){"check_quorum", "false"}, 1);
@@ -139,7 +140,7 @@ static void test_live_survives_its_leader(void **state) {
     cluster_free(c);
 }
 
-/* How many are up, and who of them stands for election (0: nobody). */
+/* Returns how many nodes are up, and which of them is a candidate (0: no node). */
 static size_t look_around(struct cluster *c, uint16_t *candidate) {
     size_t up = 0;
     *candidate = 0;
@@ -152,11 +153,12 @@ static size_t look_around(struct cluster *c, uint16_t *candidate) {
     return up;
 }
 
-/* A plan's targets are the simulator's: a minority is one of three, a majority two; and a partition by its shape cuts off whoever
- * stands for election, which is he who is left. */
+/* A plan has the same targets as in the simulator: a minority is one of three, a majority two. A partition of the shape
+ * "candidate" cuts off the candidate, here the only node left. */
 static void test_live_targets_by_number_and_role(void **state) {
     (void)state;
-    struct cluster *c = cluster_with(&(qrt_option){"pre_vote", "false"}, 1); /* with it he asks, and does not stand */
+    /* with pre-vote it would never become a candidate */
+    struct cluster *c = cluster_with(&(qrt_option){"pre_vote", "false"}, 1);
     uint16_t candidate;
     wait_leader(c);
     fault(c, "{\"do\": \"crash\", \"node\": \"minority\"}");
@@ -211,7 +213,7 @@ static void test_live_partition_and_heal(void **state) {
     cluster_free(c);
 }
 
-/* A paused leader is replaced; what came for it meanwhile waits in order, and it learns that it leads no more. */
+/* A paused leader is replaced. Its messages wait in order, and on resuming it learns that it no longer leads. */
 static void test_live_pause_and_resume(void **state) {
     (void)state;
     struct cluster *c = cluster_with(NULL, 0);
@@ -252,7 +254,8 @@ static void client_does(struct cluster *c, uint16_t id, uint8_t operation, uint8
     if (answer) snprintf(answer, size, "%.*s", (int)result.size, (const char *)result.data);
 }
 
-/* Whatever the disk's fate, a majority that comes back still has all that was acknowledged; a wiped member catches up. */
+/* Whatever the disk's fate, a majority that comes back still has all that was acknowledged; a wiped member catches
+ * up. */
 static void test_live_restart_keeps_data(void **state) {
     (void)state;
     struct cluster *c = cluster_with(NULL, 0);
@@ -305,8 +308,9 @@ static void load(struct cluster *c, uint32_t clients, uint64_t operations) {
     assert_int_equal(cluster_load(c, &w, &e), QRT_OK);
 }
 
-/* Eight clients work while links lose, delay, reorder, double and corrupt, nodes crash and pause: no property breaks, and
- * the histories are linearizable. Whoever is hit is there: on a slow machine nobody may lead just then. */
+/* Eight clients work while links lose, delay, reorder, double and corrupt, nodes crash and pause: no property breaks,
+ * and the histories are linearizable. The faults target nodes that always exist, because a slow machine may have no
+ * leader at that moment. */
 static void test_live_workload_under_faults(void **state) {
     (void)state;
     static const char plan_json[] =
@@ -354,8 +358,8 @@ static void test_live_workload_under_faults(void **state) {
     cluster_free(c);
 }
 
-/* Values whose frames are sent without a copy, on links that delay, double and corrupt them: what was acknowledged is the same
- * on all nodes, and a doubled or delayed frame is the one that was sent. */
+/* Values whose frames are sent without a copy, on links that delay, double and corrupt them: what was acknowledged is
+ * the same on all nodes, and a doubled or delayed frame is the one that was sent. */
 static void test_live_large_values_under_faults(void **state) {
     (void)state;
     enum { SIZE = 40000, VALUES = 30 };
@@ -377,7 +381,7 @@ static void test_live_large_values_under_faults(void **state) {
     cluster_free(c);
 }
 
-/* The merged trace is in order of time, and every receive stands behind its send. */
+/* The merged trace is in order of time, and every receive comes after its send. */
 static void test_live_trace_is_causal(void **state) {
     (void)state;
     struct cluster *c = cluster_with(NULL, 0);
@@ -425,7 +429,7 @@ static void wait_recovered(struct cluster *c, uint16_t node) {
     assert_int_not_equal(v.status.role, QRT_ROLE_RECOVERING);
 }
 
-/* What one cluster acknowledged in a folder, a later cluster over the same folder has, even if one member lost all. */
+/* A later cluster in the same folder has all that an earlier one acknowledged, even if one member lost everything. */
 static void test_live_folder_outlives_its_cluster(void **state) {
     (void)state;
     char folder[] = "/tmp/quorate-live-XXXXXX", lost[64], answer[32];
@@ -482,7 +486,7 @@ static void test_live_leaves_nothing_behind(void **state) {
     assert_int_equal(entries_of("/proc/self/task"), threads);
 }
 
-/* What live cannot do is refused with a reason. */
+/* Calls that a live cluster cannot serve are refused with a reason. */
 static void test_live_refuses_with_reasons(void **state) {
     (void)state;
     struct error e = {0};

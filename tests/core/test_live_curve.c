@@ -1,5 +1,5 @@
-/* Who may speak to a live node, and as whom. Each attempt sends a frame that, if it got to the protocol, would show at
- * once: an append request of a far higher term makes a follower adopt that term. */
+/* Which peers may send to a live node, and under which id. Each attempt sends a frame that, if it got to the protocol,
+ * would show at once: an append request of a far higher term makes a follower adopt that term. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -38,8 +38,8 @@ static struct node_view view_of(struct cluster *c, uint16_t node) {
     return v;
 }
 
-/* What an attempt has: keys, or none, and the names under which it speaks; to whom instead of the receiver, and by how much too
- * early. */
+/* An attempt: its keys (or NULL), the sender ids in envelope and frame, a false receiver, and how far its time is
+ * ahead. */
 struct attempt {
     const char *public_key, *secret_key;
     uint16_t envelope, frame, other;
@@ -57,7 +57,7 @@ static void make_message(const struct live *l, const struct attempt *a, uint16_t
     wire_seal(out->data + sizeof head, size, (uint64_t)a->frame << 40 | 9999, l->net.cluster_id);
 }
 
-/* Says it again and again, until `done` or for half a second. */
+/* Sends the frame repeatedly, until `done` or for half a second. */
 static void try(struct cluster *c, const struct attempt *a, uint16_t to, bool (*done)(struct cluster *c, uint16_t to)) {
     struct live *l = c->runtime;
     struct error e = {0};
@@ -102,7 +102,7 @@ static void still_led(struct cluster *c) {
 
 static const char *transports[] = {"ipc", "tcp"};
 
-/* A key that is not of this run does not get through the handshake; nor does a peer without a key. */
+/* A key from outside this run fails the handshake, and so does a peer without a key. */
 static void test_live_strangers_are_refused(void **state) {
     (void)state;
     char public_key[KEY_TEXT], secret_key[KEY_TEXT];
@@ -118,7 +118,7 @@ static void test_live_strangers_are_refused(void **state) {
     }
 }
 
-/* A node's own key opens the door, but speaks for that node alone: in the envelope, and in the frame. */
+/* A node's key is accepted, but only for messages with that node's id, both in the envelope and in the frame. */
 static void test_live_nodes_speak_for_themselves(void **state) {
     (void)state;
     for (int i = 0; i < 4; i++) {
@@ -135,8 +135,8 @@ static void test_live_nodes_speak_for_themselves(void **state) {
     }
 }
 
-/* What is addressed to another node, or has a time that has not come, is no sound peer's: the time would hold the receiver's own
- * up, since a receive stands behind its send. */
+/* An envelope for another node, or with a time in the future, is rejected. Such a time would hold up the receiver,
+ * because a receive must come after its send. */
 static void test_live_envelopes_make_sense(void **state) {
     (void)state;
     for (int i = 0; i < 2; i++) {
@@ -156,7 +156,7 @@ static void test_live_envelopes_make_sense(void **state) {
     }
 }
 
-/* The clients' key is no node's. */
+/* The clients' key cannot send as a node. */
 static void test_live_the_owner_is_no_node(void **state) {
     (void)state;
     struct cluster *c = cluster_with("tcp", "true");
@@ -169,8 +169,8 @@ static void test_live_the_owner_is_no_node(void **state) {
     cluster_free(c);
 }
 
-/* The same frame from whom it says it is from arrives: what the tests above send is good for its purpose. With
- * curve=false that is anybody. */
+/* The same frame arrives if its true sender sends it, so the frames of the tests above are valid. With curve=false any
+ * peer can send it. */
 static void test_live_the_right_key_is_heard(void **state) {
     (void)state;
     for (int i = 0; i < 2; i++) {
@@ -189,7 +189,7 @@ static bool of_another_version(struct cluster *c, uint16_t to) {
     return view_of(c, to).counts.other_version > 0;
 }
 
-/* A member that speaks another version of the wire's format is rejected as ever, and is named where people look. */
+/* A member with another version of the wire format is rejected, and is named where an operator will see it. */
 static void test_live_another_version_is_named(void **state) {
     (void)state;
     struct cluster *c = cluster_with("tcp", "true");

@@ -1,5 +1,5 @@
-/* Nodes by hand and their clients, all in one process so that the sanitizers see both sides: what clients may, what becomes
- * of keys that go, and what nonsense from a key that is allowed does. */
+/* Nodes started by hand and their clients, all in one process so that the sanitizers see both sides: clients'
+ * permissions, removed keys, and malformed input from an allowed key. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -47,7 +47,7 @@ static void *tick(void *self) {
     return NULL;
 }
 
-/* The cluster file. without_bob: his table has gone. */
+/* The cluster file. without_bob: the table of the client bob is left out. */
 static struct buffer text_of(const struct rig *r, bool without_bob) {
     struct buffer text = {0};
     buffer_printf(&text, "[cluster]\nname = \"test\"\ndata = \"%s\"\nclient_retry = \"50ms\"\n", r->folder);
@@ -141,7 +141,7 @@ static qrt_status operate(struct cluster *c, uint8_t operation, const char *key,
     return result.status;
 }
 
-/* An admin writes, a reader reads and may not write, and each hears why. */
+/* An admin may write. A reader may only read, and its refused write says why. */
 static void test_roles(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -172,7 +172,7 @@ static void reload(struct rig *r, int node, bool without_bob) {
     free(f);
 }
 
-/* A reload without bob ends what he has open; alice is back at once. */
+/* A reload without bob closes bob's connections; alice is served again at once. */
 static void test_reload(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -251,8 +251,8 @@ static void share(qrt_cluster *connection) {
     }
 }
 
-/* The same through the C API, from files: put, get, status, a question, a fault; and what is said of a wrong key, one that others
- * may read, none, and a file with a mistake. */
+/* The same through the C API, from files: put, get, status, a question, a fault. Also the errors for a wrong key, a key
+ * that others may read, no key, and a file with a mistake. */
 static void test_the_c_api(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -294,7 +294,7 @@ static void expect_view(struct cluster *c, uint16_t node, const char *why) {
     if (v.up || !strstr(v.why_down, why)) fail_msg("n%u: up %d, '%s'", node, v.up, v.why_down);
 }
 
-/* Whose key no node has is told so, at once, whatever he asks for; nothing that he asked for was sent. */
+/* A client whose key no node knows gets that error at once, for any request, and no request was sent. */
 static void test_a_refused_key_is_told(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -313,7 +313,8 @@ static void test_a_refused_key_is_told(void **state) {
     cluster_free(stranger);
 }
 
-/* Other reasons for which nobody answers: another cluster's nodes, another key than the file's, nobody at all. */
+/* Other reasons for getting no answer: the nodes of another cluster, a key that differs from the file's, no node at
+ * all. */
 static void test_why_a_node_is_not_reached(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -335,7 +336,7 @@ static void test_why_a_node_is_not_reached(void **state) {
     cluster_free(c);
 }
 
-/* A node that listens has its address, also where a file is all that stands for it: a second one does not take it away. */
+/* A second node cannot take the address of a listening node, even if the address is only a socket file. */
 static void test_an_address_in_use_is_refused(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -354,7 +355,7 @@ static void test_an_address_in_use_is_refused(void **state) {
     cluster_free(alice);
 }
 
-/* A client sees of a node what the node sees of itself. */
+/* A client sees the same status of a node as the node itself. */
 static void test_a_status_is_whole(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -375,7 +376,7 @@ static void test_a_status_is_whole(void **state) {
     cluster_free(alice);
 }
 
-/* words NULL: until there is no warning. */
+/* Waits for that warning or, with words NULL, until there is no warning. */
 static void wait_for_words(struct cluster *c, uint16_t node, bool up, const char *words) {
     struct node_view v;
     char warning[ERROR_TEXT_MAX];
@@ -388,7 +389,7 @@ static void wait_for_words(struct cluster *c, uint16_t node, bool up, const char
     fail_msg("n%u: up %d, '%s', '%s'", node, v.up, v.why_down, warning);
 }
 
-/* Memory that flips a bit, or a bug: the machine has what its log knows nothing of, and nobody writes over. */
+/* Simulates a flipped bit or a bug: sets a key in the machine that is not in the log, and that no client overwrites. */
 static void spoil(struct actor *a, struct order *o) {
     struct instance *in = &a->live->nodes[a->id].host.instances[0];
     struct command m = {.operation = QRT_PUT, .key = bytes_text("z"), .value = bytes_text("2")};
@@ -400,7 +401,8 @@ static void spoil(struct actor *a, struct order *o) {
     buffer_free(&reply);
 }
 
-/* Whom the two others contradict stops, and says why as long as its process lives; they serve, and agree with each other. */
+/* A replica that differs from the two others stops, and reports why for as long as its process lives. The others go on
+ * serving, and agree with each other. */
 static void test_a_replica_that_differs_stops(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -422,13 +424,13 @@ static void test_a_replica_that_differs_stops(void **state) {
     cluster_free(alice);
 }
 
-/* Its disk hangs, for three seconds already, until the next write. */
+/* Makes the node's disk look as if it had hung for three seconds, until the next write. */
 static void hang(struct rig *r, uint16_t node) {
     struct live *l = r->nodes[node - 1]->runtime;
     atomic_store(&l->nodes[node].shown->syncing, live_now(l) - 3 * SECOND);
 }
 
-/* Where every write waits for a slow disk the headline names them; that of one alone has a warning. */
+/* If slow disks delay every write, the headline names them. A single slow disk only gives its node a warning. */
 static void test_slow_disks_are_named(void **state) {
     struct rig *r = *state;
     char words[ERROR_TEXT_MAX] = "";
@@ -471,7 +473,7 @@ static void test_long_reasons(void **state) {
     cluster_free(alice);
 }
 
-/* What one end writes the other reads, field by field; what is no view is refused as a whole. */
+/* A view is read back field by field as it was written. A malformed view is refused as a whole. */
 static void test_views_cross(void **state) {
     struct node_view v = {.node = 3, .up = true, .pid = 77, .metrics_port = 9100, .shut = 5, .memory = 1 << 30}, read;
     static const char *const bad[] = {"[]",
@@ -572,7 +574,7 @@ static void wire_close(struct wire *w) {
     zmq_ctx_term(w->context);
 }
 
-/* Without bob, what he has open ends; what others have open does not, whether they have spoken by it or not. */
+/* Removing bob closes bob's connections. Those of other clients stay open, whether they were used or not. */
 static void test_reload_closes_only_who_went(void **state) {
     struct rig *r = *state;
     struct wire alice = wire_open(r, ALICE), silent = wire_open(r, ALICE);
@@ -590,7 +592,7 @@ static void test_reload_closes_only_who_went(void **state) {
     wire_close(&silent);
 }
 
-/* One of bob's that has said nothing ends too; alice stays, because she has spoken. */
+/* An unused connection of bob is closed too. That of alice stays, because it was used. */
 static void test_reload_closes_the_silent(void **state) {
     struct rig *r = *state;
     struct wire alice = wire_open(r, ALICE), bob = wire_open(r, BOB);
@@ -626,7 +628,7 @@ static uint64_t rejected(struct rig *r) {
     return v.counts.rejected;
 }
 
-/* Whatever a key that may read sends: it is rejected and counted, and the node goes on. */
+/* Any malformed input from a key that may read is rejected and counted, and the node goes on. */
 static void test_nonsense_from_an_allowed_key(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -686,7 +688,7 @@ static struct raw_peer raw_to_first(const struct rig *r, int who) {
 
 #define FAR 1000 /* a term that no election here comes to */
 
-/* What makes a node adopt that term, if it gets to the protocol. */
+/* Sends a request that makes a node adopt that term, if it reaches the protocol. */
 static void send_append(const struct rig *r, struct raw_peer *p, uint16_t envelope, uint16_t frame, uint16_t to) {
     const struct live *l = r->nodes[0]->runtime;
     struct envelope head = {envelope, to, 0, 0};
@@ -707,8 +709,8 @@ static struct node_view view_of_first(struct rig *r) {
     return v;
 }
 
-/* A node's key speaks for that node alone, in the envelope and in the frame, and to whom it has a connection. The same words
- * in its own name are heard. */
+/* A node's key is valid only with that node's id, in the envelope and in the frame, and only for the node that it is
+ * connected to. The same message with the right ids is accepted. */
 static void test_nodes_speak_for_themselves(void **state) {
     static const uint16_t lies[][3] = {{2, 2, 1}, {2, 3, 1}, {3, 2, 1}, {3, 3, 2}}; /* envelope, frame, to */
     struct rig *r = *state;
@@ -746,7 +748,7 @@ static uint64_t dropped_by_first(struct rig *r, qrt_drop why) {
     return dropped;
 }
 
-/* An answer to a client that has gone is counted as dropped: a ROUTER says nothing of it unless it is told to. */
+/* An answer to a client that has gone is counted as dropped. A ROUTER reports that only if it is told to. */
 static void test_an_answer_to_nobody_is_counted(void **state) {
     struct rig *r = *state;
     struct error e = {0};
@@ -779,7 +781,8 @@ static void test_an_answer_to_nobody_is_counted(void **state) {
     cluster_free(alice);
 }
 
-/* What waits for a node that is paused has a limit in bytes: a member that sends large frames meanwhile cannot fill the memory. */
+/* The queue of a paused node has a limit in bytes, so a member that sends large frames meanwhile cannot fill the
+ * memory. */
 static void test_what_waits_for_a_paused_node_has_a_limit(void **state) {
     enum { FRAMES = 100, SIZE = 512 << 10 };
     struct rig *r = *state;
@@ -796,7 +799,8 @@ static void test_what_waits_for_a_paused_node_has_a_limit(void **state) {
     for (int i = 0; i < FRAMES; i++) {
         raw_frame(&peer, 0, message, sizeof head + SIZE);
         assert_true(raw_flush(&peer));
-        nanosleep(&(struct timespec){0, 10000000}, NULL); /* who sends more than the node takes is shut by the guard */
+        /* the guard closes a peer that sends faster than the node reads */
+        nanosleep(&(struct timespec){0, 10000000}, NULL);
     }
     WAIT_UNTIL(dropped_by_first(r, QRT_DROP_FULL) >= FRAMES - LIVE_DELAYED_BYTES / SIZE);
     assert_in_range(dropped_by_first(r, QRT_DROP_FULL), FRAMES - LIVE_DELAYED_BYTES / SIZE, FRAMES);
@@ -813,7 +817,8 @@ static uint64_t most_owed(const struct live *l) {
     return most;
 }
 
-/* Who asks and reads no answer is shut before what he is owed fills the memory; others are served meanwhile. */
+/* A client that asks and reads no answers is disconnected before the unread answers fill the memory. Others are served
+ * meanwhile. */
 static void test_who_reads_no_answers_is_shut(void **state) {
     static const char ask[] = "{\"number\": 1, \"ask\": \"trace\", \"last\": 2000}";
     struct rig *r = *state;

@@ -1,5 +1,5 @@
-/* Members of nodes by hand that come and go, all in one process so that the sanitizers see every side: a fourth joins, the first leaves
- * or has a successor, each by the command that people give. */
+/* Membership changes of nodes started by hand, all in one process so that the sanitizers see every side. A fourth node
+ * joins, and the first leaves or gets a successor, each by the operator's command. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -111,7 +111,7 @@ static qrt_status ask(struct rig *r, enum deploy_change what, const char *whom, 
     return deploy_member(r->path, r->keyed ? r->key : NULL, what, whom, PATIENCE, &node, out, e);
 }
 
-/* Until the list of members has that in it. */
+/* Waits until the list of members contains that text. */
 static void expect(struct rig *r, struct buffer *out, const char *words) {
     struct error e = {0};
     for (int left = PATIENCE_MS / 50; left; left--) {
@@ -142,7 +142,7 @@ static void test_one_joins_and_one_leaves(void **state) {
     }
     assert_false(v.up);
     assert_int_equal(ask(r, DEPLOY_REMOVE, NULL, 9, &out, &e), QRT_ENOTFOUND);
-    assert_int_equal(ask(r, DEPLOY_ADD, endpoint, 0, &out, &e), QRT_EPARSE); /* somebody is there */
+    assert_int_equal(ask(r, DEPLOY_ADD, endpoint, 0, &out, &e), QRT_EPARSE); /* the address is in use */
     buffer_free(&out);
 }
 
@@ -153,7 +153,8 @@ static void stop(struct rig *r, int at) {
     pthread_mutex_unlock(&r->mutex);
 }
 
-/* Until it knows that it was removed: whom nobody knows by its key any more only waits. */
+/* Waits until the node knows that it was removed. With keys it never learns that, because its peers no longer accept
+ * its key. */
 static void expect_gone(struct rig *r, int at) {
     for (int left = PATIENCE_MS / 50; left && !r->keyed; left--) {
         pthread_mutex_lock(&r->mutex);
@@ -165,7 +166,7 @@ static void expect_gone(struct rig *r, int at) {
     assert_true(r->keyed);
 }
 
-/* n65 has the place of n1, which was down meanwhile, and which comes back with its folder and its file of then. */
+/* n65 takes the place of n1 while n1 is down. Then n1 comes back with its old folder and its old cluster file. */
 static void test_one_has_a_successor(void **state) {
     struct rig *r = *state;
     struct buffer out = {0};

@@ -1,5 +1,5 @@
-/* Live nodes whose disk fails a sync, or is slow at it. The system's fdatasync is this program's own, so that a node's disk
- * can be made to: nodes are threads here, and their folders tell them apart. */
+/* Live nodes whose sync fails or is slow. This program replaces fdatasync to inject that. The nodes are threads, and
+ * are told apart by their folders. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -37,7 +37,7 @@ static void path_of(int fd, char path[512]) {
     path[size < 0 ? 0 : size] = 0;
 }
 
-/* Whose file it is: that of a folder .../n<node>/. */
+/* The node that a file belongs to, by its folder .../n<node>/. */
 static unsigned node_of(const char *path) {
     char *slash = strrchr(path, '/');
     unsigned node = slash && slash - path >= 3 && !strncmp(slash - 3, "/n", 2) ? (unsigned)(slash[-1] - '0') : 0;
@@ -114,7 +114,7 @@ static qrt_status outcome(struct cluster *c, uint64_t ticket) {
     return result.status;
 }
 
-/* At whoever leads; again if that node loses its place meanwhile. */
+/* Proposes at the leader, and retries if the leader changes meanwhile. */
 static void commit(struct cluster *c) {
     qrt_status status = QRT_EUNKNOWN;
     for (int64_t until = c->class->now(c->runtime) + PATIENCE;
@@ -141,8 +141,8 @@ static void free_checked(struct cluster *c) {
     cluster_free(c);
 }
 
-/* A node whose sync has failed stops, says why, and asks for no second one, which might succeed although the data is gone,
- * not even when it is told to start again; the others go on. */
+/* A node whose sync has failed stops, and says why. It never syncs again, even when told to restart, because a second
+ * sync might succeed although the data is gone. The others go on. */
 static void test_live_a_failed_sync_stops_its_node(void **state) {
     (void)state;
     for (int of_leader = 0; of_leader < 2; of_leader++) {
@@ -171,7 +171,7 @@ static void test_live_a_failed_sync_stops_its_node(void **state) {
     }
 }
 
-/* A leader whose disk hangs loses its place to one whose disk does not, and writes go on before that sync has ended. */
+/* A leader whose disk hangs is replaced by a node with a working disk, and writes go on before that sync has ended. */
 static void test_live_a_slow_disk_does_not_lead(void **state) {
     (void)state;
     struct cluster *c = cluster_on_disk();
@@ -187,8 +187,8 @@ static void test_live_a_slow_disk_does_not_lead(void **state) {
     free_checked(c);
 }
 
-/* All nodes save a checkpoint whose sync hangs, and writes are acknowledged meanwhile. Each finds the next checkpoint as
- * well. */
+/* All nodes save a checkpoint whose sync hangs, and writes are acknowledged meanwhile. Each finds the next checkpoint
+ * as well. */
 static void test_live_a_checkpoint_holds_up_nobody(void **state) {
     (void)state;
     struct cluster *c = cluster_with("20");
@@ -205,7 +205,7 @@ static void test_live_a_checkpoint_holds_up_nobody(void **state) {
     free_checked(c);
 }
 
-/* Its end is as another failed sync's is. */
+/* A failed sync of a checkpoint stops the node like any other failed sync. */
 static void test_live_a_failed_checkpoint_stops_its_node(void **state) {
     (void)state;
     struct cluster *c = cluster_with("20");

@@ -1,5 +1,5 @@
-/* The guard by itself, over connections whose other end is here: what it shuts, what it leaves alone, and what it counts. All of it
- * over tcp and over Unix sockets. */
+/* The guard by itself, over connections whose other end is here: what it shuts, what it leaves alone, and what it
+ * counts. All of it over tcp and over Unix sockets. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -96,7 +96,7 @@ static struct line line_new(struct door *d) {
     return line_from(d, 1);
 }
 
-/* As auth.c does it, with the address that libzmq tells it. */
+/* Admits a key as auth.c does, with the address that libzmq reports. */
 static bool admit(struct door *d, int64_t who, unsigned host) {
     char address[64];
     if (family == AF_UNIX)
@@ -111,7 +111,7 @@ static void line_free(struct line *k) {
     close(k->theirs);
 }
 
-/* It arrives, as far as the kernel knows, and is read by somebody who is not the node. */
+/* The bytes arrive, as the kernel counts them. The test reads them, so the node does not take them. */
 static void arrive(const struct line *k, size_t bytes) {
     static uint8_t piece[PIECE];
     for (size_t left = bytes; left;) {
@@ -135,7 +135,7 @@ static void pass(struct door *d, double seconds) {
     d->net.epoch -= (int64_t)(seconds * 1e9);
 }
 
-/* What the node takes is no debt, however much it is. */
+/* Bytes that the node has taken do not count against a connection, however many they are. */
 static void test_live_guard_leaves_honest_peers(void **state) {
     (void)state;
     struct door d;
@@ -153,7 +153,7 @@ static void test_live_guard_leaves_honest_peers(void **state) {
     door_close(&d);
 }
 
-/* What is not taken is, up to the limit of a peer, or of the owner. */
+/* Bytes that the node has not taken do count, up to the limit for a peer or for the owner. */
 static void test_live_guard_shuts_who_sends_too_much(void **state) {
     (void)state;
     const size_t limits[] = {LIVE_OWNER_BYTES, LIVE_LINK_BYTES};
@@ -177,7 +177,7 @@ static void test_live_guard_shuts_who_sends_too_much(void **state) {
     }
 }
 
-/* What comes before the first look counts as well. */
+/* Bytes that arrive before the guard's first check count too. */
 static void test_live_guard_counts_from_the_beginning(void **state) {
     (void)state;
     struct door d;
@@ -191,7 +191,7 @@ static void test_live_guard_counts_from_the_beginning(void **state) {
     door_close(&d);
 }
 
-/* A thousand honest messages, each counted with more overhead than it had, are no credit for what comes then. */
+/* A thousand honest messages, each counted with more overhead than it had, earn no credit for later bytes. */
 static void test_live_guard_gives_no_credit(void **state) {
     (void)state;
     struct door d;
@@ -207,7 +207,8 @@ static void test_live_guard_gives_no_credit(void **state) {
     door_close(&d);
 }
 
-/* A link that comes to the limit in hours has carried heartbeats: it is renewed, and nobody is blamed. */
+/* A link that takes hours to reach the limit has only carried heartbeats. It is closed for a reconnect, and not counted
+ * as abuse. */
 static void test_live_guard_renews_quiet_links(void **state) {
     (void)state;
     struct door d;
@@ -227,14 +228,14 @@ static void test_live_guard_renews_quiet_links(void **state) {
     door_close(&d);
 }
 
-/* A descriptor that has come to stand for another connection is not shut for what the old one did. */
+/* A descriptor that was reused for another connection is not shut for what the old connection did. */
 static void test_live_guard_knows_connections_apart(void **state) {
     (void)state;
     struct door d;
     door_open(&d);
     struct line bad = line_new(&d), other;
     look(&d);
-    arrive(&bad, PIECE); /* and then that connection ends, and its number is given to another one */
+    arrive(&bad, PIECE); /* then that connection ends, and its descriptor is reused */
     other.theirs = connect_to(&d);
     int accepted = accept(d.listener, NULL, NULL);
     other.ours = bad.ours;
@@ -248,7 +249,8 @@ static void test_live_guard_knows_connections_apart(void **state) {
     door_close(&d);
 }
 
-/* Of those that have not finished their handshake the oldest go; one that has spoken is none of them. */
+/* The oldest connections with an unfinished handshake are closed. A connection that has sent a message is not one of
+ * them. */
 static void test_live_guard_thins_out_strangers(void **state) {
     (void)state;
     struct door d;
@@ -266,7 +268,7 @@ static void test_live_guard_thins_out_strangers(void **state) {
     door_close(&d);
 }
 
-/* However many have come since the last look: after it there are no more than may be. */
+/* However many connections came since the last check, the next check brings them down to the limit. */
 static void test_live_guard_thins_out_a_crowd(void **state) {
     (void)state;
     struct door d;
@@ -281,8 +283,8 @@ static void test_live_guard_thins_out_a_crowd(void **state) {
     door_close(&d);
 }
 
-/* Libzmq ends what has not finished its handshake in time, so one that is older has finished it, however little came. Of those
- * too the oldest go when they are too many, which nobody has to be. */
+/* libzmq closes a connection whose handshake times out, so an older connection has finished it, however few bytes came.
+ * If there are too many of these silent connections, the oldest are closed too. */
 static void test_live_guard_leaves_silent_peers(void **state) {
     (void)state;
     struct door d;
@@ -303,7 +305,8 @@ static void test_live_guard_leaves_silent_peers(void **state) {
     door_close(&d);
 }
 
-/* Many connections of one key are one peer: what they hold is summed, and who holds most of it goes. */
+/* All connections of one key count as one peer: their pending bytes are summed, and the connection with the most is
+ * closed. */
 static void test_live_guard_sums_a_key(void **state) {
     (void)state;
     struct door d;
@@ -327,7 +330,7 @@ static void test_live_guard_sums_a_key(void **state) {
     door_close(&d);
 }
 
-/* So are many connections that have not said whose they are. */
+/* Connections whose key is not yet known also count as one peer. */
 static void test_live_guard_sums_the_silent(void **state) {
     (void)state;
     struct door d;
@@ -342,7 +345,7 @@ static void test_live_guard_sums_the_silent(void **state) {
     door_close(&d);
 }
 
-/* A key has so many connections at once; of more the oldest go, and nobody else's. */
+/* A key may have a limited number of connections. Beyond that its oldest are closed; other keys are not affected. */
 static void test_live_guard_counts_connections(void **state) {
     (void)state;
     enum { ALL = GUARD_CONNECTIONS + 5 };
@@ -361,7 +364,7 @@ static void test_live_guard_counts_connections(void **state) {
     door_close(&d);
 }
 
-/* Handshakes of one key may come in a crowd, and then at a rate; another key's do not wait for it. */
+/* Handshakes of one key may come in a burst, and then at a limited rate. Other keys do not wait for them. */
 static void test_live_guard_paces_handshakes(void **state) {
     (void)state;
     struct door d;
@@ -376,8 +379,8 @@ static void test_live_guard_paces_handshakes(void **state) {
     door_close(&d);
 }
 
-/* A removed key's connections are closed, and nobody else's: not the silent one either, while all that the key was let in with
- * have spoken. The key is a node's number or, by hand, a name of its own. */
+/* Only the connections of a removed key are closed. A silent connection stays too, provided that all connections
+ * admitted with that key have sent a message. The key is a node's number or, for nodes started by hand, a name. */
 static void test_live_guard_expels(void **state) {
     (void)state;
     const int64_t keys[] = {2, guard_key("rq:rM>}U?@Lns47E1%kR.o@n%FcmmsL/@{H8]yf7")};
@@ -392,14 +395,14 @@ static void test_live_guard_expels(void **state) {
         guard_expel(d.guard, keys[i]);
         look(&d);
         for (int k = 0; k < 4; k++) assert_int_equal(is_shut(lines[k].theirs), k == 1 || k == 2);
-        assert_int_equal(d.net.shut, 0); /* nobody did wrong */
+        assert_int_equal(d.net.shut, 0); /* not counted as abuse */
         for (int k = 0; k < 4; k++) line_free(&lines[k]);
         door_close(&d);
     }
 }
 
-/* One that the removed key was let in with, and that has said nothing, is among the silent ones: they all go. What others have
- * spoken by stays; and what went before the key was removed does not count. */
+/* If a connection admitted with the removed key has sent nothing, it cannot be told from other silent ones, so they are
+ * all closed. Connections that other keys have used stay. A connection closed before the removal does not count. */
 static void test_live_guard_expels_the_silent(void **state) {
     (void)state;
     struct door d;
@@ -423,7 +426,8 @@ static void test_live_guard_expels_the_silent(void **state) {
     door_close(&d);
 }
 
-/* Who goes and was never let in is counted once; who was let in and said nothing is not, nor is who spoke. */
+/* A connection that closes without being admitted is counted as refused, once. An admitted one is not counted, whether
+ * it sent a message or not. */
 static void test_live_guard_counts_strangers_as_they_go(void **state) {
     (void)state;
     struct door d;
@@ -449,8 +453,8 @@ static void test_live_guard_counts_strangers_as_they_go(void **state) {
     door_close(&d);
 }
 
-/* Who was seen in the middle of his handshake, was let in and went before the next look, as a node does that is killed as it
- * starts, is no stranger; who went in the middle of his is one. */
+/* A peer is seen during its handshake, is admitted, and closes before the next check, like a node that is killed as it
+ * starts. It is not counted as refused. A peer that closes during its handshake is. */
 static void test_live_guard_sees_who_was_let_in_between_two_looks(void **state) {
     (void)state;
     struct door d;
@@ -470,8 +474,7 @@ static void test_live_guard_sees_who_was_let_in_between_two_looks(void **state) 
     door_close(&d);
 }
 
-/* What another peer has opened from another host is left alone, and so it is where the key was let in from another process of
- * this host. */
+/* Removing a key leaves silent connections from other hosts alone, and those from other processes of this host. */
 static void test_live_guard_expels_by_address(void **state) {
     (void)state;
     struct door d;
@@ -491,7 +494,7 @@ static void test_live_guard_expels_by_address(void **state) {
     door_close(&d);
 }
 
-/* Of a hundred keys each has its own count of handshakes, from the first one on, wherever the keys were moved to meanwhile. */
+/* Each of a hundred keys has its own count of handshakes from its first one on, even if its entry has moved since. */
 static void test_live_guard_counts_every_key(void **state) {
     (void)state;
     struct door d;
@@ -504,7 +507,7 @@ static void test_live_guard_counts_every_key(void **state) {
     door_close(&d);
 }
 
-/* More than a count holds at once: it is set anew on the way, and stays true. */
+/* More bytes than a counter holds: the counter is reset on the way, and the count stays right. */
 static void test_live_guard_counts_beyond_two_gigabytes(void **state) {
     (void)state;
     struct door d;
@@ -523,7 +526,7 @@ static void test_live_guard_counts_beyond_two_gigabytes(void **state) {
     door_close(&d);
 }
 
-/* Files, other sockets, closed and impossible descriptors: none of them is watched. */
+/* Files, other sockets, closed and impossible descriptors are not watched. */
 static void test_live_guard_ignores_what_is_no_connection(void **state) {
     (void)state;
     struct door d;

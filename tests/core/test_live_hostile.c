@@ -1,6 +1,6 @@
-/* Peers that mean harm: strangers without a key, strangers with one, and a peer with an allowed key that has gone mad. While
- * each of them does what it can to one node, the cluster keeps its leader and its term and acknowledges writes, and no node
- * takes more memory than the budget that it prints. Every attack that was measured to hurt libzmq 4.3.4 is here.
+/* Peers that mean harm: strangers without a key, strangers with one, and a Byzantine peer with an allowed key. While
+ * each of them attacks one node, the cluster keeps its leader and its term and acknowledges writes, and no node takes
+ * more memory than the budget that it prints. Every attack that was measured to hurt libzmq 4.3.4 is here.
  *
  * QUORATE_HOSTILE_FRAMES=10000000 makes the two storms of random frames as long as that; `make hostile` does so. */
 #include <setjmp.h>
@@ -110,7 +110,7 @@ static uint64_t peak_memory(int32_t pid) {
     return kib << 10;
 }
 
-/* A sanitizer's shadow is no memory of ours. */
+/* A sanitizer's shadow memory does not count against the budget. */
 static void assert_within_budget(const struct node_view *v) {
     assert_true(v->memory > 0 && v->memory_budget > 0);
     if (SANITIZED) return;
@@ -118,7 +118,7 @@ static void assert_within_budget(const struct node_view *v) {
         fail_msg("n%u took %llu bytes", v->node, (unsigned long long)peak_memory(v->pid));
 }
 
-/* Writes go on until the attack is over; then the leader is who it was, and no node went beyond its budget. */
+/* Writes until the attack is over. Then the leader must be the same, and no node may have exceeded its budget. */
 static void endure(struct siege *s) {
     pthread_t thread;
     int64_t longest = 0;
@@ -177,7 +177,7 @@ struct dealer {
     void *context, *socket;
 };
 
-/* keys NULL: a new pair, unknown to everybody; name: the routing id, or NULL. */
+/* keys NULL: a new pair that no node knows; name: the routing id, or NULL. */
 static struct dealer dealer_open(const struct siege *s, const char *public_key, const char *secret_key,
                                  const char *name, int heartbeat_ms) {
     struct dealer d = {.context = zmq_ctx_new()};
@@ -291,8 +291,8 @@ static void silent(struct siege *s) {
     int fds[SILENT];
     size_t before = descriptors_of(process_share(s->live, s->target)->shown.view.pid);
     for (int i = 0; i < SILENT; i++) fds[i] = connect_raw(s);
-    s->frames = few_descriptors(s, before + GUARD_STRANGERS + 2); /* soon no more than may be */
-    s->frames = s->frames && few_descriptors(s, before + 2);      /* and none when a handshake's time is over */
+    s->frames = few_descriptors(s, before + GUARD_STRANGERS + 2); /* soon down to the limit */
+    s->frames = s->frames && few_descriptors(s, before + 2);      /* and all closed after the handshake timeout */
     for (int i = 0; i < SILENT; i++) close(fds[i]);
 }
 
@@ -347,7 +347,7 @@ static void exhaust(struct siege *s) {
     for (int i = 0; i < 8; i++) close(fds[i]);
 }
 
-/* Connections that the system cannot give are counted; those that there are go on. */
+/* Connections that fail for lack of descriptors are counted; existing connections go on. */
 static void test_live_no_descriptor_left(void **state) {
     (void)state;
     struct siege s;
@@ -425,7 +425,7 @@ static void test_live_giant_frames(void **state) {
     siege_end(&s);
 }
 
-/* Routing ids that are others' names: they mean nothing, and whoever squats on one locks nobody out. */
+/* Routing ids with the names of other peers are ignored, so claiming one locks no peer out. */
 static void claimed_identities(struct siege *s) {
     static const char *names[] = {"1", "2", "3", "n1", "n2", "n3", "0"};
     struct envelope head = {s->leader, s->target, 0, live_now(s->live)};
@@ -467,7 +467,7 @@ static size_t fill_noise(struct siege *s, uint8_t *out, size_t size) {
     return size;
 }
 
-/* Noise; noise behind an envelope that is in order; a frame without its seal; a sealed one of a version that is not ours. */
+/* Random bytes; random bytes after a valid envelope; a frame without its seal; a sealed frame of another version. */
 static size_t make_noise(struct siege *s, uint8_t *out) {
     struct envelope head = {s->thief, s->target, 0, live_now(s->live)};
     size_t size = sizeof head + WIRE_HEADER + random_u64(&s->random) % 200;
@@ -485,8 +485,8 @@ static size_t make_noise(struct siege *s, uint8_t *out) {
     return size;
 }
 
-/* A message that there is, of the thief's own, with up to eight of its bytes changed, and sealed. Most of them get to the
- * protocol, which trusts its members: it may be led astray, but never ended. */
+/* A valid message from the node whose key was stolen, with up to eight bytes changed, and sealed. Most of them reach
+ * the protocol, which trusts its members: it may be misled, but must not crash. */
 static size_t make_lie(struct siege *s, uint8_t *out) {
     struct envelope head = {s->thief, s->target, 0, live_now(s->live)};
     struct message m = {.from = s->thief, .to = s->target};
@@ -575,9 +575,9 @@ static void ignore_field(void *context, const char *name, const char *value) {
     (void)value;
 }
 
-/* A node that takes nothing for a while is sent frames with ZeroMQ's own heartbeats in between, by a peer that is gone when
- * it goes on. Our own soak met libzmq's assertion (upstream 4364, see net/socket.c) while nodes still sent heartbeats; they no longer
- * do. */
+/* A node that takes nothing for a while is sent frames with ZeroMQ's own heartbeats in between, by a peer that is gone
+ * when it goes on. Our own soak met libzmq's assertion (upstream 4364, see net/socket.c) while nodes still sent
+ * heartbeats; they no longer do. */
 static void test_live_heartbeats_of_a_peer_that_goes(void **state) {
     (void)state;
     struct siege s;
@@ -613,7 +613,7 @@ static void test_live_heartbeats_of_a_peer_that_goes(void **state) {
 
 /* ---- the door ---- */
 
-/* A peer whose key is taken away is closed though it had been let in, and comes in again with none that is refused. */
+/* A peer whose key is removed is disconnected although it was admitted, and cannot reconnect with a refused key. */
 static void test_live_removed_peers_are_closed(void **state) {
     (void)state;
     struct siege s;

@@ -1,5 +1,5 @@
-/* A member that lies, byte by byte: what it can say within CURVE that libzmq never would. It does so to one inbox, in this
- * process, so that an end of the process is this test's end, and the sanitizers see both sides. */
+/* A Byzantine member at the byte level: it sends what CURVE allows and libzmq never would. The target is one inbox in
+ * this process, so that a crash fails this test, and the sanitizers see both sides. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -78,7 +78,7 @@ static void say(struct raw_peer *p, unsigned times) {
     for (unsigned i = 0; i < times; i++) raw_frame(p, 0, &message, sizeof message);
 }
 
-/* Somebody who does no harm is still heard. */
+/* An honest peer is still heard. */
 static void assert_heard(struct inbox *f) {
     struct raw_peer p;
     unsigned heard = 0;
@@ -90,8 +90,8 @@ static void assert_heard(struct inbox *f) {
     raw_shut(&p);
 }
 
-/* Messages that nobody takes, more than any queue would hold, PINGs behind them, and a reset: a PING that was read ahead is
- * answered to a connection that has gone, which ends libzmq 4.3.4 (upstream 4364) if it had stopped to read. */
+/* More unread messages than any queue would hold, then PINGs, then a reset. A PING that was read ahead is answered on a
+ * closed connection, which aborts libzmq 4.3.4 (upstream 4364) if it had stopped reading. */
 static void test_live_pings_of_a_peer_that_has_gone(void **state) {
     (void)state;
     for (unsigned pings = 1; pings <= 1000; pings *= 10) {
@@ -132,7 +132,7 @@ static void say_anything(struct raw_peer *p, struct random *r) {
     if (random_u64(r) % 8 == 0) say(p, 1);
 }
 
-/* A routing id: none, another's, one that is not the peer's to give, a long one. */
+/* A routing id: empty, another peer's, a reserved one, or a long one. */
 static size_t any_name(struct random *r, uint8_t name[255]) {
     static const uint8_t given[] = {0, 0, 0, 0, 1};
     size_t size = random_u64(r) % 4 == 3 ? 255 : sizeof given;
@@ -141,7 +141,7 @@ static size_t any_name(struct random *r, uint8_t name[255]) {
     return random_u64(r) % 4 ? size : 0;
 }
 
-/* Nothing that is said within CURVE ends the process or keeps others from being heard. */
+/* Nothing that a peer sends within CURVE crashes the process or keeps other peers from being heard. */
 static void test_live_anything_within_curve(void **state) {
     (void)state;
     struct inbox f;
@@ -179,7 +179,8 @@ static size_t descriptors(void) {
     return count;
 }
 
-/* Strangers who know the inbox's public key and stop half way, a thousand of them at a time: few are kept, and a member comes in. */
+/* Strangers who know the inbox's public key and stop half way, a thousand of them at a time: few are kept, and a member
+ * comes in. */
 static void test_live_half_handshakes(void **state) {
     (void)state;
     struct inbox f;
@@ -208,7 +209,7 @@ static void test_live_half_handshakes(void **state) {
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
-/* What was overheard is worth nothing: another connection's cookie and keys are refused, and so is a message sent twice. */
+/* Replays fail: the cookie and keys of another connection are refused, and so is a message sent twice. */
 static void test_live_replays(void **state) {
     (void)state;
     struct inbox f;
@@ -257,7 +258,8 @@ static uint64_t shut_so_far(const struct inbox *f) {
     return atomic_load(&f->live.net.shut);
 }
 
-/* Messages of a size, without end, while nobody takes any: how much memory it was when the guard had shut the connection. */
+/* Sends messages of that size, which the inbox does not take, until the guard shuts the connection. Returns the peak
+ * growth of memory. */
 static uint64_t flood(struct inbox *f, size_t size) {
     static uint8_t payload[65536];
     struct raw_peer p;
@@ -275,7 +277,7 @@ static uint64_t flood(struct inbox *f, size_t size) {
     return most;
 }
 
-/* The smallest messages take the most room for a byte that has come. */
+/* The smallest messages take the most memory per byte received. */
 static void test_live_a_flood_stays_in_the_budget(void **state) {
     (void)state;
     const size_t sizes[] = {0, 34, 1000, 65536};

@@ -41,7 +41,7 @@ static qrt_status end(struct cluster *c, uint64_t number, struct load_report *r)
     return t.status;
 }
 
-/* All is committed, and nothing is lost on the way: a queue that is not full never looks full, however fast the burst. */
+/* Every proposal is committed, and no message is lost: a queue with room never looks full, however fast the burst. */
 static void loads(const char *transport, const char *disk, uint32_t count) {
     struct cluster *c = cluster_with(transport, disk);
     struct load_spec spec = {.window = 64, .count = count, .size = 128};
@@ -52,7 +52,7 @@ static void loads(const char *transport, const char *disk, uint32_t count) {
     assert_int_equal(end(c, begin(c, leader, &spec), &r), QRT_OK);
     assert_int_equal(r.committed, count);
     assert_true(0 < r.p50 && r.p50 <= r.p99 && r.p99 <= r.p999 && r.p999 <= r.max && r.max <= r.ns);
-    char reached[32]; /* a node shows what it is at the end of its burst, a moment after the answer */
+    char reached[32]; /* a node publishes its status at the end of its burst, just after the answer */
     snprintf(reached, sizeof reached, "commit >= %u", count);
     assert_int_equal(cluster_run(c, c->class->now(c->runtime) + PATIENCE, reached, 0, &e), QRT_OK);
     c->class->counts(c->runtime, &counts);
@@ -77,7 +77,7 @@ static void test_live_load_on_disk(void **state) {
     loads("ipc", "sim", 2000);
 }
 
-/* An open load proposes at its times; the first refusal ends a load, and so does the end of its node. */
+/* An open load proposes on schedule. The first refusal ends a load, and so does the end of its node. */
 static void test_live_load_times_and_ends(void **state) {
     (void)state;
     static const char *const transports[] = {"inproc", "tcp"};

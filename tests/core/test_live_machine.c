@@ -1,4 +1,5 @@
-/* A state machine of one's own in a live cluster of threads, across the ABI: each node's thread calls its own machines. */
+/* A state machine of one's own in a live cluster of threads, across the ABI: each node's thread calls its own
+ * machines. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -42,7 +43,7 @@ static void query(void *context, uint64_t machine, const uint8_t *command, size_
     qrt_reply_put(reply, (const uint8_t *)sum_of(machine), sizeof(struct sum));
 }
 
-/* It asks the cluster something, as nobody should: it would wait for itself. */
+/* It calls the cluster, which a machine must not do: it would wait for itself. */
 static void apply(void *context, uint64_t machine, uint64_t index, const uint8_t *command, size_t size,
                   qrt_reply *reply) {
     struct shared *shared = context;

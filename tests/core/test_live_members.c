@@ -1,4 +1,5 @@
-/* Members of a live cluster that come and go by a plan, while clients write: the director adds them, on its own thread. */
+/* Members of a live cluster that come and go by a plan, while clients write: the director adds them, on its own
+ * thread. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-/* What a node may still have of memory, on systems that say it in different ways. */
+/* How much memory a node may still use, on systems that report it in different ways. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,6 @@
-/* Logs and metrics of live nodes as threads, so that ThreadSanitizer sees the thread that answers beside those that publish:
- * what an option may say, lines whose words cannot break their form, pages while nodes die and come back. */
+/* Logs and metrics of live nodes as threads, so that ThreadSanitizer sees the thread that answers beside those that
+ * publish: values of the log option, log lines whose text cannot break their format, and metrics pages while nodes
+ * crash and restart. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -56,7 +57,7 @@ static size_t read_file(const char *path, char *out, size_t size) {
     return n < 0 ? 0 : (size_t)n;
 }
 
-/* Words of a peer or a script hold no line's end, and are cut; what is below the level is not written. */
+/* Text from a peer or a script cannot add a line break, and is truncated. Messages below the level are not written. */
 static void test_a_line_stays_a_line(void **state) {
     (void)state;
     static struct live l;
@@ -81,7 +82,7 @@ static void test_a_line_stays_a_line(void **state) {
     assert_true(size < 1200);
 }
 
-/* A pipe that nobody reads takes some lines; the rest is lost and counted, and nobody waits. */
+/* An unread pipe takes some lines. The rest are dropped and counted, and the writer does not block. */
 static void test_a_log_that_nobody_reads(void **state) {
     (void)state;
     static struct live l;

@@ -1,6 +1,7 @@
-/* One drawn plan, carried out by both runtimes: the same nodes are hit, with the same, in the same order. Its directives come
- * one after the other, each when all nodes are up again and one leads, so that nothing hangs on how fast the machine is. Whom
- * the nodes elect does: so a leader is told by its role, and of a follower only that it is one. */
+/* One drawn plan, carried out by both runtimes: the same nodes are hit, by the same faults, in the same order. Its
+ * directives come one after the other, each when all nodes are up again and one leads, so that nothing depends on how
+ * fast the machine is. The election's winner does depend on it, so leaders and followers are compared by role and not
+ * by id. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -61,7 +62,8 @@ static void await_all(struct cluster *c) {
     }
 }
 
-/* A line for each directive, which were three in the trace: what was done, and to whom with which fate of the disk. */
+/* Prints a line for each directive (three faults in the trace): the verb, the nodes hit, and the fate of their
+ * disks. */
 static void tell(const struct trace *t, const struct plan *p, struct buffer *out) {
     uint64_t led = 0, faults = 0;
     for (uint64_t i = 0; i < t->count; i++) {

@@ -1,5 +1,5 @@
-/* The memory of small messages: what was given back is used again, nobody has a piece that another has, and none is lost when
- * its owner leaves first. */
+/* The memory pool for small messages: returned pieces are reused, no piece has two users at once, and no piece leaks if
+ * the pool's owner ends first. */
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,7 +16,7 @@
 
 enum { GIVERS = 3, PLACES = 16, ROUNDS = 200000, MANY = 1000 };
 
-/* A piece that came back is the next that is taken when the owner has no other; so a steady flow allocates nothing. */
+/* A returned piece is reused when the owner has no other, so a steady flow allocates nothing. */
 static void test_live_pool_uses_pieces_again(void **state) {
     (void)state;
     struct pool *p = pool_new();
@@ -34,7 +34,7 @@ static void test_live_pool_uses_pieces_again(void **state) {
     pool_leave(NULL);
 }
 
-/* A burst leaves no more behind than the pool keeps; all pieces of it were distinct. */
+/* After a burst the pool keeps no more than its limit. All pieces of the burst were distinct. */
 static void test_live_pool_after_a_burst(void **state) {
     (void)state;
     static uint8_t *taken[MANY];
@@ -80,8 +80,8 @@ static void *give(void *giver) {
     return NULL;
 }
 
-/* Three threads give back what the owner takes, while it takes, and some of it after it has left: what was written into each piece
- * is what its receiver finds. AddressSanitizer's leak check sees what would be lost. */
+/* Three threads return pieces while the owner takes them, and some after the owner has ended. Each receiver finds what
+ * was written into its piece. AddressSanitizer's leak check would report a lost piece. */
 static void test_live_pool_between_threads(void **state) {
     (void)state;
     static struct belt belt;

@@ -1,4 +1,4 @@
-/* Live nodes that crashed, or whose processes somebody killed or stopped, come back without a hand laid on. */
+/* Live nodes that crashed, or whose processes were killed or stopped, are restarted automatically. */
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -35,7 +35,7 @@ static struct node_view look(struct cluster *c, uint16_t node) {
     return v;
 }
 
-/* That it is up, and has been started so often. */
+/* Waits until the node is up, and has been started that many times. */
 static void wait_for(struct cluster *c, uint16_t node, uint64_t restarts) {
     struct error e = {0};
     for (int tries = 0; !look(c, node).up || look(c, node).restarts < restarts; tries++) {
@@ -74,7 +74,7 @@ static void test_processes_that_others_killed_or_stopped(void **state) {
     int32_t pid = look(c, 2).pid;
     for (int tries = 0; look(c, 2).pid == pid; tries++) {
         assert_true(tries < PATIENCE_MS / 20);
-        if (tries % 100 == 0) kill(pid, SIGSTOP); /* again, because an order that it just has wakes it */
+        if (tries % 100 == 0) kill(pid, SIGSTOP); /* repeated, because a pending order resumes the process */
         expect(cluster_run(c, c->class->now(c->runtime) + SECOND / 50, NULL, 0, &e), &e);
     }
     wait_for(c, 2, 1);

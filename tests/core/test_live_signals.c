@@ -1,6 +1,6 @@
-/* A program around us may have a profiler or a timer whose signal comes a thousand times a second and cuts system calls short, with
- * a handler that does not restart them. Live clusters are opened, asked and closed all the same: none hangs, none fails, and no
- * descriptor is left. QUORATE_OPENINGS says how many of threads (100); one in fifty is of processes. */
+/* The host program may have a profiler or timer whose signal interrupts system calls a thousand times a second, with a
+ * handler that does not restart them. Live clusters must still open, answer and close, without a hang, a failure or a
+ * leaked descriptor. QUORATE_OPENINGS sets the number of clusters of threads (100); one in fifty uses processes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -20,8 +20,8 @@
 #include "support/patience.h"
 #include "support/symbolizer.h"
 
-#define STUCK 120000 /* signals without an end in sight */
-#define ELECTS 10    /* one cluster in so many does more than to open and to close */
+#define STUCK 120000 /* after this many signals the test counts as stuck */
+#define ELECTS 10    /* every n-th cluster does more than open and close */
 
 static volatile sig_atomic_t signals, idle;
 
@@ -71,7 +71,7 @@ static void live_once(const char *transport, bool elects) {
 }
 
 static void open_and_close(const char *transport, unsigned count) {
-    live_once(transport, true); /* what is made once for all */
+    live_once(transport, true); /* does the one-time allocations */
     unsigned before = descriptors();
     int came = signals;
     ring(1000);

@@ -97,7 +97,7 @@ static void test_live_on_one_processor_sleep_at_once(void **state) {
     free(t);
 }
 
-/* With nothing to do nobody looks on: a second of idling takes little of the processors' time. */
+/* Idle nodes do not spin: a second of idling takes little processor time. */
 static void test_live_idle_nodes_sleep(void **state) {
     (void)state;
     uint16_t leader;

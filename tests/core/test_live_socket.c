@@ -1,4 +1,4 @@
-/* The options of every socket between processes: each of them is the answer to something that was measured. */
+/* The options of every socket between processes. Each of them answers a problem that was measured. */
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -62,7 +62,7 @@ static void assert_outbox(void *socket, bool curve) {
     assert_int_equal(number_of(socket, ZMQ_SNDHWM), LIVE_HIGH_WATER);
     assert_int_equal(number_of(socket, ZMQ_IMMEDIATE), 1);
     assert_int_equal(number_of(socket, ZMQ_HEARTBEAT_IVL),
-                     0); /* libzmq's own end processes: runtime/live/net/socket.c */
+                     0); /* libzmq's own heartbeats abort processes: runtime/live/net/socket.c */
     assert_int_equal(number_of(socket, ZMQ_TCP_KEEPALIVE), 1);
     assert_in_range(number_of(socket, ZMQ_TCP_KEEPALIVE_IDLE), 1, 10);
     assert_true(number_of(socket, ZMQ_RECONNECT_IVL) > 0);
@@ -82,7 +82,7 @@ static void test_live_socket_options(void **state) {
     }
 }
 
-/* Does whoever has this user id get as far as a greeting? */
+/* Whether a process with this user id receives a greeting. */
 static bool greeted(const char *path, uid_t user) {
     struct sockaddr_un at = {.sun_family = AF_UNIX};
     int status = 0;
@@ -100,8 +100,8 @@ static bool greeted(const char *path, uid_t user) {
     return WEXITSTATUS(status);
 }
 
-/* A Unix socket whose folder has been opened to all: without keys other users are turned away before they hear a byte; with keys
- * these say who may speak. */
+/* A Unix socket in a folder that is open to all users. Without keys, other users are refused before they receive a
+ * byte. With keys, the keys decide. */
 static void test_live_socket_knows_its_user(void **state) {
     (void)state;
     for (int curve = 0; curve < 2; curve++) {
@@ -110,7 +110,7 @@ static void test_live_socket_knows_its_user(void **state) {
         const char *path = f.live.net.peers.endpoints[0] + strlen("ipc://");
         assert_int_equal(chmod(f.live.folder, 0755) | chmod(path, 0777), 0);
         assert_true(greeted(path, geteuid()));
-        if (!geteuid()) assert_int_equal(greeted(path, 65534), curve); /* only root can be somebody else */
+        if (!geteuid()) assert_int_equal(greeted(path, 65534), curve); /* only root can change its user id */
         inbox_end(&f);
     }
 }
@@ -166,7 +166,8 @@ static void *give_orders(void *actor) {
     return NULL;
 }
 
-/* An actor with nothing to do until for ever hears of each order; what woke it is no message, and no stranger's. */
+/* An actor that sleeps without a deadline gets each order. The wake-up counts neither as a message nor as a stranger's
+ * input. */
 static void test_orders_wake_a_sleeper(void **state) {
     (void)state;
     struct inbox f;
@@ -174,7 +175,7 @@ static void test_orders_wake_a_sleeper(void **state) {
     unsigned taken = 0;
     inbox_begin(&f, TRANSPORT_TCP, false);
     assert_int_equal(pthread_create(&giver, NULL, give_orders, &f.actor), 0);
-    alarm(600); /* a wake that is lost would be for ever */
+    alarm(600); /* a lost wake-up would hang for ever */
     while (taken < ORDERS) {
         for (struct order *o; (o = order_take(&f.actor)); taken++) order_end(&f.actor, o);
         actor_receive(&f.actor, NULL, NULL);
@@ -210,8 +211,8 @@ static void count_arrival(void *count, const struct arrival *arrival) {
     ++*(unsigned *)count;
 }
 
-/* Where messages come one at a time none is looked for behind the first; a crowd that comes then is found all the same, also
- * with an alarm so near that the actor sleeps by descriptors. */
+/* While messages come one at a time, the actor does not poll for a second one. It must still get all of a later burst,
+ * also if its alarm is so near that it sleeps on descriptors. */
 static void test_a_sleeper_misses_no_message(void **state) {
     (void)state;
     for (int near = 0; near < 2; near++) {
@@ -232,7 +233,8 @@ static void test_a_sleeper_misses_no_message(void **state) {
     }
 }
 
-/* Behind a message that ended a sleep in the inbox the descriptor is silent about the next ones: they are asked for. */
+/* After a message has ended a sleep in the inbox, the descriptor does not signal the next ones, so the actor must poll
+ * for them. */
 static void test_a_crowd_is_not_left_behind(void **state) {
     (void)state;
     struct inbox f;
@@ -258,7 +260,7 @@ static void test_a_crowd_is_not_left_behind(void **state) {
     inbox_end(&f);
 }
 
-/* Nobody is there: the wait for links ends in time, and the log says who is missing. */
+/* No peer is there: the wait for links ends in time, and the log names the missing peers. */
 static void test_links_that_do_not_stand_are_named(void **state) {
     struct inbox f;
     struct error e = {0};

@@ -101,7 +101,7 @@ static void *ask_now(void *self) {
     return NULL;
 }
 
-/* What a thread holds, others wait for. */
+/* While one thread holds the cluster, the others wait. */
 static void test_live_threads_wait_for_a_held_cluster(void **state) {
     atomic_bool released = false;
     struct thread t = {.free = &released};
@@ -138,7 +138,7 @@ static void *wait_long(void *self) {
     return NULL;
 }
 
-/* Who waits for a cluster that another thread closes is told so, and how its write ended. */
+/* A thread that waits on a cluster while another closes it gets an error that says so, and the outcome of its write. */
 static void test_live_threads_close_while_others_wait(void **state) {
     struct thread threads[THREADS] = {0};
     qrt_cluster *c = make(PATIENCE_TEXT);
@@ -149,7 +149,7 @@ static void test_live_threads_close_while_others_wait(void **state) {
         while (!atomic_load(&threads[i].began)) continue;
     assert_int_equal(qrt_cluster_run_for(c, QRT_SECOND / 20, NULL), QRT_OK);
     qrt_cluster *kept = c;
-    qrt_cluster_free(&kept); /* it would take the handle from under their feet */
+    qrt_cluster_free(&kept); /* refused: other threads still use the handle */
     assert_ptr_equal(kept, c);
     assert_int_equal(qrt_close(c), QRT_OK);
     for (int i = 0; i < THREADS; i++) {

@@ -95,7 +95,7 @@ static void test_log_keeps_entries_and_chains_hashes(void **state) {
     log_free(&b);
 }
 
-/* A clone shares its segments and is untouched by what happens to the other; the fork may go both ways. */
+/* A clone shares its segments with the original, and changes to either do not affect the other. */
 static void test_log_clone_is_independent(void **state) {
     (void)state;
     struct log a = {0}, b;

@@ -252,7 +252,7 @@ static void test_kv_agrees_with_model(void **unused) {
     }
 }
 
-/* A clone and its origin go their own ways; equal contents have equal fingerprints, whatever led to them. */
+/* A clone and its original are independent. Equal contents have equal fingerprints, whatever led to them. */
 static void test_kv_clones_are_independent(void **unused) {
     (void)unused;
     const struct machine_class *kv = machine_find("kv");

@@ -1,4 +1,5 @@
-/* What a node by hand writes down of itself and the others (deploy/member.h), and the terms of a cluster file (deploy/fixed_options.h). */
+/* What a node started by hand stores about itself and its peers (deploy/member.h), and the fixed options of a cluster
+ * file (deploy/fixed_options.h). */
 #include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -51,7 +52,7 @@ static void fill(void) {
     assert_false(fixed_options_add(&m.terms, "more", "1", 0));
 }
 
-/* All of it comes back, of the largest cluster; a later version's words are passed over. */
+/* All fields are read back, for the largest cluster. Fields of a later version are skipped. */
 static void test_member_comes_back(void **state) {
     (void)state;
     struct member_file *f;
@@ -95,7 +96,8 @@ static void test_member_keeps_the_last_whole_text(void **state) {
     member_close(&f);
 }
 
-/* What was heard only grows, outlives a kill, and is forgotten once its owner has caught up from a loss. */
+/* What a node has heard from a peer only grows, and survives a kill. It is forgotten once that peer has caught up after
+ * a loss. */
 static void test_member_remembers_the_others(void **state) {
     (void)state;
     struct member_file *f = opened(true);
@@ -160,7 +162,7 @@ static void expect_difference(const char *ours, const char *theirs, const char *
     assert_string_equal(said, text);
 }
 
-/* What decides an answer is a term, however it is written; what may be tuned is none. */
+/* Options that affect answers are fixed, and are compared by value, not by spelling. Tuning options may differ. */
 static void test_terms_are_what_decides(void **state) {
     (void)state;
     expect_difference("", "sessions = 1_024\nprotocol = \"raft\"\nmachine = \"kv\"", "");

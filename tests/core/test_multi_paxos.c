@@ -1,5 +1,4 @@
-/* Multi-Paxos: what a write costs, what partial partitions do, who may lead,
- * and who is brought up by whom. */
+/* Multi-Paxos: the cost of a write, partial partitions, which nodes may lead, and how lagging nodes catch up. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -138,8 +137,7 @@ static void test_multi_writes_resume_under_partial_partitions(void **unused) {
     }
 }
 
-/* A node that lacks all that is compacted must lead: it takes a snapshot, and
- * the log behind it, from an acceptor. */
+/* A node that lacks all that is compacted must lead: it takes a snapshot, and the log after it, from an acceptor. */
 static void test_multi_a_node_far_behind_leads(void **unused) {
     (void)unused;
     struct cluster *c = multi_paxos("nodes=3 seed=2 snapshot_threshold=50 snapshot_keep=5 chunk_size=256");
@@ -219,7 +217,7 @@ static void change(struct cluster *c, const char *directive) {
     cluster_look(c);
 }
 
-/* n1 has missed that three voters became five. It and one other node are a majority of those that it knows. */
+/* n1 has missed that three voters became five. With one other node it is a majority of the voters that it knows. */
 static struct cluster *with_a_laggard(const char *options) {
     struct cluster *c = multi_paxos(options);
     struct error e;
@@ -274,7 +272,7 @@ static void test_multi_a_removed_node_does_not_disturb(void **unused) {
     cluster_free(c);
 }
 
-/* A hundredth of the campaign that must be clean. */
+/* One percent of the campaign that must be clean. */
 static void test_multi_campaigns(void **unused) {
     (void)unused;
     json_t *report = campaigns_run("{\"protocol\": \"multi-paxos\", \"seeds\": %d}", CAMPAIGNS_SEEDS(200));
@@ -282,8 +280,8 @@ static void test_multi_campaigns(void **unused) {
     json_decref(report);
 }
 
-/* Seeds in which nobody led: one log differed from the one to be taken over only behind its first part; and snapshots were
- * overtaken by newer ones before they had come. */
+/* Seeds in which no leader was elected. In one, a log differed from the log to adopt only after its first part. In the
+ * other, snapshots were superseded before their transfer ended. */
 static void test_multi_takes_over_what_comes_in_many_parts(void **unused) {
     (void)unused;
     static const int seeds[] = {7745, 17327};
@@ -302,7 +300,7 @@ static void test_multi_campaign_catches_every_mistake(void **unused) {
         campaigns_expect_caught("multi-paxos", b->name, b->property, 1000);
 }
 
-/* Who wants a store by single decrees is told where there is one. */
+/* A put on single-decree Paxos gets an error that suggests multi-paxos. */
 static void test_multi_is_named_where_there_is_no_store(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new_of("paxos", "nodes=3 seed=1");

@@ -1,4 +1,5 @@
-/* Runs that a caller takes to their end and judges himself; what nodes hold; how far a ring's nodes are: through the public header. */
+/* Through the public header: runs that the caller drives and judges, the nodes' holdings, and a key's distances on
+ * a ring. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +14,7 @@ static void finish(qrt_cluster *run) {
     while (qrt_cluster_replay_run(run) == QRT_MORE) continue;
 }
 
-/* A property of the caller's own stands in the report, and in the run's file once it is shrunk. */
+/* A property defined by the caller appears in the report, and in the run file after shrinking. */
 static void test_a_judged_campaign(void **state) {
     (void)state;
     qrt_campaign *c;
@@ -45,8 +46,8 @@ static void test_a_judged_run_is_shrunk(void **state) {
     assert_int_equal(qrt_cluster_replay(&run, file), QRT_OK);
     finish(run);
     assert_int_equal(qrt_cluster_judge(run, "calm", NULL), QRT_OK);
-    assert_int_equal(qrt_cluster_judge(run, "calm", "too loud: \xff"), QRT_OK); /* anew */
-    assert_non_null(strstr(qrt_cluster_seed_report(run), "too loud: \\\\xff")); /* and not nothing */
+    assert_int_equal(qrt_cluster_judge(run, "calm", "too loud: \xff"), QRT_OK); /* replaces the verdict */
+    assert_non_null(strstr(qrt_cluster_seed_report(run), "too loud: \\\\xff")); /* escaped, not dropped */
     while (qrt_cluster_check(run, 0, 0) == QRT_MORE) continue;
     assert_non_null(strstr(qrt_cluster_report(run), "too loud"));
     for (int i = 0; i < 5; i++) {
@@ -60,7 +61,7 @@ static void test_a_judged_run_is_shrunk(void **state) {
     }
     assert_int_equal(qrt_cluster_shrink_next(run, &trial), QRT_OK);
     finish(trial);
-    qrt_cluster_shrink(run, NULL, NULL); /* by itself, so the trial is none that it waits for */
+    qrt_cluster_shrink(run, NULL, NULL); /* shrinks by itself, so it no longer expects this trial */
     assert_int_equal(qrt_cluster_shrink_enter(run, trial), QRT_EINVAL);
     assert_non_null(strstr(qrt_cluster_shrunk(run), "\"kept\": \"calm\""));
     assert_non_null(strstr(qrt_cluster_shrunk(run), "\"protocol\": \"paxos\""));

@@ -1,4 +1,4 @@
-/* Paxos: the rules of the paper one by one on a single node, then clusters: message counts, rivals, roles apart, the
+/* Paxos: the rules of the paper one by one on a single node, then clusters: message counts, rivals, separate roles, the
  * mistakes that the checker of consensus must see. Ballots are round << 16 | node. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -65,12 +65,12 @@ static void test_paxos_an_acceptor_keeps_its_promise(void **unused) {
     struct message m = steps_sent(s, WIRE_PAXOS_PROMISE, 0);
     assert_true(m.as.paxos_promise.accepted == BALLOT(5, 2));
     assert_true(bytes_equal(m.as.paxos_promise.value, bytes_text("b")));
-    accept_(s, 2, 1, BALLOT(5, 2), "b"); /* accepted before, but promised away since */
+    accept_(s, 2, 1, BALLOT(5, 2), "b"); /* accepted before, but a higher ballot was promised since */
     assert_int_equal(steps_count_sent(s, WIRE_PAXOS_REFUSE), 1);
     steps_free(s);
 }
 
-/* Every answer of an acceptor stands behind its record, and may not overtake the disk. */
+/* An acceptor sends every answer after its record, and only when that record is durable. */
 static void test_paxos_an_acceptor_writes_before_it_speaks(void **unused) {
     (void)unused;
     struct steps *s = steps_new("paxos", 1, 3, NULL, 0);
@@ -104,7 +104,8 @@ static void test_paxos_a_recovered_acceptor_remembers(void **unused) {
     steps_free(s);
 }
 
-/* A node whose disk was wiped has forgotten what it promised: it answers no ballot, takes no proposal, and tells so. */
+/* A node whose disk was wiped has forgotten its promises: it answers no ballot, and refuses proposals with that
+ * reason. */
 static void test_paxos_a_wiped_node_only_learns(void **unused) {
     (void)unused;
     struct steps *s = steps_new("paxos", 1, 3, NULL, 0);
@@ -129,7 +130,7 @@ static void test_paxos_a_proposer_adopts_the_highest_ballot(void **unused) {
     assert_true(steps_place(s, FX_PERSIST) < steps_place(s, FX_SEND)); /* the ballot is durable before it is spoken */
     assert_int_equal(steps_count_sent(s, WIRE_PAXOS_PREPARE), 4);
     promise(s, 2, BALLOT(1, 1), 0, "");
-    promise(s, 2, BALLOT(1, 1), 0, ""); /* twice from one acceptor is once */
+    promise(s, 2, BALLOT(1, 1), 0, ""); /* a duplicate counts once */
     assert_int_equal(steps_count(s, FX_SEND), 0);
     steps_free(s);
     s = steps_new("paxos", 3, 5, NULL, 0);
@@ -150,7 +151,7 @@ static void test_paxos_a_proposer_adopts_the_highest_ballot(void **unused) {
     steps_free(s);
 }
 
-/* A quorum of acceptances decides; everybody who waits at the proposer is told, and all others learn. */
+/* A quorum of acceptances decides. Every proposal that waits at the proposer is answered, and all other nodes learn. */
 static void test_paxos_a_quorum_decides_and_all_are_told(void **unused) {
     (void)unused;
     struct steps *s = steps_new("paxos", 1, 3, NULL, 0);
@@ -167,7 +168,7 @@ static void test_paxos_a_quorum_decides_and_all_are_told(void **unused) {
     assert_true(reply->index == 1 && reply->term == BALLOT(1, 1));
     assert_true(bytes_equal(outbox_bytes(&s->out, reply), bytes_text("a")));
     assert_int_equal(steps_count_noted(s, QRT_KIND_DECIDE), 1);
-    prepare(s, 2, 1, BALLOT(9, 2)); /* whoever comes later is told */
+    prepare(s, 2, 1, BALLOT(9, 2)); /* a later proposer is told the decision */
     assert_int_equal(steps_count_sent(s, WIRE_PAXOS_LEARN), 1);
     steps_free(s);
 }
@@ -209,8 +210,8 @@ static void propose_one(struct cluster *c, uint16_t node) {
     c->class->run(c->runtime, c->class->now(c->runtime) + SECOND / 50, &(struct condition){0}, 0);
 }
 
-/* A decision takes 4(n-1) messages where the proposer is an acceptor too, 4n where n acceptors stand apart; learning
- * takes one to each other node. */
+/* A decision takes 4(n-1) messages where the proposer is an acceptor too, 4n where it is separate from the n acceptors;
+ * learning takes one to each other node. */
 static void test_paxos_message_counts(void **unused) {
     (void)unused;
     for (unsigned n = 3; n <= 7; n += 2) {
@@ -297,7 +298,7 @@ static void test_paxos_rivals_are_told_one_value(void **unused) {
     rivals_agree("nodes=6 acceptors=3 proposers=2 thrifty=true seed=3", 1, 2);
 }
 
-/* Proposing where nobody proposes is refused in the user's terms. */
+/* A node that is only an acceptor refuses a proposal, and the error names a proposer. */
 static void test_paxos_an_acceptor_apart_takes_no_proposals(void **unused) {
     (void)unused;
     struct cluster *c = steps_cluster("paxos", "nodes=5 acceptors=3");
@@ -309,11 +310,11 @@ static void test_paxos_an_acceptor_apart_takes_no_proposals(void **unused) {
     assert_int_equal(r.status, QRT_ENOTLEADER);
     assert_non_null(strstr(e.text, "n4 takes no proposals"));
     assert_non_null(strstr(e.text, "propose at n1"));
-    propose_one(c, 0); /* finds one that does */
+    propose_one(c, 0); /* finds a proposer */
     cluster_free(c);
 }
 
-/* A clone is equal, and goes its own way. */
+/* A clone equals its original, and is independent of it. */
 static void test_paxos_clones_are_independent(void **unused) {
     (void)unused;
     struct cluster *c = steps_cluster("paxos", "nodes=3 seed=5");

@@ -137,7 +137,7 @@ static void test_plan_reads_a_bare_list(void **state) {
     plan_free(&p);
 }
 
-/* A malformed plan names line and column; the issue demands it. */
+/* The error for a malformed plan names line and column. */
 static void test_plan_error_names_line_and_column(void **state) {
     (void)state;
     const char *text =
@@ -227,8 +227,7 @@ static void test_directive_parse_without_time(void **state) {
     assert_non_null(strstr(e.text, "directive: 'node'"));
 }
 
-/* `after` counts from the beginning of the directive before it, and becomes an absolute time for
- * shrinking. */
+/* `after` counts from the start of the previous directive, and becomes an absolute time for shrinking. */
 static void test_plan_absolute_resolves_after(void **state) {
     (void)state;
     struct plan p = parsed("[{\"after\": 1, \"do\": \"heal\"}, {\"after\": 2, \"do\": \"heal\"}, {\"every\": "
@@ -329,7 +328,7 @@ static size_t drawn_text(uint64_t seed, struct buffer *out) {
     return count;
 }
 
-/* The same stream, the same plan; another, another. */
+/* The same random stream gives the same plan, and another stream another plan. */
 static void test_plan_draw_is_deterministic(void **state) {
     (void)state;
     struct buffer a = {0}, b = {0}, c = {0};
@@ -343,7 +342,7 @@ static void test_plan_draw_is_deterministic(void **state) {
     buffer_free(&c);
 }
 
-/* Over many seeds every verb is drawn, so that no campaign misses one for want of luck. */
+/* Over many seeds every verb is drawn, so that no campaign misses one by chance. */
 static void test_plan_draw_uses_every_verb(void **state) {
     (void)state;
     uint32_t seen = 0, shapes = 0;
@@ -358,12 +357,12 @@ static void test_plan_draw_uses_every_verb(void **state) {
         }
         plan_free(&p);
     }
-    /* Disks are filled by hand: a draw more would make every seed's plan another. */
+    /* `fill` is never drawn: one more draw would change the plan of every seed. */
     assert_int_equal(seen, (1u << (FAULT_BANDWIDTH + 1)) - 2);
     assert_int_equal(shapes, (1u << (FAULT_RUNNER + 1)) - 2);
 }
 
-/* Of verbs that are never drawn no plan is made: it only ends what stands. */
+/* A mask of verbs that are never drawn gives a plan that only ends active faults. */
 static void test_plan_draw_leaves_other_verbs_alone(void **state) {
     (void)state;
     for (uint8_t verb = FAULT_FILL; verb < 32 && verb_of(verb); verb++) { /* later ones have no bit */

@@ -71,7 +71,7 @@ static void test_primary_a_write_costs_two_messages_a_backup(void **unused) {
     }
 }
 
-/* Issue: automatic switch-over, the old primary resynchronised; what it had written alone gives way. */
+/* Automatic switch-over. The old primary is resynchronised, and drops the entries that only it had. */
 static void test_primary_switches_over_and_takes_the_old_one_back(void **unused) {
     (void)unused;
     struct cluster *c = primary_backup("nodes=3 seed=4 check_quorum=false");
@@ -102,7 +102,7 @@ static void test_primary_switches_over_and_takes_the_old_one_back(void **unused)
     cluster_free(c);
 }
 
-/* A silent backup leaves the view, by grant of the monitors, and writes go on; back again, it is taken in. */
+/* A silent backup is removed from the view with the monitors' grant, and writes go on. When it is back, it rejoins. */
 static void test_primary_removes_and_adds_a_backup(void **unused) {
     (void)unused;
     struct cluster *c = primary_backup("nodes=3 seed=2");
@@ -120,7 +120,7 @@ static void test_primary_removes_and_adds_a_backup(void **unused) {
     cluster_free(c);
 }
 
-/* The last view decides who may become the primary: a backup that left it may not, whatever the others do. */
+/* The last view decides which nodes may become the primary: a backup that left it may not, whatever the others do. */
 static void test_primary_only_a_member_of_the_last_view_takes_over(void **unused) {
     (void)unused;
     struct cluster *c = primary_backup("nodes=3 seed=6");
@@ -147,8 +147,9 @@ static const struct property *property_of(struct cluster *c, const char *name) {
     return NULL;
 }
 
-/* Issue: "asynchronous: the lost window measured and shown". An isolated primary goes on answering until it hears of
- * its successor; what it answered is lost, counted, and no violation; it applies its new primary's log anew. */
+/* Asynchronous mode measures and shows the lost window. An isolated primary goes on answering until it hears of its
+ * successor. Those answers are lost and counted, which is no violation. It then applies the new primary's log from the
+ * start. */
 static void test_primary_asynchronous_measures_what_it_loses(void **unused) {
     (void)unused;
     struct cluster *c = primary_backup("nodes=3 seed=5 mode=async check_quorum=false");
@@ -181,7 +182,7 @@ static void test_primary_asynchronous_measures_what_it_loses(void **unused) {
     cluster_free(c);
 }
 
-/* With the same story the synchronous primary answers nothing that it then loses. */
+/* In the same scenario the synchronous primary answers nothing that it then loses. */
 static void test_primary_synchronous_answers_nothing_while_isolated(void **unused) {
     (void)unused;
     struct cluster *c = primary_backup("nodes=3 seed=5 check_quorum=false");
@@ -282,8 +283,8 @@ static void test_primary_rejects_what_no_honest_peer_sends(void **unused) {
     one_free(&o);
 }
 
-/* PacificA 3.2: a monitor promises an epoch to one, tells its view, and accepts no view of an earlier epoch after it;
- * what it says stands behind the record of it. */
+/* PacificA 3.2: a monitor promises an epoch to one candidate, reports its view, and then accepts no view of an earlier
+ * epoch. It writes its record before it answers. */
 static void test_primary_a_monitor_promises_once_and_refuses_older_views(void **unused) {
     (void)unused;
     struct one o = one_new(0);
@@ -335,7 +336,7 @@ static void test_primary_without_its_disk_is_silent(void **unused) {
     }
 }
 
-/* A detector's verdict on the primary is as good as the timeout. */
+/* A detector's suspicion of the primary has the same effect as the timeout. */
 static void test_primary_heeds_an_opinion(void **unused) {
     (void)unused;
     struct one o = one_new(0);
@@ -362,7 +363,7 @@ static void test_primary_heeds_an_opinion(void **unused) {
     one_free(&o);
 }
 
-/* A clone equals its original and goes its own way; a fork of a cluster under load does what it does. */
+/* A clone equals its original and is independent of it. A fork of a cluster under load behaves like its parent. */
 static void test_primary_forks(void **unused) {
     (void)unused;
     const char *modes[] = {"nodes=3 seed=8", "nodes=3 seed=8 mode=async", "nodes=3 seed=8 mode=semi-sync"};

@@ -20,7 +20,7 @@ enum { STATES = 6, DUTIES = 3 };
 
 struct small { /* bit d of a set: the duty d + 1 */
     unsigned count, waits, owes[STATES];
-    unsigned step[STATES][STATES]; /* 0: there is none; else 1 + the set of duties that it does */
+    unsigned step[STATES][STATES]; /* 0: no step; else 1 + the set of duties that it does */
 };
 
 static bool always(void *context) {
@@ -38,7 +38,8 @@ static void add_set(struct graph *g, uint32_t to, unsigned duties) {
         if (duties >> d & 1) add(g, to, d + 1);
 }
 
-/* The run follows the steps, its cycle closes among waiting states, and no duty is owed all through the cycle and never done. */
+/* The run follows the steps, its cycle closes among waiting states, and no duty is owed all through the cycle and never
+ * done. */
 static void check_lasso(const struct small *s, const struct graph *g, const struct lasso *l) {
     uint32_t at = 0, entry = 0;
     unsigned neglected = s->owes[0];
@@ -179,7 +180,7 @@ struct run { /* a cluster by single steps of its nodes: no states of the search,
 
 static const uint16_t members[] = {1, 2, 3};
 
-/* The words of a step, with each round ("round 2", "2.n1") higher by so much. */
+/* The text of a step, with each round ("round 2", "2.n1") raised by that amount. */
 static void say(const struct nodes *n, uint32_t place, struct input input, uint64_t higher, struct buffer *out) {
     struct buffer words = {0};
     nodes_say(n, place, input, &words);
@@ -235,8 +236,8 @@ static void take(struct run *r, const struct step *step, uint64_t higher) {
     }
 }
 
-/* The protocol's code repeats the cycle several times, and nobody decides. No timer stays set for a whole lap, and no message between
- * running nodes stays under way for two. */
+/* The protocol's code repeats the cycle several times, and no node decides. No timer stays set for a whole lap, and no
+ * message between running nodes stays under way for two. */
 static void check_run(struct nodes *n, const struct stall *stall) {
     struct run r = {.nodes = n, .places = {0, 1, 2}};
     for (size_t i = 0; i < stall->stem; i++) take(&r, &stall->path[i], 0);
@@ -298,7 +299,8 @@ static void test_two_phase_commit_blocks(void **state) {
     assert_int_equal(stall.waiting, 6);
 }
 
-/* With fixed coins Ben-Or is deterministic, so it has an endless fair run without a crash (Fischer, Lynch and Paterson 1985). */
+/* With fixed coins Ben-Or is deterministic, so it has an endless fair run without a crash (Fischer, Lynch and Paterson
+ * 1985). */
 static void test_flp(void **state) {
     (void)state;
     struct stall stall = stall_of(TWO "'protocol': 'benor', 'fixed_coins': true", SEARCH_VIOLATED);
@@ -323,7 +325,8 @@ static bool never(void *context, uint64_t distinct, uint32_t depth) {
     return false;
 }
 
-/* Without timers, a participant whose coordinator is down does nothing more. A search that its caller ends has no verdict. */
+/* Without timers, a participant whose coordinator is down does nothing more. A search that its caller ends has no
+ * verdict. */
 static void test_a_run_that_ends(void **state) {
     (void)state;
     struct protocol silent = *protocol_find("2pc");
@@ -380,7 +383,8 @@ static int by_before(const void *a, const void *b) {
     return (x > y) - (x < y);
 }
 
-/* What a protocol promises of its normal form: steps that begin alike end alike, in whichever round, and no round falls. */
+/* A protocol's normal form must ensure that steps from equal forms end in equal forms, in any round, and that no round
+ * decreases. */
 static void test_steps_with_one_normal_form_act_alike(void **state) {
     (void)state;
     static const char *const specs[] = {TWO "'protocol': 'paxos', 'crashes': 1", TWO "'protocol': 'benor'"};
@@ -431,7 +435,7 @@ static void test_every_combination_of_outcomes_is_drawn_once(void **state) {
 
 static const struct draws *latest;
 
-/* Ben-Or, but a node whose coin has its second outcome decides a value that nobody has proposed. */
+/* Ben-Or, but a node whose coin has its second outcome decides a value that no node has proposed. */
 static void careless_step(void *state, const struct event *e, struct outbox *out) {
     protocol_find("benor")->step(state, e, out);
     if (e->kind == EVENT_MESSAGE && latest->drawn == 1) outbox_note(out, QRT_KIND_DECIDE, 0, 0, 1, 1, 0, 7);

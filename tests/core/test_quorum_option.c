@@ -1,4 +1,4 @@
-/* The option `quorum`: who decides, in a cluster. */
+/* The option `quorum` in a cluster: which sets of nodes can decide. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,8 +14,8 @@ static void crash_all_but(struct cluster *c, uint16_t nodes, uint16_t first, uin
         if (i != first && i != second) scenario_fault(c, "{\"do\": \"crash\", \"node\": %u}", i);
 }
 
-/* Leaders need 4 of 5, commits 2: with two nodes left who leads goes on; when he goes, two elect nobody, and all of them
- * somebody again. */
+/* Elections need 4 of 5, commits 2. With two nodes left the leader goes on. After it crashes, two nodes cannot elect a
+ * leader; all five can. */
 static void expect_few_commit_and_many_elect(struct cluster *c, const char *what) {
     struct error e;
     uint16_t leader = scenario_leader(c), other = (uint16_t)(leader % 5 + 1);
@@ -34,7 +34,7 @@ static void expect_few_commit_and_many_elect(struct cluster *c, const char *what
     cluster_free(c);
 }
 
-/* Howard and others 2016: elections by 4 of 5 let 2 commit; but then 2 elect nobody. */
+/* Howard and others 2016: elections by 4 of 5 let 2 nodes commit, but then 2 nodes cannot elect a leader. */
 static void test_quorum_flexible_commits_with_few_and_elects_with_many(void **unused) {
     (void)unused;
     expect_few_commit_and_many_elect(scenario_new("nodes=5 seed=3 quorum=flexible:4,2"), "flexible:4,2");
@@ -54,7 +54,7 @@ static void test_quorum_all_waits_for_everybody(void **unused) {
     cluster_free(c);
 }
 
-/* Node 1 has more than half of the weight: nothing goes without it, and nobody else is needed. */
+/* Node 1 has more than half of the weight: it is needed for every decision, and suffices alone. */
 static void test_quorum_weighted_goes_by_weight(void **unused) {
     (void)unused;
     struct error e;
@@ -92,14 +92,15 @@ static void test_quorum_flexible_paxos_needs_more_to_accept(void **unused) {
     cluster_free(c);
 }
 
-/* Primary-backup with views of 2 of 5: three backups may go, and then nobody can be promised an epoch by 4. */
+/* Primary-backup with views of 2 of 5: three backups may fail, but then no candidate gets the 4 promises for a new
+ * epoch. */
 static void test_quorum_flexible_views_go_on_with_few(void **unused) {
     (void)unused;
     expect_few_commit_and_many_elect(scenario_new_of("primary-backup", "nodes=5 seed=3 quorum=flexible:4,2"),
                                      "primary-backup, flexible:4,2");
 }
 
-/* A rule is for those who accept. */
+/* In Paxos the quorum rule counts the acceptors. */
 static void test_quorum_of_paxos_is_of_its_acceptors(void **unused) {
     (void)unused;
     struct error e;
@@ -118,7 +119,7 @@ static void refused(const char *protocol, const char *rule, const char *why) {
     if (!strstr(e.text, why)) fail_msg("%s: %s", rule, e.text);
 }
 
-/* Two elections of one term must share a voter; a rule is for as many nodes as there are. */
+/* Two elections of one term must share a voter, and a rule must fit the number of nodes. */
 static void test_quorum_refuses_what_is_not_safe(void **unused) {
     (void)unused;
     refused("raft", "flexible:3,4", "two elections must share a voter");
@@ -132,7 +133,7 @@ static void test_quorum_refuses_what_is_not_safe(void **unused) {
     refused("null", "all", "has no choice of quorums");
 }
 
-/* A reached number and a vote agree with the rule's sets, whatever the rule. */
+/* For every rule, the index reached by a quorum and the result of a vote agree with the rule's sets. */
 static void test_quorum_numbers_and_votes_follow_the_sets(void **unused) {
     (void)unused;
     static const char *const rules[] = {"majority",     "two-thirds", "all", "weighted:4,3,2,1,1,1",

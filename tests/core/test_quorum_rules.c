@@ -22,8 +22,8 @@ static bool set_met(const struct quorum_rule *rule, enum quorum_phase phase, uns
     return quorum_rule_met(rule, phase, (uint64_t[QUORUM_WORDS]){set});
 }
 
-/* The two-thirds rule: 2f+1 at 3f+1, stands floor(n/3) crashes and floor((n-1)/3) liars; a majority stands
- * floor((n-1)/2) crashes. */
+/* The two-thirds rule needs 2f+1 of 3f+1, and tolerates floor(n/3) crashes and floor((n-1)/3) Byzantine nodes. A
+ * majority tolerates floor((n-1)/2) crashes. */
 static void test_quorum_closed_forms(void **state) {
     (void)state;
     for (uint32_t n = 1; n <= QUORUM_NODES_MAX; n++) {
@@ -106,7 +106,7 @@ static void test_quorum_reports_are_true(void **state) {
     }
 }
 
-/* What need not meet is refused, and the sentence holds the arithmetic. */
+/* Quorums that need not intersect are refused, and the error shows the arithmetic. */
 static void test_quorum_refuses_what_does_not_meet(void **state) {
     (void)state;
     static const struct {
@@ -142,7 +142,7 @@ static void test_quorum_refuses_what_does_not_meet(void **state) {
     }
 }
 
-/* Flexible and grid quorums suit Paxos; one vote a term needs elections that meet as well. */
+/* Flexible and grid quorums suit Paxos. One vote per term also needs election quorums that intersect each other. */
 static void test_quorum_needs_are_checked(void **state) {
     (void)state;
     struct error e = {0};

@@ -147,7 +147,7 @@ static void test_raft_votes_once_a_term(void **state) {
     finish(n);
 }
 
-/* 5.4.1: no vote for a candidate whose log is behind: by the last term first, then by the length. */
+/* 5.4.1: no vote for a candidate whose log is less up to date: by the last term first, then by the length. */
 static void test_raft_votes_only_for_a_log_as_far_as_its_own(void **state) {
     (void)state;
     struct net *n = cluster(3, plain_raft, 0);
@@ -168,7 +168,7 @@ static void test_raft_votes_only_for_a_log_as_far_as_its_own(void **state) {
     finish(n);
 }
 
-/* 5.3: entries are taken only behind an entry that agrees; the refusal says where to try next. */
+/* 5.3: entries are appended only after a matching entry; the refusal says where to try next. */
 static void test_raft_append_needs_an_agreeing_predecessor(void **state) {
     (void)state;
     struct net *n = cluster(3, plain_raft, 0);
@@ -192,8 +192,8 @@ static void test_raft_append_needs_an_agreeing_predecessor(void **state) {
     finish(n);
 }
 
-/* 5.3 and figure 3.1: what conflicts goes, with all behind it; what merely stands behind an old request
- * stays. */
+/* 5.3 and figure 3.1: a conflicting entry is deleted, with all that follow it. Entries that merely follow those of an
+ * old request stay. */
 static void test_raft_truncates_conflicts_only(void **state) {
     (void)state;
     for (int mistaken = 0; mistaken < 2; mistaken++) {
@@ -289,7 +289,7 @@ static void test_raft_figure_8(void **state) {
     net_free(n);
 }
 
-/* 9.6: a member that was cut off does not come back with a raised term, and deposes nobody. */
+/* 9.6: a member that was cut off does not come back with a raised term, and deposes no leader. */
 static void test_raft_pre_vote_keeps_a_cut_off_member_quiet(void **state) {
     (void)state;
     struct net *n = cluster(3, NULL, 0);
@@ -307,7 +307,7 @@ static void test_raft_pre_vote_keeps_a_cut_off_member_quiet(void **state) {
     finish(n);
 }
 
-/* 9.6: a pre-vote checks the log, and changes nothing at whoever is asked. */
+/* 9.6: a pre-vote checks the log, and changes nothing at the voter. */
 static void test_raft_pre_vote_checks_the_log(void **state) {
     (void)state;
     struct net *n = cluster(3, NULL, 0);
@@ -344,7 +344,7 @@ static void test_raft_check_quorum_deposes_a_cut_off_leader(void **state) {
     finish(n);
 }
 
-/* 4.2.3: whoever has just heard a leader ignores a candidate, whatever its term. */
+/* 4.2.3: a node that has just heard a leader ignores a candidate, whatever its term. */
 static void test_raft_a_live_leader_is_sticky(void **state) {
     (void)state;
     struct net *n = cluster(3, NULL, 0);
@@ -434,7 +434,7 @@ static void test_raft_window_is_bounded_in_bytes(void **state) {
     finish(n);
 }
 
-/* 5.3: a lost message is found out by what follows it, and sent again. */
+/* 5.3: the next message reveals a lost one, which is sent again. */
 static void test_raft_heartbeat_finds_what_was_lost(void **state) {
     (void)state;
     struct net *n = cluster(3, NULL, 0);
@@ -447,8 +447,8 @@ static void test_raft_heartbeat_finds_what_was_lost(void **state) {
     finish(n);
 }
 
-/* A proposal ends in words: not the leader (and who is), full, too large, or unknown when its entry was
- * replaced. */
+/* A proposal that does not commit gets a reason: not the leader (with a hint), full, too large, or unknown if its entry
+ * was replaced. */
 static void test_raft_answers_proposals_that_do_not_commit(void **state) {
     (void)state;
     static const char *const options[] = {"max_pending", "3", NULL};
@@ -469,7 +469,7 @@ static void test_raft_answers_proposals_that_do_not_commit(void **state) {
     finish(n);
 }
 
-/* 6.4: a read waits for a round that began after it came; rounds that it did not see do not count. */
+/* 6.4: a read waits for a heartbeat round that began after the read arrived; earlier rounds do not count. */
 static void test_raft_read_waits_for_its_round(void **state) {
     (void)state;
     struct net *n = cluster(3, NULL, 0);
@@ -522,7 +522,7 @@ static void test_raft_restart_brings_the_log_back(void **state) {
     finish(n);
 }
 
-/* A clone has its original's fingerprint, goes the same way on the same events, and its own way otherwise. */
+/* A clone has its original's fingerprint, stays equal on the same events, and diverges on different ones. */
 static void test_raft_clone_and_fingerprint(void **state) {
     (void)state;
     const struct protocol *raft = protocol_find("raft");
@@ -552,8 +552,8 @@ static void test_raft_clone_and_fingerprint(void **state) {
     finish(n);
 }
 
-/* Bytes from peers never crash: messages with any numbers in them, from members and strangers, with the
- * checksum right. (Safety is not asked for: whoever seals such a message lies.) */
+/* Bytes from peers never crash: messages with any numbers in them, from members and strangers, with the checksum right.
+ * (Safety is not required: only a Byzantine node would seal such a message.) */
 static void test_raft_stands_any_message(void **state) {
     (void)state;
     static const uint8_t kinds[] = {1, 10, 11, 12, 13, 14, 15, 16, 17, 99};
@@ -584,8 +584,8 @@ static void test_raft_stands_any_message(void **state) {
     }
 }
 
-/* Records from a disk are validated like everything else; a node that finds damage does not vote until told.
- * */
+/* Records from a disk are validated like all other input. A node that finds damage does not vote until it is told that
+ * it may. */
 static void test_raft_stands_any_record(void **state) {
     (void)state;
     const struct protocol *raft = protocol_find("raft");

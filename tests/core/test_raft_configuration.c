@@ -1,4 +1,4 @@
-/* Who takes part in Raft, and how that changes, rule by rule (Ongaro 2014, 4). */
+/* Raft's membership and its changes, rule by rule (Ongaro 2014, 4). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -56,7 +56,7 @@ static void test_a_learner_counts_once_it_is_promoted(void **state) {
     finish(n);
 }
 
-/* 4.1: in force from its append; and the one before again, when it is truncated. */
+/* 4.1: a configuration takes effect when it is appended. If it is truncated, the previous one applies again. */
 static void test_a_configuration_falls_back_when_it_is_truncated(void **state) {
     (void)state;
     struct net *n = led_by_1(3, 1, NULL);
@@ -101,7 +101,7 @@ static void test_several_at_once_need_both_majorities(void **state) {
     finish(n);
 }
 
-/* 4.2.2: a leader that is removed leads until that is committed, and hands on. */
+/* 4.2.2: a removed leader leads until its removal is committed, and then transfers leadership. */
 static void test_a_leader_that_is_removed_hands_on(void **state) {
     (void)state;
     struct net *n = led_by_1(3, 1, NULL);
@@ -110,7 +110,7 @@ static void test_a_leader_that_is_removed_hands_on(void **state) {
     assert_true(leader == 2 || leader == 3);
     assert_int_equal(voters(n, leader), 6);
     uint64_t term = net_raft(n, leader)->term;
-    for (int i = 0; i < 5; i++) { /* it stands no more */
+    for (int i = 0; i < 5; i++) { /* it starts no more elections */
         net_time_out(n, 1);
         net_settle(n);
     }
@@ -118,7 +118,7 @@ static void test_a_leader_that_is_removed_hands_on(void **state) {
     finish(n);
 }
 
-/* It is in snapshots, and comes back with them and with the log. */
+/* The configuration is stored in snapshots, and is recovered from them and from the log. */
 static void test_snapshots_and_restarts_keep_it(void **state) {
     (void)state;
     static const char *const small[] = {"snapshot_threshold", "5", "snapshot_keep", "0", NULL};
@@ -153,7 +153,7 @@ static void test_refusals(void **state) {
     assert_int_equal(net_change(n, 1, CHANGE_LEADER, 4), QRT_EINVAL);
     change(n, 1, CHANGE_REMOVE, 4);
     assert_int_equal(net_change(n, 1, CHANGE_ADD, 4), QRT_EINVAL);
-    net_raft(n, 1)->commit = net_raft(n, 1)->term_start - 1; /* as just behind an election */
+    net_raft(n, 1)->commit = net_raft(n, 1)->term_start - 1; /* as just after an election */
     assert_int_equal(net_change(n, 1, CHANGE_REMOVE, 2), QRT_ENOLEADER);
     net_raft(n, 1)->commit = net_raft(n, 1)->log.last;
     finish(n);

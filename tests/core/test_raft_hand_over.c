@@ -1,4 +1,4 @@
-/* A leader of Raft hands on to another member, rule by rule (Ongaro 2014, 3.10). */
+/* Leadership transfer in Raft, rule by rule (Ongaro 2014, 3.10). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +31,7 @@ static qrt_status refusal(struct net *n, uint16_t node, uint16_t to) {
     return status;
 }
 
-/* No timer rings: whoever has just heard the old leader votes for the successor all the same. */
+/* No timer fires: nodes vote for the successor even though they have just heard the old leader. */
 static void test_the_successor_is_elected_at_once(void **state) {
     (void)state;
     struct net *n = led_by_1(5);
@@ -81,13 +81,13 @@ static void test_a_leader_gives_up_after_an_election_timeout(void **state) {
     assert_int_equal(net_raft(n, 1)->role, QRT_ROLE_LEADER);
     assert_int_equal(net_raft(n, 1)->commit, before + 1);
     net_heal(n);
-    net_timer(n, 1, RAFT_TIMER_HEARTBEAT); /* what comes now has been called off */
+    net_timer(n, 1, RAFT_TIMER_HEARTBEAT); /* the transfer has been cancelled by now */
     net_settle(n);
     assert_int_equal(net_raft(n, 1)->role, QRT_ROLE_LEADER);
     finish(n);
 }
 
-/* Nobody is named: not who is silent, though its log was whole when it was last heard. */
+/* No successor is named. A silent follower is not chosen, although its log was complete when it was last heard. */
 static void test_whoever_answers_first_takes_over(void **state) {
     (void)state;
     struct net *n = led_by_1(3);
@@ -98,7 +98,8 @@ static void test_whoever_answers_first_takes_over(void **state) {
     finish(n);
 }
 
-/* The order to stand is under way while another is elected: its receiver stands for a term that is decided, and loses. */
+/* The hand-over message is delayed while another leader is elected. Its receiver campaigns for a term that is already
+ * decided, and loses. */
 static void test_a_late_order_deposes_nobody(void **state) {
     (void)state;
     struct net *n = led_by_1(5);
@@ -131,7 +132,7 @@ static void test_a_late_order_deposes_nobody(void **state) {
     finish(n);
 }
 
-/* A successor of a release that does not know the order: the others elect as after a crash. */
+/* The successor runs a release that does not know the hand-over message: the others elect a leader as after a crash. */
 static void test_an_order_that_nobody_knows_costs_an_election(void **state) {
     (void)state;
     struct net *n = led_by_1(3);

@@ -11,7 +11,7 @@
 #include "support/campaigns.h"
 #include "support/raft_net.h"
 
-/* The fewest who vote, as far as any node knows; and a change that is under way may take two more. */
+/* The fewest voters in any node's configuration. A change in progress may remove two more. */
 static int count_voters(struct net *n) {
     int least = n->count;
     if (!n->spares) return least;
@@ -53,7 +53,7 @@ static void partition(struct net *n) {
 
 static void act_on_node(struct net *n, uint64_t what) {
     uint16_t node = (uint16_t)(1 + random_below(&n->random, n->count)), leader = net_leader(n);
-    if (leader && random_below(&n->random, 2)) node = leader; /* leaders are where it hurts */
+    if (leader && random_below(&n->random, 2)) node = leader; /* faults hurt most at the leader */
     if (what < 25) {
         bool may_wipe = 2 * (count_wiped(n) + 1 + (n->nodes[node].wiped ? -1 : 0)) < count_voters(n);
         uint64_t fate = random_below(&n->random, 8);
@@ -71,7 +71,7 @@ static void act_on_node(struct net *n, uint64_t what) {
     }
 }
 
-/* A new number, mostly in a place that is free. */
+/* Adds a node with a new id, usually in a free place. */
 static void follow(struct net *n, uint16_t leader) {
     uint16_t node = (uint16_t)(n->count + 1 + random_below(&n->random, n->places));
     for (uint16_t i = 0; n->nodes[leader].up && i < n->places; i++, node++)
@@ -79,7 +79,7 @@ static void follow(struct net *n, uint16_t leader) {
     if (node <= NET_NODES) net_change(n, leader, CHANGE_ADD, node);
 }
 
-/* What people do meanwhile. */
+/* What an operator does meanwhile. */
 static void change(struct net *n) {
     uint16_t node = (uint16_t)(1 + random_below(&n->random, n->count)), leader = net_leader(n) ? net_leader(n) : node;
     if (n->places && random_below(&n->random, 2)) {
@@ -187,8 +187,8 @@ static void run_seed(uint64_t seed, int actions, enum kind changes, struct total
     net_free(n);
 }
 
-/* Figure 3.2: election safety, state machine safety and linearizable reads hold under every schedule of the
- * fault model, and progress follows when the faults end. Each hard path must really have been walked. */
+/* Figure 3.2: election safety, state machine safety and linearizable reads hold under every schedule of the fault
+ * model, and progress follows when the faults end. Each hard case must really have occurred. */
 static void keep_the_promises(enum kind changes, uint64_t seeds) {
     const char *only = getenv("QUORATE_SEED"), *more = getenv("QUORATE_SEEDS");
     struct totals t = {0};
@@ -215,7 +215,7 @@ static void test_raft_random_changes_keep_the_promises(void **state) {
     keep_the_promises(GROWS, CAMPAIGNS_SEEDS(1500));
 }
 
-/* And while those who were removed have successors, and go on themselves. */
+/* The same while removed nodes get successors, and keep running themselves. */
 static void test_raft_random_successions_keep_the_promises(void **state) {
     (void)state;
     keep_the_promises(SUCCEEDS, CAMPAIGNS_SEEDS(500));

@@ -35,7 +35,7 @@ static struct net *lagging(void) {
     return n;
 }
 
-/* 5: the log is cut where a checkpoint is durable, but for the tail that slow followers may want. */
+/* 5: the log is compacted up to a durable checkpoint, except for a tail that slow followers may need. */
 static void test_raft_compacts_behind_a_checkpoint(void **state) {
     (void)state;
     struct net *n = lagging();
@@ -52,7 +52,7 @@ static void test_raft_compacts_behind_a_checkpoint(void **state) {
     finish(n);
 }
 
-/* 5: a follower too far behind is sent a snapshot, then the entries behind it. */
+/* 5: a follower that lags too far is sent a snapshot, and then the entries after it. */
 static void test_raft_sends_a_snapshot_to_a_slow_follower(void **state) {
     (void)state;
     struct net *n = lagging();
@@ -82,7 +82,7 @@ static int run_transfer(struct net *n, int lose, uint64_t *largest) {
     return from_zero;
 }
 
-/* A lost chunk is sent again; the transfer goes on where it stood and never begins anew. */
+/* A lost chunk is sent again. The transfer resumes at its offset, and never restarts. */
 static void test_raft_a_transfer_resumes_at_its_offset(void **state) {
     (void)state;
     struct net *n = lagging();
@@ -121,8 +121,7 @@ static void test_raft_a_transfer_survives_its_leader(void **state) {
     finish(n);
 }
 
-/* A chunk of another snapshot begins anew; one that is not what its checksum says is thrown away at the end.
- * */
+/* A chunk of another snapshot restarts the transfer. A snapshot that fails its checksum is discarded at the end. */
 static void test_raft_a_different_snapshot_restarts(void **state) {
     (void)state;
     struct net *n = lagging();
@@ -160,8 +159,8 @@ static void test_raft_a_transfer_survives_crashes_anywhere(void **state) {
     }
 }
 
-/* A wiped member neither votes nor stands nor counts until it has caught up; then it does, and its vote of
- * the term that it came back in is spent. */
+/* A wiped member does not vote, campaign or count until it has caught up. Even then it does not vote in the term in
+ * which it came back. */
 static void test_raft_a_wiped_member_catches_up_first(void **state) {
     (void)state;
     struct net *n = cluster(3, 0);
@@ -240,9 +239,8 @@ static void test_raft_a_recovering_member_stays_so_over_a_crash(void **state) {
     finish(n);
 }
 
-/* An acknowledgement of a lost life may still be on its way when the member comes back. Five nodes; W
- * acknowledges e and is wiped; the answering majority has not seen e. W must not help to elect a leader
- * without e. */
+/* An acknowledgement sent before a wipe may still be in flight when the member comes back. Five nodes; W acknowledges e
+ * and is wiped; the answering majority has not seen e. W must not help to elect a leader without e. */
 static void test_raft_an_acknowledgement_may_outlive_the_disk(void **state) {
     (void)state;
     struct net *n = cluster(5, 0);
@@ -253,7 +251,7 @@ static void test_raft_an_acknowledgement_may_outlive_the_disk(void **state) {
     assert_int_equal(net_count(n, WIRE_APPEND_REPLY, 2, 1), 1); /* on its way */
     net_crash(n, 2, NET_WIPED);
     net_start(n, 2);
-    /* The majority 3, 4, 5 answers, and so may node 1, which leads: its fresh entry stands behind e. */
+    /* The majority 3, 4, 5 answers, and so may node 1, which leads: its fresh entry comes after e. */
     net_deliver_kind(n, WIRE_RECOVER_REQUEST, 0, 0);
     net_deliver_kind(n, WIRE_RECOVER_REPLY, 0, 0);
     assert_true(net_raft(n, 2)->recover_target >= 3);
@@ -263,8 +261,8 @@ static void test_raft_an_acknowledgement_may_outlive_the_disk(void **state) {
     finish(n);
 }
 
-/* The mistake: a wiped member that votes as if it were new elects a leader without what was committed on its
- * word. */
+/* The mistake: a wiped member that votes as if it were new elects a leader that lacks entries committed with that
+ * member's acknowledgement. */
 static void test_raft_amnesia_loses_what_was_committed(void **state) {
     (void)state;
     for (int mistaken = 0; mistaken < 2; mistaken++) {

@@ -1,4 +1,4 @@
-/* Raft's members have successors: higher numbers in the places of those who were removed. */
+/* Successors in Raft: new members with higher ids take the places of removed members. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -53,7 +53,7 @@ static void test_each_number_has_its_place_once(void **state) {
     assert_int_equal(refused(n, CHANGE_ADD, 0), QRT_ENOTFOUND);
     assert_int_equal(refused(n, CHANGE_ADD, NODE_LAST + 1), QRT_ENOTFOUND);
     assert_int_equal(refused(n, CHANGE_ADD, 7), QRT_EINVAL); /* 3 has its place */
-    assert_int_equal(refused(n, CHANGE_ADD, 8), QRT_OK);     /* nobody ever had that */
+    assert_int_equal(refused(n, CHANGE_ADD, 8), QRT_OK);     /* that place was never used */
     assert_int_equal(refused(n, CHANGE_REMOVE, 7), QRT_ENOTFOUND);
     change(n, CHANGE_REMOVE, 3);
     change(n, CHANGE_ADD, 7);
@@ -69,7 +69,7 @@ static void test_each_number_has_its_place_once(void **state) {
     finish(n);
 }
 
-/* Even if it says that it has everything, and votes. */
+/* A removed member counts for nothing, even if it acknowledges every entry and votes. */
 static void test_who_was_there_before_counts_for_nothing(void **state) {
     (void)state;
     struct net *n = led_by_1(1, NULL);
@@ -98,16 +98,16 @@ static void test_who_was_there_before_counts_for_nothing(void **state) {
 
     struct message wish = {.kind = WIRE_VOTE_REQUEST};
     wish.as.vote_request = (struct wire_vote_request){.term = 99, .last_index = 99, .last_term = 98};
-    r->leader = 0; /* it need not keep to anybody */
+    r->leader = 0; /* no current leader to stay loyal to */
     r->role = QRT_ROLE_FOLLOWER;
     net_inject(n, 1, &wish, 3);
     assert_true(r->term < 99);
-    net_inject(n, 1, &wish, 11); /* it may have come since */
+    net_inject(n, 1, &wish, 11); /* n11 may have been added since */
     assert_int_equal(r->term, 99);
     finish(n);
 }
 
-/* Then the place is free again. */
+/* If the entry that added a successor is truncated, its place is free again. */
 static void test_a_successor_goes_when_it_is_truncated(void **state) {
     (void)state;
     struct net *n = led_by_1(0, NULL);
@@ -127,7 +127,7 @@ static void test_a_successor_goes_when_it_is_truncated(void **state) {
     finish(n);
 }
 
-/* As people do who replace their hosts: the new one comes, and the oldest goes, be it the leader. */
+/* A rolling replacement of hosts: a new member joins and the oldest leaves, even if it is the leader. */
 static void test_all_are_replaced_again_and_again(void **state) {
     (void)state;
     static const char *const small[] = {"snapshot_threshold", "9", "snapshot_keep", "2", NULL};
@@ -153,7 +153,8 @@ static bool caught_up(struct net *n) {
     return n->caught_up && net_agreed(n);
 }
 
-/* Of all places few have somebody. Who has lost its disk knows only whom the cluster began with, and hears from who leads now. */
+/* Only some places have a member. A wiped node knows only the founders, asks them, and catches up from the current
+ * leader. */
 static void test_who_catches_up_asks_only_who_takes_part(void **state) {
     (void)state;
     struct net *n = led_by_1(1, NULL);

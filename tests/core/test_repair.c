@@ -1,4 +1,4 @@
-/* A cluster that repairs itself: by a majority alone, with its reason in log and trace, and not without end. */
+/* A cluster that repairs itself: only by a majority's decision, with the reason in log and trace, and not endlessly. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -35,7 +35,7 @@ static void test_whoever_crashed_is_started_again(void **state) {
     }
 }
 
-/* The event says where it was decided, and by whose opinion. */
+/* The event names the node that decided the repair, and the nodes that suspected the target. */
 static void test_the_trace_has_the_reason(void **state) {
     (void)state;
     struct cluster *c = scenario_new("nodes=5 seed=7 repair=restart");
@@ -66,7 +66,8 @@ static void test_a_minority_repairs_nothing(void **state) {
     cluster_free(c);
 }
 
-/* Who runs is given a second; then it is one that stands still, or hears nobody, and is started anew. */
+/* A suspected node whose process still runs gets one second. After that it counts as hung or cut off, and is
+ * restarted. */
 static void test_who_runs_is_waited_for(void **state) {
     (void)state;
     struct cluster *c = scenario_new("nodes=5 seed=7 repair=restart");
@@ -82,7 +83,7 @@ static void test_who_runs_is_waited_for(void **state) {
     cluster_free(c);
 }
 
-/* It crashes as soon as it is back. Without penalties it would be started some hundred times. */
+/* The node crashes as soon as it is back. Without penalties it would be restarted some hundred times. */
 static void test_who_fails_again_and_again_is_left_alone(void **state) {
     (void)state;
     struct cluster *c = scenario_new("nodes=5 seed=7 repair=restart repair_half_life=10s");
@@ -95,7 +96,7 @@ static void test_who_fails_again_and_again_is_left_alone(void **state) {
     cluster_free(c);
 }
 
-/* What the log of the leader says of repairs, in its order. */
+/* The repairs in the leader's log, in order. */
 static const char *log_of(struct cluster *c) {
     struct error e = {0};
     const char *log = report_log(c, scenario_leader(c), 0, 0, &e);
@@ -150,7 +151,7 @@ static void test_a_leader_that_is_slow_hands_on(void **state) {
     cluster_free(c);
 }
 
-/* Comes back at the question, and goes on whether or not it is answered. */
+/* The run returns when a repair needs the user's advice, and goes on whether or not the user answers. */
 static void test_a_user_is_asked(void **state) {
     (void)state;
     struct cluster *c = scenario_new("nodes=5 seed=7 repair=ask");

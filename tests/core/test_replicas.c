@@ -1,5 +1,5 @@
-/* Replicas compared (deploy/replicas.h): who is wrong, and who must never be said to be; places that replicas have in common however
- * far apart they are (node/digest.h). */
+/* Comparing replicas (deploy/replicas.h): which replica is wrong, and which must never be accused. Also the digest
+ * indices that replicas share, however far apart they are (node/digest.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -13,7 +13,7 @@
 
 static struct digests all[6];
 
-/* Node i was at these places; state: what its data was there. */
+/* Records a node's digest at that index: the hashes of its log and of its state. */
 static void is(uint16_t node, uint64_t index, uint64_t log, uint64_t state) {
     *digests_place(&all[node], index) = (struct digest){index, 1, log, state};
 }
@@ -45,7 +45,7 @@ static void test_the_majority_is_right(void **state) {
     expect(3, 2, REPLICAS_SELF, 1, "its log up to index 256");
 }
 
-/* Two that say the same are none of four or five, and nobody is accused where each says something else. */
+/* Two replicas that agree are no majority of four or five. Without a majority that agrees, no replica is accused. */
 static void test_a_minority_accuses_nobody(void **state) {
     (void)state;
     memset(all, 0, sizeof all);
@@ -69,7 +69,7 @@ static void apply_to(struct digests *d, uint64_t *applied, uint64_t to) {
     if (to > *applied) *applied = to;
 }
 
-/* Of two that are up to 300,000 entries apart, half a second of a busy node, nearly all have a place in common that is recent. */
+/* Two replicas up to 300,000 entries apart (half a second on a busy node) nearly always share a recent digest index. */
 static void test_places_in_common(void **state) {
     (void)state;
     struct random draw = random_stream(7, 0, RANDOM_DISK);

@@ -1,4 +1,4 @@
-/* Reports in words: what a table looks like, and that no data of any form does harm. */
+/* Reports as text: the layout of tables, and that data of any shape does no harm. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -31,7 +31,7 @@ static void test_a_time_has_the_unit_that_suits_it(void **state) {
     }
 }
 
-/* Front ends hand back what users may have changed. */
+/* Front ends pass back data that users may have changed. */
 static void test_data_of_any_form_does_no_harm(void **state) {
     (void)state;
     static const char *const kinds[] = {"ballot", "campaign", "check", "committed", "comparison",  "elected",

@@ -302,7 +302,7 @@ static void test_ring_honours_weights(void **state) {
     ring_free(&r);
 }
 
-/* Replicas stand on distinct nodes, the owner first, in distinct zones while there are any. */
+/* Replicas are on distinct nodes, the owner first, and in distinct zones as long as zones are left. */
 static void test_ring_replicas_are_distinct(void **state) {
     (void)state;
     static const char *const zones[] = {"east", "west", "south"};

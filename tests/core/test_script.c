@@ -1,5 +1,4 @@
-/* Protocols of the user's own, written here in C behind qrt_script: what they may ask for, what they may not, what
- * becomes of them when they fail, crash, or are forked. */
+/* User-defined protocols, written here in C with qrt_script: allowed and refused effects, errors, crashes and forks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -14,7 +13,7 @@
 
 enum { NODES_MAX = 4096 };
 
-/* A node counts what it has heard, and does with a proposal what its first letter says. */
+/* A node counts the messages that it hears. The first letter of a proposal selects what it does. */
 struct node {
     uint16_t id, peer;
     uint64_t heard, drawn, starts, how;
@@ -184,7 +183,7 @@ static void test_script_handlers_and_effects(void **unused) {
     qrt_cluster_free(&c);
 }
 
-/* An error is that node's crash, with its text; what it had asked for before is done, nothing after. */
+/* An error crashes that node, with its text. Effects requested before the error happen, and later ones do not. */
 static void test_script_errors_crash_their_node(void **unused) {
     (void)unused;
     qrt_cluster *c = started();
@@ -199,7 +198,7 @@ static void test_script_errors_crash_their_node(void **unused) {
     qrt_cluster_free(&c);
 }
 
-/* What goes beyond the limits of a step, or makes no sense, is refused in a sentence, and is the node's own failure. */
+/* An effect that is invalid or exceeds the limits of a step is refused with a message, and fails that node. */
 static void test_script_limits(void **unused) {
     (void)unused;
     const char *const cases[][2] = {
@@ -218,7 +217,8 @@ static void test_script_limits(void **unused) {
     }
 }
 
-/* What is persisted comes back, once it was durable; the reply behind it waits for that. A wiped disk gives nothing. */
+/* A persisted value is recovered once it was durable, and a reply after it waits until then. A wiped disk recovers
+ * nothing. */
 static void test_script_persisted_values_come_back(void **unused) {
     (void)unused;
     qrt_cluster *c = started();
@@ -238,7 +238,8 @@ static void test_script_persisted_values_come_back(void **unused) {
     qrt_cluster_free(&c);
 }
 
-/* A fork is a copy of state and random stream; both sides go on alike, apart. A state that cannot be saved refuses. */
+/* A fork copies the state and the random stream; both clusters go on alike, independently. The fork is refused if the
+ * state cannot be saved. */
 static void test_script_forks(void **unused) {
     (void)unused;
     qrt_cluster *c = started(), *f = NULL;
@@ -304,7 +305,7 @@ static void test_script_misuse(void **unused) {
     assert_null(c);
 }
 
-/* A protocol's name stands for the checkers that judge it, whatever these are called. */
+/* A protocol's name selects the checkers that judge that protocol, whatever they are called. */
 static void test_script_is_judged_as_a_protocol_is(void **unused) {
     (void)unused;
     qrt_cluster *c = NULL;
@@ -355,7 +356,7 @@ static void test_live_needs_an_interpreter(void **state) {
     assert_null(c);
 }
 
-/* A process that no cluster has started is no node, whatever it says. */
+/* A process that no cluster has started cannot run as a node, whatever it claims. */
 static void test_no_owner_no_node(void **state) {
     (void)state;
     qrt_script s = script();

@@ -49,7 +49,7 @@ static void on_timer(void *context, uint64_t node, qrt_ctx *x, const char *name)
     (void)context, (void)node, (void)x, (void)name;
 }
 
-/* A node decides what it is told; the liar, something else. */
+/* A node decides what it is told; the Byzantine node decides something else. */
 static void on_message(void *context, uint64_t node, qrt_ctx *x, uint16_t from, const uint8_t *data, size_t size) {
     (void)context, (void)from;
     qrt_ctx_decide(x, 1, 0, 0, data, node == liar ? 0 : size);
@@ -145,7 +145,7 @@ static void test_script_verdicts_are_about_honest_nodes(void **unused) {
     assert_true(reports(fork, "Byzantine: n1000"));
 }
 
-/* What cannot be is refused with the reason. */
+/* Invalid settings are refused with the reason. */
 static void test_script_kinds_refuse_bad_input(void **unused) {
     static const struct {
         const char *judged_by, *model, *nodes;

@@ -50,7 +50,7 @@ static void propose(void *context, uint64_t node, qrt_ctx *x, uint64_t ticket, c
     while (*value == 'w' && stopwatch_work_ns() < until) continue;
 }
 
-/* After how many such proposals its time is over; then `why` is in the reason. */
+/* Counts such proposals until the time limit is reached, and checks that the reason contains `why`. */
 static int proposals_until_late(const char *value, const char *why) {
     const qrt_script script = {"slow", "",   NULL,  NULL,    create, destroy, tell,
                                load,   tell, start, message, timer,  propose};
@@ -69,7 +69,7 @@ static int proposals_until_late(const char *value, const char *why) {
     return count;
 }
 
-/* However long other programs have the processor in between. */
+/* Only processor time counts, however long other programs run in between. */
 static void test_script_time_counts_work(void **state) {
     (void)state;
     assert_int_equal(proposals_until_late("work", "its code took "), 2);

@@ -119,8 +119,8 @@ static struct sessions *through_snapshot(const struct sessions *s) {
     return to;
 }
 
-/* Random logs: verdicts, cached replies and evictions are the model's, on the original as on clones and
- * restored snapshots, which then stand in for it; their fingerprints agree. */
+/* Random logs: verdicts, cached replies and evictions agree with the model, on the original and on the clones and
+ * restored snapshots that replace it. Their fingerprints agree. */
 static void test_session_agrees_with_model(void **unused) {
     (void)unused;
     for (uint64_t seed = 1; seed <= 20; seed++) {
@@ -157,7 +157,8 @@ static struct sessions *restored(const struct sessions *s) {
     return to;
 }
 
-/* Another limit drops those used least recently, holds from then on, and is in snapshots until it is the first one again. */
+/* A new limit evicts the least recently used sessions and applies from then on. Snapshots store it while it differs
+ * from the initial limit. */
 static void test_session_limit_changes(void **unused) {
     (void)unused;
     struct sessions *s = sessions_new(LIMIT);
@@ -189,7 +190,7 @@ static void test_session_limit_changes(void **unused) {
     sessions_free(first);
 }
 
-/* The order of use is part of the state: it decides who is dropped. */
+/* The order of use is part of the state: it decides which session is evicted. */
 static void test_session_fingerprint_covers_order(void **unused) {
     (void)unused;
     struct sessions *a = sessions_new(4), *b = sessions_new(4);

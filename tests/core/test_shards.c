@@ -1,4 +1,4 @@
-/* Keys spread over groups of nodes: who has what, and several logs in one host. */
+/* Keys sharded over groups of nodes: the layout, and several logs in one host. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,7 +11,8 @@
 #include "shard/routes.h"
 #include "support/store_model.h"
 
-/* Of every layout that a cluster takes: each group has its replicas, each node some data, and no node much more than another. */
+/* In every valid layout each group has its replicas, each node has some data, and no node has much more than
+ * another. */
 static void test_members_are_spread(void **state) {
     (void)state;
     for (uint16_t nodes = 1; nodes <= 12; nodes++)
@@ -72,7 +73,7 @@ static void announce(struct host *h, uint16_t leader, uint16_t group, uint64_t c
     deliver(h, leader, group, (struct message){.kind = WIRE_SHARD_MEMBERS, .as.shard_members = {1, commit, nodes}});
 }
 
-/* Whom the node names for shard 2; its answer teaches the routes. */
+/* Returns the node that this host names for shard 2, and updates the routes with its answer. */
 static uint16_t ask(struct host *h, struct routes *routes) {
     struct message m = {.kind = WIRE_CLIENT_REQUEST, .as.client_request = {.number = 7, .operation = CLIENT_OPEN}};
     const struct buffer *sent = h->runtime;
@@ -83,7 +84,8 @@ static uint16_t ask(struct host *h, struct routes *routes) {
     return m.as.client_reply.leader;
 }
 
-/* A node answers for a shard that it does not have, by the newest announcement; and it has the shards that name it. */
+/* A node redirects requests for a shard that it lacks by the newest announcement, and hosts the shards that list it as
+ * a member. */
 static void test_any_node_names_the_right_one(void **state) {
     (void)state;
     static const uint16_t all[] = {1, 2, 3, 4, 5, 6};
@@ -157,7 +159,8 @@ static void write_group(struct store *s, uint16_t group, uint64_t last, bool sav
     assert_int_equal(status, QRT_OK);
 }
 
-/* Nothing of a deleted group comes back, even where its files are left; it can begin anew; and its log files go with the others. */
+/* Nothing of a deleted group is recovered, even if its files are left. The group can be created again, and its log
+ * files are recycled like the others. */
 static void test_a_deleted_group_stays_deleted(void **state) {
     (void)state;
     struct store *s = model_open(model_disk(1), true);

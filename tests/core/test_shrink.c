@@ -1,4 +1,4 @@
-/* Shrinking: from a plan that fails to the least that still does, keeping ids, and in few tries. */
+/* Shrinking: from a failing plan to a minimal one that still fails, keeping ids, and in few tries. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -120,7 +120,7 @@ static void add_noise(struct plan *p) {
     plan_add(p, &loss);
 }
 
-/* What is left is made plain: once instead of often, the disk kept, no effect, shorter, a certain loss,
+/* The remaining directives are simplified: once instead of repeated, the disk kept, no effect, shorter, a certain loss,
  * round times. */
 static void test_shrink_simplifies_fields(void **state) {
     (void)state;

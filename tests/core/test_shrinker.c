@@ -1,5 +1,5 @@
-/* A failing run made small: it fails in the same way, under fewer faults, and is a file that replays; the ABI does the same in
- * slices. */
+/* A failing run made small: it fails in the same way, under fewer faults, and is a file that replays; the ABI does the
+ * same in slices. */
 /* Not in `make quick`: it takes some seconds. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +23,7 @@ static struct runner *run_of(struct run_spec *spec) {
     return r;
 }
 
-/* The first seed of a mistake that fails; the caller's. */
+/* Runs the first failing seed of a mistake. The caller frees it. */
 static struct runner *failing_run(const char *bug, uint64_t *seed) {
     struct draw_request request = {protocol_find("raft"), 0, bug, NULL, 10000, false, false};
     for (*seed = 1; *seed <= 40; ++*seed) {
@@ -69,7 +69,7 @@ static void test_shrinker_keeps_the_failure_and_drops_faults(void **state) {
     }
 }
 
-/* Without any directive of what is left the same property holds, or holds longer. */
+/* The shrunk plan is minimal: without any one directive, the property holds, or is violated later. */
 static void test_shrinker_ends_at_a_plan_that_needs_all_it_has(void **state) {
     (void)state;
     struct error e = {0};
@@ -98,7 +98,7 @@ static void test_shrinker_ends_at_a_plan_that_needs_all_it_has(void **state) {
     buffer_free(&file);
 }
 
-/* Spares that the plan speaks of are not left out as an option that changes nothing. */
+/* Spares that the plan uses are not dropped as an option without effect. */
 static void test_shrinker_keeps_the_nodes_of_the_plan(void **state) {
     (void)state;
     struct draw_request request = {
@@ -118,7 +118,8 @@ static void test_shrinker_keeps_the_nodes_of_the_plan(void **state) {
     runner_free(r);
 }
 
-/* What a mistake is known for, wherever the run violates it; else what was violated first; else what is asked for. */
+/* The shrinker keeps the property that a mistake is known for, if the run violates it, and otherwise the first violated
+ * one. The caller can ask for another. */
 static void test_shrinker_keeps_the_harm(void **state) {
     (void)state;
     struct error e = {0};
@@ -174,7 +175,7 @@ static char *file_of(qrt_cluster *c) {
     return strdup(text);
 }
 
-/* Across the ABI, in slices that are as short as can be and in one: the same file. */
+/* Across the ABI, shrinking in the shortest slices and in one call gives the same file. */
 static void test_shrinker_in_slices_finds_the_same(void **state) {
     (void)state;
     char *files[2] = {NULL, NULL};

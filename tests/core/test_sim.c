@@ -1,4 +1,5 @@
-/* The simulator: links, partitions, pauses, clocks, timers, forks, and nodes that come back in every state of their disk. */
+/* The simulator: links, partitions, pauses, clocks, timers, forks, and nodes that come back in every state of their
+ * disk. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -54,7 +55,7 @@ static void test_sim_links_keep_order_unless_told_to_reorder(void **unused) {
     }
 }
 
-/* A partition drops what is sent or would be delivered while it stands; one way cuts one way only. */
+/* A partition drops messages that are sent or due while it is active. A one-way partition cuts one direction only. */
 static void test_sim_a_partition_lets_nothing_through(void **unused) {
     (void)unused;
     for (int one_way = 0; one_way < 2; one_way++) {
@@ -113,7 +114,7 @@ static void test_sim_links_are_cut_and_reconnected(void **unused) {
     assert_true(c->class->cut(c->runtime, 4, 5) && !c->class->cut(c->runtime, 5, 4));
     scenario_fault(c, "{\"do\": \"heal\"}");
     for (uint16_t i = 2; i <= 5; i++) assert_false(are_cut(c, 1, i) || are_cut(c, i, i % 5 + 1));
-    assert_true(scenario_fingerprint(c) != calm); /* five faults have had their numbers */
+    assert_true(scenario_fingerprint(c) != calm); /* the five faults have used up ids */
     scenario_plan(c, "[{\"at\": 0.1, \"for\": 0.1, \"do\": \"cut\", \"link\": [1, 2]}]");
     scenario_run(c, 150 * MS);
     assert_true(are_cut(c, 1, 2));
@@ -185,7 +186,7 @@ static void test_sim_a_paused_nodes_deliveries_wait_in_order(void **unused) {
     scenario_fault(c, "{\"do\": \"pause\", \"node\": %u}", node);
     scenario_run(c, SECOND / 2);
     uint64_t resumed = scenario_trace(c)->count, received = scenario_node(c, node).counts.received;
-    for (uint64_t i = begin + 2; i < resumed; i++) /* behind the fault and the pause */
+    for (uint64_t i = begin + 2; i < resumed; i++) /* after the fault and pause events */
         if (trace_at(scenario_trace(c), i)->node == node)
             assert_int_equal(trace_at(scenario_trace(c), i)->kind, QRT_KIND_FAULT);
     scenario_fault(c, "{\"do\": \"resume\", \"node\": %u}", node);
@@ -289,8 +290,8 @@ static struct cluster *troubled(uint64_t seed) {
     return c;
 }
 
-/* An independent copy of a whole running cluster at any event. Parent and clone that do the same
- * stay equal; what one does otherwise, or its end, is nothing to the other. */
+/* A fork is an independent copy of a running cluster, at any event. Parent and clone stay equal while they do the same.
+ * Changing or freeing one does not affect the other. */
 static void test_sim_forks_stay_equal_and_go_apart(void **unused) {
     (void)unused;
     for (uint64_t seed = 1; seed <= 6; seed++) {
@@ -400,7 +401,7 @@ static void test_sim_a_wiped_node_recovers(void **unused) {
     }
 }
 
-/* A majority wiped at once: nobody may vote, so there is no leader ever, and that is said. */
+/* A majority is wiped at once: wiped nodes may not vote, so no leader is ever elected, and the error says so. */
 static void test_sim_a_wiped_majority_elects_nobody(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new("nodes=3 seed=23");
@@ -422,7 +423,7 @@ static qrt_status restore_or_not(void *state, struct bytes snapshot, struct erro
     return machine_find("kv")->restore(state, snapshot, e);
 }
 
-/* A node that cannot take up what its disk holds ends, and says why; the next restart tries again. */
+/* A node that cannot recover from its disk halts, and says why. The next restart tries again. */
 static void test_sim_a_node_that_cannot_recover_ends(void **unused) {
     (void)unused;
     qrt_option settings[] = {{"nodes", "3"}, {"snapshot_threshold", "5"}};
@@ -453,7 +454,8 @@ static void test_sim_a_node_that_cannot_recover_ends(void **unused) {
 
 /* ---- many small runs ---- */
 
-/* A thousand seeds with drawn plans of every verb, short, each with its own shape: nothing is violated, nothing falls over. */
+/* A thousand seeds with drawn plans of every verb, short, each with its own shape: nothing is violated, nothing falls
+ * over. */
 static void test_sim_a_thousand_small_runs(void **unused) {
     (void)unused;
     for (uint64_t seed = 1; seed <= 1000; seed++) {

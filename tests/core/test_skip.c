@@ -1,5 +1,5 @@
-/* Commands that a machine cannot execute (node/skip.h): a node alone, whose log decides, with snapshots, restarts and other code. What the
- * machine holds is always the sum of the committed commands that the log does not skip. */
+/* Commands that a machine cannot execute (node/skip.h), on a single node whose log decides, with snapshots, restarts
+ * and changed code. The machine's state is always the sum of the committed commands that the log does not skip. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -191,7 +191,7 @@ static uint64_t halted(const struct bench *b) {
     return b->host.instances->skipping->halted;
 }
 
-/* The machine holds what the log says, of which a restart leaves only the part behind the latest snapshot. */
+/* The machine's state matches the log. After a restart only the part after the latest snapshot is left of the log. */
 static void check(struct bench *b) {
     const struct instance *in = b->host.instances;
     struct protocol_status st;
@@ -218,7 +218,7 @@ static void test_a_command_is_skipped(void **state) {
     assert_int_equal(b.answers, 1);
     propose(&b, ODD);
     propose(&b, 6);
-    assert_int_equal(b.answers, 1); /* nobody is told anything before the log has decided */
+    assert_int_equal(b.answers, 1); /* no client is answered before the log has decided */
     assert_true(halted(&b) > 0);
     check(&b);
     decide(&b, halted(&b));
@@ -236,7 +236,7 @@ static void test_a_command_is_skipped(void **state) {
     end(&b);
 }
 
-/* It has executed a command that is skipped all the same, as more than half of the others could not. */
+/* The node has executed a command that is then skipped, because a majority could not execute it. The node undoes it. */
 static void test_what_was_executed_is_undone(void **state) {
     struct bench b;
     (void)state;
@@ -246,7 +246,7 @@ static void test_what_was_executed_is_undone(void **state) {
     propose(&b, 6);
     decide(&b, command);
     check(&b);
-    decide(&b, command); /* twice is once */
+    decide(&b, command); /* a duplicate has no effect */
     propose(&b, 7);
     check(&b);
     end(&b);

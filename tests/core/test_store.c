@@ -114,8 +114,7 @@ static void test_store_refuses_a_newer_version(void **state) {
     d->class->free(d);
 }
 
-/* A node whose folder is empty is wiped, and stays so at later openings until something of its own is
- * durable. */
+/* A node whose folder is empty counts as wiped, also at later openings, until it has made a write durable. */
 static void test_store_knows_that_it_was_wiped(void **state) {
     (void)state;
     struct store *s;
@@ -195,7 +194,7 @@ static void test_store_never_hides_a_flipped_bit(void **state) {
     d->class->free(d);
 }
 
-/* A whole commit that is gone from the middle is damage, known by the commits behind it. */
+/* A whole commit missing from the middle is damage, which the commits after it reveal. */
 static void test_store_reports_a_hole(void **state) {
     (void)state;
     struct disk *d = model_disk_with(8);
@@ -304,8 +303,8 @@ static void test_store_names_the_damaged_record(void **state) {
     d->class->free(d);
 }
 
-/* Any subset of the last commit's sectors may be on the disk if it was not synced: the log ends before it,
- * and can be written to again. The same picture of a commit whose directory entry is there is damage. */
+/* If the last commit was not synced, any subset of its sectors may be on the disk: the log ends before it, and can be
+ * written to again. The same picture is damage if the commit has its directory entry. */
 static void test_store_tells_a_torn_tail_from_rot(void **state) {
     (void)state;
     enum { SECTORS = 5 };
@@ -354,8 +353,8 @@ static void test_store_tells_a_torn_tail_from_rot(void **state) {
     store_free(&s);
 }
 
-/* What a crash left of one commit is blanked before the next one takes its place, or halves of two commits
- * would look like one that was damaged. */
+/* The remains of a torn commit are blanked before the next commit overwrites them. Otherwise halves of two commits
+ * would look like one damaged commit. */
 static void test_store_blanks_a_torn_tail(void **state) {
     (void)state;
     enum { SECTORS = 5, HALF = 3 };

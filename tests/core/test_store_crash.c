@@ -135,7 +135,7 @@ static void life_synced(struct life *m, const uint64_t written[GROUPS]) {
     memcpy(m->synced, written, sizeof m->synced);
 }
 
-/* What a reopened store must say; then the model goes on from there. */
+/* Checks a reopened store against the model, and updates the model from it. */
 static void life_check(struct life *m, struct store *s, uint64_t seed) {
     struct seen seen;
     struct error e = {0};
@@ -197,7 +197,7 @@ static void life_run(struct life *m, struct store *s, struct random *r) {
     }
 }
 
-/* Opens a store whose power fails after that many operations, lets it go again and loses what is unsynced. */
+/* Opens a store whose power fails after that many operations, closes it, and loses what is unsynced. */
 static qrt_status open_interrupted(struct disk *d, bool format, uint64_t operations, struct error *e) {
     struct store *s;
     bool wiped;
@@ -222,9 +222,8 @@ static struct store *reopen(struct disk *d, uint64_t seed, struct random *r) {
     return s;
 }
 
-/* Thousands of lives with power cuts at any operation: what was synced is there, in order, and nothing else
- * than what was appended; the last saved checkpoint or a newer one; and no torn write is ever taken for
- * damage. */
+/* Thousands of restarts with power cuts at any operation. All synced records are there, in order, and only records that
+ * were appended. The last saved checkpoint or a newer one is there. No torn write is taken for damage. */
 static void test_store_survives_random_crashes(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= CAMPAIGNS_SEEDS(3000); seed++) {
@@ -324,8 +323,8 @@ static void test_store_never_retries_a_failed_sync(void **state) {
 
 /* ---- copies ------------------------------------------------------------------------------ */
 
-/* A clone has the fingerprint of its origin, goes its own way, and neither disturbs the other; the same steps
- * give the same fingerprint. */
+/* A clone has the fingerprint of its original, and neither affects the other. The same steps give the same
+ * fingerprint. */
 static void test_store_clones_part(void **state) {
     (void)state;
     struct store *a = model_open(model_disk(1), true);

@@ -1,5 +1,5 @@
-/* A store whose disk is full: it says so while there is room left for what must be written, loses nothing, and goes on when there
- * is room again. */
+/* A store whose disk is full: it says so while there is room left for what must be written, loses nothing, and goes on
+ * when there is room again. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -25,8 +25,8 @@ static void assert_holds(struct disk *d, uint64_t last) {
     assert_int_equal(seen.last[0], last);
 }
 
-/* A disk that has no room for the next log file is told of once a quarter of the last one is used, so that three quarters are
- * left; it is told of at once where the fault says so. Room is noticed when it is looked for. */
+/* If the disk has no room for the next log file, the store reports full once a quarter of the current file is used, so
+ * three quarters are left. An injected fault reports it at once. The next check notices free space. */
 static void test_store_is_full_before_it_must_stop(void **state) {
     (void)state;
     struct disk *d = model_disk(1);
@@ -52,8 +52,8 @@ static void test_store_is_full_before_it_must_stop(void **state) {
     d->class->free(d);
 }
 
-/* The reserve can be written to its last block, on the full disk the store opens again, and what was synced is there. Only what
- * comes behind the reserve stops it. */
+/* The reserve can be written to its last block. The store reopens on the full disk with all that was synced. Only a
+ * write beyond the reserve stops it. */
 static void test_store_writes_its_reserve_and_then_stops(void **state) {
     (void)state;
     struct error e = {0};
@@ -78,8 +78,8 @@ static void test_store_writes_its_reserve_and_then_stops(void **state) {
     store_free(&s);
 }
 
-/* A checkpoint of the node's own log that finds no room is left out: nothing of it stays, and the log does. One that came
- * from elsewhere stands for what no log of this node says, so it is not. */
+/* Without room, a checkpoint of the node's own log is skipped: no file of it remains, and the log is kept. A checkpoint
+ * from a peer cannot be skipped, because the log does not cover it, so the store stops. */
 static void test_store_leaves_out_a_checkpoint_without_room(void **state) {
     (void)state;
     qrt_status status;
@@ -111,12 +111,13 @@ static uint64_t ids_size(struct disk *d) {
     return model_last_file(d, "ids-").size;
 }
 
-/* Entries of the directory that find no room are left out and stop nobody. The next opening that finds room writes them. */
+/* Directory entries that find no room are skipped, and do not stop the store. The next opening with room writes
+ * them. */
 static void test_store_leaves_out_entries_without_room(void **state) {
     (void)state;
     struct store *s = model_open(model_disk(4), true);
     struct disk *d = store_release(&s);
-    d->segment = 1 << 20; /* of which the second file is made: one directory's piece of room is soon used up */
+    d->segment = 1 << 20; /* the size of the second file: the room reserved for its directory is soon used up */
     s = model_open(d, false);
     uint64_t index = 0;
     while (model_last_file(d, "wal-").count < 2) append_flush(s, ++index);
@@ -137,7 +138,7 @@ static void test_store_leaves_out_entries_without_room(void **state) {
     store_free(&s);
 }
 
-/* Whatever order it comes in: full, room, crashes that lose what was not synced, checkpoints. What was flushed is there. */
+/* Flushed records survive any sequence of full disks, freed space, checkpoints and crashes that lose unsynced data. */
 static void test_store_loses_nothing_by_a_full_disk(void **state) {
     (void)state;
     uint64_t refused = 0;

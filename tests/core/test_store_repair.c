@@ -1,5 +1,5 @@
-/* A damaged store that may take from its peers what it lost: it opens with the sound part, says so until something behind
- * that part is durable, and never comes up unmarked with less than it held, wherever the power fails. */
+/* A damaged store whose node can fetch lost data from its peers. It opens with the intact part, and stays marked as
+ * damaged until a later record is durable. It never opens unmarked with less than it held, wherever the power fails. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,7 +16,8 @@ enum { RECORDS = 200, DEEP = 40 };
 
 /* ---- stores, and what befalls them ------------------------------------------------------- */
 
-/* 200 synced records in many log files; `saves` checkpoints, the last of which is a peer's if it stands alone. */
+/* 200 synced records in many log files, and `saves` checkpoints. With `alone`, the last checkpoint comes from a
+ * peer. */
 static struct disk *disk_with(unsigned saves, bool alone) {
     struct store *s = model_open(model_disk(1), true);
     qrt_status status = QRT_OK;
@@ -50,7 +51,7 @@ static struct names names_of(struct disk *d) {
     return n;
 }
 
-/* One byte rots, a file is cut off, or one is gone: drawn. */
+/* Draws one kind of damage: a corrupt byte, a truncated file, or a missing file. */
 static struct disk *damaged_copy(struct disk *d, struct random *r) {
     struct disk *copy = d->class->clone(d);
     struct names n = names_of(copy);
@@ -109,8 +110,8 @@ static bool refused(const struct disk *d) {
     return status == QRT_ECORRUPT;
 }
 
-/* From here on the store is one like any other: what is appended behind the sound part comes back, unmarked, and so it
- * does after further files and checkpoints. */
+/* From here on the store behaves normally: records appended after the intact part are recovered, unmarked, also after
+ * further files and checkpoints. */
 static void goes_on(struct opened *o, uint64_t seed) {
     uint64_t last = o->last;
     qrt_status status = QRT_OK;
@@ -135,8 +136,8 @@ static void goes_on(struct opened *o, uint64_t seed) {
 
 /* ---- tests ------------------------------------------------------------------------------- */
 
-/* The sound records before the damage stay; the report says what is lost; and the mark stays until a record behind it is
- * durable, whoever opens the store. What was cut off is kept. */
+/* The intact records before the damage stay, and the report says what is lost. The mark stays, over any reopening,
+ * until a later record is durable. The part that was cut off is kept. */
 static void test_repair_keeps_the_sound_records(void **state) {
     (void)state;
     struct disk *d = disk_with(0, false);
@@ -189,7 +190,8 @@ static void test_repair_stands_any_damage(void **state) {
     assert_true(marked > CAMPAIGNS_SEEDS(300));
 }
 
-/* The power fails at each operation of a repair, with each way to lose what is unsynced, and again in the repair after it. */
+/* The power fails at each operation of a repair, with each way to lose what is unsynced, and again in the repair after
+ * it. */
 static void test_repair_is_marked_at_every_crash_point(void **state) {
     (void)state;
     uint64_t cut_short = 0;
@@ -223,8 +225,8 @@ static void test_repair_is_marked_at_every_crash_point(void **state) {
     assert_true(cut_short > CAMPAIGNS_SEEDS(1000));
 }
 
-/* The damage was one of reading, and is not there any more when the store is opened after a crash: either nothing was
- * changed yet and all is there, or the store is marked. */
+/* A transient read error has gone when the store is reopened after a crash. Either nothing was changed yet and all data
+ * is there, or the store is marked. */
 static void test_repair_stands_damage_that_goes_away(void **state) {
     (void)state;
     for (uint64_t seed = 1; seed <= 60; seed++) {
@@ -256,8 +258,8 @@ static void test_repair_stands_damage_that_goes_away(void **state) {
     }
 }
 
-/* The newest log file is gone, by a hand or an fsck. Nothing stands behind it that could miss it, but its directory names what it
- * held: that is damage, and what is left goes on marked. */
+/* The newest log file was deleted, by an operator or by fsck. No later file reveals the gap, but the file's directory
+ * lists what it held. That is damage: the store goes on with the rest, marked. */
 static void test_repair_misses_the_newest_log_file(void **state) {
     (void)state;
     for (unsigned saves = 0; saves < 5; saves++) {
@@ -280,8 +282,8 @@ static void test_repair_misses_the_newest_log_file(void **state) {
     }
 }
 
-/* A root that is gone, or rotten, is made again where the other files say whose the folder is. What it said of earlier losses is not
- * known any more, so it says that there was one. */
+/* A missing or corrupt root is rebuilt if the other files identify the folder's owner. Its record of earlier losses is
+ * gone, so the new root assumes a loss. */
 static void test_repair_makes_a_lost_root(void **state) {
     (void)state;
     uint8_t rot = 0x77;
@@ -297,8 +299,8 @@ static void test_repair_makes_a_lost_root(void **state) {
     }
 }
 
-/* Others know that the store held more: it is opened as a damaged one from then on, or as a wiped one if it holds nothing, and goes on
- * unmarked once something behind that is durable. */
+/* Peers know that the store held more. From then on it opens as damaged, or as wiped if it is empty, until a later
+ * record is durable. */
 static void test_repair_marked_from_outside(void **state) {
     (void)state;
     for (unsigned saves = 0; saves < 5; saves++) {
@@ -334,7 +336,7 @@ static void test_repair_marked_from_outside(void **state) {
     store_free(&s);
 }
 
-/* What a repair must not touch: another cluster's data, with its root or without, a newer format. */
+/* A repair must not touch another cluster's data, with or without its root, or a newer format. */
 static void test_repair_leaves_what_is_not_its_own(void **state) {
     (void)state;
     struct disk *d = disk_with(2, false);

@@ -1,5 +1,6 @@
-/* Checkpoints that the disk's thread writes, on a real folder. The system's fdatasync is this program's own, so that the thread can
- * be held, or fail, at the sync of a checkpoint: the log goes on behind it; a crash before its end or behind it loses nothing. */
+/* Checkpoints that the disk's thread writes, in a real folder. This program replaces fdatasync, so that the sync of a
+ * checkpoint can block or fail. The log goes on meanwhile, and a crash before or after the end of the save loses
+ * nothing. */
 #include <errno.h>
 #include <pthread.h>
 #include <setjmp.h>
@@ -210,8 +211,8 @@ static void list(struct store *s, char names[4096]) {
 
 /* ---- tests ---- */
 
-/* The thread stands still at its first sync: commits go on, nothing of the checkpoint is to be seen, nothing of the log goes; when it
- * has ended, the checkpoint is there, and what was committed meanwhile. */
+/* The thread blocks at its first sync: commits go on, the checkpoint is not visible, and no part of the log is deleted.
+ * When the thread has ended, the checkpoint and the commits made meanwhile are there. */
 static void test_save_the_log_goes_on_behind_it(void **state) {
     (void)state;
     struct store *s = store_new(true);
@@ -240,8 +241,8 @@ static void test_save_the_log_goes_on_behind_it(void **state) {
     assert_found(10, 210);
 }
 
-/* One after the other, on the thread and without it: the same files are left, of the same lengths. What a checkpoint supersedes goes
- * only behind it. */
+/* A series of checkpoints leaves the same files, with the same lengths, with the thread and without it. Files that a
+ * checkpoint supersedes are deleted only after it is saved. */
 static void test_save_leaves_what_saving_at_once_leaves(void **state) {
     (void)state;
     char names[2][4096];
@@ -272,8 +273,8 @@ static void test_save_leaves_what_saving_at_once_leaves(void **state) {
     assert_null(strstr(names[0], "checkpoint-0000-0000000000000096-l"));
 }
 
-/* A child that is killed while its thread stands at a sync, or when this has ended and nothing else was done: the checkpoint before or
- * the new one, and in both cases every record that was flushed. */
+/* A child is killed while its thread blocks at a sync, or right after the thread has ended. Recovery finds the old or
+ * the new checkpoint, and in both cases every flushed record. */
 static void test_save_a_kill_leaves_the_old_or_the_new(void **state) {
     (void)state;
     for (int done = 0; done < 2; done++) {
@@ -333,7 +334,8 @@ static void test_save_a_second_one_waits_for_the_first(void **state) {
     assert_found(20, 20);
 }
 
-/* A failed sync of the thread stops the store as one of the log does, and its reason is told; nothing of the log has gone. */
+/* A failed sync of the thread stops the store as one of the log does, and its reason is told; nothing of the log has
+ * gone. */
 static void test_save_a_failed_sync_stops_the_store(void **state) {
     (void)state;
     struct store *s = store_new(true);
@@ -351,13 +353,13 @@ static void test_save_a_failed_sync_stops_the_store(void **state) {
     assert_true(store_stopped(s));
     assert_int_equal(append(s, 11, &e), QRT_EIO);
     assert_int_equal(begin(s, &j, 10, &e), QRT_EIO);
-    assert_int_equal(j.taken, 2); /* as promised, so that nobody keeps what it was to be taken from */
+    assert_int_equal(j.taken, 2); /* taken even on failure, so that the caller's source is released */
     store_free(&s);
     assert_found(0, 10);
 }
 
-/* A store that is closed while the thread is at work ends it, with the checkpoint before or the new one, and leaves nothing
- * unfinished behind the next opening. */
+/* Closing a store ends a save in progress, and leaves the old or the new checkpoint. No unfinished file remains after
+ * the next opening. */
 static void test_save_closing_ends_it(void **state) {
     (void)state;
     for (int round = 0; round < 5; round++) {

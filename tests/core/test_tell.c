@@ -1,4 +1,4 @@
-/* A run told while it goes on, and its messages that are under way. */
+/* Reporting a run while it goes on, and its messages in flight. */
 #include <jansson.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -32,7 +32,7 @@ static uint64_t hash_of(qrt_cluster *c, uint64_t *events) {
     return hash;
 }
 
-/* In parts it says the same as at once, and the run goes as if nobody had asked. */
+/* The reports in parts equal the report at once, and asking for them does not change the run. */
 static void test_tell_follows_a_run(void **unused) {
     (void)unused;
     static const char *const protocols[] = {"raft", "paxos", "2pc"};

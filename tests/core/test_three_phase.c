@@ -41,8 +41,8 @@ static struct atomic_counts counts_of(struct cluster *c) {
     return counts;
 }
 
-/* One round more than two-phase commit: prepare, vote, precommit, acknowledgement, decision. Each participant forces its yes
- * and the decision; the coordinator the decision, and its yes when it takes part. */
+/* One round more than two-phase commit: prepare, vote, precommit, acknowledgement, decision. Each participant forces
+ * its yes and the decision; the coordinator the decision, and its yes when it takes part. */
 static void test_three_phase_costs_one_round_more(void **unused) {
     (void)unused;
     struct buffer data = {0};
@@ -70,9 +70,9 @@ static void test_three_phase_costs_one_round_more(void **unused) {
     buffer_free(&data);
 }
 
-/* PROTOCOLS: "no blocking on a coordinator crash". It is killed at every tenth of a millisecond of a transaction's life and
- * stays away: the participants decide alike without it, and it learns what they did when it is back. The same when others die
- * with it, down to a last one. */
+/* PROTOCOLS: "no blocking on a coordinator crash". It is killed at every tenth of a millisecond of a transaction's life
+ * and stays away: the participants decide alike without it, and it learns what they did when it is back. The same if
+ * participants die with it, until only one is left. */
 static void test_three_phase_does_not_block_when_its_coordinator_crashes(void **unused) {
     (void)unused;
     struct buffer data = {0};
@@ -102,7 +102,8 @@ static void test_three_phase_does_not_block_when_its_coordinator_crashes(void **
     buffer_free(&data);
 }
 
-/* One crash, behind the k-th effect of a node's next step after `at`, losing what was not synced. Whether it fell. */
+/* Crashes a node after the k-th effect of its next step after `at`, losing unsynced writes. Returns whether the crash
+ * happened. */
 static bool crash_at(uint16_t node, int effect, int64_t at, uint16_t refuser) {
     struct cluster *c = scenario_new_of("3pc", QUIET "nodes=4");
     struct buffer data = {0};
@@ -133,7 +134,8 @@ static void test_three_phase_recovers_from_a_crash_between_any_two_effects(void 
     assert_true(fell > 200);
 }
 
-/* When all have crashed since they voted, nobody may decide alone; when all are back, they abort, unless one had decided. */
+/* If all nodes have crashed since they voted, no node may decide alone. When all are back they abort, unless one had
+ * decided. */
 static void test_three_phase_recovers_from_a_total_failure(void **unused) {
     (void)unused;
     struct buffer data = {0};
@@ -155,8 +157,8 @@ static void test_three_phase_recovers_from_a_total_failure(void **unused) {
     buffer_free(&data);
 }
 
-/* PROTOCOLS: "its known violation under a partition". Those who know that all agree are cut off from those who do not: each
- * side takes the other for crashed; one commits, one aborts. Two-phase commit blocks there, and is sound. */
+/* PROTOCOLS: "its known violation under a partition". The precommitted nodes are cut off from the others: each side
+ * takes the other for crashed; one commits, one aborts. Two-phase commit blocks there, and is sound. */
 static void test_three_phase_is_split_by_a_partition(void **unused) {
     (void)unused;
     const char *protocols[] = {"2pc", "3pc"};
@@ -197,7 +199,7 @@ static void test_three_phase_campaigns(void **unused) {
     json_decref(report);
 }
 
-/* What no sound peer sends is counted and changes nothing. */
+/* Messages that no correct peer sends are counted, and change nothing. */
 static void test_three_phase_rejects_impossible_messages(void **unused) {
     (void)unused;
     const struct protocol *p = protocol_find("3pc");
@@ -261,7 +263,7 @@ static void test_three_phase_forks_alike(void **unused) {
     cluster_free(f);
 }
 
-/* The state's own consistency, after every event of a run with crashes and lost messages. */
+/* The state's invariants hold after every event of a run with crashes and lost messages. */
 static void test_three_phase_keeps_its_invariants(void **unused) {
     (void)unused;
     const char *options[] = {"nodes=5 seed=9 refuse=0.05"};

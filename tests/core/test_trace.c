@@ -1,4 +1,5 @@
-/* The trace: one hash whatever is recorded and however a run is cut, blocks that clones share, a ring of the last events. */
+/* The trace: one hash whatever is recorded and however a run is cut, blocks that clones share, a ring of the last
+ * events. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -42,7 +43,8 @@ static void test_trace_hash_does_not_depend_on_what_is_recorded(void **unused) {
     for (int k = 0; k < 8; k++) trace_free(&t[k]);
 }
 
-/* The hash is over the fixed bytes of all records, so that any field of any event shows, and their order and number too. */
+/* The hash is over the fixed bytes of all records, so that any field of any event shows, and their order and number
+ * too. */
 static void test_trace_hash_tells_every_field_of_every_event(void **unused) {
     (void)unused;
     for (uint64_t at = 0; at < 200; at += 13)
@@ -63,7 +65,8 @@ static void test_trace_hash_tells_every_field_of_every_event(void **unused) {
         }
 }
 
-/* A ring of the last N: what is still kept is at least N, is exactly what was emitted, and nothing else is handed out. */
+/* A ring of the last N: what is still kept is at least N, is exactly what was emitted, and nothing else is handed
+ * out. */
 static void test_trace_keeps_the_last_events(void **unused) {
     (void)unused;
     const uint64_t keeps[] = {1, 64, 100, 128, 1000};
@@ -102,7 +105,8 @@ static void test_trace_keeps_nothing_when_told_so(void **unused) {
     trace_free(&t);
 }
 
-/* fork(): a clone shares the full blocks, has the same events and hash, and then goes its own way; either may go first. */
+/* fork(): a clone shares the full blocks, has the same events and hash, and is then independent. Either may be freed
+ * first. */
 static void test_trace_clones_share_blocks_and_go_apart(void **unused) {
     (void)unused;
     for (uint64_t n = 0; n < 300; n += 9)
@@ -163,7 +167,7 @@ static void test_trace_sinks_see_what_they_asked_for(void **unused) {
     trace_free(&t);
 }
 
-/* A line for people: any event at all, in any room, within it. */
+/* The printed line of any event stays within a buffer of any size. */
 static void test_trace_prints_in_bounds(void **unused) {
     (void)unused;
     char whole[512], part[513];

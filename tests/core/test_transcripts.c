@@ -1,19 +1,21 @@
-/* Transcripts: protocols told as stories. A file of tests/transcripts has steps, and below each step the events that it causes:
+/* Transcripts: protocols told as stories. A file of tests/transcripts has steps, and below each step the events that it
+ * causes:
  *
  *     # n1 hears no leader, and asks for votes.
  *     > timeout 1
  *       n1   timer      i1
  *       n1   role       candidate t1
  *
- * The simulator runs as always, but the steps decide which message or timer comes next. Only the disk needs no step: what a node
- * writes is durable at once.
+ * The simulator runs as always, but the steps decide which message or timer comes next. Only the disk needs no step:
+ * what a node writes is durable at once.
  *
  *     > raft nodes=3 ...        the first step: a cluster and its options
- *     > hide apply ...          from here on, leave out events of these kinds (send, persist, stored and fault are left out anyway)
+ *     > hide apply ...          from here on, leave out events of these kinds (send, persist, stored and fault are
+ *                               left out anyway)
  *     > show persist ...        show them
  *     > timeout 1               the next timer of n1 rings, and the clock moves to its time
  *     > timeout 1 2             the same for its timer 2, as the protocol numbers them
- *     > deliver                 all messages arrive, and those that they cause, until none is under way
+ *     > deliver                 all messages arrive, and those that they cause, until no message is in flight
  *     > deliver 1 2             the same between these nodes alone
  *     > deliver 1->2 3->1       what n1 has sent to n2 and n3 to n1 arrives, and no other message
  *     > lose 1->2               the same messages are lost
@@ -79,7 +81,7 @@ static int by_time(const void *a, const void *b) {
     return heap_before(*x, *y) ? -1 : heap_before(*y, *x);
 }
 
-/* That entry of the queue is carried out now, or later when that is its time. The others wait, however late they get. */
+/* Runs that entry of the queue now, or at its time if that is later. The other entries wait, however late they get. */
 static void happen(struct txn_workload *t, size_t i, int64_t time) {
     struct heap *h = &t->sim->heap;
     struct heap_key next = h->keys[i];
@@ -175,7 +177,7 @@ static void deliver(struct txn_workload *t, const char *text, bool lost) {
 
 /* ---- the other steps ---- */
 
-/* The earliest of its timers, or that one; false: it is not set. */
+/* Fires the node's earliest timer, or the given one. False: it is not set. */
 static bool ring(struct txn_workload *t, unsigned node, unsigned timer) {
     const struct alarms *alarms = &t->sim->nodes[node].alarms;
     const struct alarm *next = NULL;
@@ -192,7 +194,8 @@ static bool ring(struct txn_workload *t, unsigned node, unsigned timer) {
     return true;
 }
 
-/* A node may wake too early, because it only notes when it should wake later. Then nothing happens, and it is woken again. */
+/* A node may wake too early, because it only notes when it should wake later. Then nothing happens, and it is woken
+ * again. */
 static void time_out(struct txn_workload *t, const char *text) {
     const struct trace *trace = &t->sim->trace;
     unsigned node = 0, timer = 0;
@@ -320,7 +323,7 @@ static void hide(struct txn_workload *t, char *kinds, bool hidden) {
 
 /* ---- what came of it ---- */
 
-/* A line as people see it, without its time, which the steps have taken the place of, and without hashes. */
+/* Prints events as users see them, but without hashes and without times, which the steps replace. */
 static void tell_events(struct txn_workload *t) {
     const struct trace *trace = &t->sim->trace;
     for (; t->shown < trace->count; t->shown++) {
@@ -393,7 +396,7 @@ static void take_step(struct txn_workload *t, const char *step) {
 
 /* ---- files ---- */
 
-/* The file as it would be if what it expects were what happens. */
+/* Returns the file with its expected events replaced by the actual ones. */
 static struct buffer retell(const char *name, const char *text) {
     struct txn_workload t = {.file = name};
     while (*text) {
@@ -453,7 +456,7 @@ static int is_transcript(const struct dirent *entry) {
     return end && !strcmp(end, ".txt");
 }
 
-/* A test a file, by its name. */
+/* One test per file, named after it. */
 int main(int count, char **arguments) {
     struct CMUnitTest tests[FILES_MAX];
     struct dirent **files;

@@ -1,4 +1,4 @@
-/* Two-phase commit: what each form costs, read off the trace and held against the formulas; who is blocked; recovery from a
+/* Two-phase commit: what each form costs, read off the trace and compared with the formulas; blocking; recovery from a
  * crash between any two effects; the mistakes, caught by their property. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -54,8 +54,8 @@ static void expect_outcome(const qrt_result *r, const char *outcome) {
     assert_memory_equal(r->data, outcome, r->size);
 }
 
-/* Message delays: a node's depth is that of the deepest message that it has received, and a message is one deeper than its
- * sender. Up to the last decision. */
+/* Message delays: a node's depth is that of the deepest message that it has received, and a message is one deeper than
+ * its sender. Up to the last decision. */
 static struct cost cost_of(struct cluster *c, uint64_t id, uint16_t manager) {
     const struct trace *t = scenario_trace(c);
     struct cost cost = {0};
@@ -81,7 +81,7 @@ static struct cost cost_of(struct cluster *c, uint64_t id, uint16_t manager) {
     return cost;
 }
 
-/* One transaction in a cluster of its own, and then peace. */
+/* Runs one transaction in a new cluster, until the cluster is quiet. */
 static struct cost run_one(const char *options, uint16_t taker, uint16_t manager, struct bytes data,
                            const char *outcome) {
     struct cluster *c = scenario_new_of("2pc", options);
@@ -100,8 +100,9 @@ static struct cost run_one(const char *options, uint16_t taker, uint16_t manager
 
 #define QUIET "delay_kind=constant delay=1ms jitter=0 disk_jitter=0 "
 
-/* PROTOCOLS: on commit, with N participants beside the coordinator, presumed nothing and presumed abort alike: 4N messages,
- * 2N+1 forced writes (Mohan, Lindsay and Obermarck 1986, table 1). That the coordinator takes part too costs nothing. */
+/* PROTOCOLS: on commit, with N participants beside the coordinator, presumed nothing and presumed abort alike: 4N
+ * messages, 2N+1 forced writes (Mohan, Lindsay and Obermarck 1986, table 1). That the coordinator takes part too costs
+ * nothing. */
 static void test_two_phase_coordinator_initiated_commit_costs_what_the_formula_says(void **unused) {
     (void)unused;
     const char *forms[] = {QUIET "nodes=6 form=presumed-nothing", QUIET "nodes=6 form=presumed-abort"};
@@ -119,8 +120,8 @@ static void test_two_phase_coordinator_initiated_commit_costs_what_the_formula_s
     buffer_free(&data);
 }
 
-/* On abort presumed abort forces nothing at the coordinator and wants no acknowledgement; presumed nothing treats an abort as
- * it does a commit. One of N refuses: it needs no decision and, presuming nothing, forces its refusal. */
+/* On abort presumed abort forces nothing at the coordinator and wants no acknowledgement; presumed nothing treats an
+ * abort as it does a commit. One of N refuses: it needs no decision and, presuming nothing, forces its refusal. */
 static void test_two_phase_coordinator_initiated_abort_costs_what_the_formula_says(void **unused) {
     (void)unused;
     struct buffer data = {0};
@@ -140,9 +141,9 @@ static void test_two_phase_coordinator_initiated_abort_costs_what_the_formula_sa
     buffer_free(&data);
 }
 
-/* Presumed commit (the same paper, section 3): on commit 3N messages, N+2 forced writes, no acknowledgement: who collects the
- * votes is forced before they are asked for, and participants do not force the commit. Its abort is presumed nothing's, but
- * that the record of who collects stands for the decision. */
+/* Presumed commit (the same paper, section 3): on commit 3N messages, N+2 forced writes, no acknowledgement. The
+ * coordinator forces a collecting record before it asks for votes, and participants do not force the commit. An abort
+ * costs as in presumed nothing, except that the collecting record replaces the decision record. */
 static void test_two_phase_presumed_commit_costs_what_the_formula_says(void **unused) {
     (void)unused;
     struct buffer data = {0};
@@ -188,7 +189,8 @@ static void test_two_phase_participant_initiated_commit_costs_what_the_formula_s
     buffer_free(&data);
 }
 
-/* On abort nobody forces the decision, but a manager apart from who begins: a late first message must not begin it anew. */
+/* On abort only a manager that is separate from the initiator forces the decision, so that a late first message cannot
+ * restart the transaction. */
 static void test_two_phase_participant_initiated_abort_costs_what_the_page_says(void **unused) {
     (void)unused;
     struct buffer data = {0};
@@ -216,7 +218,7 @@ static void test_two_phase_a_read_only_participant_leaves_after_its_vote(void **
         assert_int_equal(cost.forced, 2 * 2 + 1);
         cost = run_one(forms[f], 1, 1, parts_of(&data, 3, 1, 0, 3), "commit");
         assert_int_equal(cost.messages, 2);
-        assert_int_equal(cost.forced, 0); /* nobody changed anything */
+        assert_int_equal(cost.forced, 0); /* no participant wrote anything */
     }
     buffer_free(&data);
 }
@@ -229,8 +231,8 @@ static struct atomic_counts counts_of(struct cluster *c) {
     return counts;
 }
 
-/* The coordinator dies between the last vote and its decision: nobody may decide, and all wait as long as it is away. It is
- * found and named, and no violation (issue: "two-phase commit's blocking"). */
+/* The coordinator dies between the last vote and its decision. No participant may decide, and all wait until it is
+ * back. The checker reports this blocking, which is not a violation. */
 static void test_two_phase_participants_are_blocked_until_their_coordinator_is_back(void **unused) {
     (void)unused;
     struct cluster *c = scenario_new_of("2pc", QUIET "nodes=4 form=presumed-abort");
@@ -263,7 +265,7 @@ static void test_two_phase_participants_are_blocked_until_their_coordinator_is_b
     cluster_free(c);
 }
 
-/* A participant that has heard the decision tells the others, when they may ask it: its option `cooperative`. */
+/* With the option `cooperative`, a participant that knows the decision tells the others when they ask. */
 static void test_two_phase_a_participant_that_knows_ends_the_blocking_of_others(void **unused) {
     (void)unused;
     struct buffer data = {0};
@@ -291,8 +293,8 @@ static bool node_is_up(struct cluster *c, uint16_t node) {
     return scenario_node(c, node).up;
 }
 
-/* One crash, behind the k-th effect of a node's next step after `at`, losing what was not synced; then everybody must come
- * to know the same. Whether the crash fell at all. */
+/* Crashes a node after the k-th effect of its next step after `at`, losing unsynced writes. All nodes must then learn
+ * the same outcome. Returns whether the crash happened. */
 static bool crash_at(const char *options, uint16_t taker, uint16_t node, int effect, int64_t at, uint16_t refuser) {
     struct cluster *c = scenario_new_of("2pc", options);
     struct buffer data = {0};
@@ -312,7 +314,7 @@ static bool crash_at(const char *options, uint16_t taker, uint16_t node, int eff
     return fell;
 }
 
-/* Issue: "recovery and inquiry after a crash between any two effects". Each step of each node, in each form, on commit and on
+/* Recovery and inquiry after a crash between any two effects: each step of each node, in each form, on commit and on
  * abort. */
 static void test_two_phase_recovers_from_a_crash_between_any_two_effects(void **unused) {
     (void)unused;
@@ -405,7 +407,7 @@ static void test_transaction_lists_read_back(void **unused) {
     buffer_free(&data);
 }
 
-/* What no sound peer sends is counted and changes nothing. */
+/* Messages that no correct peer sends are counted, and change nothing. */
 static void test_two_phase_rejects_impossible_messages(void **unused) {
     (void)unused;
     const struct protocol *p = protocol_find("2pc");
@@ -448,8 +450,8 @@ static void test_two_phase_rejects_impossible_messages(void **unused) {
     free(options);
 }
 
-/* Another participant asks before this one was asked to vote: it ends the transaction, and its abort is forced before it is
- * told, so that its vote can never be yes; not after a crash either. */
+/* A participant gets an inquiry from another before it was asked to vote. It aborts, and forces the abort before it
+ * answers, so that it can never vote yes, even after a crash. */
 static void test_two_phase_who_is_asked_before_it_has_voted_never_votes_yes(void **unused) {
     (void)unused;
     const struct protocol *p = protocol_find("2pc");
@@ -496,8 +498,9 @@ static void test_two_phase_who_is_asked_before_it_has_voted_never_votes_yes(void
     free(options);
 }
 
-/* Presumed commit: a participant that is told of an abort before it was asked to vote remembers that, durably, before it
- * acknowledges; for its coordinator then forgets, and would presume a commit if the question came and found a yes. */
+/* Presumed commit: a participant that learns of an abort before it was asked to vote makes that durable before it
+ * acknowledges. The coordinator then forgets the transaction, and would presume a commit if a late prepare got a
+ * yes. */
 static void test_two_phase_presumed_commit_remembers_an_abort_that_came_too_soon(void **unused) {
     (void)unused;
     const struct protocol *p = protocol_find("2pc");
@@ -575,7 +578,7 @@ static void test_two_phase_forks_alike(void **unused) {
     cluster_free(f);
 }
 
-/* The state's own consistency, after every event of a run with crashes and lost messages. */
+/* The state's invariants hold after every event of a run with crashes and lost messages. */
 static void test_two_phase_keeps_its_invariants(void **unused) {
     (void)unused;
     const char *options[] = {"nodes=5 seed=9 refuse=0.2 form=presumed-nothing",

@@ -36,7 +36,7 @@ static qrt_verdict verdict_of(qrt_cluster *c) {
     return v;
 }
 
-/* A duration is the same run as its slices up to the deadline. */
+/* Running for a duration gives the same run as running in slices up to the deadline. */
 static void test_durations(void **unused) {
     (void)unused;
     qrt_cluster *a = make("nodes", "3"), *b = make("nodes", "3");
@@ -75,7 +75,7 @@ static void test_durations(void **unused) {
     qrt_cluster_free(&b);
 }
 
-/* It is of everything up to now, and keeps to the budget of the user's own check. */
+/* The verdict covers the whole run so far, and respects the budget of the user's last check. */
 static void test_verdict_of_a_cluster(void **unused) {
     (void)unused;
     qrt_cluster *c = make("nodes", "3");

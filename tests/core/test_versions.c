@@ -55,7 +55,8 @@ static void test_versions_published_example(void **unused) {
     buffer_free(&context);
 }
 
-/* Against causal histories, as sets of bits: a replica has as siblings the writes that it has seen and that no write it has seen knew. */
+/* Compared with causal histories, kept as bit sets: a replica's siblings are the writes that it has seen and that no
+ * other seen write supersedes. */
 static void test_versions_sets_agree_with_causal_histories(void **unused) {
     (void)unused;
     for (uint64_t seed = 1; seed <= 200; seed++) {
@@ -164,7 +165,7 @@ static void test_versions_checker(void **unused) {
 
 /* ---- one node ---- */
 
-/* After the second wave of a collection, a copy that was sent before it is not taken. Nor is one that is no set. */
+/* After the second wave of a collection, a copy sent before that wave is refused. So is a malformed set. */
 static void test_versions_gate_keeps_late_copies_out(void **unused) {
     (void)unused;
     struct steps *s = steps_new("versions", 1, 3, NULL, 0);

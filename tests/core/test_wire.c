@@ -133,7 +133,7 @@ static void test_wire_refuses_another_clusters_frames(void **unused) {
     free(frame);
 }
 
-/* The codec survives every truncation; and bytes behind the end are refused too. */
+/* Every truncated frame is refused, and so are bytes after the end. */
 static void test_wire_refuses_every_truncation_and_every_addition(void **unused) {
     (void)unused;
     struct random r = random_stream(3, 0, RANDOM_BENCH);
@@ -152,7 +152,7 @@ static void test_wire_refuses_every_truncation_and_every_addition(void **unused)
         uint8_t *longer = mem_zero(1, size + 9);
         memcpy(longer, frame, size);
         for (size_t more = 1; more <= 9; more++) {
-            wire_seal(longer, size + more, 1, CLUSTER); /* whoever sealed it */
+            wire_seal(longer, size + more, 1, CLUSTER); /* even with a valid seal */
             if (wire_decode(bytes_of(longer, size + more), CLUSTER, &back))
                 fail_msg("%s with %zu bytes more is taken", names[k], more);
         }
@@ -180,7 +180,8 @@ static void test_wire_refuses_every_flipped_bit(void **unused) {
     }
 }
 
-/* A lie is a sound message that differs from the truth in one place, and a frame that is not whole holds none. */
+/* A Byzantine node's lie is a valid message that differs from the true one in one place. An incomplete frame is left
+ * unchanged. */
 static void test_wire_lies_in_sound_frames(void **unused) {
     (void)unused;
     struct random r = random_stream(5, 0, RANDOM_BENCH);
@@ -207,7 +208,7 @@ static void test_wire_lies_in_sound_frames(void **unused) {
     }
 }
 
-/* A sealed frame whose lengths lie: a peer that knows the seal cannot make a reader leave the frame. */
+/* A sealed frame with false lengths: a peer that knows the seal cannot make the reader read beyond the frame. */
 static void test_wire_refuses_lengths_that_lie(void **unused) {
     (void)unused;
     static const uint32_t lies[] = {11, 13, 20, 0x7fffffff, 0x80000000, 0xfffffff0, 0xffffffff};
@@ -226,7 +227,7 @@ static void test_wire_refuses_lengths_that_lie(void **unused) {
     free(frame);
 }
 
-/* A kind that does not exist, or another version, is refused whatever follows; and has a name all the same. */
+/* An unknown kind or version is refused, whatever follows. An unknown kind still has a printable name. */
 static void test_wire_refuses_unknown_kinds_and_versions(void **unused) {
     (void)unused;
     uint8_t frame[400] = {0};
@@ -274,7 +275,7 @@ static void test_wire_limits_frames(void **unused) {
     free(data);
 }
 
-/* Whatever is taken is taken exactly: encoded again it is the same bytes. */
+/* A frame that is accepted encodes back to the same bytes. */
 static void check_random(const uint8_t *data, uint32_t size, uint64_t seed, uint64_t *taken) {
     struct message m;
     if (!wire_decode_unsealed(bytes_of(data, size), &m)) return;

@@ -183,8 +183,8 @@ static void test_workload_draws_its_mix(void **unused) {
     }
 }
 
-/* A cas expects what was seen; one time in eight it expects what nobody wrote; without anything seen,
- * absence. */
+/* A cas expects the value last seen, or absence if no value was seen. One time in eight it expects a value that was
+ * never written. */
 static void test_workload_cas_expects_what_was_seen(void **unused) {
     (void)unused;
     struct workload w;

@@ -1,5 +1,5 @@
-/* Zones against the search: on random histories of a register both say the same, name the same
- * first bad event, and leave the same values possible there. Where values are written again, the search has to help. */
+/* The zone algorithm against the search: on random histories of a register both give the same verdict, the same first
+ * bad event, and the same possible values there. If values are written more than once, the zones need the search. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,7 +19,7 @@ struct client {
     int seen;
 };
 
-/* A register under clients whose operations happen at some moment, with answers that may be lost, or lies. */
+/* A register whose clients' operations take effect at some moment. Answers may be lost or wrong. */
 struct world {
     struct history history;
     struct random random;
@@ -155,7 +155,7 @@ static bool is_known(const struct history_operation *op, int *held) {
     return true;
 }
 
-/* The order that is shown is one: every step possible, nothing before what returned before it. */
+/* The order that is shown is legal: every step is possible, and real-time order is respected. */
 static bool order_is_legal(const struct history *h, const struct linear_result *r) {
     uint64_t latest = 0;
     int held = 0;
