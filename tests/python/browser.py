@@ -89,13 +89,13 @@ class Browser:
             time.sleep(0.01)
 
     def run(self, script: str) -> Any:
-        """What an expression of the page's comes to, as data."""
+        """The value of an expression in the page, as data."""
         answer = self.call("Runtime.evaluate", expression=script, awaitPromise=True, returnByValue=True)
         assert "exceptionDetails" not in answer, answer
         return answer["result"].get("value")
 
     def wait(self, condition: str) -> None:
-        """Until an expression is true, be it in the page that comes after this one."""
+        """Waits until an expression is true, even if the browser loads another page meanwhile."""
         while True:
             try:
                 if self.run(condition):

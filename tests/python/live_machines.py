@@ -10,7 +10,7 @@ import quorate as q
 
 
 class Sum(q.StateMachine):
-    """Adds up what it is told, and counts how often."""
+    """Adds up its commands, and counts them."""
 
     time_limit = 0.2
 
@@ -30,7 +30,7 @@ class Sum(q.StateMachine):
 
 
 class NewSum(Sum):
-    """Adds ten times as much, from the place in the log on at which all nodes run it."""
+    """Adds ten times as much, from the log index at which all nodes run this version."""
 
     version = 2
 

@@ -25,8 +25,8 @@ class Notebook(q.Node):
             raise ValueError("it was told to")
         while value == "loop":
             pass
-        if value == "late":  # in a C function, where only the cluster's end reaches it
-            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG])  # by which its time limit would
+        if value == "late":  # in a C function, which only closing the cluster can end
+            signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG])  # the time limit's signal
             time.sleep(3600)
         if value == "much":
             self.send_all("x" * 1_000_000)
@@ -45,7 +45,7 @@ class Notebook(q.Node):
 
 
 class Parent(q.Node):
-    """Forks a process, and starts a program, on being asked for two children: answers with their numbers."""
+    """On the proposal "two children" it forks a process and starts a program, and answers with their pids."""
 
     def on_propose(self, value, ticket):
         if not (forked := os.fork()):

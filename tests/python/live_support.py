@@ -55,9 +55,9 @@ def transfer(c: q.Cluster, node: int) -> int:
 
 
 def eventually(holds: Callable[[], object]) -> bool:
-    """Whether it comes true, in real time: other processes need some."""
+    """Whether the condition comes true within PATIENCE of real time, which other processes need."""
     end = time.monotonic() + PATIENCE
-    while not holds():  # once is enough: what nodes say of themselves moves on
+    while not holds():  # true once is enough: the nodes' status keeps changing
         if time.monotonic() > end:
             return False
         time.sleep(0.01)
@@ -65,8 +65,8 @@ def eventually(holds: Callable[[], object]) -> bool:
 
 
 def ports(count: int) -> list[int]:
-    """That nobody listens on, outside of those that the system gives away, where it leaves any: else one that
-    a killed node is to come back to might meanwhile be another test's.
+    """Free ports, outside the system's ephemeral range if possible. Otherwise another test might get the port
+    of a killed node before that node restarts.
     """
     given_away = Path("/proc/sys/net/ipv4/ip_local_port_range").read_text(encoding="ascii").split()
     low, high = map(int, given_away)
@@ -129,7 +129,7 @@ class ByHand:
 
 
 def by_hand(folder: Path, more: tuple[str, ...] = (), kind: type[ByHand] = ByHand) -> Iterator[ByHand]:
-    """Such nodes, for a fixture; a skip where the build has none."""
+    """Starts such nodes for a fixture. Skips if the build lacks them."""
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:

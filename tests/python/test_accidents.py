@@ -1,4 +1,4 @@
-"""The mistakes of people who run nodes by hand: each once under load, then a hundredth of the campaign.
+"""Operators' mistakes with nodes started by hand: each once under load, then one percent of the campaign.
 
 `quorate soak --faults mistakes --rounds 200` is the long form.
 """
@@ -43,7 +43,9 @@ def test_a_mistake_is_named_and_mended(trial: Trial, mistake: str) -> None:
 
 
 def test_what_is_lost_is_seen() -> None:
-    """Every acknowledged number once and in its order; of others nothing is known."""
+    """Every acknowledged number must be there once and in order. An unacknowledged one may be there or
+    not.
+    """
     assert compare([1, 2, 4], [1, 2, 3, 4]) == ""
     assert compare([1, 2, 4], [1, 2, 4, 3]) == ""
     assert compare([1, 2, 4], [1, 2]) == "LOST: 4"
@@ -52,7 +54,7 @@ def test_what_is_lost_is_seen() -> None:
 
 
 def test_two_rounds_from_the_command_line(capfd: pytest.CaptureFixture[str]) -> None:
-    """What is drawn follows from the seed, and the verdict is told as that of every soak."""
+    """The seed determines what is drawn, and the verdict is printed as for every soak."""
     live()
     command = ["soak", "--faults", "mistakes", "--rounds", "2", "--nodes", "3", "--clients", "2"]
     assert main([*command, "--seed", "5", "--json"]) == 0
@@ -62,7 +64,7 @@ def test_two_rounds_from_the_command_line(capfd: pytest.CaptureFixture[str]) -> 
 
 
 def test_mistakes_are_a_soak_of_their_own(capfd: pytest.CaptureFixture[str]) -> None:
-    """Other faults and options are not of it, and say so."""
+    """A soak of mistakes refuses other faults and options, with the reason."""
     for words, why in (
         (["mistakes", "--capture", "x"], "takes --rounds, --nodes, --clients and --seed"),
         (["mistakes", "--protocol", "2pc"], "takes --rounds, --nodes, --clients and --seed"),
@@ -74,7 +76,7 @@ def test_mistakes_are_a_soak_of_their_own(capfd: pytest.CaptureFixture[str]) -> 
 
 
 def test_a_round_that_fails_is_told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    """What was done, the seed that repeats it, and the folders, which stay."""
+    """A failed round reports what was done, the seed that repeats it, and the folders, which are kept."""
     live()
 
     def unseen(*_: object) -> None:

@@ -21,7 +21,7 @@ class Echo(q.Node):
 
 
 def value(text: str) -> object:
-    """As people type it in Python."""
+    """The value as a user would type it in Python."""
     return WORDS.get(text, int(text) if text.isdigit() else text)
 
 
@@ -64,7 +64,7 @@ CASES = {
 @pytest.mark.parametrize("name", CASES)
 def test_recommended_options_are_accepted(name):
     call, options = CASES[name]
-    for _ in range(3):  # one may need another
+    for _ in range(3):  # one piece of advice may lead to another
         message = refused(call, options)
         advice = {found[1]: value(found[3]) for found in OPTION.finditer(message)}
         assert advice, message

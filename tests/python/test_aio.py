@@ -48,7 +48,7 @@ async def watched():
             then = now
 
     task = asyncio.create_task(watch())
-    gc.freeze()  # to collect what earlier tests have left is no work of ours
+    gc.freeze()  # collecting the garbage of earlier tests must not count
     try:
         yield
     finally:
@@ -125,7 +125,9 @@ def test_tasks_that_share_a_simulated_cluster_repeat():
 
 @pytest.mark.slow
 def test_the_loop_is_not_held_up():
-    """Neither by a simulated cluster under load nor by a check, a campaign, a live cluster."""
+    """A simulated cluster under load, a check, a campaign and a live cluster do not hold up the event
+    loop.
+    """
 
     async def work():
         async with watched():
@@ -169,7 +171,7 @@ def test_errors_are_the_same():
 
 @pytest.mark.parametrize("options", [{"timeout": 1000}, LIVE], ids=["sim", "live"])
 def test_cancelling_stops_the_wait_alone(options):
-    """A cancelled wait leaves the cluster usable; what was proposed can still be asked for."""
+    """A cancelled wait leaves the cluster usable, and the proposal's result can still be fetched."""
 
     async def work():
         async with q.aio.cluster("raft", nodes=3, **options) as c:
@@ -194,7 +196,9 @@ def test_cancelling_stops_the_wait_alone(options):
 
 
 def test_a_cancelled_campaign_ends_its_threads():
-    """And so does a cluster that was still being made."""
+    """A cancelled campaign ends its threads, and so does a cluster that is cancelled while it is being
+    made.
+    """
 
     async def work():
         task = asyncio.create_task(q.aio.campaign("raft", seeds=10**6))
@@ -213,7 +217,9 @@ def test_a_cancelled_campaign_ends_its_threads():
 
 @pytest.mark.parametrize("transport", ["inproc", "tcp"])
 def test_a_close_that_is_waited_for_twice(transport):
-    """Two tasks close it, one is cancelled, the block ends: it is closed once, and who waits is told."""
+    """Two tasks close a cluster, one is cancelled, and the block ends. It is closed once, and a waiting task
+    gets ClosedError.
+    """
 
     async def work():
         async with q.aio.cluster("raft", nodes=3, transport=transport, **LIVE) as c:
@@ -256,7 +262,7 @@ def test_several_tasks_wait_for_one_cluster():
 
 @pytest.mark.slow
 def test_what_is_not_a_cluster():
-    """Comparison, grades, histories, replays."""
+    """Calls without a cluster can be awaited too: comparisons, grades, histories, replays."""
 
     async def work():
         both = await q.aio.compare(["raft", "paxos"], operations=50)
@@ -275,7 +281,7 @@ def test_what_is_not_a_cluster():
 
 
 def test_a_soak(tmp_path: Path) -> None:
-    """While it is awaited others go on; cancelled, it leaves no process."""
+    """Other tasks go on while a soak is awaited. A cancelled soak leaves no process."""
 
     async def work() -> None:
         task = asyncio.create_task(q.aio.soak(3, nodes=3, clients=2, capture=str(tmp_path / "run")))

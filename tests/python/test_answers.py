@@ -1,4 +1,6 @@
-"""Answers that are true: what is proposed is not executed, all or nothing is, what is unjudged is not ok."""
+"""Answers are true: a proposed value is not executed, a batch is proposed whole or not at all, and an
+unchecked run is not ok.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +15,7 @@ from quorate._cluster.pending import all_committed
 @pytest.mark.parametrize("machine", ["kv", "register", "counter", "lock"])
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_a_proposed_value_is_no_command(machine: str, runtime: str) -> None:
-    """Whatever its bytes are: they are agreed upon, and change no state behind the clients' back."""
+    """A proposed value is agreed upon and never changes the clients' state, whatever its bytes are."""
     texts = [b"", b"\1\0\0\0k", b"\1\0\0\0k\1\0\0\0w", b"\1\0\0\0009", b"\1\0\0\0k\1\0\0\0w\1\0\0\0v"]
     with PatientCluster("raft", nodes=3, seed=1, machine=machine, runtime=runtime) as c:
         c.wait_leader()
@@ -35,7 +37,7 @@ def test_a_proposed_value_is_no_command(machine: str, runtime: str) -> None:
 
 
 def test_commands_for_a_machine_of_your_own() -> None:
-    """It gets what was proposed, to the byte."""
+    """A user's machine gets exactly the bytes that were proposed."""
 
     class Last(q.StateMachine):
         state: Any = None
@@ -50,7 +52,9 @@ def test_commands_for_a_machine_of_your_own() -> None:
 
 
 def test_all_values_or_none_are_proposed() -> None:
-    """One that is too long keeps all back; one that fails later does not hide what became of the others."""
+    """If one value is too long, no value is proposed. A later failure does not hide the outcomes of the
+    others.
+    """
     with q.Cluster("raft", nodes=3, seed=1) as c:
         c.wait_leader()
         last = c.status().nodes[0].last
@@ -71,7 +75,7 @@ def test_all_values_or_none_are_proposed() -> None:
 
 
 def test_what_was_not_judged_is_not_ok() -> None:
-    """Where no checker is on."""
+    """With all checkers off, the verdict is unknown."""
     with q.Cluster("raft", seed=1, check=False) as c:
         c.run(1)
         result = c.check()
@@ -103,7 +107,7 @@ SEEN: dict[str, Any] = {}
 
 
 class Lazy(q.Node):
-    """Decides what the first node was told, which it has from nowhere."""
+    """Cheats: decides the first value that any node was given, through a shared variable."""
 
     chosen: dict[str, Any] = {}  # noqa: RUF012 - that is the mistake
 
@@ -141,7 +145,7 @@ class OfItsType(Lazy):
 
 
 def around() -> type[Lazy]:
-    """With a variable around it."""
+    """The same cheat through a closure variable."""
     kept: dict[str, Any] = {}
 
     class Closure(Lazy):
@@ -152,7 +156,7 @@ def around() -> type[Lazy]:
 
 
 class Cached(q.Node):
-    """Shares a cache and constants, by which nothing can be told."""
+    """Shares only a cache and constants, which cannot carry information between nodes."""
 
     squares: dict[int, int] = {}  # noqa: RUF012
     rounds = 3
@@ -174,7 +178,9 @@ class Cached(q.Node):
     ],
 )
 def test_nodes_that_share_a_variable_lose_points(kind: type[q.Node], name: str) -> None:
-    """As no two machines could: the run goes otherwise when each has its own."""
+    """Real machines cannot share a variable. The grade notices that the run differs when each node has its
+    own.
+    """
     grade = q.grade(kind, seeds=4, events=1000)
     judged = grade["no-sharing"]
     assert judged.verdict == "violated" and not grade.ok and grade.points < grade.of
@@ -183,7 +189,7 @@ def test_nodes_that_share_a_variable_lose_points(kind: type[q.Node], name: str) 
 
 @pytest.mark.slow
 def test_a_cache_costs_nothing() -> None:
-    """It makes no run go otherwise; nor is the class left changed."""
+    """A shared cache changes no run, so it costs no points. Grading leaves the class unchanged."""
     before = dict(vars(Cached))
     grade = q.grade(Cached, seeds=4, events=1000)
     assert "no-sharing" not in [p.name for p in grade.properties]

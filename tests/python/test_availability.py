@@ -16,7 +16,7 @@ BENCH = runpy.run_path(str(Path(__file__).parents[2] / "bench/availability.py"))
 @pytest.mark.parametrize("nodes", [3, 5])
 @pytest.mark.parametrize("mttf", BENCH["RATES"])
 def test_availability_is_what_the_formula_says(nodes, mttf):
-    """Once the time that elections took is taken off."""
+    """Availability matches the formula once the time of elections is discounted."""
     time, elections = BENCH["measured"](nodes, mttf, BENCH["MTTR"], failures=round(12000 / mttf))
     wanted = BENCH["formula"](nodes, mttf, BENCH["MTTR"])
     assert elections > 0
@@ -47,7 +47,7 @@ def test_reports_say_availability():
 
 
 def test_campaigns_end_what_fails_at_random():
-    """Or nobody could make progress in peace at the end."""
+    """Random failures stop before the end of a run; otherwise its progress could not be checked."""
     result = q.campaign("raft", seeds=10, nodes=3, plan=q.Plan.random("1s", "300ms", nodes=3))
     assert result.ok
 

@@ -9,7 +9,7 @@ from test_figures import silences
 
 
 class Shout(q.Node):
-    """Each node sends so many messages."""
+    """Each node sends a given number of messages."""
 
     judged_by = ""
     times = 1

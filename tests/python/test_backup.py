@@ -50,7 +50,7 @@ class Saved:
                 self.before = writer.acknowledged
                 self.told = r.backup(self.file)
                 between = writer.acknowledged
-                self.hand.kill(leader)  # what no longer answers is done without
+                self.hand.kill(leader)  # the backup must work without the old leader
                 self.again = r.backup(folder / "again.backup")
                 assert self.again.index >= self.told.index and between >= self.before
             writer.stop()
@@ -88,7 +88,7 @@ def test_a_new_cluster_has_all_that_was_acknowledged_before(saved: Saved) -> Non
             r.wait_leader(PATIENCE)
             found = dict(r.scan("k", "l"))
             assert found.items() >= {f"k{i}": f"v{i}" for i in range(saved.before)}.items()
-            assert {int(key[1:]) for key in found} == set(range(len(found)))  # a beginning
+            assert {int(key[1:]) for key in found} == set(range(len(found)))  # a prefix of the writes
             r.put("x", "1", timeout=PATIENCE)
             assert r.get("x") == "1"
             hand.kill(r.wait_leader(PATIENCE))
@@ -99,7 +99,7 @@ def test_a_new_cluster_has_all_that_was_acknowledged_before(saved: Saved) -> Non
 
 
 def damaged(saved: Saved, folder: Path) -> Iterator[tuple[Path, type[q.QuorateError], str]]:
-    """Files that are no sound backups, and what is said of them."""
+    """Invalid backup files, and their errors."""
     sound = saved.file.read_bytes()
     changed = {
         "front": (30, q.CorruptError, "damaged: its description cannot be read"),
@@ -159,5 +159,5 @@ def test_from_the_shell(saved: Saved, tmp_path: Path, capsys: pytest.CaptureFixt
     )
     assert made.returncode == 0 and "copy each to its host" in made.stdout, made.stderr
     assert sorted(p.name for p in (saved.file.parent / "fourth").iterdir()) == ["n1", "n2", "n3"]
-    assert main(["backup", "--config", str(saved.hand.file), str(tmp_path / "x")]) != 0  # nobody is up
+    assert main(["backup", "--config", str(saved.hand.file), str(tmp_path / "x")]) != 0  # no node is up
     assert not list(tmp_path.iterdir())

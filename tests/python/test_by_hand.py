@@ -23,7 +23,7 @@ from quorate.remote import node_command
 
 
 def test_what_nodes_by_hand_did_is_captured_and_replays(tmp_path: Path) -> None:
-    """After kill -9, a restart and a stop every step repeats, here from one folder for all."""
+    """After kill -9, a restart and a stop, every step replays. Here all nodes capture into one folder."""
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
@@ -34,7 +34,7 @@ def test_what_nodes_by_hand_did_is_captured_and_replays(tmp_path: Path) -> None:
         with hand.connect() as r:
             first = r.wait_leader(PATIENCE)
             r.put("x", "1")
-            assert r.get("x") == "1"  # answered in a later step: so that of the write is written down whole
+            assert r.get("x") == "1"  # answered in a later step, so the write's step is captured whole
             hand.kill(first)
             r.put("x", "2", timeout=PATIENCE)
             hand.start(first)
@@ -53,7 +53,7 @@ def test_what_nodes_by_hand_did_is_captured_and_replays(tmp_path: Path) -> None:
 
 
 def test_a_life_without_a_capture_is_seen(tmp_path: Path) -> None:
-    """All nodes ran without their captures in between: nothing is said of what clients were told."""
+    """All nodes ran without captures for a while, so the replay gives no verdict on the clients' history."""
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
@@ -63,7 +63,7 @@ def test_a_life_without_a_capture_is_seen(tmp_path: Path) -> None:
     whole = hand.file.read_text(encoding="utf-8")
     try:
         for text, value in ((whole, "1"), (whole.replace("capture =", "# "), "2"), (whole, "3")):
-            if text != hand.file.read_text(encoding="utf-8"):  # nobody may be at reading it
+            if text != hand.file.read_text(encoding="utf-8"):  # no node may be reading it
                 assert not hand.running
                 hand.file.write_text(text, encoding="utf-8")
             for node in (1, 2, 3):
@@ -89,7 +89,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
 
 
 def test_what_was_never_sent_is_said_to_be_so(hand: ByHand) -> None:
-    """Where no node could be reached, a write has certainly failed, and is not sent later either."""
+    """If no node could be reached, a write has certainly failed, and is not sent later either."""
     with hand.connect() as r:
         r.wait_leader(PATIENCE)
         r.put("x", "1")
@@ -105,7 +105,7 @@ def test_what_was_never_sent_is_said_to_be_so(hand: ByHand) -> None:
         assert r.get("x", timeout=PATIENCE) == "1"
         hand.pause()
         with pytest.raises(q.UnknownOutcome, match="may still be executed"):
-            r.put("x", "3", timeout=0.3)  # their kernels have taken it
+            r.put("x", "3", timeout=0.3)  # the paused nodes' kernels have received it
 
 
 def test_three_nodes_serve_and_survive_kill_and_restart(hand: ByHand) -> None:
@@ -142,7 +142,9 @@ def test_three_nodes_serve_and_survive_kill_and_restart(hand: ByHand) -> None:
 
 @pytest.mark.parametrize("protocol", ["floodset", "benor", "2pc", "bully"])
 def test_protocols_without_a_leader(tmp_path: Path, protocol: str) -> None:
-    """Nodes that were formatted begin at the beginning, also where nothing is ever written; once."""
+    """Formatted nodes start as new members, even if the protocol never writes. The format mark is used only
+    once.
+    """
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
@@ -160,7 +162,9 @@ def test_protocols_without_a_leader(tmp_path: Path, protocol: str) -> None:
 
 
 def test_its_waits_can_be_awaited(hand: ByHand) -> None:
-    """As those of every cluster: with ``aio.`` before their names."""
+    """A connection's waiting calls can be awaited, like those of every cluster, with ``aio.`` before their
+    names.
+    """
 
     async def work() -> None:
         async with hand.connect() as r:
@@ -174,7 +178,9 @@ def test_its_waits_can_be_awaited(hand: ByHand) -> None:
 
 
 def test_status_says_why_nobody_leads(hand: ByHand) -> None:
-    """Two of three nodes are gone: reads and writes say who answers and who is needed."""
+    """Two of three nodes are gone: the status and errors say how many nodes answer, and how many are
+    needed.
+    """
     with hand.connect() as r:
         r.wait_leader(PATIENCE)
         hand.kill(1)
@@ -187,7 +193,7 @@ def test_status_says_why_nobody_leads(hand: ByHand) -> None:
 
 
 def test_roles(hand: ByHand) -> None:
-    """Who may read may not write, and who may write may not break; the refusal says what is missing."""
+    """A reader may not write, and a writer may not inject faults. The refusal names the missing right."""
     with hand.connect("bob") as bob, hand.connect("carol") as carol:
         bob.put("x", "1", timeout=PATIENCE)
         assert carol.get("x") == "1"
@@ -202,7 +208,7 @@ def test_roles(hand: ByHand) -> None:
 
 
 def test_faults_and_stop(hand: ByHand) -> None:
-    """An admin breaks running nodes: each carries out what concerns it."""
+    """An admin injects faults into running nodes, and each node carries out its part."""
     with hand.connect() as r:
         leader = r.wait_leader(PATIENCE)
         r.put("x", "1")
@@ -232,11 +238,13 @@ def test_faults_and_stop(hand: ByHand) -> None:
             q.NodeDownError, match=r"n2: it does not answer: .*; the nodes that answer have received it"
         ):
             r.pause(2)
-        r.heal()  # which names nobody
+        r.heal()  # which names no node
 
 
 def test_wrong_key_is_refused_and_counted(hand: ByHand, tmp_path: Path) -> None:
-    """A stranger ends at the handshake, whatever his own file says; the nodes count him."""
+    """A client with an unknown key fails the handshake, whatever its own file says. The nodes count the
+    refusal.
+    """
     strange = tmp_path / "strange"
     shutil.copytree(hand.folder / "keys", strange / "keys")
     shutil.copy(hand.file, strange)
@@ -255,7 +263,7 @@ def test_wrong_key_is_refused_and_counted(hand: ByHand, tmp_path: Path) -> None:
 
 
 def test_a_removed_key_is_cut_off(hand: ByHand) -> None:
-    """A key that goes from the file is closed out of running nodes; the others stay."""
+    """A key that is removed from the file is disconnected from running nodes; the others stay."""
     with hand.connect() as alice, hand.connect("bob") as bob:
         bob.put("x", "1", timeout=PATIENCE)
         before = hand.file.read_text(encoding="utf-8")
@@ -278,7 +286,7 @@ def test_a_removed_key_is_cut_off(hand: ByHand) -> None:
 
 
 def test_a_key_that_is_added_later_is_let_in(hand: ByHand, tmp_path: Path) -> None:
-    """A client that was refused gets in when the nodes learn of his key, without connecting anew."""
+    """A refused client gets in when the nodes learn its key, without a new call of connect()."""
     before = hand.file.read_text(encoding="utf-8")
     with_dave = before + '[client.dave]\nrole = "write"\n'
     (tmp_path / "dave").mkdir()
@@ -293,7 +301,9 @@ def test_a_key_that_is_added_later_is_let_in(hand: ByHand, tmp_path: Path) -> No
 
 
 def test_a_node_with_a_stale_key_is_met_calmly(tmp_path: Path) -> None:
-    """Whose file has another key for it try about once a second; with the right one it is back as ever."""
+    """Peers whose file has another key for a node retry about once a second. With the right key the node
+    rejoins.
+    """
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
@@ -319,7 +329,7 @@ def test_a_node_with_a_stale_key_is_met_calmly(tmp_path: Path) -> None:
                     time.sleep(1.5)
                     return 0 < to_stale.status().nodes[2].refused - before <= 6
 
-                assert eventually(calm)  # once the others have seen that it is not just starting
+                assert eventually(calm)  # once the others have seen that the node is not merely starting
             assert eventually(lambda: "n3, or is stopped" in hand.said(1) + hand.said(2))
             hand.kill(3)
             hand.start(3)
@@ -329,8 +339,8 @@ def test_a_node_with_a_stale_key_is_met_calmly(tmp_path: Path) -> None:
 
 
 def test_a_second_start_and_an_empty_folder_are_refused(hand: ByHand) -> None:
-    """One process an address and a data folder, also where the file "lock" was removed; no node begins over
-    data, nor with nothing unless told that it is right.
+    """An address and a data folder take one process each, even if the file "lock" was removed. A node refuses
+    to format over data, and to start with an empty folder unless told to.
     """
     data = hand.folder / "data" / "n1"
     with hand.connect() as r:
@@ -354,7 +364,7 @@ def test_a_second_start_and_an_empty_folder_are_refused(hand: ByHand) -> None:
     ended = subprocess.run(node_command("format", hand.file, 1), capture_output=True, text=True, check=False)
     assert ended.returncode == 2
     assert "already holds a store" in ended.stderr
-    assert sorted(data.iterdir()) == before  # a mark left there would make the next start its first life
+    assert sorted(data.iterdir()) == before  # a format mark there would make the node start as a new member
     shutil.rmtree(hand.folder / "data" / "n1")
     ended = subprocess.run(node_command("run", hand.file, 1), capture_output=True, text=True, check=False)
     assert ended.returncode == 2
@@ -363,7 +373,9 @@ def test_a_second_start_and_an_empty_folder_are_refused(hand: ByHand) -> None:
 
 
 def test_a_node_that_lost_its_data_and_one_with_another_key_come_back(hand: ByHand) -> None:
-    """Told of the loss it catches up, and then its vote counts; a new key counts once all have it."""
+    """A node that is told of its lost data catches up, and then its vote counts. A new key works once all
+    nodes have it.
+    """
     with hand.connect() as r:
         r.put("x", "1", timeout=PATIENCE)
         hand.kill(1)
@@ -384,7 +396,9 @@ def test_a_node_that_lost_its_data_and_one_with_another_key_come_back(hand: ByHa
 
 
 def test_another_number_of_sessions_counts_for_all_at_once(hand: ByHand) -> None:
-    """Files that say so come one after the other; an entry of the log says from when on, for good."""
+    """The nodes' files change one after the other. A log entry then sets the new number of sessions for all
+    nodes, permanently.
+    """
     text = hand.file.read_text(encoding="utf-8")
     changed = hand.folder / "changed.toml"
     changed.write_text(text.replace("[cluster]", "[cluster]\nsessions = 2"), encoding="utf-8")
@@ -410,8 +424,8 @@ def test_another_number_of_sessions_counts_for_all_at_once(hand: ByHand) -> None
 
 
 def test_a_cluster_is_rebuilt_from_one_node(hand: ByHand) -> None:
-    """Two of three nodes are gone for good: the third one's data goes on in a new cluster. People are asked
-    first; an old folder does not take part any more.
+    """Two of three nodes are gone for good: the third one's data goes on in a new cluster. The command asks
+    for confirmation first; an old folder does not take part any more.
     """
     with hand.connect() as r:
         r.put("x", "1", timeout=PATIENCE)
@@ -451,7 +465,9 @@ def test_a_cluster_is_rebuilt_from_one_node(hand: ByHand) -> None:
 
 
 def test_damage_and_addresses_are_said(hand: ByHand) -> None:
-    """A damaged file, an address that is taken, one of another host: which, why, what to do; exit code 4."""
+    """A damaged file, an address in use, an address of another host: the error says which, why and what to
+    do. The exit code is 4.
+    """
 
     def run(node: int) -> str:
         command = node_command("run", hand.file, node)
@@ -470,7 +486,7 @@ def test_damage_and_addresses_are_said(hand: ByHand) -> None:
     ):
         hand.kill(1)
         spoil()
-        hand.start(1)  # its log says whose the folder is, so the rest comes from the others
+        hand.start(1)  # its log identifies the folder, so it fetches the rest from its peers
         assert eventually(lambda why=why: f"its data is damaged: {why}" in hand.said(1))
     text = hand.file.read_text(encoding="utf-8")
     port = re.findall(r"tcp://127.0.0.1:\d+", text)
@@ -484,7 +500,7 @@ def test_damage_and_addresses_are_said(hand: ByHand) -> None:
 
 @pytest.fixture
 def small(tmp_path: Path) -> Iterator[Path]:
-    """A file system of 24 MB, which is a node's log file and a half beside what it begins with."""
+    """A file system of 24 MB: room for a node's initial files, plus one and a half log files."""
     place = tmp_path / "small"
     place.mkdir()
     if subprocess.run(["mount", "-t", "tmpfs", "-o", "size=24m", "tmpfs", place], check=False).returncode:
@@ -494,14 +510,14 @@ def small(tmp_path: Path) -> Iterator[Path]:
 
 
 def move_data(hand: ByHand, node: int, place: Path) -> None:
-    """That node's folder, which is down, is there from now on."""
+    """Moves the data folder of a stopped node there."""
     data = hand.folder / "data" / f"n{node}"
     shutil.move(data, place)
     data.symlink_to(place / f"n{node}")
 
 
 def ballast(place: Path) -> Path:
-    """A file that takes all the room that is left there."""
+    """Creates a file that takes all remaining space there."""
     path = place / "ballast"
     with path.open("wb", buffering=0) as f, contextlib.suppress(OSError):
         while True:
@@ -510,9 +526,9 @@ def ballast(place: Path) -> Path:
 
 
 def test_a_full_disk_refuses_and_votes(hand: ByHand, small: Path) -> None:
-    """A leader whose disk is full makes room for another and goes on voting; the status says why. It stands
-    kill -9 and a start without any room, and takes part again by itself when the ballast goes. Whatever was
-    acknowledged is there.
+    """A leader whose disk is full gives way to another, and goes on voting; the status says why. It survives
+    kill -9 and a start without any space, and rejoins automatically when the ballast is deleted. No
+    acknowledged write is lost.
     """
     value = "x" * 32768
     with hand.connect() as r:
@@ -559,7 +575,9 @@ def test_a_full_disk_refuses_and_votes(hand: ByHand, small: Path) -> None:
 
 
 def test_a_disk_without_room_for_the_beginning(hand: ByHand) -> None:
-    """Nobody wrote anything wrong, so systemd is to try again: another code than that of a wrong file."""
+    """A full disk is no configuration error, so systemd should retry: the exit code differs from that of a
+    wrong file.
+    """
 
     def no_room() -> None:
         signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
@@ -575,7 +593,7 @@ def test_a_disk_without_room_for_the_beginning(hand: ByHand) -> None:
 
 
 def test_keys_are_kept_secret(hand: ByHand) -> None:
-    """A secret key is for its owner's eyes, and belongs to one node."""
+    """A secret key must be readable by its owner only, and belongs to one node."""
     key = hand.folder / "keys" / "alice.key"
     assert os.stat(key).st_mode & 0o777 == 0o600
     assert key.read_text().split("secret = ")[1].strip() not in hand.file.read_text()
@@ -607,7 +625,7 @@ BAD = [
     ('[cluster]\nname = "a"\nsessions = "many"', r"line 3: option 'sessions' takes an integer, not 'many'"),
 ]
 
-# Options that are sound one by one, and do not fit.
+# Options that are valid one by one, but not together.
 UNFIT = [
     ('machine = "kw"', r"there is no state machine 'kw'; did you mean 'kv'"),
     ('quorum = "most"', r"quorum"),
@@ -634,7 +652,7 @@ def test_check_finds_what_a_start_would_refuse(tmp_path: Path, lines: str, why: 
 
 @pytest.mark.parametrize(("text", "why"), BAD)
 def test_bad_files(tmp_path: Path, text: str, why: str) -> None:
-    """What is wrong with a cluster file is said with its name, its line and the reason."""
+    """An error in a cluster file is reported with the file's name, the line and the reason."""
     file = tmp_path / "cluster.toml"
     file.write_text(text, encoding="utf-8")
     with pytest.raises(q.ParseError, match=rf"cluster\.toml: .*{why}"):
@@ -647,7 +665,7 @@ def test_missing_file(tmp_path: Path) -> None:
 
 
 def test_what_is_read_and_written_is_toml(tmp_path: Path) -> None:
-    """What our reader takes, and what keygen makes of it, any TOML reader takes."""
+    """Any TOML reader accepts the files that our reader accepts, and those that keygen writes."""
     tomllib = pytest.importorskip("tomllib")
     corpus = Path(__file__).parents[1] / "fuzz" / "corpus" / "fuzz_deploy_file"
     text = (corpus / "whole.toml").read_text(encoding="utf-8")
@@ -728,7 +746,7 @@ def test_command_line(hand: ByHand) -> None:
 
 
 def test_what_nodes_by_hand_hold_is_told(tmp_path: Path) -> None:
-    """Each node's own value and log, to whoever may read."""
+    """Any client that may read can see each node's own value and log."""
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
@@ -752,7 +770,7 @@ def test_what_nodes_by_hand_hold_is_told(tmp_path: Path) -> None:
 
 
 def test_nodes_by_hand_are_diagnosed(tmp_path: Path) -> None:
-    """By what they hear of each other: a dead node, and a link that loses everything."""
+    """The nodes' heartbeats reveal a dead node, and a link that loses everything."""
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
@@ -762,7 +780,7 @@ def test_nodes_by_hand_are_diagnosed(tmp_path: Path) -> None:
         with hand.connect() as r:
             assert eventually(lambda: r.leader and not r.diagnose()), r.diagnose()
             told = " ".join(event.text for event in r.last_events(1, 300))
-            assert " n2 " in told and " n4 " not in told  # of 64 places for nodes three are taken
+            assert " n2 " in told and " n4 " not in told  # only three of the 64 places for nodes are in use
             r.loss(1, (1, 2))
             assert eventually(
                 lambda: [(f.what, f.from_, f.to) for f in r.diagnose()] == [("cut", (1,), (2,))]

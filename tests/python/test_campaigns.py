@@ -17,7 +17,9 @@ def test_a_mistake_is_caught_by_its_property_and_its_run_replays():
 
 @pytest.mark.slow
 def test_a_failing_run_is_made_small():
-    """The same property is violated under fewer faults, sooner; what does not fail, or not so, is refused."""
+    """The shrunk run violates the same property sooner, with fewer faults. A run that does not fail, or not
+    in that way, is refused.
+    """
     violation = q.campaign("raft", seeds=40, bug="vote-before-sync").violations[0]
     small = q.shrink(violation.run)
     assert small["shrunk"]["to"] == len(small["plan"]["directives"]) < small["shrunk"]["from"]
@@ -43,14 +45,14 @@ def test_beyond_the_fault_model_the_broken_assumption_is_named():
     lied = [v for v in result.violations if v.assumption["broken_by"] == "lie"]
     assert lied and lied[0].assumption["assumes"] == "no node is Byzantine" and lied[0].assumption["time"] > 0
     assert "assumption broken by lie at" in str(result)
-    # A majority without its disks makes no progress, but says nothing wrong.
+    # A majority without its disks makes no progress, but violates nothing.
     wiped = [run["assumption"] for run in result.stuck if run["assumption"]["broken_by"] == "crash"]
     assert wiped and wiped[0]["assumes"] == "at most a minority has lost its disks and not yet caught up"
     assert "makes no progress; assumption broken by crash at" in str(result)
 
 
 def test_a_plan_that_never_ends():
-    """It is cancelled before a run is asked for progress."""
+    """An endless plan is cancelled before the run's progress is checked."""
     plan = q.Plan().every("200ms", "crash", node="all", for_="100ms")
     result = q.campaign("raft", seeds=8, plan=plan)
     assert result.ok and not result.stuck

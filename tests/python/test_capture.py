@@ -1,4 +1,4 @@
-"""Captures of live nodes: whatever kills them, the replay does in every step what they did."""
+"""Captures of live nodes: however the nodes are killed, the replay reproduces each of their steps."""
 
 from __future__ import annotations
 
@@ -31,8 +31,9 @@ def live(folder: Path, transport: str = "tcp", **more: Any) -> q.Cluster:
 
 
 def whole(folder: Path, incarnations: int, operations: int = 0) -> q.CaptureReplay:
-    """Nothing differs or is missing; only a kill's last steps could not be compared. So many operations, or
-    more, of clients are judged."""
+    """Asserts that no step differs or is missing, except the last steps before a kill, and that at least that
+    many client operations are judged.
+    """
     replayed = q.replay(folder)
     assert replayed.verdict == "ok", str(replayed)
     lives = [one for node in replayed.nodes for one in node["incarnations"]]
@@ -62,7 +63,7 @@ def test_kills_and_pauses_replay(tmp_path: Path, transport: str) -> None:
         c.restart(leader)
         c.load(clients=4, operations=100)
         assert c.check().verdict == "ok"
-        status = c.status().nodes[leader - 1]  # in its third life, however little that has written yet
+        status = c.status().nodes[leader - 1]  # after two restarts, however little it has written since
         assert status.capture["bytes"] > 10000 and status.capture["lost"] == 0
     replayed = whole(folder, 5, 400)
     assert replayed.history["operations"] == 400 and "400 client operations: " in str(replayed)
@@ -77,7 +78,7 @@ def test_kills_and_pauses_replay(tmp_path: Path, transport: str) -> None:
 
 
 def test_a_majority_killed_from_outside(tmp_path: Path) -> None:
-    """All nodes but one die at once, in the middle of whatever they do."""
+    """All nodes except one die at once, in the middle of whatever they do."""
     folder = tmp_path / "capture"
     with live(folder) as c:
         c.wait_leader()
@@ -97,8 +98,9 @@ def test_a_majority_killed_from_outside(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("transport", ["inproc", "tcp"])
 def test_checkpoints_and_kills_replay(tmp_path: Path, transport: str) -> None:
-    """Checkpoints that a thread saves, every few entries, and snapshots for who was away: when each became
-    durable is replayed, and a kill may come before that or behind it."""
+    """A thread saves checkpoints every few entries, and lagging nodes get snapshots. The replay reproduces
+    when each became durable, whether a kill came before or after that.
+    """
     folder = tmp_path / "capture"
     options = {"snapshot_threshold": 12, "snapshot_keep": 4, "disk": "folder", "data": str(tmp_path / "data")}
     with live(folder, transport, **options) as c:
@@ -117,7 +119,7 @@ def test_checkpoints_and_kills_replay(tmp_path: Path, transport: str) -> None:
 
 
 def test_the_command_line(tmp_path: Path) -> None:
-    """0: all the same; 4: a step differs; 3: a part is missing. What is printed says which."""
+    """Exit code 0: all steps match; 4: a step differs; 3: a part is missing. The output says which."""
     folder = tmp_path / "capture"
     with live(folder) as c:
         c.wait_leader()
@@ -172,7 +174,7 @@ def test_what_cannot_be_captured(tmp_path: Path) -> None:
 
 
 def test_a_capture_that_stops_is_said(tmp_path: Path) -> None:
-    """Budgets are used up: the nodes and clients go on, and log, status and replay say what is missing."""
+    """When budgets are used up, nodes and clients go on. Log, status and replay say what is missing."""
     folder, log = tmp_path / "capture", tmp_path / "log"
     with live(folder, "inproc", capture_size="8MiB", log=f"warn:{log}", metrics=0, disk="memory") as c:
         c.wait_leader()
@@ -208,7 +210,9 @@ os.kill(os.getpid(), signal.SIGKILL)
 
 
 def test_a_killed_owner_leaves_a_capture(tmp_path: Path) -> None:
-    """With the owner every node dies at once, and nobody ends the files: what is in them replays."""
+    """Killing the owner kills every node at once, and the files are never closed. Their contents still
+    replay.
+    """
     folder = tmp_path / "capture"
     done = subprocess.run([sys.executable, "-c", OWNER, str(folder)], timeout=600)
     assert done.returncode == -signal.SIGKILL
@@ -243,7 +247,7 @@ def test_a_captured_soak_replays(tmp_path: Path) -> None:
 
 
 def test_stale_reads_are_captured_as_such(tmp_path):
-    """What they tell is no violation, live or replayed."""
+    """Stale reads are no violation, live or replayed."""
     with PatientCluster("raft", nodes=3, runtime="live", capture=str(tmp_path / "run")) as c:
         c.wait_leader()
         c.load(clients=6, operations=1000, keys=2, read={"stale": 1, "linearizable": 1})

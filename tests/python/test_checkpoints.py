@@ -1,4 +1,4 @@
-"""Checkpoints when somebody wants them, and by the clock: simulated, live, among crashes."""
+"""Checkpoints on request and on a timer: simulated, live, and with crashes."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ def quorate(*arguments: object, cwd: Path | None = None) -> subprocess.Completed
 
 
 def spoken(done: subprocess.CompletedProcess[str], code: int) -> dict:
-    """The one object on standard output, after the exit code was looked at."""
+    """Checks the exit code, and returns the one JSON object on standard output."""
     assert done.returncode == code, (done.returncode, done.stdout, done.stderr)
     assert done.stdout.count("\n") == 1
     return json.loads(done.stdout)
@@ -93,7 +93,7 @@ def test_run_without_check_or_with_a_failure(tmp_path):
 
 
 def test_a_slip_of_the_finger_gets_a_hint():
-    """Commands and flags name the nearest that there is; the program alone lists its commands."""
+    """A misspelt command or flag gets the nearest name. The program without arguments lists its commands."""
     alone = quorate()
     assert alone.returncode == 2 and all(word in alone.stderr for word in ("campaign", "check", "view"))
     assert "no command 'campain'; did you mean 'campaign'?" in quorate("campain").stderr
@@ -125,7 +125,7 @@ def test_run_lua_gives_the_hash_of_python(tmp_path):
 
 
 def test_run_finds_the_lua_that_loads_the_module(tmp_path, monkeypatch, capfd):
-    """The first interpreter stands for one of another version."""
+    """The first interpreter simulates a Lua of another version."""
     for name, value in lua_environment().items():
         monkeypatch.setenv(name, value)
     lua, script = shutil.which("lua5.4"), tmp_path / "s.lua"
@@ -236,14 +236,14 @@ def test_a_file_that_cannot_be_graded(text: str, tmp_path: Path, capsys: pytest.
 
 
 def test_what_there_is_not_is_said(capsys: pytest.CaptureFixture[str]):
-    """A protocol without a list of mistakes because there is none; a demo without clients."""
+    """Errors for the mistakes of an unknown protocol, and for a demo without clients."""
     assert main(["bugs", "ralf"]) == 2 and "did you mean 'raft'" in capsys.readouterr().err
     assert main(["bugs", "museum"]) == main(["bugs", "raft"]) == 0
     assert main(["demo", "--clients", "0"]) == 2 and "at least 1 client, not 0" in capsys.readouterr().err
 
 
 def test_options_show_what_may_be_chosen():
-    """Behind the help of an option that is a choice."""
+    """The choices of an option are listed after its help."""
     printed = quorate("options", "2pc").stdout
     assert "how delays are distributed (constant, uniform, normal, exponential, pareto)" in printed
     assert "participant-initiated" in printed
@@ -282,7 +282,7 @@ def test_usage_errors(arguments):
 
 
 def test_help_and_version_are_everywhere():
-    """As options and as commands, of every command, and of the program that needs no Python."""
+    """Help and version work as options and as commands, for every command, and for quorate-node."""
     version = f"quorate {q.__version__}\n"
     for words in (["--version"], ["version"], ["get", "--version"], ["run", "--version"]):
         assert quorate(*words).stdout == version
@@ -309,7 +309,7 @@ COMPLETED = {
 
 
 def test_completion_in_bash(tmp_path):
-    """What a tab makes of the beginning of a word."""
+    """Tab completion of the beginning of a word."""
     (tmp_path / "complete").write_text(quorate("completion", "bash").stdout)
     (tmp_path / "some.run.json").touch()
     lines = ["source ./complete"]
@@ -324,7 +324,7 @@ def test_completion_in_bash(tmp_path):
 
 
 def test_a_bar_is_drawn_where_a_line_can_be_drawn_anew(monkeypatch):
-    """Not in a dumb terminal, nor where nobody says what it is."""
+    """No bar is drawn in a dumb terminal, or if TERM is not set."""
     monkeypatch.setattr(sys.stderr, "isatty", lambda: True, raising=False)
     monkeypatch.delitem(sys.modules, "ipykernel", raising=False)  # in a notebook there is always one
     for name, drawn in (("xterm", True), ("dumb", False), (None, False)):

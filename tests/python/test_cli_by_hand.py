@@ -27,7 +27,9 @@ def said(hand: ByHand, *words: str, given: bytes = b"", **environment: str) -> t
 
 
 def test_a_missing_key(hand: ByHand) -> None:
-    """As released; or, with --fail, nothing and 1, also as JSON."""
+    """A missing key prints "(nothing)", as in earlier releases. With --fail the exit code is 1, also with
+    --json.
+    """
     assert eventually(lambda: said(hand, "health")[0] == 0)
     assert said(hand, "get", "none") == (0, b"(nothing)\n", "")
     assert said(hand, "get", "none", "--raw") == (0, b"", "")
@@ -71,7 +73,7 @@ def test_scan_and_delete(hand: ByHand) -> None:
 
 
 def test_the_key_has_a_default(hand: ByHand) -> None:
-    """$QUORATE_KEY, or the only client's that is there; the file may be elsewhere."""
+    """The default key is $QUORATE_KEY, or that of the only client. The cluster file may be elsewhere."""
     elsewhere = hand.folder / "elsewhere"
     (elsewhere / "keys").mkdir(parents=True)
     (elsewhere / "cluster.toml").write_bytes(hand.file.read_bytes())
@@ -93,7 +95,7 @@ def test_the_key_has_a_default(hand: ByHand) -> None:
 
 
 def test_health_and_status(hand: ByHand) -> None:
-    """What a load balancer asks; and a status that fails where nobody answers."""
+    """`health` is for load balancers. `status --fail` fails if no node answers."""
     code, out, _ = said(hand, "health", "--id", "2")
     assert code == 0 and out.startswith(b"n2: ") and b"leads" in out
     assert said(hand, "health", "--id", "9")[0] == 2

@@ -7,7 +7,7 @@ import quorate as q
 
 
 def test_the_main_job():
-    """The script at the head of the project's description, as it stands there."""
+    """The script at the top of the project's description, word for word."""
     with q.Cluster("raft", nodes=5, seed=7) as c:
         old = c.wait_leader()
         first = c.propose("x = 1")
@@ -90,7 +90,7 @@ def test_batches_and_latencies():
 
 
 def test_pending_operations_overlap():
-    """Two clients have operations under way at the same time; a third look needs no time."""
+    """Two clients have operations in progress at the same time."""
     with q.Cluster("raft", seed=2) as c:
         c.wait_leader()
         one, other = c.client(), c.client()
@@ -107,7 +107,7 @@ def test_pending_operations_overlap():
 
 
 def test_awaitables():
-    """The same in an event loop: tasks share the cluster's time."""
+    """The same in an event loop: tasks share the cluster's clock."""
 
     async def writer(c: q.Cluster, name: str) -> None:
         client = c.client()
@@ -168,7 +168,7 @@ def test_every_fault_verb():
 
 
 def test_a_timeout_that_messages_outlast_is_said():
-    """By what its own messages took; not where they fit."""
+    """A note warns if the run's own round trips are too long for the timeout, and only then."""
     for delay, notes in (("1ms", 0), ("20ms", 1)):
         with q.Cluster("raft", election_timeout="100ms", delay=delay, jitter=0) as c:
             c.run(2)
@@ -177,7 +177,7 @@ def test_a_timeout_that_messages_outlast_is_said():
 
 
 def test_a_cluster_goes_back_to_a_fork():
-    """As often as one likes, with its clients; and only to one of its own."""
+    """A cluster can roll back any number of times, with its clients, but only to one of its own forks."""
     with q.Cluster("raft", nodes=3, seed=5) as c, q.Cluster("raft", nodes=3, seed=6) as other:
         kv = c.client()
         kv.put("k", "before")
@@ -218,7 +218,7 @@ def test_fork_is_independent():
 
 
 def test_run_until_text_or_function():
-    """A condition is text for C, or a function of the cluster looked at now and then."""
+    """A condition is a text that the core evaluates, or a function of the cluster that is polled."""
     with q.Cluster("raft", nodes=3) as c:
         c.run_until("commit >= 1")
         c.run_until(lambda c: c.now > 1.0, timeout=5)
@@ -297,7 +297,9 @@ def test_a_narrow_link_holds_messages_up():
 
 @pytest.mark.parametrize("protocol", ["paxos", "benor", "2pc", "timestamp", "chain-replication"])
 def test_another_protocol_takes_the_same_script(protocol):
-    """A load that it does not take is told what to say instead; an option of another one, whose it is."""
+    """An unsupported load gets an error that says what to use instead. The error for another protocol's
+    option names that protocol.
+    """
     with q.Cluster(protocol) as c:
         try:
             report = c.load(clients=2, operations=20)
@@ -310,7 +312,7 @@ def test_another_protocol_takes_the_same_script(protocol):
 
 
 def test_nobody_is_no_node():
-    """`c.leader` is None for a while behind a crash; then nobody else is hit instead."""
+    """`c.leader` is None for a while after a crash. A fault on None is refused, and hits no other node."""
     with q.Cluster("raft") as c:
         for fault in (c.crash, c.isolate, c.pause):
             with pytest.raises(q.ArgumentError, match="`leader` has no value while there is no leader"):

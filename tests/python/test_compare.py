@@ -1,4 +1,4 @@
-"""What protocols cost: figures that follow from how a protocol works, and that do not depend on who asks."""
+"""What protocols cost: figures that follow from how a protocol works."""
 
 import pytest
 import quorate as q

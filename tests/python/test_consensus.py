@@ -1,4 +1,4 @@
-"""Consensus protocols: proposing everywhere at once, the ballots of a run, the examples as they stand."""
+"""Consensus protocols: proposing at all nodes at once, the ballots of a run, and the examples."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ PROTOCOLS = ["paxos", "floodset", "benor"]
 
 
 def lua_environment() -> dict[str, str]:
-    """Where Lua finds the sources and the built module; skips where there is none."""
+    """The environment in which Lua finds the sources and the built module. Skips if the module is not
+    built.
+    """
     module = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")) / "lua"
     if not shutil.which("lua5.4") or not (module / "quorate/core.so").exists():
         pytest.skip("no lua5.4, or the Lua module is not built")
@@ -35,7 +37,7 @@ def printed(command: list[str], **environment: str) -> str:
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_rivals_are_told_one_value(protocol: str):
-    """In each instance, all who proposed there are told the same value, and one of them proposed it."""
+    """In each instance all proposers are told the same value, and one of them proposed it."""
     with q.Cluster(protocol, nodes=4, seed=2) as c:
         told: dict[int, bytes] = {}
         proposed: set[bytes] = set()
@@ -69,7 +71,7 @@ def test_ballots():
 
 
 def test_a_node_that_takes_no_proposals_says_so():
-    """Roles apart: an acceptor refuses, and names a node that takes proposals."""
+    """With separate roles an acceptor refuses a proposal, and names a node that takes proposals."""
     with q.Cluster("paxos", nodes=5, acceptors=3) as c:
         with pytest.raises(q.NotLeaderError, match=r"n5 takes no proposals.*propose at n1"):
             c.propose("x", node=5)

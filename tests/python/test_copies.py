@@ -1,4 +1,4 @@
-"""Hosts and folders that were copied: copies change nothing, and what ran on its own is kept out."""
+"""Hosts and folders that were copied: copies change nothing, and a copy that has diverged is kept out."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class Copied(ByHand):
 
 
 def test_clones_that_nobody_reaches(tmp_path: Path) -> None:
-    """They call the nodes of the cluster, with the nodes' own keys and data, and have to wait."""
+    """Clones contact the cluster's nodes with those nodes' own keys and data, and have to wait."""
     (tmp_path / "hosts").mkdir()
     hand = ByHand(tmp_path / "hosts")
     try:
@@ -82,8 +82,9 @@ def rebuild_from_what_agrees(hand: ByHand, tmp_path: Path) -> None:
 
 
 def test_a_copy_that_ran_apart(tmp_path: Path) -> None:
-    """The cluster is copied while it is down, both go on, and one disk of the copy comes to the cluster. Both
-    have a term of the same number from the same entry on, and the copy has the longer log."""
+    """The cluster is copied while it is down, both copies go on, and then one disk of the copy is put into
+    the cluster. Both have the same term number from the same entry on, and the copy has the longer log.
+    """
     (tmp_path / "production").mkdir()
     hand = ByHand(tmp_path / "production")
     try:
@@ -117,7 +118,7 @@ def test_a_copy_that_ran_apart(tmp_path: Path) -> None:
                 hand.kill(node)
                 hand.start(node)
             assert eventually(lambda: [n.up for n in r.status().nodes] == [True, True, False])
-            hand.kill(2)  # n1 has not applied anything again, and yet its word keeps the copy out
+            hand.kill(2)  # n1 has applied nothing since its restart, but its answer still keeps the copy out
             time.sleep(3)
             assert not r.status().nodes[2].up
             hand.file.write_text(quietly)

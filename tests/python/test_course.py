@@ -19,7 +19,8 @@ from matplotlib import pyplot as plt  # noqa: E402
 ROOT = Path(__file__).resolve().parents[2]
 COURSE = ROOT / "examples" / "course"
 
-# What the class sees first, and what a later cell makes of it: printed, shown, or a picture's title.
+# The failure that a lesson shows first, and what a later cell makes of it: printed, shown, or a picture's
+# title.
 SHOWN = {
     "01-clocks-and-order": ["n2 keeps .*the author's.*800", "n1 keeps .*the editor's.*2"],
     "02-heartbeats-and-timers": [r"declared dead \d\d times", "<td.*>phi</td>"],
@@ -53,7 +54,8 @@ def texts_of(figure: Any) -> str:
 
 def run(cells: list[dict[str, Any]]) -> str:
     """Runs code cells as a kernel does, but in this process, which is quicker. Gives what they show last, as
-    HTML where it has any, and the words of their pictures. A build without the page to play with runs on.
+    HTML where it has any, and the words of their pictures. It also works in a build without the page of
+    `quorate play`.
     """
     names: dict[str, Any] = {"__name__": "__main__"}
     shown = []
@@ -75,7 +77,7 @@ def run(cells: list[dict[str, Any]]) -> str:
 
 
 def test_the_page_lists_every_lesson() -> None:
-    """In their order."""
+    """The page lists the lessons in order."""
     lessons = re.findall(r"\]\((.*?)\.ipynb\)", (COURSE / "README.md").read_text(encoding="utf-8"))
     assert lessons == sorted(path.stem for path in COURSE.glob("*.ipynb")) == list(SHOWN)
 
@@ -83,7 +85,7 @@ def test_the_page_lists_every_lesson() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("lesson", SHOWN)
 def test_lesson(lesson: str, capsys: pytest.CaptureFixture[str]) -> None:
-    """It shows what it speaks of, in some seconds of work, and is stored without outputs."""
+    """A lesson shows what it describes, within some seconds of work, and is stored without outputs."""
     cells = json.loads((COURSE / f"{lesson}.ipynb").read_text(encoding="utf-8"))["cells"]
     code = [cell for cell in cells if cell["cell_type"] == "code"]
     assert all(not cell["outputs"] and cell["execution_count"] is None for cell in code)
@@ -109,7 +111,7 @@ def test_challenges() -> None:
 
 
 def test_in_a_kernel() -> None:
-    """One of them as people run it."""
+    """One lesson in a real kernel."""
     nbformat, nbclient = pytest.importorskip("nbformat"), pytest.importorskip("nbclient")
     pytest.importorskip("ipykernel")
     notebook = nbformat.read(COURSE / "08-two-phase-commit.ipynb", as_version=4)

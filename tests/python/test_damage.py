@@ -55,7 +55,9 @@ def test_a_simulated_member_says_what_it_takes_from_its_peers() -> None:
 
 
 def test_scripts_hear_that_their_store_is_damaged() -> None:
-    """A script whose fault model stands a lost disk starts with what is sound; others stay down, named."""
+    """A script whose fault model tolerates a lost disk starts with the intact data. Other scripts stay down,
+    with the reason.
+    """
 
     class Keeper(q.Node):
         fault_model: ClassVar = {"crash_wipes": True}
@@ -96,7 +98,9 @@ def test_campaigns_draw_damage_when_asked(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("transport", ["inproc", "tcp"])
 def test_live_members_catch_up(tmp_path: Path, transport: str) -> None:
-    """By a plan, and by bytes that change in the folder; every acknowledged write is there; it replays."""
+    """The damage comes from a plan, and from changed bytes in the folder. Every acknowledged write is there,
+    and the capture replays.
+    """
     data, folder = tmp_path / "data", tmp_path / "capture"
     try:
         made = live(folder, transport, disk="folder", data=str(data))
@@ -129,7 +133,9 @@ def test_live_members_catch_up(tmp_path: Path, transport: str) -> None:
 
 
 def test_by_hand(tmp_path: Path) -> None:
-    """It starts without any flag, and says what it lost until it has caught up; then its word counts."""
+    """The damaged node starts without any flag, and reports its loss until it has caught up. Then it counts
+    again.
+    """
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
@@ -159,7 +165,7 @@ def test_by_hand(tmp_path: Path) -> None:
 
 
 def test_a_single_node_by_hand_halts(tmp_path: Path) -> None:
-    """It has no peers: the record is named, nothing is changed, and a sound copy starts."""
+    """A node without peers halts and names the record. It changes nothing, and an intact copy starts."""
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:

@@ -1,4 +1,4 @@
-"""Nodes that fail by and by; bench/decline.py has the long version."""
+"""Nodes that fail gradually; bench/decline.py has the long version."""
 
 from __future__ import annotations
 
@@ -70,7 +70,7 @@ def test_plans_wear_nodes_down():
     ("transport", "strain", "end"), [("inproc", "hog", "paused"), ("tcp", "leak", "down")]
 )
 def test_live_nodes_read_their_machine(transport, strain, end):
-    """The system's own figures, and what a plan adds to them."""
+    """Live nodes report the system's own figures, plus what a plan adds."""
     options = {
         "transport": transport,
         "detector_interval": "50ms",

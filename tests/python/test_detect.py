@@ -204,7 +204,9 @@ def test_whole_nanoseconds_are_exact():
 
 
 def test_datetimes():
-    """Of Python, NumPy and pandas, with a zone and without, one and many: all the same instants."""
+    """Datetimes of Python, NumPy and pandas, with and without a zone, single and in arrays, give equal
+    instants.
+    """
     pd = pytest.importorskip("pandas")
     index = pd.to_datetime(of_a_second(), unit="s", utc=True)
     plain = [t.to_pydatetime() for t in index]
@@ -231,7 +233,7 @@ def test_datetimes():
 
 
 def test_times_with_a_zone_and_without_are_not_mixed():
-    """They would be hours apart, and no error."""
+    """Mixed, they would silently be hours apart."""
     pd = pytest.importorskip("pandas")
     index = pd.to_datetime(of_a_second(), unit="s", utc=True)
     last = index[-1].tz_convert("Europe/Berlin")
@@ -270,7 +272,9 @@ def test_what_is_no_time():
 
 @pytest.mark.quick  # the check for live clusters would come between the caller and the warning
 def test_figures_that_cannot_be_seconds():
-    """One warning, at the user's line, where nearly every arrival is a mistake, or nobody waits so long."""
+    """One warning, at the user's line, if nearly every arrival is suspected or a timeout is implausibly
+    long.
+    """
     ms = [100.0 * i for i in range(5000)]
     for f in (lambda: q.measure(q.PhiDetector(), ms, end=ms[-1]), lambda: q.NfdEDetector().observe_many(ms)):
         with pytest.warns(
@@ -294,7 +298,7 @@ def test_no_warning_without_a_reason(recwarn: pytest.WarningsRecorder):
 
 
 def test_arrivals_as_dates_are_exact() -> None:
-    """Nanoseconds since 1970 are more than a double holds: the last arrival would lie behind itself."""
+    """Nanoseconds since 1970 do not fit a double: rounded, the last arrival would come after its own time."""
     pandas = pytest.importorskip("pandas")
     times = pandas.Series(pandas.date_range("2026-01-01T00:00:00.123456789Z", periods=50, freq="1003ms"))
     for periods in range(20, 50):
@@ -303,7 +307,7 @@ def test_arrivals_as_dates_are_exact() -> None:
 
 
 def test_labels_are_no_text():
-    """Every text is true."""
+    """Any non-empty text would count as True, so text is refused."""
     mixture = q.GaussianMixture(components=2, dimensions=1).fit([[0.1], [0.2], [0.9], [0.8]])
     with pytest.raises(q.WrongTypeError, match="not the text 'no'"):
         mixture.label_by([[0.1], [0.9]], ["no", "yes"])

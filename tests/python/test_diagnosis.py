@@ -1,4 +1,4 @@
-"""A cluster's diagnosis, held against what was done to it; bench/diagnosis.py has the long version."""
+"""A cluster's diagnosis, compared with the injected faults; bench/diagnosis.py has the long version."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The pictures of the documentation are what the runs that they are drawn from look like now."""
+"""The pictures in the documentation match the runs that they are drawn from."""
 
 import importlib.util
 import re
@@ -20,7 +20,7 @@ def _diagrams():
 
 @pytest.mark.parametrize(("name", "draw"), _diagrams().items(), ids=list(_diagrams()))
 def test_a_diagram_is_up_to_date(name, draw):
-    """If not: python docs/diagrams.py."""
+    """If this fails, run python docs/diagrams.py."""
     assert (DOCS / "diagrams" / f"{name}.svg").read_text(encoding="utf-8") == draw()
 
 
@@ -30,7 +30,7 @@ def test_the_pages_show_every_diagram_and_no_other():
 
 
 def test_the_picture_of_the_readme_is_what_the_demo_draws(tmp_path):
-    """If not: quorate demo --picture docs/demo.svg."""
+    """If this fails, run quorate demo --picture docs/demo.svg."""
     drawn = tmp_path / "demo.svg"
     command = [sys.executable, "-m", "quorate", "demo", "--picture", str(drawn)]
     subprocess.run(command, check=True, capture_output=True)

@@ -30,7 +30,7 @@ def text(page: Path) -> str:
 
 
 def command_lines(page: Path) -> Iterator[str]:
-    """Every `quorate ...` of the page, in blocks and within sentences, without what stands behind a #."""
+    """Every `quorate ...` of the page, in blocks and within sentences, without comments after a #."""
     shown = [line for block in re.findall(SHELL, text(page), re.M | re.S) for line in block.splitlines()]
     shown += re.findall(r"`(quorate [^`]+)`", text(page).replace("\n", " "))
     for line in (line.removeprefix(".venv/bin/") for line in shown):
@@ -48,7 +48,7 @@ def test_command_lines_are_ones(page: Path) -> None:
             with contextlib.redirect_stderr(io.StringIO()) as said:
                 arguments.parse_args(words)
         except SystemExit:
-            # One that is only named stands for its help: `quorate grade`.
+            # A command that is only mentioned lacks its arguments: `quorate grade`.
             assert len(words) == 1 and "required" in said.getvalue(), f"{line}: {said.getvalue()}"
 
 
@@ -62,14 +62,14 @@ def lua(program: str, folder: Path) -> list[str]:
 
 
 def test_the_types_of_lua_are_current() -> None:
-    """Editors get what docs/reference/lua.md says: python docs/lua.py."""
+    """The types for editors match docs/reference/lua.md. If not, run python docs/lua.py."""
     there = text(ROOT / "lua/quorate/reference.meta.lua")
     assert runpy.run_path(str(ROOT / "docs/lua.py"))["meta"]() == there
 
 
 @pytest.mark.parametrize("name", ["python", "options"])
 def test_generated_references_are_current(name: str) -> None:
-    """If not: python docs/python.py, python docs/options.py."""
+    """If this fails, run python docs/python.py and python docs/options.py."""
     written = runpy.run_path(str(ROOT / f"docs/{name}.py"))["page"]()
     current = written == text(ROOT / f"docs/reference/{name}.md")  # pytest's diff of such texts takes minutes
     assert current, f"docs/reference/{name}.md is out of date: run python docs/{name}.py"
@@ -120,7 +120,7 @@ def test_the_lua_reference_names_what_there_is(tmp_path: Path) -> None:
 
 
 def test_lines_fit_a_screen() -> None:
-    """128 characters, but for tables."""
+    """Lines have at most 128 characters, except in tables."""
     for page in MANUAL:
         long = [line for line in text(page).splitlines() if len(line) > 128 and not line.startswith("|")]
         assert not long, f"{page.name}: {long[0]}"
@@ -136,7 +136,7 @@ def test_lua_blocks_run(page: Path, tmp_path: Path) -> None:
 
 
 def test_the_cluster_file_is_one(tmp_path: Path) -> None:
-    """keygen, check and format take it as it is printed, but for where it keeps its data."""
+    """keygen, check and format accept the file as printed, except for its data folder."""
     [file] = blocks(DEPLOY, "toml")
     written = tmp_path / "cluster.toml"
     written.write_text(file.replace("/var/lib/quorate", str(tmp_path / "data")), encoding="utf-8")
@@ -158,7 +158,9 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
 def test_nodes_by_hand_as_the_page_uses_them(
     hand: ByHand, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """Its blocks in their order: the commands, Python, Lua; and how long clients wait when a leader goes."""
+    """The page's blocks run in order: the commands, Python, Lua. Also checks how long clients wait when a
+    leader fails.
+    """
     monkeypatch.chdir(hand.folder)
     with hand.connect() as r:
         r.wait_leader()
@@ -167,7 +169,7 @@ def test_nodes_by_hand_as_the_page_uses_them(
     for line in commands.splitlines():
         words = shlex.split(line, comments=True)[1:]
         assert main(words) == 0, line
-        if words[0] == "fault":  # what it paused goes on
+        if words[0] == "fault":  # resumes what the command paused
             resumed = [*words[:-1], words[-1].replace("pause", "resume")]
             assert eventually(lambda: main(resumed) == 0)  # noqa: B023
     assert "n3 stops" in capsys.readouterr().out

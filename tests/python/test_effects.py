@@ -1,8 +1,8 @@
-"""What is accepted has an effect; else it is refused, or a warning says that it has none.
+"""Every accepted input has an effect; otherwise it is refused, or a warning says that it has no effect.
 
-The published tables say what there is, so a new option, or a new field of a plan, is tried without a change
-here: two of its values must give two runs. What cannot show in a short simulated run stands below, with the
-reason.
+The published tables list the inputs, so a new option or plan field is tried without a change here: two of its
+values must give two different runs. Inputs that cannot show in a short simulated run are listed below, with
+the reason.
 """
 
 import dataclasses
@@ -44,7 +44,7 @@ USUAL = {"nodes": 5, "seed": 3, "snapshot_threshold": 100}
 
 
 def run(protocol="raft", plans=TROUBLE, load=None, **options):
-    """All that a user sees of short runs; or the text of the error, or of the warning."""
+    """All that a user sees of short runs, or the text of the error or warning."""
     known = {option["name"] for option in q.options(protocol)}
     options = {**{name: value for name, value in USUAL.items() if name in known}, **options}
     load = {**LOAD, **({} if protocol in STORES else {"machine": "values"}), **(load or {})}
@@ -82,7 +82,7 @@ TEXTS = {
     "log": "info",
     "network": '{"jitter": "1ms"}',
 }
-# What must be so for an option to show.
+# The other options that an option needs to have an effect.
 BESIDE = {
     "chunk_size": {"snapshot_keep": 0},  # else followers catch up from the log
     "detector_hysteresis": {"detector_limits": "disk=300us"},  # about what a sync takes
@@ -109,7 +109,7 @@ def number_of(text):
 
 
 def values_of(option, folder):
-    """Those that an option may have beside its default; of numbers, some."""
+    """The values that an option may have other than its default; for numbers, a sample."""
     if option["name"] == "capture":
         return [str(folder / f"capture{len(os.listdir(folder))}")]
     if option["name"] in TEXTS:
@@ -126,7 +126,7 @@ def values_of(option, folder):
 
 
 def needs_of(option, table, folder):
-    """Other options with which this one has an effect, and others with which it has none."""
+    """Other options with which this one has an effect, and others with which it has no effect."""
     met, unmet = {}, {}
     for need in option["needs"].split():
         name, _, those = need.partition("=")
@@ -202,7 +202,7 @@ FIELDS = {  # by type, and numbers by name
     "timer": [0, 1, 2],
     "text": ["a", "b"],
 }
-BEFORE = {  # what a verb ends, or needs
+BEFORE = {  # the earlier fault that a verb ends or needs
     "restart": ("crash", {"node": "all"}),
     "resume": ("pause", {"node": "all"}),
     "heal": ("partition", {"groups": "halves"}),
@@ -211,7 +211,7 @@ BEFORE = {  # what a verb ends, or needs
     "relieve": ("hog", {"node": "all", "within": "1s"}),
     "promote": ("add", {}),
 }
-BESIDE_FIELDS = {  # what a field needs beside it, where that is not what the verb always needs
+BESIDE_FIELDS = {  # the other fields that a field needs, beyond those that its verb always needs
     ("partition", "shape"): {},
     **{(verb, end): {} for verb in ("cut", "reconnect") for end in ("from", "to")},
     ("partition", "node"): {"shape": "one"},
@@ -222,7 +222,7 @@ BESIDE_FIELDS = {  # what a field needs beside it, where that is not what the ve
 
 
 def directed(verb, fields):
-    """A run in which node 1 leads when the verb comes; fields None: it does not come."""
+    """A run in which node 1 leads when the fault comes. With fields None there is no fault."""
     if verb == "move":
         return run(plans=[q.Plan()] if fields is None else [q.Plan().at("450ms", verb, **fields)], shards=2)
     before, those = BEFORE.get(verb, ("heal", {}))
@@ -254,7 +254,7 @@ def test_fields_of_plans(verb):
 
 
 def test_a_wrong_wall_clock():
-    """Chain replication begins its nodes' lives with it."""
+    """Chain replication reads the wall clock when a node starts."""
     plans = [
         [q.Plan().at("300ms", "skew", node=1, offset=by).at("400ms", "crash", node=1, for_="50ms")]
         for by in (1, 2)
@@ -329,7 +329,7 @@ def test_options_of_random_failures():
 
 
 def outcome(function, *args, **named):
-    """What it gives, or the text of its refusal or its warning."""
+    """The result of the call, or the text of its refusal or warning."""
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         try:
@@ -357,7 +357,7 @@ def test_options_of_rings(dialect, tmp_path):
 
 
 def opinions(kind, **options):
-    """Of a peer that is silent for a while, and then for good."""
+    """The detector's verdicts on a peer that is silent for a while, and then for good."""
     draw = random.Random(1)
     beats = [i + draw.uniform(0, 0.4) + (9 if i > 60 else 0) for i in range(80)]
     detector = q.PollingDetector(**options) if kind == "polling" else q.Detector(kind, **options)
@@ -456,7 +456,7 @@ USUALLY = {
     q.compare: {"protocols": ["raft"], "operations": 40},
     q.grade: {"implementation": Answers, "seeds": 2, "events": 300},
 }
-SAME = {"jobs", "executor", "save"}  # who runs it, and where it is kept: the result is to be the same
+SAME = {"jobs", "executor", "save"}  # these must not change the result
 
 
 @pytest.mark.parametrize(

@@ -39,7 +39,7 @@ def test_several_are_asked_at_once():
 
 
 def test_what_elect_raises():
-    """A node that is down is refused; without a majority nobody can say who leads."""
+    """A node that is down is refused. Without a majority no leader can be named."""
     with q.Cluster("timestamp", nodes=3, seed=1) as c:
         c.crash(1)
         with pytest.raises(q.NodeDownError):

@@ -1,4 +1,4 @@
-"""Bad input: each wrong thing gives its own exception, with a sentence that says what to do."""
+"""Bad input: each kind has its own exception, with a message that says what to do."""
 
 import contextlib
 import gc
@@ -33,7 +33,7 @@ OPTIONS = [
 
 @pytest.mark.parametrize(("options", "error", "says"), OPTIONS)
 def test_wrong_options(options, error, says):
-    """Unknown names the nearest known one; type and range say what was expected."""
+    """An unknown option suggests the nearest known one. Errors of type and range say what was expected."""
     with pytest.raises(error, match=says):
         q.Cluster("raft", **options)
 
@@ -142,7 +142,9 @@ def test_no_leader_says_why():
 
 
 def test_protocols_that_need_no_leader_do_not_miss_one():
-    """Their status says so, and their nodes are up, not followers; elections are asked for."""
+    """Their status says that they need no leader, and their nodes are up, not followers. Elections run on
+    request.
+    """
     with q.Cluster("2pc", nodes=3) as c:
         c.transaction([1, 2])
         for text in (repr(c), repr(c.status()), str(c.status()).splitlines()[0]):
@@ -177,7 +179,9 @@ def test_unknown_is_not_failure():
 
 
 def test_a_session_that_expired_is_named():
-    """Others have written since, more than the nodes remember: that is why nobody knows how it ended."""
+    """Other clients have opened more sessions than the nodes remember, and the error gives that as the reason
+    for the unknown outcome.
+    """
     with q.Cluster("raft", nodes=3, sessions=2) as c:
         seldom, often = c.client(), [c.client(), c.client()]
         seldom.put("x", "1")
@@ -244,7 +248,9 @@ def test_after_fork_in_the_child():
 
 
 def test_two_threads_at_once():
-    """The second is refused with BusyError, the first does not notice; on two clusters both run."""
+    """On one cluster the second thread gets BusyError, and the first is not disturbed. On two clusters both
+    run.
+    """
     with q.Cluster("raft", nodes=5, record="none") as c, q.Cluster("raft", nodes=5, record="none") as alone:
         inside, leave = threading.Event(), threading.Event()
 
@@ -277,7 +283,7 @@ def test_two_threads_at_once():
 
 
 def test_a_cluster_that_is_closed_while_others_step_it():
-    """Each step of four threads is let in alone or refused by name, and after the close by that name."""
+    """Each step of four threads runs alone or raises BusyError; after the close it raises ClosedError."""
     for _ in range(10):
         c = q.Cluster("raft", record="none")
         ended: list[type] = []
@@ -304,14 +310,14 @@ def test_a_cluster_that_is_closed_while_others_step_it():
 
 
 def test_a_number_of_events_is_not_negative():
-    """The core says so, in the same words with a machine of one's own and without."""
+    """The core refuses it, with the same text with and without a user's machine."""
     for c in (q.Cluster("raft"), q.Cluster("raft", machine=q.StateMachine)):
         with c, pytest.raises(q.RangeError, match="a number of events must not be negative: -3"):
             c.step(-3)
 
 
 def test_handles_are_freed_by_the_collector():
-    """Clusters that nobody closes do not pile up."""
+    """Clusters that are never closed do not pile up."""
     for _ in range(50):
         q.Cluster("raft").run(0.01)
     gc.collect()

@@ -15,7 +15,7 @@ from quorate._bridge.ffi import ffi, lib
 
 FUNCTIONS = sorted(name for name in dir(lib) if name.startswith("qrt_") and callable(getattr(lib, name)))
 NOT_CALLED = {"qrt_node_main"}  # makes the process a node
-ENDLESS = {"qrt_cluster_step"}  # so many events take for ever, as was asked for
+ENDLESS = {"qrt_cluster_step"}  # that many events would take for ever
 PATIENCE = 300  # seconds
 LARGEST = {"uint8_t": 2**8 - 1, "uint16_t": 2**16 - 1, "uint32_t": 2**32 - 1, "int": 2**31 - 1}
 
@@ -27,7 +27,7 @@ def _made(kind: str, function: Callable[..., int], *args: Any) -> Any:
 
 
 def handles() -> dict[str, Any]:
-    """One of each kind that a call may be about."""
+    """One handle of each kind that a call may take."""
     cluster = _made("qrt_cluster", lib.qrt_cluster_new, b"raft", ffi.NULL, 0, ffi.NULL)
     of_cluster = {
         "qrt_trace": lambda place: lib.qrt_cluster_trace(cluster, place),
@@ -57,7 +57,7 @@ def _most(kind: Any) -> Any:
 
 
 def survives(name: str, number: Callable[[Any], Any], with_handle: bool) -> str:
-    """Calls it in a child; how that ended, or ""."""
+    """Calls the function in a child process. Returns how that failed, or ""."""
     kinds = ffi.typeof(getattr(lib, name)).args
     child = os.fork()
     if child == 0:
@@ -83,7 +83,7 @@ def _handle_of(name: str) -> str:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", [name for name in FUNCTIONS if name not in NOT_CALLED])
 def test_null_and_numbers_without_sense_are_refused(name: str) -> None:
-    """Zero and the largest number; without a handle, and with a sound one."""
+    """Zero and the largest number, without a handle and with a valid one."""
     tries = [(number, False) for number in (_least, _most)]
     if _handle_of(name):
         tries += [(number, True) for number in (_least, _most)]

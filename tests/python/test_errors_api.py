@@ -1,4 +1,4 @@
-"""Every public callable with arguments that make no sense: an error that says which, or it just works.
+"""Every public callable with invalid arguments: it works, or raises an error that names the argument.
 
 Found by introspection, so that a new method is tested too. Nothing may hang, and the process must live.
 """
@@ -80,7 +80,7 @@ SOUND: dict[str, Any] = {
     "dimensions": 1,
     "seeds": 1,
 }
-# Long by request, or about something else; each is tested by itself elsewhere.
+# Calls that are long by design, or about something else. Each has its own test elsewhere.
 LEFT = {"bench", "soak", "compare", "grade", "campaign", "twice", "close", "from_report", "aio", "load"}
 LEFT |= {"curve", "fit"}
 
@@ -115,7 +115,7 @@ OBJECTS: dict[str, Callable[[], Any]] = {
 
 
 class HangsError(BaseException):
-    """Not to be caught by what hangs."""
+    """Ends a call that hangs, which must not be able to catch it."""
 
 
 def _alarm(*_: object) -> None:
@@ -124,7 +124,7 @@ def _alarm(*_: object) -> None:
 
 @pytest.fixture(autouse=True)
 def elsewhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    """What is written by a relative name goes to a folder of its own, and a call that hangs is ended."""
+    """Relative paths go to a temporary folder, and a call that hangs is ended."""
     monkeypatch.chdir(tmp_path)
     before = signal.signal(signal.SIGALRM, _alarm)
     yield
@@ -194,7 +194,7 @@ def test_every_method_says_what_is_wrong(shown: str) -> None:
 
 @pytest.mark.slow
 def test_every_function_says_what_is_wrong() -> None:
-    """And every class that users make: those that are given a handle are made by others."""
+    """Also every class that users instantiate. Classes that wrap a handle are made by the library."""
     inner = {"Trace", "Client", "Pending", "History", "Remote", "Node", "StateMachine", "SeedRun"}
     inner |= {"Comparison"}  # what `compare` gives
     found = []
@@ -244,7 +244,7 @@ def test_numbers_of_numpy_are_numbers() -> None:
 
 
 def test_what_a_callback_raises_is_not_touched() -> None:
-    """Not even where it is a TypeError."""
+    """An exception from a callback passes through unchanged, even a TypeError."""
     with q.Cluster("raft") as c:
         for error in (TypeError("mine"), ValueError("mine"), KeyError("mine")):
 
@@ -257,6 +257,6 @@ def test_what_a_callback_raises_is_not_touched() -> None:
 
 
 def test_too_few_arguments_stay_pythons() -> None:
-    """It says that well."""
+    """Python's own message is good enough."""
     with q.Cluster("raft") as c, pytest.raises(TypeError, match="missing 1 required positional argument"):
         c.run()  # type: ignore[call-arg]

@@ -1,4 +1,6 @@
-"""Files that are none: refused at once, in the same words everywhere; nothing blocks, or is read for ever."""
+"""Paths that are not regular files are refused at once, with the same text everywhere. Nothing blocks or
+reads for ever.
+"""
 
 import os
 import shutil
@@ -54,7 +56,7 @@ def _make(folder: Path, kind: str) -> Path:
 @pytest.mark.parametrize("kind", SAYS)
 @pytest.mark.parametrize("reader", READERS)
 def test_what_is_no_file_is_refused(tmp_path, reader, kind):
-    """A pipe would block, a device might never end, a terabyte is no plan."""
+    """A pipe would block, a device might never end, and a terabyte is too large for a plan."""
     path = _make(tmp_path, kind)
     if reader == "run" and kind == "folder":
         with pytest.raises(q.NotFoundError, match="is not a capture"):
@@ -65,7 +67,7 @@ def test_what_is_no_file_is_refused(tmp_path, reader, kind):
     assert SAYS[kind] in str(caught.value) and isinstance(caught.value, OSError)
 
 
-COMMANDS = [  # but check, which reads pipes
+COMMANDS = [  # except check, which reads pipes
     ("replay",),
     ("campaign", "--seeds", "1", "--plan"),
     ("compare", "raft", "--plan"),
@@ -108,7 +110,7 @@ def test_a_log_that_nobody_reads_is_refused(tmp_path):
 
 
 def test_plans_that_are_no_text(tmp_path):
-    """Bytes that are no UTF-8: line and column, no error of the decoder's."""
+    """Invalid UTF-8 is reported with line and column, and not as a decoding error."""
     path = tmp_path / "plan.json"
     path.write_bytes(b'{"directives": ["\xff\xfe"]}')
     for read in (q.Plan.load, q.replay, q.History.load):
@@ -135,7 +137,7 @@ def test_lua_says_the_same(tmp_path):
 
 
 def test_what_is_wrong_in_a_file_names_it(tmp_path):
-    """A plan in TOML, say, among the many files of a script."""
+    """A script may read many files, so the error names the wrong one, such as a plan in TOML."""
     file = tmp_path / "other.toml"
     file.write_text('[[directives]]\ndo = "crash"\n', encoding="utf-8")
     for read in (q.Plan.load, q.History.load, q.replay):

@@ -1,4 +1,4 @@
-"""Live clusters where something of the system is missing: said at once, and nothing is left behind."""
+"""Live clusters on a system that lacks something: the error comes at once, and nothing is left over."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def refused(error: type[q.QuorateError], says: str, **options: str) -> None:
 
 
 def test_a_folder_with_too_long_a_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A Unix socket's path holds 107 bytes: what to do stands in the message; tcp needs no such path."""
+    """A Unix socket's path holds 107 bytes, and the message says what to do. tcp needs no such path."""
     long = tmp_path / ("x" * 110)
     long.mkdir()
     monkeypatch.setenv("TMPDIR", str(long))
@@ -78,14 +78,14 @@ def test_a_folder_with_odd_letters(monkeypatch: pytest.MonkeyPatch, request: pyt
     ],
 )
 def test_another_program_than_the_node(program, error, says, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Which is named, and what is wrong with it."""
+    """The error names the program, and what is wrong with it."""
     monkeypatch.setenv("QUORATE_NODE", program)
     refused(error, says, transport="tcp")
 
 
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_an_owner_that_is_killed_while_it_starts_leaves_nothing(transport: str, tmp_path: Path) -> None:
-    """Whenever kill -9 comes: no process, no folder."""
+    """Whenever kill -9 comes, no process and no folder is left."""
     environment = {**os.environ, "TMPDIR": str(tmp_path)}
     environment.pop("XDG_RUNTIME_DIR", None)
     for i in range(10):

@@ -73,7 +73,7 @@ def test_a_replay_is_explained_in_the_terminal(tmp_path):
 
 
 def test_a_history_is_explained(tmp_path):
-    """By its operations: there is no trace."""
+    """A history has no trace, so its operations explain it."""
     with q.History.parse(HISTORY) as history:
         why = history.check("cas-register").explain()
         assert why.against and why.event and (why.against.number, why.event.number) == (1, 2)

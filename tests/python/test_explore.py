@@ -56,7 +56,7 @@ def test_options_of_a_protocol_change_the_search():
 
 
 def test_only_proposers_receive_proposals():
-    """With one proposer and a second value, both are its own: the second waits for the first's decision."""
+    """A single proposer gets both values, and the second waits for the decision of the first."""
     apart = {"nodes": 4, "acceptors": 3}
     one, two = (q.explore("paxos", proposals=values, **apart) for values in (["a"], RIVALS))
     assert one.ok and two.ok and one.distinct < two.distinct

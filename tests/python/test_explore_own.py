@@ -1,4 +1,4 @@
-"""Every order of events of a class of one's own: what is found, and what is refused and why."""
+"""Every order of events of a user's class: what is found, and what is refused and why."""
 
 import collections
 import dataclasses
@@ -165,7 +165,7 @@ def test_every_outcome_of_finite_draws_is_tried():
 
 
 class Ordered(q.Node):
-    """Which of two senders was first shows only in the order of a dict."""
+    """Which of two senders came first shows only in the order of a dict."""
 
     judged_by = ""
 
@@ -189,11 +189,11 @@ def test_the_order_of_a_dict_counts_only_where_it_matters():
 
 @pytest.mark.slow
 def test_byzantine_nodes():
-    """Of four nodes one may lie, and two may not."""
+    """Four nodes tolerate one Byzantine node, but not two."""
     bracha = loaded(str(EXAMPLES / "bracha.py"))
 
     class Broadcast(bracha.Bracha):
-        judged_by = ""  # what a liar broadcasts was not proposed
+        judged_by = ""  # a Byzantine node broadcasts values that were not proposed
 
     def same(nodes):
         assert set(nodes) <= {2, 3, 4}

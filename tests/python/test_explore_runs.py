@@ -1,4 +1,6 @@
-"""What a search finds is a run of the simulator: the plan that dictates it, and all that one does with it."""
+"""A search's finding is a run of the simulator: the plan that dictates it, and what can be done with that
+run.
+"""
 
 import json
 import runpy
@@ -26,7 +28,7 @@ def kinds(c: q.Cluster, kind: str) -> list[str]:
 
 @pytest.mark.parametrize("bug", FOUND)
 def test_the_simulator_finds_the_same_violation(bug: str | None):
-    """In the last step of the search; without the bug, the same plan violates nothing."""
+    """The simulator finds it in the search's last step. Without the bug, the same plan violates nothing."""
     result = q.explore(bug=bug, **FOUND[bug])
     [violation] = result.violations
     violated = {name for name, verdict in result.properties.items() if verdict == "violated"}
@@ -103,7 +105,7 @@ def test_a_hold_keeps_messages_and_timers_until_the_heal():
 
 
 def test_a_call_takes_an_order_over():
-    """The steps that remain do not happen, and time runs normally."""
+    """After a user's call the remaining steps are dropped, and time runs normally."""
     run = q.explore(bug="one-ballot-variable", **RIVALS).violations[0].run
     with q.Cluster("paxos", **run["options"]) as c:
         c.apply(q.Plan(run["plan"]["directives"]))
@@ -188,7 +190,7 @@ def test_an_exception_at_the_first_start_is_no_run():
 
 
 def test_a_run_that_the_simulator_does_not_repeat_is_not_hidden():
-    """This invariant objects only once, so not to the nodes of the simulator."""
+    """This invariant fails only once, so it holds when the simulator repeats the run."""
     objections = ["no"]
 
     def fickle(nodes):

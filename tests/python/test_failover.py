@@ -4,7 +4,7 @@ from quorate._bench.failover import failover
 
 
 def test_failover():
-    """Both medians lie beyond the least election timeout; how near they are is for the bench to say."""
+    """Both medians exceed the least election timeout. How close they are is left to the benchmark."""
     row = failover(2, transport="inproc")
     assert row["name"] == "failover" and row["unit"] == "ms"
     assert row["value"] > 50 and row["baseline"] > 100

@@ -11,7 +11,7 @@ from test_history import data
 
 
 def silences(protocol: str, seeds: range, **options: object) -> list[float]:
-    """For how long the first node that stood for election had not heard its crashed leader, in ms."""
+    """How long the first candidate had not heard its crashed leader, in ms."""
     found = []
     for seed in seeds:
         with q.Cluster(
@@ -44,7 +44,9 @@ def silences(protocol: str, seeds: range, **options: object) -> list[float]:
     ids=["raft", "primary-backup"],
 )
 def test_the_first_of_four_stands_after_the_least_of_four_timeouts(protocol, options):
-    """Drawn from [t, 2t) anew for each heartbeat: t + t / 5 in the mean, however long the run is."""
+    """Timeouts are drawn from [t, 2t) again at each heartbeat, so the least has the mean t + t / 5, however
+    long the run is.
+    """
     found = silences(protocol, range(1, 6), **options)
     assert len(found) > 150
     error = np.std(found) / len(found) ** 0.5
@@ -222,7 +224,9 @@ def test_intervals_of_medians_have_the_ranks_of_the_binomial():
 
 @pytest.mark.parametrize("clients, delays", [(1, [4, 2, 6, 2]), (8, [6, 2, 8, 2])])
 def test_reads_take_so_many_delays(clients, delays):
-    """To the node and back; to the leader and back; the leader's question, and one that was under way."""
+    """A read takes a round trip to the node, one to the leader if it is forwarded, and the leader's quorum
+    round, after waiting for one in progress.
+    """
     found = []
     for read in ("linearizable", "leased", "follower", "stale"):
         network = {"delay": "1ms", "delay_kind": "constant", "write": 0, "sync": 0, "disk_jitter": 0}

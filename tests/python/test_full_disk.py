@@ -1,4 +1,6 @@
-"""Full disks: who has no room refuses and votes, the others go on, and what was acknowledged stays."""
+"""Full disks: a node without space refuses writes and still votes, the others go on, and acknowledged writes
+stay.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +29,7 @@ def caught_up(status: q.Status) -> bool:
 
 @pytest.mark.parametrize("options", ROUTES, ids=["sim", "live", "tcp"])
 def test_a_full_leader_makes_room(options: dict[str, object]) -> None:
-    """Another one leads, writes go on, and with room the node has what the others have."""
+    """Another node leads, writes go on, and with space again the full node catches up."""
     with cluster(**options) as c:
         old = c.wait_leader(timeout=PATIENCE)
         c.propose("before", timeout=PATIENCE)
@@ -47,7 +49,7 @@ def test_a_full_leader_makes_room(options: dict[str, object]) -> None:
 
 @pytest.mark.parametrize("options", ROUTES, ids=["sim", "live", "tcp"])
 def test_a_full_majority_acknowledges_nothing(options: dict[str, object]) -> None:
-    """Writes are refused with the reason, reads are served; kill -9 changes none of it."""
+    """Writes are refused with the reason, and reads are served, also after kill -9."""
     with cluster(**options) as c:
         client = c.client()
         client.put("k", "v", timeout=PATIENCE)

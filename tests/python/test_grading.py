@@ -81,7 +81,7 @@ def test_one_hand_in_keeps_no_other_from_its_marks(hand_ins, capsys, monkeypatch
 
 
 def test_a_property_that_fails_on_strange_state_is_violated():
-    """Hand-ins may keep anything in their state; others are to be marked, too."""
+    """A hand-in may keep anything in its state, and that must not stop the grading of the others."""
 
     def total(run):
         return all(state["total"] >= 0 for state in run.states.values())

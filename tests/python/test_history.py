@@ -57,7 +57,7 @@ def test_export_and_import():
 
 
 def test_what_only_begins_like_a_number_is_text():
-    """No reader of EDN takes 10.0.0.1 as a number."""
+    """No reader of EDN takes 10.0.0.1 for a number."""
     table = "process,type,f,value\n0,invoke,write,10.0.0.1\n0,ok,write,10.0.0.1\n"
     history = q.History.parse(table)
     assert ':value "10.0.0.1"' in history.edn()
@@ -88,7 +88,7 @@ def test_a_violation_is_explained():
 
 
 def test_a_register_that_began_with_a_value():
-    """A file does not say so; who is told of a violation is told how to."""
+    """A file does not give the initial value, so the explanation of a violation says how to set it."""
     text = "{:process 1 :type :invoke :f :cas :value [1 2]}{:process 1 :type :ok}"
     with q.History.parse(text) as history:
         assert "what the cas expects, say so: `initial`" in history.check("cas-register").explanation
@@ -130,8 +130,8 @@ def check(*arguments: object, given: bytes = b"") -> tuple[int, str, str]:
 
 
 def test_every_file_is_judged(tmp_path):
-    """One that cannot be read is named, and hides nothing; a violation comes before it, an unknown one does
-    not; a Jepsen test is a folder, `-` standard input.
+    """An unreadable file is named, and hides no other verdict. In the exit code a violation outranks it, and
+    unknown does not. A Jepsen test is a folder, and `-` is standard input.
     """
     good, strange, test = tmp_path / "good.edn", tmp_path / "strange.edn", tmp_path / "latest"
     good.write_text(WRITE % (1, 1) + READ % 1)
@@ -155,7 +155,7 @@ def test_every_file_is_judged(tmp_path):
     "text", ["", "[]", '{"history": [], "order": 0}', "INFO main - started\n", "{:process :nemesis}"]
 )
 def test_no_operation_no_verdict(tmp_path, text):
-    """Whatever holds no operation is refused; a history without one, asked for its verdict, does not know."""
+    """A file without operations is refused. The verdict of an empty history is unknown."""
     path = tmp_path / "server.log"
     path.write_text(text)
     code, out, error = check(path)
@@ -163,7 +163,7 @@ def test_no_operation_no_verdict(tmp_path, text):
 
 
 def test_nobody_was_answered():
-    """Where no operation was answered, or there is none, nothing was judged: the verdict is unknown."""
+    """If there is no answered operation, nothing was judged, and the verdict is unknown."""
     for text, why in (
         ("[]", "there is no operation"),
         ("[0 :invoke :write 1] [0 :info :write 1]", "no operation was answered"),
@@ -173,7 +173,9 @@ def test_nobody_was_answered():
 
 
 def test_a_violation_is_told_in_the_words_of_the_file():
-    """Clients, keys and values as written, the event's own index, its line; nothing that a terminal obeys."""
+    """The explanation has clients, keys and values as written, and the event's index and line. Terminal
+    control characters are escaped.
+    """
     text = (WRITE % ('"héllo"', '"héllo"') + READ % '"\x1b[31m\u202eλ"').replace(
         ":ok, :f :read", ":ok, :index 77, :f :read"
     )
@@ -204,7 +206,7 @@ def test_a_stale_read_among_thousands():
 
 
 def test_errors_hold_nothing_that_a_terminal_obeys():
-    """Names from a file are shown, not obeyed."""
+    """Terminal control characters in names from a file are escaped."""
     with pytest.raises(q.ParseError) as error:
         q.History.parse("{:process 0 :type :invoke :f :\x1bred}")
     assert "the function :\\u001bred is not known" in str(error.value)
@@ -230,7 +232,7 @@ def test_a_pipe_is_read(tmp_path):
 
 
 def test_registers_that_began_with_any_value():
-    """One value each, which nobody needs to know; "any" in quotes is that text."""
+    """With `any`, each register starts with one unknown value. "any" in quotes is that text."""
     held = "{:process 0 :type :invoke :f :read :key %s}{:process 0 :type :ok :value %s}"
     write = "{:process 0 :type :invoke :f :write :key 1 :value 7}{:process 0 :type :ok}"
     for text, initial, verdict in (

@@ -1,4 +1,4 @@
-"""What is loaded when, counted: a command of a script starts at once. And which names there are."""
+"""Which modules are loaded when, so that a command in a script starts at once; and which names are public."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import quorate as q
 
-# An editable install has loaded some before, so it counts up to four fewer.
+# An editable install has already loaded some modules, so it counts up to four fewer.
 SLOW = {"asyncio", "ssl", "subprocess", "random", "logging", "tempfile", "numpy", "pandas", "IPython", "tqdm"}
 CODES = {
     "import": ("import quorate", 35),
@@ -27,7 +27,9 @@ COUNT = (  # a module that also has its released name in sys.modules counts once
 
 @pytest.mark.parametrize("name", CODES)
 def test_little_is_loaded(name: str, tmp_path: Path) -> None:
-    """Modules in a fresh interpreter without site-packages' own; those that cost most are not among them."""
+    """Counts the modules in a fresh interpreter, without those of site-packages. The slowest ones are not
+    loaded.
+    """
     code, most = CODES[name]
     history = tmp_path / "history.edn"
     operation = "{{:process 0, :type :{}, :f :write, :value 1}}\n"
@@ -41,7 +43,7 @@ def test_little_is_loaded(name: str, tmp_path: Path) -> None:
 
 
 def test_only_public_names_are_shown() -> None:
-    """By dir(), which completes names after a tab; and they are those that type checkers and editors read."""
+    """dir(), which tab completion uses, shows the same names that type checkers and editors read."""
     tree = ast.parse(Path(q.__file__).read_text(encoding="utf-8"))
     [typed] = [n for n in tree.body if isinstance(n, ast.If) and ast.unparse(n.test) == "TYPE_CHECKING"]
     imports = [n for n in typed.body if isinstance(n, ast.ImportFrom)]

@@ -1,4 +1,6 @@
-"""Ctrl-C, as a terminal sends it: whatever a command is at, it ends soon, with 130, and leaves no process."""
+"""Ctrl-C, as a terminal sends it: whatever a command is doing, it ends soon, with 130, and leaves no
+process.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +19,7 @@ from live_support import PATIENCE, eventually
 
 BUSY = 10.0  # seconds of processor time in all; a command takes one, and goes on if it misses the signal
 
-# The command line, which tells by closing a pipe that its interpreter has come so far.
+# Runs the command line, and closes a pipe to signal that its interpreter has started.
 COMMAND = """
 import os, sys
 from quorate.cli import main
@@ -111,7 +113,7 @@ def interrupt(words: list[str], folder: Path, after: float) -> tuple[int, float,
 
 @pytest.mark.parametrize("name", COMMANDS)
 def test_ctrl_c_ends_a_command(name: str, tmp_path: Path):
-    """At once, with 130, without a process, a folder, or a traceback of ours."""
+    """The command ends at once with 130, and leaves no process, folder or traceback of ours."""
     try:
         q.Cluster(runtime="live", transport="tcp").close()
     except q.UnsupportedError as error:

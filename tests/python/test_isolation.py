@@ -12,8 +12,8 @@ from test_history import check, data
 
 LEVELS = ["read-uncommitted", "read-committed", "snapshot-isolation", "serializable", "strict-serializable"]
 
-# Of each anomaly: the weakest level that it violates; its transactions in the order of their beginnings, as
-# "begin..end" in moments, with what they did; and the reasons. "x" is a transaction that failed.
+# For each anomaly: the weakest level that it violates; its transactions in order of start, as "begin..end"
+# with their operations; and the reasons. "x" is a transaction that failed.
 LISTS = {
     "duplicate-elements": (
         "read-uncommitted",
@@ -104,7 +104,7 @@ LISTS = {
     ),
 }
 
-# The same of registers, where other transactions and real time show the order of the versions.
+# The same for registers, where other transactions and real time show the order of the versions.
 REGISTERS = {
     "G-single-item": (
         "snapshot-isolation",
@@ -162,8 +162,8 @@ def edn(transactions: list[str]) -> str:
 
 
 def test_verdicts_of_elle():
-    """All levels of all histories in verdicts.tsv. What is unknown to Elle may be ok. Of registers more is
-    known here than Elle assumes: then a cycle shows it.
+    """All levels of all histories in verdicts.tsv. Where Elle says unknown, we may say ok. For registers we
+    infer more than Elle does, and a violation that only we find must come with a cycle.
     """
     folder = data("transactions")
     for row in csv.DictReader((folder / "verdicts.tsv").read_text().splitlines(), delimiter="\t"):
@@ -183,7 +183,7 @@ def test_verdicts_of_elle():
     [*(("list-append", name) for name in LISTS), *(("rw-register", name) for name in REGISTERS)],
 )
 def test_each_anomaly_is_explained(model, anomaly):
-    """The levels below it hold; it is named with its transactions and the reasons."""
+    """The weaker levels hold. The anomaly is named, with its transactions and the reasons."""
     violates, transactions, reasons = (LISTS if model == "list-append" else REGISTERS)[anomaly]
     with q.History.parse(edn(transactions)) as history:
         for level in LEVELS[: LEVELS.index(violates)]:
@@ -202,7 +202,7 @@ WHOLE = '{"client": %d, "op": "txn", "value": [["r", "%s", []], ["append", "%s",
 
 
 def events(pattern: str) -> str:
-    """Two clients who do not see each other's append, as a history of that form."""
+    """A history in that format, of two clients that do not see each other's append."""
     lines = [(0, "invoke", "x", "y"), (1, "invoke", "y", "x"), (0, "ok", "x", "y"), (1, "ok", "y", "x")]
     return "\n".join(pattern % line for line in lines)
 
@@ -253,14 +253,16 @@ def test_every_form_of_a_file_has_transactions(text):
     ],
 )
 def test_what_is_no_history_of_such_transactions_is_refused(transactions, model, says):
-    """With its line and the reason."""
+    """The error has the line and the reason."""
     with q.History.parse(edn(transactions)) as history, pytest.raises(q.ParseError) as refused:
         history.check(model)
     assert says in str(refused.value)
 
 
 def test_half_a_transaction_is_refused():
-    """One that was answered in part, or by nothing; and an operation that is none."""
+    """Refused: a transaction that was answered in part or without its reads, and an operation that is not a
+    transaction.
+    """
     begin = "[0 :invoke :txn [[:r :x nil] [:append :x 1]]]\n"
     for end, says in [
         (
@@ -301,7 +303,7 @@ Transaction = tuple[int, int, list[list]]  # begin, end, and its operations: [fu
 
 
 def can_be_ordered(transactions: list[Transaction], strict: bool) -> bool:
-    """Whether one at a time, in some order, they would have read the same: every order is tried."""
+    """Whether some serial order of the transactions gives the same reads. Every order is tried."""
 
     def go_on(state: dict[str, list[int]], left: frozenset[int]) -> bool:
         for i in left:
@@ -344,7 +346,9 @@ def drawn(r: random.Random, f: str) -> list[Transaction]:
 
 @pytest.mark.parametrize(("model", "f"), [("list-append", "append"), ("rw-register", "w")])
 def test_no_false_alarm(model, f):
-    """What is violated has no order; and nearly all that has none is found."""
+    """A history that is reported as violated has no serial order, and nearly all histories without one are
+    found.
+    """
     r, missed = random.Random(1), 0
     for _ in range(400):
         transactions = drawn(r, f)

@@ -1,4 +1,4 @@
-"""A live cluster in a notebook: the kernel stays with its user, and its end leaves nothing behind."""
+"""A live cluster in a notebook: the kernel stays responsive, and leaves nothing over when it ends."""
 
 import contextlib
 import os
@@ -61,7 +61,7 @@ def ports(pids: set[int]) -> set[str]:
 
 
 def listening() -> set[str]:
-    """Every local address on which somebody listens."""
+    """Every local address on which a process listens."""
     lines = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
     return {line[1] for line in lines if line[3] == "0A"}
 
@@ -85,7 +85,7 @@ def run(client, code: str) -> str:
 
 
 def gone(folder: Path, taken: set[str]) -> bool:
-    """Whether no process, no folder and no port is left."""
+    """Whether every process, folder and port is gone."""
     return not processes(folder) and not list(folder.glob("quorate*")) and not taken & listening()
 
 
@@ -128,7 +128,7 @@ def test_an_interrupt_ends_the_wait_alone(wait, tmp_path):
         asked = client.execute(f"print('waits', flush=True)\n{wait}")
         while client.get_iopub_msg(timeout=PATIENCE)["msg_type"] != "stream":
             pass
-        # One that comes before the wait has begun changes nothing, one that comes after can cost the reply.
+        # An interrupt before the wait changes nothing, and one after the wait can lose the reply.
         for patience in (1, 5, 25, 125):
             manager.interrupt_kernel()
             with contextlib.suppress(queue.Empty):

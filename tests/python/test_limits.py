@@ -1,4 +1,4 @@
-"""At a limit there is all that was asked for, a refusal, or a word of what is missing; never a crash."""
+"""At a limit the user gets the full result, a refusal, or a note of what is missing, and never a crash."""
 
 import math
 
@@ -58,7 +58,7 @@ def test_clients_that_are_done_make_room_for_others():
 
 
 def test_a_report_is_of_all_loads_however_many_there_were():
-    """Also of operations that an earlier report found under way."""
+    """The report also covers operations that were in progress at an earlier report."""
     with q.Cluster(seed=7) as c:
         for i in range(30):
             c.load(clients=7, operations=50, wait=i % 3 != 1)

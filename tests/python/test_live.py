@@ -42,7 +42,7 @@ def test_the_main_job_live():
 
 @pytest.mark.parametrize("transport", ["inproc", "ipc", "tcp"])
 def test_what_nobody_looks_at_is_only_counted(transport):
-    """No trace, no hash; faults, clients and their history are as ever."""
+    """There is no trace and no hash; faults, clients and their history work as usual."""
     with live(transport=transport, record="none", check=False) as c:
         old = c.wait_leader()
         before = c.check().events

@@ -25,7 +25,7 @@ BOUND = {
 
 
 def ask(c: q.Cluster) -> None:
-    """A decision, or an election; how it ends is no matter here."""
+    """Asks for a decision or an election, and ignores the outcome."""
     try:
         if c.status().protocol == "3pc":
             c.transaction([1, 2, 3])
@@ -37,7 +37,9 @@ def ask(c: q.Cluster) -> None:
 
 @pytest.mark.parametrize("protocol", BOUND)
 def test_a_process_that_was_stopped_is_named(protocol: str):
-    """By a SIGSTOP from outside, which no plan knows of: what waited, or rang late, is named."""
+    """A SIGSTOP from outside, which no plan knows of, breaks the bound. The report names the late message or
+    timer.
+    """
     with PatientCluster(protocol, nodes=3, runtime="live", transport="tcp", **BOUND[protocol]) as c:
         ask(c)
         pid = c.status().nodes[1].pid
@@ -58,7 +60,7 @@ def test_a_process_that_was_stopped_is_named(protocol: str):
 
 
 def test_a_violation_beyond_the_bound_stays_one_and_is_explained(tmp_path: Path):
-    """n1's messages are late: it alone knows its value in time, and decides another one than the rest."""
+    """n1's messages are late: only n1 knows its value in time, and it decides differently from the others."""
     folder = str(tmp_path / "run")
     with PatientCluster(
         "floodset", nodes=3, runtime="live", bound="50ms", capture=folder, capture_size="64MiB"
@@ -79,7 +81,7 @@ def test_a_violation_beyond_the_bound_stays_one_and_is_explained(tmp_path: Path)
 
 
 def test_who_needs_no_bound_has_none_to_break():
-    """Raft stands delays: nothing is said of them."""
+    """Raft tolerates delays, so the report does not mention them."""
     with PatientCluster("raft", nodes=3, runtime="live") as c:
         c.wait_leader()
         c.delay("100ms")
@@ -89,7 +91,7 @@ def test_who_needs_no_bound_has_none_to_break():
 
 
 def test_a_replay_names_what_was_broken_too(tmp_path: Path):
-    """From the captured times: a message that a fault held up for longer than the bound."""
+    """The replay sees from the captured times that a fault delayed a message beyond the bound."""
     folder = str(tmp_path / "run")
     with PatientCluster("bully", nodes=3, runtime="live", reply_timeout="1s", capture=folder) as c:
         c.delay("800ms", (1, "any"))

@@ -1,7 +1,7 @@
 """What each verb of a plan does to the frames and clocks of live nodes, threads and processes alike.
 
-The counters of a fault say that it was drawn. Here the trace says what became of the messages: one link is
-troubled, and what went over it is looked at, one message after the other.
+The counters of a fault say that it was drawn. Here the trace says what became of the messages: one link gets
+the fault, and its messages are checked one by one.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ MS = 1_000_000
 
 @dataclass
 class Message:
-    """A frame from one node to another: when it left, when it arrived, and how often; why it did not."""
+    """A frame from one node to another: when it left, when and how often it arrived, or why it did not."""
 
     sent: int
     received: list[int] = field(default_factory=list)
@@ -31,8 +31,9 @@ class Message:
 
 @pytest.fixture(params=["inproc", "tcp"])
 def pair(request: pytest.FixtureRequest) -> Iterator[tuple[q.Cluster, int, int]]:
-    """A cluster, its leader and a follower. The leader writes every 10 ms; who hears nothing of it finds no
-    votes, because the third node does."""
+    """A cluster, its leader and a follower. The leader sends every 10 ms. A follower that hears nothing
+    cannot win an election, because the third node still hears the leader.
+    """
     options = {"election_timeout": "1s", "heartbeat_interval": "10ms"}
     try:
         c = PatientCluster("raft", nodes=3, runtime="live", transport=request.param, **options)
@@ -61,7 +62,7 @@ def messages(c: q.Cluster, source: int, target: int, begin: float, end: float) -
 
 
 def heal(c: q.Cluster) -> None:
-    """And what the cut held back has long arrived, if it does."""
+    """Heals, and waits long enough for any message that the cut held back."""
     c.heal()
     c.run(0.5)
 
@@ -71,15 +72,15 @@ def assert_none_came(found: list[Message]) -> None:
 
 
 def eventually(c: q.Cluster, holds: Callable[[], object]) -> None:
-    """Runs until it does; a busy machine sends and receives little."""
+    """Runs until the condition holds; a busy machine sends and receives little."""
     c.run_until(lambda _: holds(), timeout=PATIENCE, every=0.1)
 
 
 def trouble(
     c: q.Cluster, source: int, target: int, verb: Callable[[], None], arrivals: int = 0
 ) -> list[Message]:
-    """What went over that link from then on for 0.2 s, or longer where that was little. All had another 0.3 s
-    to arrive, and as long as it takes where they are to arrive so many times.
+    """Injects the fault, and returns the messages on that link in the next 0.2 s, or longer if they were few.
+    Waits another 0.3 s, and until each has arrived `arrivals` times.
     """
     verb()
     begin = c.now
@@ -92,7 +93,7 @@ def trouble(
 
 
 def test_loss(pair: tuple[q.Cluster, int, int]) -> None:
-    """What is lost arrives nowhere; the way back is open."""
+    """A lost message never arrives. The opposite direction still works."""
     c, leader, follower = pair
     for m in trouble(c, leader, follower, lambda: c.loss(1.0, (leader, follower))):
         assert m.dropped == [LOSS] and not m.received
@@ -105,7 +106,7 @@ def test_loss(pair: tuple[q.Cluster, int, int]) -> None:
 
 
 def test_delay(pair: tuple[q.Cluster, int, int]) -> None:
-    """Each message arrives that much later, and none overtakes another."""
+    """Each message arrives that much later, and no message overtakes another."""
     c, leader, follower = pair
     found = trouble(c, leader, follower, lambda: c.delay("100ms", (leader, follower)), 1)
     assert all(m.received[0] - m.sent >= 100 * MS for m in found)
@@ -120,7 +121,7 @@ def test_slow(pair: tuple[q.Cluster, int, int]) -> None:
 
 
 def test_bandwidth(pair: tuple[q.Cluster, int, int]) -> None:
-    """What is large waits for its bytes to leave, and what comes behind it waits as well."""
+    """A large message waits for its bytes to leave, and later messages wait for it."""
     c, leader, follower = pair
     c.bandwidth(100_000, (leader, follower))
     begin = c.now
@@ -143,7 +144,7 @@ def test_duplicate(pair: tuple[q.Cluster, int, int]) -> None:
 
 
 def test_corrupt(pair: tuple[q.Cluster, int, int]) -> None:
-    """A frame with a wrong bit arrives, and is rejected before anybody reads it."""
+    """A frame with a wrong bit arrives, and is rejected before the protocol reads it."""
     c, leader, follower = pair
     found = trouble(c, leader, follower, lambda: c.corrupt(1.0, (leader, follower)))
     assert not any(m.received for m in found)
@@ -164,8 +165,9 @@ def test_reorder(pair: tuple[q.Cluster, int, int]) -> None:
 
 
 def test_a_partition_drops_at_both_ends(pair: tuple[q.Cluster, int, int]) -> None:
-    """What was under way when it comes does not arrive; what is sent while it stands does not leave, even if
-    it would arrive when it has gone. One way is one way."""
+    """A message in flight when a partition begins does not arrive. A message sent during it does not leave,
+    even if it would arrive after its end. A one-way partition cuts one direction.
+    """
     c, leader, follower = pair
     others = [n for n in c.nodes if n != leader]
     c.delay("1s", (leader, follower))
@@ -217,14 +219,14 @@ def clocks(c: q.Cluster) -> Reading:
 
 
 def assert_ran(first: Reading, then: Reading, rate: float, jump: float) -> None:
-    """Both clocks ran at that rate, and the wall clock jumped by so much."""
+    """Both clocks ran at that rate, and the wall clock jumped by that much."""
     least, most = rate * (then.earliest - first.latest) - 0.001, rate * (then.latest - first.earliest) + 0.001
     assert least <= then.mono - first.mono <= most
     assert least <= then.wall - first.wall - jump <= most
 
 
 def least_time_between_rings(c: q.Cluster, begin: float) -> float:
-    """Of node 1 from then on; true seconds."""
+    """The least time between two timers of node 1 from then on, in true seconds."""
     trace = c.trace
     rings = next(number for number, name in trace.kinds.items() if name == "timer")
     of_node = (trace["kind"] == rings) & (trace["node"] == 1) & (trace["time"] >= begin * 1e9)
@@ -233,7 +235,9 @@ def least_time_between_rings(c: q.Cluster, begin: float) -> float:
 
 
 def test_skew() -> None:
-    """The wall clock jumps, the other never; drift makes both run faster, and so timers ring early."""
+    """The wall clock jumps, and the monotonic clock never does. Drift makes both run faster, so timers fire
+    early.
+    """
     try:
         c = PatientCluster(Clock, nodes=2, runtime="live", transport="tcp")
     except q.UnsupportedError as error:
@@ -253,7 +257,7 @@ def test_skew() -> None:
 
 
 def test_a_cancelled_plan(pair: tuple[q.Cluster, int, int]) -> None:
-    """What has begun ends, and nothing begins again."""
+    """Active faults end, and no new fault begins."""
     c, leader, other = pair
     c.apply(q.Plan().every("20ms", "loss", link=(leader, other), probability=1, for_="10ms"))
     eventually(c, lambda: c.status().counts["faults"] > 1)

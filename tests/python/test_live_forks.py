@@ -1,5 +1,5 @@
-"""What a live cluster shares with the processes that its owner or a node forks: it lives, dies and ends as if
-they were not there.
+"""A live cluster and the processes that its owner or a node forks: it runs, fails and closes as if they were
+not there.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ def reaped(pid):
 
 
 def run(program: str, *arguments: str) -> str:
-    """A program of its own, so that one that hangs is ended; what it printed."""
+    """Runs the code as a separate program, so that a hang can be ended. Returns its output."""
     done = subprocess.run(
         [sys.executable, "-c", BEGIN + program, *arguments],
         capture_output=True,
@@ -85,7 +85,7 @@ c.close()
 
 @pytest.mark.parametrize("transport", APART)
 def test_a_child_that_stays_holds_nothing_up(transport: str):
-    """Children that live on have the letters' sockets too: killed nodes are seen dead all the same, closing
+    """Forked children inherit the nodes' control sockets. Killed nodes are still seen as dead, and closing
     ends everything.
     """
     cluster(transport).close()
@@ -115,9 +115,8 @@ for pid in stays:
 
 
 def test_what_a_scripts_node_starts_holds_nothing_up():
-    """A node that forks, and starts a program, dies alone: the owner sees its death, though both of its
-    children live on and the fork has its letters' socket. Its folder is still locked by the fork, and that is
-    what a restart says.
+    """A node forks, starts a program, and dies. The owner sees its death, although both children live on and
+    the fork has the node's control socket. The fork still locks the folder, and a restart reports that.
     """
     cluster("tcp").close()
     printed = run(
@@ -155,8 +154,8 @@ with PatientCluster(Parent, nodes=2, runtime="live", transport="tcp") as c:
 
 @pytest.mark.parametrize("ignored", (False, True))
 def test_an_owner_that_leaves_no_exit_status(ignored: bool):
-    """Where SIGCHLD is ignored, or the program waits for every child, nodes still die, return and end; what
-    cannot be known of their end is said.
+    """If SIGCHLD is ignored, or the program waits for every child, nodes still die, restart and end. The
+    status says that their exit status is unknown.
     """
     cluster("tcp").close()
     printed = run(
@@ -195,7 +194,7 @@ c.close()
 
 @pytest.mark.parametrize("transport", ALL)
 def test_a_child_does_not_keep_a_closed_clusters_folder(transport: str, tmp_path: Path):
-    """A child that lives on has its parent's locks; the closed cluster's folder is free all the same."""
+    """A forked child inherits its parent's locks, but the folder of the closed cluster is still free."""
     cluster(transport).close()
     printed = run(
         """

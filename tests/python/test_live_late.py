@@ -1,4 +1,6 @@
-"""A plan that crashes and restarts faster than processes start: nothing hangs, and what came late is said."""
+"""A plan that crashes and restarts faster than processes start: nothing hangs, and late directives are
+reported.
+"""
 
 from __future__ import annotations
 
@@ -13,8 +15,8 @@ except q.UnsupportedError as error:  # a build without the live runtime
 
 
 def test_a_plan_that_is_always_ahead_holds_nobody_up():
-    """Crashes every 2 ms of processes that start more slowly: statuses, faults and the end come through,
-    although the plan has no end.
+    """Crashes every 2 ms, faster than processes start. Status, faults and closing still work, although the
+    plan has no end.
     """
     with PatientCluster("raft", nodes=3, runtime="live", transport="tcp", log="off") as c:
         c.apply(q.Plan().every("2ms", "crash", node="random", for_="1ms"))
@@ -31,7 +33,7 @@ def test_a_plan_that_is_always_ahead_holds_nobody_up():
 
 
 def test_a_plan_that_can_be_kept_up_with_is_not_late():
-    """Simulated time waits for everybody."""
+    """In simulated time no directive is ever late."""
     with q.Cluster("raft", nodes=3) as c:
         c.apply(q.Plan().every("15ms", "crash", node="random", for_="10ms", until=1))
         c.run(2)

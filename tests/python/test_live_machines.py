@@ -25,7 +25,9 @@ def live(transport: str = "ipc", **options: object) -> q.Cluster:
 
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_a_machine_lives_dies_and_comes_back(transport: str):
-    """Each command counts once, whoever is killed; snapshots bring back who has lost everything."""
+    """Each command counts once, whichever node is killed. Snapshots restore a node that has lost
+    everything.
+    """
     with live(transport, snapshot_threshold=10, snapshot_keep=2) as c:
         client = c.client()
         for i in range(1, 61):
@@ -49,7 +51,7 @@ def test_a_machine_lives_dies_and_comes_back(transport: str):
     ("command", "reason"), [("one", "ValueError: invalid literal for int()"), ("loop", "EndlessLoop")]
 )
 def test_what_a_machine_raises_is_its_nodes_crash(command: str, reason: str):
-    """The reason stands in the status, the traceback in the cluster."""
+    """The reason is in the status, and the traceback in the cluster."""
     with live() as c:
         c.propose("1")
         with pytest.raises(q.OperatingError):
@@ -71,7 +73,7 @@ def test_a_machine_that_is_not_deterministic_is_noticed():
 
 
 def test_threads_are_not_for_python():
-    """What is refused says what to do."""
+    """The refusal says what to do."""
     with pytest.raises(q.UnsupportedError, match='use transport="tcp" or "ipc"'):
         PatientCluster("raft", machine=Sum, runtime="live")
 
@@ -101,7 +103,9 @@ def is_pending(pid: int, number: int) -> bool:
 
 
 def test_by_hand_a_second_ctrl_c_does_not_wait(tmp_path: Path):
-    """The first ends the node once the machine has come back, which may be never."""
+    """The first Ctrl-C ends the node once its machine returns, which may be never. The second ends it at
+    once.
+    """
     hand = Stuck(tmp_path, nodes=1)
     try:
         with hand.connect() as r:
@@ -109,7 +113,8 @@ def test_by_hand_a_second_ctrl_c_does_not_wait(tmp_path: Path):
             assert eventually(lambda: "it waits" in hand.said(1))
             node = hand.running[1]
             node.send_signal(signal.SIGINT)
-            assert eventually(lambda: not is_pending(node.pid, signal.SIGINT))  # two at once would be one
+            # two pending signals would merge
+            assert eventually(lambda: not is_pending(node.pid, signal.SIGINT))
             assert hand.kill(1, signal.SIGINT) == 128 + signal.SIGINT
     finally:
         hand.close()

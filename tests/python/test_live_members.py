@@ -21,7 +21,7 @@ def live(transport: str, **options: object) -> q.Cluster:
 
 
 def kill(c: q.Cluster, node: int) -> None:
-    """As an operator or the kernel would do it; a thread dies by the plan's hand."""
+    """Kills a process as an operator or the kernel would. A thread is crashed by a fault instead."""
     pid = c.status().nodes[node - 1].pid
     if not pid:
         c.crash(node)
@@ -74,7 +74,9 @@ def test_three_grow_to_five_and_shrink_to_three_under_load_and_kills(transport: 
 
 
 def test_a_later_cluster_has_the_members_that_the_folder_has(tmp_path: Path) -> None:
-    """Also those that were added. One that would not is refused: it could lose what was acknowledged."""
+    """That includes added members. A cluster that would lack one is refused: it could lose acknowledged
+    writes.
+    """
     folder = {"disk": "folder", "data": str(tmp_path / "data")}
     with live("inproc", spares=3, **folder) as c:
         c.wait_leader()

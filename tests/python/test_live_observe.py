@@ -39,14 +39,16 @@ def lines(text: str) -> list[str]:
 
 
 def calm(text: str) -> list[str]:
-    """The same but for what a busy machine adds: a sync that takes long, a queue that fills meanwhile."""
+    """The same without the lines that a busy machine adds: a slow sync, and a queue that fills meanwhile."""
     busy = ("its disk is slow: ", "messages dropped, because their receiver is slow or gone: ")
     return [line for line in lines(text) if not any(what in line for what in busy)]
 
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_a_folder_of_logs(transport: str, tmp_path: Path):
-    """A life in lines: started, leads, crashed, recovered; a file for threads, one a process."""
+    """The log says started, leads, crashed, recovered. Threads share one file, and each process has its
+    own.
+    """
     with live(transport, log=f"debug:{tmp_path}/logs/") as c:
         leader = c.wait_leader()
         c.load(clients=2, operations=20)
@@ -70,7 +72,9 @@ def test_a_folder_of_logs(transport: str, tmp_path: Path):
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_quiet_by_default(transport: str, capfd: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch):
-    """What a plan does is no warning; `off` is silent; the environment speaks where the option does not."""
+    """A plan's faults cause no warning, and `off` is silent. QUORATE_LOG applies if the option is not
+    given.
+    """
     monkeypatch.delenv("QUORATE_LOG", raising=False)
     for level in ("", "off", "info"):
         if level == "info":
@@ -84,7 +88,9 @@ def test_quiet_by_default(transport: str, capfd: pytest.CaptureFixture[str], mon
 
 
 def test_what_is_wrong_is_said(capfd: pytest.CaptureFixture[str], tmp_path: Path):
-    """A node ended from outside, a script that raised, in words; a script's prints go to its node's file."""
+    """The log explains a node killed from outside, and a script that raised. A script's prints go to its
+    node's file.
+    """
     with live(kind=Notebook) as c:
         os.kill(c.status().nodes[1].pid, signal.SIGKILL)
         c.run_until(lambda c: not c.status().nodes[1].up)
@@ -136,7 +142,9 @@ def samples(port: int) -> dict[tuple[str, str], float]:
 
 @pytest.mark.parametrize("transport", TRANSPORTS)
 def test_metrics(transport: str):
-    """They agree with the status, are described, survive a restart; time without a leader."""
+    """The metrics agree with the status, have descriptions and survive a restart. One is the time without a
+    leader.
+    """
     with live(transport, metrics=0, log="error", **STEADY) as c:
         c.load(clients=2, operations=50)
         leader = c.wait_leader()
@@ -176,7 +184,9 @@ def test_metrics(transport: str):
 
 
 def test_a_node_by_hand_has_both(tmp_path: Path):
-    """By two lines of its file: a log in the words of every live node, and a page on the port named."""
+    """Two lines in its cluster file give a node the same log as every live node, and a metrics page on that
+    port.
+    """
     (port,) = ports(1)
     node = ByHand(tmp_path, 1, (f"metrics = {port}", f'log = "info:{tmp_path}/logs/"'))
     try:
@@ -205,7 +215,9 @@ def ask(port: int, request: bytes) -> bytes:
 
 
 def test_nobodys_bad_request():
-    """Garbage, what is too long or not text, other verbs and paths are told so; the silent get a second."""
+    """Garbage, overlong or binary requests, and other verbs and paths get an error. A silent client gets one
+    second.
+    """
     with live("inproc", metrics=0) as c:
         port = c.status().nodes[0].metrics_port
         assert ask(port, b"GET /metrics HTTP/1.1\r\n\r\n").startswith(b"HTTP/1.0 200 OK\r\n")

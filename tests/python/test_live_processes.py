@@ -1,4 +1,4 @@
-"""Nodes as processes: the same script, the same verdicts, and nothing is left behind, however it ends."""
+"""Nodes as processes: the same script, the same verdicts, and nothing is left over, however it ends."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def cluster(transport: str, **options: object) -> q.Cluster:
 
 
 def state(pid: int) -> str:
-    """The process's state as Linux has it: "S", "R", "T"; "" when there is none, or only its corpse."""
+    """The process's state as Linux has it: "S", "R", "T"; "" if it is gone or a zombie."""
     try:
         found = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split()[0]
     except (FileNotFoundError, ProcessLookupError):
@@ -58,7 +58,7 @@ def own_things() -> tuple[int, int, set[int]]:
 
 @pytest.mark.parametrize("transport", APART)
 def test_the_first_cluster(transport: str):
-    """The manual's script, word for word but for its runtime: the same lines, and every property ok."""
+    """The manual's script, unchanged except for its runtime: the same lines, and every property ok."""
     program = blocks(FIRST_CLUSTER, "python")[0]
     changed = program.replace("seed=7)", f'seed=7, runtime="live", transport="{transport}")')
     assert changed != program
@@ -107,7 +107,7 @@ def test_faults_are_what_the_system_knows_them_by():
         assert eventually(lambda: state(first) == "T")
         assert c.inspect(1)  # it is woken for that, and stops again
         assert eventually(lambda: state(first) == "T")
-        os.kill(first, signal.SIGCONT)  # whoever does that: the plan says that it is paused
+        os.kill(first, signal.SIGCONT)  # stopped again: the plan says that it is paused
         assert eventually(lambda: state(first) == "T")
         c.skew(1, offset=0.5)
         c.resume(1)
@@ -129,7 +129,9 @@ ANSWERING = [str(p["name"]) for p in q.protocols() if p["name"] != "null"]  # nu
 
 @pytest.mark.parametrize("protocol", ANSWERING)
 def test_every_protocol_runs_in_processes(protocol: str):
-    """With its options, detector and quorum rule handed over, and a node killed and started again."""
+    """Each protocol gets its options, detector and quorum rule, and survives the kill and restart of a
+    node.
+    """
     cluster("tcp").close()
     options = {"quorum": "flexible:3,2"} if protocol in ("raft", "paxos") else q.protocols()[protocol]["busy"]
     with PatientCluster(
@@ -236,7 +238,9 @@ def test_processes_that_the_system_holds_up_go_on():
 
 
 def test_what_cannot_be_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
-    """A simulated cluster has no transport; a node program that is not there, or not one, is named."""
+    """Errors: a transport for a simulated cluster, and a node program that is missing or is another
+    program.
+    """
     before = children()
     with pytest.raises(q.ArgumentError, match="need runtime=live"):
         q.Cluster(transport="tcp")
@@ -271,7 +275,7 @@ def test_a_folder_that_cannot_be_opened_again_is_named(tmp_path: Path):
 
 @pytest.mark.parametrize("transport", APART)
 def test_twenty_processes(transport: str):
-    """More peers, keys and connections than any table of theirs begins with."""
+    """More peers, keys and connections than the initial size of any table."""
     slow = {"election_timeout": 2.0, "heartbeat_interval": 0.2}  # twenty processes on few processors
     with cluster(transport, nodes=20, timeout=PATIENCE, **slow) as c:
         old = c.wait_leader(timeout=PATIENCE)
@@ -315,7 +319,9 @@ def test_nobody_listens_beyond_this_host():
 
 
 def test_a_folder_goes_on_as_it_was_made(tmp_path):
-    """Another protocol would take all of it for damage, and fewer nodes would forget what the others know."""
+    """A folder refuses other options. Another protocol would take its data for damage, and fewer nodes would
+    forget what the others know.
+    """
     folder = {"runtime": "live", "disk": "folder", "data": str(tmp_path)}
     with PatientCluster("raft", nodes=3, **folder) as c:
         c.client().put("x", "1")

@@ -28,7 +28,7 @@ FIRST: dict[str, Callable[[q.Cluster], object]] = {
 @pytest.mark.parametrize("protocol", FIRST)
 @pytest.mark.parametrize("transport", ["inproc", "ipc", "tcp"])
 def test_the_first_proposal_loses_no_message(protocol: str, transport: str):
-    """Every link stood before the first message: none was dropped."""
+    """Every link is connected before the first message, so no message is dropped."""
     with PatientCluster(protocol, nodes=5, runtime="live", transport=transport) as c:
         FIRST[protocol](c)
         c.run(0.05)
@@ -37,7 +37,7 @@ def test_the_first_proposal_loses_no_message(protocol: str, transport: str):
 
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_the_first_proposal_of_a_script_is_heard(transport: str):
-    """A script that sends once what it is told: all the others hear it, though interpreters start slowly."""
+    """A script sends each proposal only once. All other nodes hear it, although interpreters start slowly."""
     with PatientCluster(Notebook, nodes=3, runtime="live", transport=transport) as c:
         for node in c.nodes:
             c.propose(f"from {node}", node=node)

@@ -37,13 +37,13 @@ def heard(c: q.Cluster, node: int) -> str:
 
 
 def first_is_heard(c: q.Cluster) -> bool:
-    """What was proposed once; every link stands when the cluster is made."""
+    """Checks that a single proposal is heard; all links are connected when the cluster is made."""
     return all("'first'" in heard(c, node) for node in (2, 3))
 
 
 @pytest.mark.parametrize("transport", ["ipc", "tcp"])
 def test_a_script_lives_dies_and_comes_back(transport: str):
-    """Messages, a crash that is SIGKILL, a recovery that finds what was persisted, a wipe that does not."""
+    """Messages, a crash by SIGKILL, a restart that recovers persisted values, and a wipe that loses them."""
     with live(Notebook, transport, nodes=3) as c:
         assert c.propose("first", node=1).answer == b"n1 noted first"
         c.run_until(first_is_heard, every=0.1)
@@ -68,7 +68,9 @@ def test_a_script_lives_dies_and_comes_back(transport: str):
 
 
 def test_what_a_handler_raises_is_that_nodes_crash():
-    """The reason stands in the status, the traceback in the cluster; the others go on; limits hold."""
+    """The reason is in the status, and the traceback in the cluster. The other nodes go on, and limits
+    hold.
+    """
     reasons = {"raise": "ValueError: it was told to", "loop": "EndlessLoop", "much": "512"}
     with live(Notebook, nodes=3) as c:
         for node, (what, reason) in enumerate(reasons.items(), 1):
@@ -86,7 +88,7 @@ def test_what_a_handler_raises_is_that_nodes_crash():
 def test_closing_leaves_nothing_even_of_a_node_that_never_comes_back(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
-    """A handler that sleeps in C is no obstacle."""
+    """Closing also ends a node whose handler sleeps in C."""
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     live(Notebook).close()
     before = own_things()
@@ -129,7 +131,9 @@ os.kill(os.getpid(), signal.SIGKILL)
 
 
 def test_a_class_of_main_travels_by_value_and_dies_with_its_owner():
-    """As in a notebook: no file, a global that it uses; kill -9 of the owner leaves no interpreter."""
+    """As in a notebook, the class has no file and uses a global. kill -9 of the owner leaves no
+    interpreter.
+    """
     pytest.importorskip("cloudpickle")
     with subprocess.Popen(
         [sys.executable, "-c", OWNER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
@@ -166,7 +170,9 @@ def test_a_class_of_a_file_that_cannot_be_imported(tmp_path: Path, monkeypatch: 
 
 
 def test_what_cannot_be_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
-    """Threads, classes that cannot be packed or loaded, interpreters that are none: why, what to do."""
+    """Errors for threads, for classes that cannot be packed or loaded, and for invalid interpreters say why
+    and what to do.
+    """
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     before = own_things()
     with pytest.raises(q.UnsupportedError, match='use transport="tcp" or "ipc"'):
@@ -202,12 +208,12 @@ def test_what_cannot_be_is_said(monkeypatch: pytest.MonkeyPatch, tmp_path: Path)
 
 
 def test_code_that_travels_by_value_keeps_its_place():
-    """So that tracebacks show the line."""
+    """Packed code keeps its file and line, so that tracebacks show them."""
     pytest.importorskip("cloudpickle")
     made = pickle.loads(livenode.pack(lambda: lambda: 1))
     assert made.__code__.co_filename == made().__code__.co_filename == __file__
 
 
 def test_packing_by_name_where_that_works():
-    """A class of an importable module is its name, and needs no cloudpickle."""
+    """A class of an importable module is packed by name, and needs no cloudpickle."""
     assert len(livenode.pack(Notebook)) < 80

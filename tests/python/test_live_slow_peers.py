@@ -1,4 +1,4 @@
-"""A dead or slow peer never holds up a live one: what finds its queue full is dropped and counted.
+"""A dead or slow peer never holds up a live one: messages that find its queue full are dropped and counted.
 
 bench/stalls.py measures how long writes take meanwhile.
 """

@@ -1,4 +1,4 @@
-"""State machines of one's own: replicated, snapshotted, forked; what raises crashes its node and is told."""
+"""Users' state machines: replicated, snapshotted, forked. An exception crashes its node, and is reported."""
 
 import threading
 
@@ -74,7 +74,7 @@ def test_proposals_answer_with_what_apply_said():
 
 
 def test_what_its_code_raised_is_said():
-    """Where a question fails, and where a command ended the node that was told."""
+    """The machine's exception is reported for a query, and for a command that crashed the node."""
 
     class Broken(q.StateMachine):
         def __init__(self) -> None:
@@ -95,7 +95,7 @@ def test_what_its_code_raised_is_said():
 
 
 def test_fork_copies_machines():
-    """Both sides go on from the same state, apart."""
+    """Both clusters go on from the same state, independently."""
     with q.Cluster("raft", machine=Stack) as c:
         c.propose("one")
         with c.fork() as f:
@@ -105,8 +105,8 @@ def test_fork_copies_machines():
 
 
 def test_an_exception_crashes_the_node_and_is_told():
-    """The node is down with the exception in words; the others do the same when they apply it; the traceback
-    is kept.
+    """The node is down, with the exception's text. The others crash too when they apply that command. The
+    traceback is kept.
     """
     with q.Cluster("raft", nodes=3, machine=Stack) as c:
         c.propose("fine")
@@ -136,7 +136,7 @@ def test_calling_the_cluster_from_a_machine_is_refused():
 
 
 def test_an_operation_of_another_machine_is_refused():
-    """Which machine it is, and what it does not have."""
+    """The error names the machine, and the operation that it lacks."""
     why = "machine=lock refuses this: it has no such operation, or does not accept this value"
     with q.Cluster("raft", machine="lock") as c, pytest.raises(q.ArgumentError, match=why):
         c.client().put("a", "b")
@@ -168,7 +168,7 @@ PLACES = [
 
 @pytest.mark.parametrize(("state", "says"), PLACES)
 def test_state_must_be_plain_data(state, says):
-    """What JSON would change in silence is named with its place."""
+    """State that JSON would silently change is refused, and the error names its place."""
     machine = Stack()
     machine.state = state
     with pytest.raises(TypeError, match=says):

@@ -1,4 +1,4 @@
-"""So many disks have lost writes that a majority may not vote. Once all nodes have answered, they go on from
+"""Enough disks have lost writes that a majority may not vote. Once all nodes have answered, they go on from
 the best log that any of them has.
 """
 
@@ -18,7 +18,7 @@ POWER_CUTS = int(os.environ.get("QUORATE_POWER_CUTS", "200"))
 
 
 def power_cut(c: q.Cluster, choose: random.Random, nodes: int) -> None:
-    """Each disk but the leader's loses its own part of the log. The nodes return in any order, and some of
+    """Each disk except the leader's loses its own part of the log. The nodes return in any order, and some of
     them lose more, or crash again.
     """
     leader = c.wait_leader()

@@ -17,7 +17,7 @@ from test_live_observe import page
 
 
 class Growing(ByHand):
-    """Each of the first nodes has a copy of the file, which nobody brings up to date."""
+    """Each of the first nodes has its own copy of the file, which is never updated."""
 
     def command(self, verb: str, node: int, *options: str) -> list[str]:
         copy = self.folder / f"old{node}"
@@ -103,7 +103,7 @@ def test_three_become_five_and_then_others(hand: Growing) -> None:
 
 
 def test_a_cluster_that_has_grown_is_rebuilt(hand: Growing) -> None:
-    """Its latest members count, and neither those with whom it began nor what they were."""
+    """A rebuild goes by the cluster's latest members, not by its founders or their earlier roles."""
     with hand.connect() as r:
         r.put("x", "1", timeout=PATIENCE)
         hand.member("add", f"tcp://127.0.0.1:{ports(1)[0]}")

@@ -136,7 +136,7 @@ def test_a_campaign_draws_changes(protocol: str) -> None:
 
 
 def test_a_leader_that_was_just_elected_is_waited_for():
-    """It may not change the members before it has committed something; who asks need not know."""
+    """A new leader may not change the members before it has committed an entry. The call waits for that."""
     for seed in range(1, 5):
         with q.Cluster("raft", nodes=3, spares=1, seed=seed) as c:
             c.wait_leader()

@@ -6,7 +6,7 @@ from live_support import PatientCluster
 
 
 def heard(c: q.Cluster, since: int) -> set[tuple[int, int]]:
-    """Who has received anything from whom since that event."""
+    """The pairs of nodes between which a message was received since that event."""
     return {(r["peer"], r["node"]) for r in c.tell(since) if r["kind"] == "receive"}
 
 
@@ -45,7 +45,7 @@ def test_a_link_is_cut_and_reconnected():
 
 
 def test_a_message_is_lost_or_late():
-    """By its name in the trace; a name that is not under way is refused."""
+    """A message is named by its id in the trace. An id that is not in flight is refused."""
     with q.Cluster("raft", nodes=3, seed=1) as c:
         c.wait_leader()
         first, second = c.under_way()[:2]
@@ -64,7 +64,9 @@ def test_a_message_is_lost_or_late():
 
 
 def test_a_plan_moves_messages():
-    """It is read back the same, means the same in another run of that seed, and says what it missed."""
+    """The plan reads back the same, has the same effect in another run of that seed, and reports messages
+    that it did not find.
+    """
     with q.Cluster("raft", nodes=3, seed=1) as c:
         c.wait_leader()
         at, message = c.now, c.under_way()[0]["message"]
@@ -78,7 +80,7 @@ def test_a_plan_moves_messages():
 
 
 def test_live_messages_cannot_be_named():
-    """But live links are cut."""
+    """Live messages cannot be named, but live links can be cut."""
     with PatientCluster("raft", nodes=3, runtime="live") as c:
         with pytest.raises(q.UnsupportedError, match="'lose' needs a simulated cluster"):
             c.lose("#10000000005")
@@ -90,7 +92,7 @@ def test_live_messages_cannot_be_named():
 
 
 def test_a_crash_loses_all_unsynced_writes():
-    """For sure, whatever the seed: a follower that has written and not synced has nothing afterwards."""
+    """For any seed, a follower that has written and not synced has nothing after the crash."""
     for seed in range(1, 11):
         with q.Cluster("raft", nodes=3, seed=seed, sync="5ms") as c:
             leader = c.wait_leader()

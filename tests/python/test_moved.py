@@ -87,7 +87,9 @@ def test_released_pickles_load_in_a_fresh_interpreter() -> None:
 
 
 def test_public_names_show_no_private_module() -> None:
-    """And the module that they show has them, so that `pickle`, `inspect` and `typing` find them."""
+    """The module that a public name shows does have that name, so that `pickle`, `inspect` and `typing` find
+    it.
+    """
     for name in set(q.__all__) - {"aio"}:
         thing = getattr(q, name)
         if inspect.isfunction(thing) or (inspect.isclass(thing) and not typing.get_origin(thing)):

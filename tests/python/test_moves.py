@@ -33,7 +33,7 @@ def start_transfer(client):
 
 
 def await_answers(c, client, count):
-    """Runs until the shards have sent so many answers to the client. The last one is still on its way."""
+    """Runs until the shards have sent that many answers to the client. The last one is still in flight."""
     seen, sends = len(c.trace), {name: kind for kind, name in c.trace.kinds.items()}["send"]
     while count:
         c.step()

@@ -1,4 +1,4 @@
-"""The museum of mistakes: each exhibit violates its own property, and what mends it holds on the same
+"""The museum of mistakes: each exhibit violates its own property, and its corrected version holds on the same
 seeds.
 """
 

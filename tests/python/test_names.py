@@ -14,7 +14,7 @@ import quorate as q
 from live_support import PATIENCE, ByHand, eventually
 from quorate.remote import node_command
 
-# "own": as Debian names a host; "both": as images of clouds do.
+# "own": as Debian names a host; "both": as cloud images do.
 HOSTS = "127.0.0.1 localhost both\n::1 localhost both six\n127.0.1.1 own\n"
 BEGIN = 'mount --bind "$1" /etc/hosts; shift; '
 OFF = "ip link set lo up; sysctl -qw net.ipv6.conf.all.disable_ipv6=1; "
@@ -41,8 +41,9 @@ def listens_everywhere(port: str) -> bool:
 
 
 def serve(*names: str) -> None:
-    """They elect a leader, serve, and find one again that was away. Others reach a host whose name is one of
-    the loopback interface here, unless that was wanted."""
+    """The nodes elect a leader, serve, and reconnect to one that was away. A node whose name resolves to
+    loopback on its own host must still be reachable from others, unless loopback was asked for.
+    """
     Named.names = names
     with tempfile.TemporaryDirectory() as folder:
         hand = Named(Path(folder), more=('log = "info"',))
@@ -66,7 +67,7 @@ def serve(*names: str) -> None:
 
 
 def on_a_host(tmp_path: Path, begin: str, flags: str, *names: str) -> None:
-    """In namespaces of its own, where it may change what the host knows."""
+    """Runs in its own namespaces, where it may change the host's names."""
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
@@ -99,7 +100,7 @@ def test_localhost_without_ipv6(tmp_path: Path) -> None:
 
 
 def test_a_name_that_nobody_knows(tmp_path: Path) -> None:
-    """It is said, and costs nobody any time."""
+    """The status reports a name that does not resolve, and no call waits for it."""
     file = tmp_path / "cluster.toml"
     file.write_text(
         '[cluster]\nname = "orders"\ninsecure = true\n[node.1]\nendpoint = "tcp://nobody.invalid:7001"\n',

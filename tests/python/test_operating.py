@@ -1,4 +1,4 @@
-"""What people do to nodes that run by hand: they rotate logs, take ports, restart, mix up folders."""
+"""What operators do to nodes started by hand: they rotate logs, take ports, restart, mix up folders."""
 
 from __future__ import annotations
 
@@ -22,7 +22,9 @@ def logging(tmp_path: Path) -> Iterator[ByHand]:
 
 
 def test_a_log_that_is_rotated(logging: ByHand) -> None:
-    """Moved away and SIGHUP: a new file, where all nodes of this host go on; cut in place: it begins anew."""
+    """After a rename and SIGHUP, all nodes of this host write to a new file. After a truncation in place, the
+    log starts at the beginning of the file.
+    """
     log, old = logging.folder / "node.log", logging.folder / "node.log.1"
     with logging.connect() as r:
         r.put("x", "1", timeout=PATIENCE)
@@ -45,7 +47,7 @@ def test_a_log_that_is_rotated(logging: ByHand) -> None:
 
 
 def test_a_log_that_is_removed(logging: ByHand) -> None:
-    """Without a signal, to make room: what is said from then on is found."""
+    """The log is deleted without a signal, to make room. Later lines go to a new file."""
     log = logging.folder / "node.log"
     log.unlink()
     with logging.connect() as r:
@@ -59,7 +61,7 @@ def test_a_log_that_is_removed(logging: ByHand) -> None:
 
 
 def test_a_log_that_cannot_be_opened_again(logging: ByHand) -> None:
-    """Its folder has gone: the node says so, and writes on into the file that it has."""
+    """The log's folder is gone: the node says so, and keeps writing to the open file."""
     log, old = logging.folder / "node.log", logging.folder / "node.log.1"
     log.rename(old)
     log.mkdir()
@@ -70,7 +72,9 @@ def test_a_log_that_cannot_be_opened_again(logging: ByHand) -> None:
 
 
 def test_a_taken_metrics_port_stops_nobody(tmp_path: Path) -> None:
-    """Log and status say so, and once the port is free the page is there; restarts of the process count."""
+    """Log and status report the taken port, and the page appears once it is free. Restarts of the process are
+    counted.
+    """
     (port,) = ports(1)
     with socket.create_server(("127.0.0.1", port)):
         hand = ByHand(tmp_path, 1, (f"metrics = {port}",))
@@ -119,9 +123,11 @@ def written(folder: Path, value: str) -> tuple[ByHand, int]:
 
 
 def test_a_folder_of_another_cluster_is_noticed(tmp_path: Path) -> None:
-    """Where only the data tells, as folders of 0.1.0 have no other records, the node that differs stops."""
+    """Folders of 0.1.0 have no other records, so only the data shows the mix-up. The node that differs
+    stops.
+    """
     hand, term = written(tmp_path / "ours", "1")
-    for attempt in range(10):  # the same places in the same term, or the leader would mend the log
+    for attempt in range(10):  # the same indices in the same term, or the leader would repair the log
         other, same = written(tmp_path / f"other{attempt}", "2")
         if same == term:
             break
@@ -142,7 +148,7 @@ def test_a_folder_of_another_cluster_is_noticed(tmp_path: Path) -> None:
             assert f"error n3 stops: {why}" in hand.said(3)
             assert r.get("x", timeout=PATIENCE) == "1"
             hand.kill(3)
-            hand.start(3)  # as it is: it remembers, and stays out
+            hand.start(3)  # unchanged: it remembers, and stays out
             assert eventually(lambda: f"error n3 stays out: {why}" in hand.said(3))
             assert eventually(lambda: r.status().nodes[2].why_down == why)
             hand.kill(3)
@@ -156,7 +162,7 @@ def test_a_folder_of_another_cluster_is_noticed(tmp_path: Path) -> None:
 
 
 def rebuild(hand: ByHand, *nodes: int) -> str:
-    """All go, and the data of these goes on in a new cluster; what the command says."""
+    """Stops all nodes, and builds a new cluster from the data of these. Returns the command's output."""
     for node in list(hand.running):
         hand.kill(node)
     text = hand.file.read_text(encoding="utf-8")
@@ -171,7 +177,9 @@ def rebuild(hand: ByHand, *nodes: int) -> str:
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 def test_two_damaged_disks_of_three(protocol: str, tmp_path: Path) -> None:
-    """Neither may vote any more, and the third was away for the last writes: their logs still have them."""
+    """Two damaged nodes may not vote, and the third missed the last writes. The damaged logs still have
+    them.
+    """
     hand = ByHand(tmp_path, more=(f'protocol = "{protocol}"',))
     try:
         with hand.connect() as r:
@@ -197,7 +205,9 @@ def test_two_damaged_disks_of_three(protocol: str, tmp_path: Path) -> None:
 
 
 def test_one_node_becomes_three(tmp_path: Path) -> None:
-    """Nodes that were added to the file do not join by voting: it is refused, and says how it is done."""
+    """Nodes that were only added to the file cannot join by voting. The start is refused, and the error says
+    how to add them.
+    """
     hand = ByHand(tmp_path, 1)
     try:
         with hand.connect() as r:
@@ -228,7 +238,9 @@ def test_one_node_becomes_three(tmp_path: Path) -> None:
 
 
 def test_files_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
-    """On all hosts, by a cleaner of old files, say: nothing is lost with the next power cut."""
+    """Files are deleted on all hosts, say by a cleaner of old files. The next power cut still loses
+    nothing.
+    """
     hand = ByHand(tmp_path)
     data = tmp_path / "data"
     try:
@@ -253,7 +265,9 @@ def test_files_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
 
 
 def test_a_restored_folder_is_brought_to_a_running_cluster(tmp_path: Path) -> None:
-    """In the place of a dead disk's. The others go on with what they have, and the advice brings it back."""
+    """A folder restored from a backup replaces a dead disk. The other nodes go on with their data, and
+    following the advice brings the node back.
+    """
     hand = ByHand(tmp_path)
     data, backup, new = tmp_path / "data", tmp_path / "orders.backup", tmp_path / "new.toml"
     try:
@@ -290,7 +304,7 @@ class BySocket(ByHand):
 
 
 def test_sockets_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
-    """As cleaners of /tmp and /run do: whoever comes later finds the nodes all the same."""
+    """Socket files are deleted, as cleaners of /tmp and /run do. Later clients still find the nodes."""
     hand = BySocket(tmp_path)
     try:
         with hand.connect() as r:
@@ -305,7 +319,9 @@ def test_sockets_that_are_removed_while_nodes_run(tmp_path: Path) -> None:
 
 
 def test_two_clusters_of_one_file(tmp_path: Path) -> None:
-    """After a slip in `data` all were formatted there. Started on either, they are not mixed."""
+    """After a typo in `data`, all nodes were formatted in new folders. Nodes started on old and new folders
+    do not mix.
+    """
     hand = ByHand(tmp_path)
     right = hand.file.read_text(encoding="utf-8")
     try:
@@ -333,7 +349,7 @@ def test_two_clusters_of_one_file(tmp_path: Path) -> None:
 
 
 def test_seconds_that_were_meant_to_be_milliseconds(tmp_path: Path) -> None:
-    """Such a cluster would elect nobody for minutes, and be right."""
+    """Such a cluster would rightly elect no leader for minutes, so `check` warns."""
     file = tmp_path / "cluster.toml"
     places = '[cluster]\nname = "orders"\n[node.1]\nendpoint = "tcp://127.0.0.1:7001"\n[options]\n'
     for written, doubts in (("300", True), ('"300ms"', False), ('"300s"', False)):

@@ -37,7 +37,7 @@ class FirstWins(q.Node):
 
 
 class Stumbles(q.Node):
-    """Nothing can be proposed to it, and a timer of it fails."""
+    """Takes no proposals, and one of its timers fails."""
 
     def on_start(self):
         self.set_timer("step", 0.1)
@@ -59,7 +59,8 @@ def test_a_class_runs_in_campaigns_and_its_failing_run_is_found_again(tmp_path):
     result = q.campaign(FirstWins, seeds=12, events=1000, properties=[everybody_knows], save=tmp_path)
     assert result.properties["agreement"] and result.properties["everybody-knows"]
     assert result.properties["no-exception"] == result.properties["progress"] == 0
-    assert result.hash == q.campaign(FirstWins, seeds=12, events=1000).hash  # who judges changes nothing
+    # extra properties do not change the runs
+    assert result.hash == q.campaign(FirstWins, seeds=12, events=1000).hash
     late = next(v for v in result.violations if v.properties == ("everybody-knows",))
     assert late.file == str(tmp_path / f"FirstWins-{late.seed}.run.json")
     with q.replay(late.file) as c:
@@ -109,7 +110,9 @@ def terms(run):
 
 
 def test_the_states_of_built_in_protocols():
-    """What `cluster.state` has of each node; nobody's would make every property of them hold."""
+    """A property sees each node's state, as `cluster.state` gives it. With no states, every such property
+    would hold trivially.
+    """
     [found] = q.campaign("raft", seeds=1, events=1000, properties=[terms]).violations
     assert int(q.replay(found.run).check()["terms"].text) > 0
 
@@ -140,7 +143,7 @@ def test_the_commands_take_a_file_and_say_when_it_has_changed_or_is_gone(tmp_pat
 
 def test_a_class_of_a_notebook_is_handed_over():
     class Local(FirstWins):
-        """Of a function, which nobody can import either."""
+        """Defined in a function, so it cannot be imported."""
 
     run = q.campaign(Local, seeds=range(2, 3), events=300).violations[0].run
     with pytest.raises(q.NotFoundError, match="define it again, or pass it"):
@@ -149,11 +152,11 @@ def test_a_class_of_a_notebook_is_handed_over():
 
 
 def agreement(run):
-    """Named as a checker is."""
+    """Has the name of a checker."""
 
 
 def test_no_verdict_hides_another():
-    """Two properties of one name, or one that is called as a checker, would."""
+    """Two properties of one name, or one with a checker's name, would hide a verdict, and are refused."""
     for given, text in (([agreement], "judged already"), ([few_events, few_events], "two properties")):
         for judge in (q.campaign, q.grade):
             with pytest.raises(q.ArgumentError, match=text):
@@ -163,7 +166,7 @@ def test_no_verdict_hides_another():
 
 
 def heals(run):
-    """Looks at another future before it looks at the run."""
+    """Disturbs a fork before it looks at the run."""
     with run.cluster.fork() as later:
         later.crash("all", disk="wiped")
         later.restart("all")
@@ -194,7 +197,7 @@ def test_code_that_is_none():
 
 
 def test_the_commands_repeat_a_run_of_lua(tmp_path, capfd):
-    """Which Lua has written; the class and the properties stand in a file of Lua."""
+    """Lua has written the run file, and the class and the properties are in a Lua file."""
     if not shutil.which("lua5.4"):
         pytest.skip("no lua5.4")
     source = (Path(__file__).parents[1] / "lua/test_own_runs.lua").read_text(encoding="utf-8")
@@ -257,7 +260,7 @@ def no_value_twice(run):
 
 @pytest.mark.slow
 def test_a_request_that_is_sent_again_can_be_recognised():
-    """Clients resend, and networks duplicate: a node that does not look executes requests twice."""
+    """Clients resend, and networks duplicate: a node that does not check for that executes requests twice."""
     common = {"seeds": 20, "nodes": 1, "events": 1000, "properties": [no_value_twice]}
     assert q.campaign(Ledger, **common).violations
     assert not q.campaign(Once, **common).violations
@@ -278,7 +281,7 @@ def test_campaigns_take_a_workload():
 
 @pytest.mark.slow
 def test_a_fault_model_bounds_crashes():
-    """Without recovery at most so many nodes crash and stay down, and the others make progress."""
+    """Without recovery, at most that many nodes crash and stay down, and the others make progress."""
 
     class Stops(Ledger):
         fault_model = {"crashes": "1", "crash_recovers": False}  # noqa: RUF012

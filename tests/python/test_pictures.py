@@ -139,7 +139,7 @@ def test_part_of_a_run() -> None:
 
 
 def test_how_it_ends() -> None:
-    """Below a picture stands what is violated, or who waits."""
+    """The caption of a picture says what is violated, or which nodes are blocked."""
     found = q.campaign("raft", seeds=60, bug="vote-before-sync", save=None).violations[0]
     with q.replay(found.run) as c:
         c.check()
@@ -151,7 +151,7 @@ def test_how_it_ends() -> None:
 
 
 def test_what_has_no_room(tmp_path: Path) -> None:
-    """The message says what to do, and that works."""
+    """If a picture has no room, the message says what to do, and that works."""
     with q.Cluster("raft", nodes=5, seed=7) as c:
         c.run(2)
         trace = c.trace

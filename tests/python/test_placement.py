@@ -208,7 +208,7 @@ def test_maglev_and_rendezvous():
 
 
 def test_options_are_listed():
-    """What a ring and each kind of detector take, as of a cluster; an unknown kind names the nearest."""
+    """Rings and detectors list their options, as clusters do. An unknown kind suggests the nearest one."""
     assert q.ring_options()["vnodes"]["type"] == "integer"
     assert "phi" in q.detector_kinds()
     assert q.detector_options("phi")["threshold"]["help"]
@@ -217,7 +217,7 @@ def test_options_are_listed():
 
 
 def test_fractions_are_no_keys():
-    """An array of them would be cut off, or become any number at all where it has a NaN."""
+    """In an array they would be truncated, and a NaN would become an arbitrary number."""
     for call in (lambda keys: q.jump_many(keys, 5), lambda keys: q.Ring(["a", "b"]).lookup_many(keys)):
         with pytest.raises(q.WrongTypeError, match="array of whole numbers is needed, not one of float64"):
             call(np.array([1.5, float("nan")]))

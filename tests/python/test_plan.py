@@ -19,7 +19,7 @@ PLAN = (
 
 
 def test_builder_and_json():
-    """What is built is what is written; printed, read and printed again it is the same text."""
+    """The builder and JSON give the same plan. Printed, read and printed again, it is the same text."""
     assert len(PLAN) == 7
     text = PLAN.to_json()
     assert q.Plan.from_json(text) == PLAN and q.Plan.from_json(text).to_json() == text
@@ -52,7 +52,7 @@ def test_plans_are_immutable_and_add_up(tmp_path):
 
 
 def test_mistakes_are_found_where_they_are_made():
-    """At the verb, not at apply()."""
+    """A mistake raises at the call of the verb, not at apply()."""
     with pytest.raises(q.QuorateError, match="crash"):
         q.Plan().at(1, "crush", node=1)
     with pytest.raises(q.QuorateError, match="probability"):
@@ -89,8 +89,8 @@ ROOM = {  # a verb, and what a fault model says of it
 @pytest.mark.slow
 @pytest.mark.parametrize("protocol", [p["name"] for p in q.protocols()])
 def test_drawn_plans_stay_inside_the_fault_model(protocol: str):
-    """No verb that the model has no room for, no lie, no delay where there is a bound; all others are drawn;
-    and the protocol stands them.
+    """Drawn plans have exactly the verbs that the fault model allows: lies only if it has Byzantine nodes,
+    delays only if it has no bound. The protocol tolerates these plans.
     """
     model = q.fault_model(protocol)
     plans = [q.Plan.draw(protocol, nodes=5, seed=seed, duration=3.0) for seed in range(60)]

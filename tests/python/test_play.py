@@ -1,4 +1,4 @@
-"""The page in which people touch a cluster: what it computes is what the library computes."""
+"""The interactive page: it computes what the library computes."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def browser() -> Iterator[Browser]:
 
 
 def settled(browser: Browser) -> str:
-    """The hash that the page shows, once it has done what it was asked and stands still."""
+    """The hash that the page shows, once it has finished its work and is paused."""
     return browser.run(SETTLED).split()[1].rstrip(",")
 
 
@@ -83,7 +83,7 @@ def reload(browser: Browser) -> None:
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_one_hash_everywhere(browser: Browser, tmp_path: Path, protocol: str) -> None:
-    """Of the page, of the script that it gives, and of its address opened again."""
+    """The page, the script that it exports, and its reopened address give the same hash."""
     q.play(protocol).save(page := tmp_path / "play.html")
     browser.open(page, 900, 600)
     for number in range(RUNS):
@@ -100,7 +100,7 @@ def test_one_hash_everywhere(browser: Browser, tmp_path: Path, protocol: str) ->
 
 
 def test_touches_of_one_instant(browser: Browser, tmp_path: Path) -> None:
-    """What a touch sets off at once happens before the next one, in the script as well."""
+    """The immediate effects of one action happen before the next action, in the script as well."""
     q.play().save(page := tmp_path / "play.html")
     browser.open(page)
     for step in ("go(14)", "2s", "go(state.s + 6)", "2g1c"):
@@ -116,7 +116,7 @@ def test_touches_of_one_instant(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_long_run(browser: Browser, tmp_path: Path) -> None:
-    """The page forgets old events. If people go back to them, it shows the same as the first time."""
+    """The page forgets old events. Going back to them shows the same as the first time."""
     q.play().save(page := tmp_path / "play.html")
     browser.open(page)
     browser.run("go(20).then(() => touch({is: 'crash', node: 1})).then(() => go(25))")
@@ -197,7 +197,7 @@ SOLUTIONS = {
 
 
 def wait(browser: Browser, condition: str, leader: int) -> None:
-    """Lets time pass until a node is so."""
+    """Lets time pass until a node meets the condition."""
     now = "state.run.standingAt(state.s).nodes"
     condition = condition.replace("LEADER", str(leader))
     for _ in range(200):
@@ -271,7 +271,7 @@ def test_challenge_by_name(browser: Browser, tmp_path: Path) -> None:
     ],
 )
 def test_damaged_address(browser: Browser, tmp_path: Path, address: str, says: str) -> None:
-    """A sentence, and a cluster that runs."""
+    """A damaged address gives a message, and a cluster that runs."""
     q.play().save(page := tmp_path / "play.html")
     browser.open(page)
     browser.run("play(false)")
@@ -304,7 +304,7 @@ def test_firefox(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_hostile_address(browser: Browser, tmp_path: Path) -> None:
-    """What an address says stays text in the script that somebody copies and runs."""
+    """Text in an address stays text in the script that a user copies and runs."""
     q.play().save(page := tmp_path / "play.html")
     browser.open(page)
     browser.run("play(false)")
@@ -315,7 +315,7 @@ def test_hostile_address(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_command(tmp_path: Path) -> None:
-    """The page as a file, small enough to send; and what is wrong with its options, in a sentence."""
+    """The command writes the page as a file that is small enough to send. Invalid options get a message."""
     page = tmp_path / "play.html"
     assert main(["play", "raft", "--nodes", "3", "--bug", "vote-before-sync", "--html", str(page)]) == 0
     text = page.read_text()
@@ -368,7 +368,9 @@ def test_take_over_a_failing_run(browser: Browser, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("protocol", ["raft", "paxos", "2pc", "versions"])
 def test_take_over(browser: Browser, tmp_path: Path, protocol: str) -> None:
-    """At a step of a recorded run the simulator goes on: to the same end, or with what somebody does."""
+    """The simulator can continue a recorded run from any step: to the same end, or with the user's
+    actions.
+    """
     trace, whole = recorded(protocol)
     trace.save(page := tmp_path / "run.html", play=True)
     assert page.stat().st_size < 600_000 and 'id="play"' not in trace.html()

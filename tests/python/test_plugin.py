@@ -17,7 +17,7 @@ pytest_plugins = ["pytester"]
 
 @pytest.fixture
 def suite(pytester: pytest.Pytester) -> pytest.Pytester:
-    """A folder for a suite, which does not load Hypothesis' plugin anew each time: that takes a second."""
+    """A folder for a suite that does not load Hypothesis' plugin, which would take a second each time."""
     pytester.makeini("[pytest]\naddopts = -p no:hypothesispytest -p no:xdist")
     return pytester
 
@@ -50,7 +50,9 @@ MARKED = """
 
 
 def test_a_failing_seed_is_small_told_and_replayed(suite: pytest.Pytester) -> None:
-    """The failure's words, the faults that are enough, the page; and the printed line has it again."""
+    """The report has the failure, the faults that suffice for it, and the page. The printed command repeats
+    it.
+    """
     suite.makepyfile(test_it=MARKED)
     result = suite.runpytest()
     result.assert_outcomes(passed=2, failed=1)
@@ -65,12 +67,12 @@ def test_a_failing_seed_is_small_told_and_replayed(suite: pytest.Pytester) -> No
     replayed = suite.runpytest(*again.split())
     replayed.assert_outcomes(failed=1)
     assert violated[0] in replayed.stdout.str()
-    # Of the whole suite, too, the file chooses its test.
+    # Given the whole suite, the file still selects its own test.
     suite.runpytest(again.split()[1]).assert_outcomes(failed=1, deselected=2)
 
 
 def test_a_failing_assertion_is_the_tests_own(suite: pytest.Pytester) -> None:
-    """With its values, where it stands, and without a frame of ours."""
+    """A failed assertion is shown with its values, at its own line, and without a frame of ours."""
     suite.makepyfile(
         """
         import pytest
@@ -119,7 +121,7 @@ def test_a_failing_assertion_is_the_tests_own(suite: pytest.Pytester) -> None:
 
 
 def test_every_cluster_of_a_test_is_judged(suite: pytest.Pytester) -> None:
-    """Also one that the test has closed, a fork, one whose nodes run its own code; also after a failure."""
+    """That includes a closed cluster, a fork, and one with the test's own protocol, also after a failure."""
     suite.makepyfile(
         """
         import quorate as q
@@ -220,7 +222,7 @@ def test_strategies() -> None:
 
 
 def test_what_is_missing_is_named() -> None:
-    """With the extra that brings it."""
+    """The error names the extra that installs the missing package."""
     code = "import sys; sys.modules['hypothesis'] = None; import quorate.strategies"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
     assert 'pip install "quorate[hypothesis]"' in done.stderr

@@ -28,7 +28,7 @@ def test_the_client_runs_on_it_unchanged():
 
 
 def test_early_answers_promise_no_linearizability():
-    """What is not promised is not judged; what is lost is told."""
+    """Linearizability is not promised, so it is not judged. Lost writes are reported."""
     with q.Cluster("primary-backup", nodes=3, seed=5, mode="async", check_quorum=False) as c:
         old = c.wait_leader()
         c.run(0.1)

@@ -42,7 +42,9 @@ def run(command: list[str], **environment: str) -> str:
 
 
 def lua_environment() -> dict[str, str]:
-    """Where Lua finds the sources and the built module; skips where there is none."""
+    """The environment in which Lua finds the sources and the built module. Skips if the module is not
+    built.
+    """
     module = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")) / "lua"
     if not shutil.which("lua5.4") or not (module / "quorate/core.so").exists():
         pytest.skip("no lua5.4, or the Lua module is not built")
@@ -117,7 +119,7 @@ def test_c(tmp_path: Path):
 
 
 def test_c_page(tmp_path: Path):
-    """The programs of docs/reference/c-api.md print what stands below them."""
+    """The programs of docs/reference/c-api.md print the output shown below them."""
     page = ROOT / "docs/reference/c-api.md"
     programs, printed = blocks(page, "c"), blocks(page, "text")
     assert len(programs) == len(printed) > 4
@@ -128,7 +130,9 @@ def test_c_page(tmp_path: Path):
 
 
 def test_c_of_ones_own_machine(tmp_path: Path):
-    """As processes that are this program, each killed in its turn, it allows what it should and no more."""
+    """The example runs its nodes as processes of itself, and kills each in turn. Its machine allows what it
+    should, and no more.
+    """
     assert run([built(ROOT / "examples/rate_limiter.c", tmp_path)]).count(": 5 of 8 requests allowed") == 3
 
 

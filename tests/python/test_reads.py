@@ -1,4 +1,4 @@
-"""Reads by name: what each promises, and that it is refused where it is not to be had."""
+"""Reads by name: what each promises, and that a read is refused where it is not available."""
 
 import pytest
 import quorate as q
@@ -20,7 +20,7 @@ def test_stale_reads_answer_without_a_leader():
 
 
 def test_stale_reads_may_be_old():
-    """Of one that cannot hear the others: some client asks it, and is told what was once true."""
+    """A client that asks a cut-off node gets a value that was once true."""
     with q.Cluster("raft", nodes=3, seed=5) as c:
         clients = [c.client() for _ in range(9)]
         clients[0].put("x", "old")
@@ -83,7 +83,7 @@ def test_what_a_protocol_has_not_is_refused():
 
 @pytest.mark.parametrize("read", ["linearizable", "leased", "follower", "stale"])
 def test_loads_read_so_while_leaders_die(read):
-    """Few keys, and a leader that is cut off or crashes now and then; each kind keeps what it promises."""
+    """Few keys, and a leader that is cut off or crashes now and then: each kind of read keeps its promise."""
     with q.Cluster("raft", nodes=5, seed=11, lease="150ms") as c:
         c.wait_leader()
         c.apply(q.Plan().every(1.0, "crash", node="leader", for_="300ms"))
@@ -95,7 +95,7 @@ def test_loads_read_so_while_leaders_die(read):
 
 
 def test_a_leader_with_a_lease_asks_nobody():
-    """Leased reads cost the answer alone: no message between nodes but those of heartbeats and renewals."""
+    """Leased reads cost only the answer: the only messages between nodes are heartbeats and renewals."""
     sent = {}
     for read in ("leased", "linearizable"):
         with q.Cluster("raft", nodes=3, seed=4, lease="100ms") as c:
@@ -109,7 +109,9 @@ def test_a_leader_with_a_lease_asks_nobody():
 
 
 def stale_lease(**drift):
-    """A leader whose clock may be wrong is cut off while another is elected; what its clients are told."""
+    """A leader whose clock may be wrong is cut off while another is elected. Returns what its clients are
+    told.
+    """
     early = {"detector": "timeout", "detector_interval": "12ms"}
     with q.Cluster("raft", nodes=3, seed=4, lease="150ms", **early) as c:
         old = c.wait_leader()
@@ -154,7 +156,7 @@ def test_mistakes_with_leases_are_caught(bug):
 
 
 def test_a_new_tail_of_a_chain_answers_reads_without_a_write():
-    """The update that tells the tail that it has everything may be lost, or overtake the master's word."""
+    """The update that tells the tail that it has everything may be lost, or overtake the master's message."""
     for seed in range(40):
         with q.Cluster("chain-replication", nodes=3, seed=seed) as c:
             client = c.client()

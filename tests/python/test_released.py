@@ -1,4 +1,4 @@
-"""What earlier releases stored opens, whole; their nodes and today's form one cluster."""
+"""Data that earlier releases stored opens completely, and their nodes form one cluster with today's."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def test_the_data_of_a_node_by_hand(stored: Path) -> None:
     file = stored / "cluster.toml"
     text = file.read_text(encoding="utf-8")
     file.write_text(re.sub(r":\d+\"", f':{ports(1)[0]}"', text), encoding="utf-8")
-    for life in range(2):  # the second finds what the first one added to the folder
+    for life in range(2):  # the second start finds what the first one added to the folder
         with subprocess.Popen(node_command("run", file, 1)) as process:
             try:
                 with q.connect(file) as r:
@@ -56,13 +56,16 @@ def test_the_data_of_a_node_by_hand(stored: Path) -> None:
 
 
 def test_the_data_of_a_node_is_rebuilt(stored: Path, tmp_path: Path) -> None:
-    """Into a cluster of three; before, a file with another machine is refused, and leaves no trace."""
+    """The data is rebuilt into a cluster of three. Before that, a file with another machine is refused, and
+    leaves no trace.
+    """
     try:
         node_command("run", "x", 1)
     except q.QuorateError as error:
         pytest.skip(str(error))
     shutil.copytree(stored / "data", tmp_path / "data")
-    (tmp_path / "data" / "n1" / "member").unlink(missing_ok=True)  # of today, if another test was here
+    # in today's format, if another test has run
+    (tmp_path / "data" / "n1" / "member").unlink(missing_ok=True)
     file, text = tmp_path / "cluster.toml", (stored / "cluster.toml").read_text(encoding="utf-8")
     file.write_text(text.replace("[options]", 'machine = "register"\n[options]'), encoding="utf-8")
     refused = subprocess.run(node_command("run", file, 1), capture_output=True, text=True, timeout=PATIENCE)
@@ -90,7 +93,7 @@ def test_the_data_of_a_node_is_rebuilt(stored: Path, tmp_path: Path) -> None:
 
 
 def test_a_capture(stored: Path) -> None:
-    """Its steps are repeated, or it says whose they were."""
+    """An old capture replays, or the report names the version that captured it."""
     replayed = q.replay(stored / "capture")
     assert replayed.gaps == 0
     if replayed.verdict != "ok":
@@ -101,7 +104,7 @@ def test_a_capture(stored: Path) -> None:
 
 def test_a_run_a_plan_and_histories(stored: Path) -> None:
     def replays(path: Path) -> bool:
-        """Still the violation that it was saved for, or it says that the protocol has changed since."""
+        """The run file still shows its violation, or the replay says that the protocol has changed since."""
         done = quorate("replay", path)
         return done.returncode == 1 or "another version of Quorate" in done.stderr
 
@@ -154,7 +157,7 @@ def mixed(tmp_path: Path) -> Iterator[ByHand]:
 
 
 def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
-    """Under load: no write is lost, all count as up again, and nobody speaks of another version."""
+    """Under load: no write is lost, all nodes count as up again, and no node reports another version."""
     written: list[int] = []
     done = threading.Event()
 
@@ -192,7 +195,7 @@ def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
 
 
 def test_members_change_only_if_all_nodes_know_how(mixed: Mixed) -> None:
-    """A release that does not know the entry that says where a new node is would be left behind by it."""
+    """A release that does not know the log entry with a new node's address could not follow the change."""
     help_text = subprocess.run([mixed.earlier, "--help"], capture_output=True, text=True).stdout
     port = ports(1)[0]
     words = [sys.executable, "-m", "quorate", "member", "add", f"tcp://127.0.0.1:{port}"]

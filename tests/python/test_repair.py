@@ -9,7 +9,7 @@ import quorate as q
 
 
 def test_a_function_is_asked() -> None:
-    """Also by a fork; and the run is the same when the same is answered."""
+    """A fork asks the function too, and the same answers give the same run."""
     asked: list[q.Ill] = []
 
     def decide(ill: q.Ill) -> str:
@@ -31,7 +31,9 @@ def test_a_function_is_asked() -> None:
 
 
 def test_none_leaves_it_alone_and_mistakes_are_raised() -> None:
-    """What it raises comes out of the call that ran the cluster, which goes on afterwards."""
+    """An exception from the function is raised by the call that ran the cluster, which can go on
+    afterwards.
+    """
     answers: list[Any] = [None, "replace", 7, "mend", "restart"]
 
     def decide(_: q.Ill) -> Any:
@@ -51,7 +53,7 @@ def test_none_leaves_it_alone_and_mistakes_are_raised() -> None:
 
 
 def test_an_act_is_in_the_trace() -> None:
-    """By its name."""
+    """A repair is an event of the kind "repair"."""
     with q.Cluster("raft", nodes=3, seed=7, repair="restart") as c:
         c.wait_leader()
         c.crash(1)

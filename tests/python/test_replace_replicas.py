@@ -298,7 +298,9 @@ def test_members_are_not_changed_by_hand():
 
 @pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
 def test_a_learner_catches_up_while_snapshots_are_taken(protocol):
-    """The leader takes several while it sends one, and keeps the entries that follow that one."""
+    """The leader takes several snapshots while it sends one, and keeps the entries that follow the one it
+    sends.
+    """
     slow = {"snapshot_threshold": 20, "snapshot_keep": 0, "chunk_size": 64, "delay": "1ms"}
     with q.Cluster(protocol, nodes=4, shards=2, replace_after="200ms", **slow) as c:
         c.wait_leader()

@@ -35,7 +35,7 @@ def test_both_languages_print_the_same(script: Path):
 
 
 def test_a_field_that_the_core_adds_is_there():
-    """The front end needs no change for it, and neither does what it prints."""
+    """The front end needs no change to offer or to print the new field."""
     with q.Cluster("raft", nodes=3, seed=1) as c:
         c.wait_leader()
         data = json.loads(json.dumps(c.status(), default=vars))

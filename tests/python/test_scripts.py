@@ -40,7 +40,7 @@ class Echo(q.Node):
 
 
 class SetOrder(Echo):
-    """Goes by the order of a set, which differs from process to process."""
+    """Depends on the order of a set, which differs from process to process."""
 
     def on_propose(self, value, ticket):
         super().on_propose(value, ticket)
@@ -53,14 +53,14 @@ class SetOrder(Echo):
 
 
 class Stubborn(q.Node):
-    """Answers to nobody, and says so at once."""
+    """Refuses or fails every proposal at once."""
 
     def on_propose(self, value, ticket):
         self.refuse(ticket) if value == "refuse" else self.fail(ticket, "no")
 
 
 def test_a_script_runs_and_answers():
-    """Messages, replies with an index, and what people see."""
+    """Messages, replies with an index, and inspection."""
     with q.Cluster(Echo, nodes=5, seed=1) as c:
         done = c.propose("hello")
         assert (done.answer, done.index, done.term) == (b"hello", 5, 2)
@@ -177,7 +177,7 @@ class Waits(q.Node):
 
 @pytest.mark.parametrize("wait", ["often", "1e6"])
 def test_a_handler_that_sleeps_for_ever_is_cut(wait):
-    """After ten times its limit; also inside one call."""
+    """A sleeping handler is stopped after ten times its limit, even inside one call."""
     with q.Cluster(Waits) as c:
         c.propose_later(wait, node=1)
         c.run(0.01)
@@ -185,7 +185,9 @@ def test_a_handler_that_sleeps_for_ever_is_cut(wait):
 
 
 def test_the_time_limit_counts_processor_time():
-    """A handler that is held up for longer than its limit goes on; the limit of another class is not its."""
+    """A handler that sleeps for longer than its limit goes on. The limit of another class does not apply to
+    it.
+    """
 
     class Patient(Waits):
         time_limit = 1.0
@@ -205,7 +207,7 @@ def test_a_busy_machine_makes_no_handler_late(real, work, queued, late):
 
 
 def test_limits_and_mistakes_in_a_handler():
-    """What a handler may not ask for raises in words, or crashes the node in words."""
+    """A forbidden request from a handler raises an error or crashes the node, with a message."""
     asked: list[str] = []
 
     class Greedy(q.Node):
@@ -244,7 +246,9 @@ def _nodes_of(kind):
 
 
 def test_forks_copy_the_state_and_nothing_else():
-    """Both sides go on alike, apart; a field beside self.state, or what is no plain data, refuses by name."""
+    """Both clusters go on alike, independently. A field other than self.state, or state that is not plain
+    data, is refused by name.
+    """
     with q.Cluster(Echo, seed=3) as c:
         c.propose("one")
         with c.fork() as f:
@@ -275,7 +279,7 @@ def test_forks_copy_the_state_and_nothing_else():
 
 
 def test_the_random_stream_is_the_clusters():
-    """It forks with the node, and random itself plays no part."""
+    """The node's random stream forks with it, and the module `random` plays no part."""
 
     class Dice(q.Node):
         def on_start(self):
@@ -299,7 +303,7 @@ def test_the_random_stream_is_the_clusters():
 
 @pytest.mark.slow
 def test_refusals_take_time():
-    """A node that refuses at once is asked again, but never twice at one time: the call ends."""
+    """A node that refuses at once is asked again, but never twice in one instant, so the call ends."""
     with q.Cluster(Stubborn, seed=1) as c:
         with pytest.raises(q.NoLeaderError):
             c.propose("refuse", timeout=0.2)
@@ -380,7 +384,7 @@ def test_twice_names_the_first_event_that_differs():
 
 @pytest.mark.slow
 def test_grades():
-    """Points a property, all or nothing; seeds behind a secret; JSON."""
+    """Each property earns all its points or nothing; secret seeds; JSON."""
 
     def even_seeds_hold(run):
         assert run.seed % 2 == 0, f"seed {run.seed} is odd"
@@ -423,7 +427,7 @@ def test_a_run_shows_its_decisions_and_states():
 
 
 def test_plain_data_has_one_form():
-    """Equal values have equal bytes; what comes back is what went in, tuples as lists."""
+    """Equal values have equal bytes, and decode to what was encoded, except that tuples become lists."""
     values = [
         None,
         True,
@@ -495,7 +499,7 @@ class Slips(q.Node):
     ],
 )
 def test_a_slip_is_named_where_it_was_made(slip, said):
-    """In the user's own lines; and a timer that rings without end does not hold up the cluster."""
+    """The error shows the user's own line. A timer that fires without end does not hold up the cluster."""
     with q.Cluster(Slips) as c:
         c.propose_later(slip, node=1)
         c.run(0.01)
@@ -530,7 +534,9 @@ def test_a_handler_that_is_misspelt_is_missed():
 
 
 def test_a_script_that_grades_at_its_top_runs_once(tmp_path):
-    """The fresh processes that repeat a seed want its class alone."""
+    """The fresh processes that repeat a seed load only the script's class, and do not run the script
+    again.
+    """
     script = tmp_path / "homework.py"
     script.write_text(
         """import quorate as q

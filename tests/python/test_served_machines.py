@@ -32,7 +32,9 @@ def restart(hand: Served, node: int, number: int = signal.SIGKILL) -> None:
 
 @pytest.mark.parametrize("command", ["odd", "slow"])
 def test_a_command_that_fails_is_skipped_by_all(tmp_path: Path, command: str):
-    """Its client hears why, and its changes are undone, whoever starts again, and with other code too."""
+    """The client is told why. The command's changes are undone, and stay undone after restarts, even with
+    other code.
+    """
     hand = Fragile(tmp_path)
     try:
         with hand.connect() as r:
@@ -59,7 +61,7 @@ def test_a_command_that_fails_is_skipped_by_all(tmp_path: Path, command: str):
 
 
 def test_keys_are_refused_where_there_are_none(tmp_path: Path):
-    """Before anything is sent: the nodes say which machine they run."""
+    """They are refused before anything is sent, because the nodes say which machine they run."""
     hand = Served(tmp_path, nodes=1)
     try:
         with hand.connect() as r:
@@ -73,7 +75,9 @@ def test_keys_are_refused_where_there_are_none(tmp_path: Path):
 
 
 def test_a_new_version_migrates_the_state(tmp_path: Path):
-    """At one place in the log, once the last node runs it. Then the old version is refused."""
+    """The migration happens at one log index, once the last node runs the new version. Then the old one is
+    refused.
+    """
     hand = Served(tmp_path)
     try:
         with hand.connect() as r:
@@ -98,7 +102,7 @@ def test_a_new_version_migrates_the_state(tmp_path: Path):
 
 
 def test_a_large_state_is_saved_apart(tmp_path: Path):
-    """By a process of its own; the node starts from that snapshot."""
+    """A separate process saves it, and the node restarts from that snapshot."""
     hand = Large(tmp_path, nodes=1)
     try:
         with hand.connect() as r:
@@ -112,7 +116,7 @@ def test_a_large_state_is_saved_apart(tmp_path: Path):
 
 
 def test_a_machine_that_is_not_deterministic_is_named(tmp_path: Path):
-    """The nodes compare what they have made of the same log, and say what the likely cause is."""
+    """The nodes compare their states for the same log, and name the likely cause of a difference."""
     hand = Clock(tmp_path)
     try:
         with hand.connect() as r:

@@ -23,7 +23,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
 
 
 def together(work: Callable[[int], None], count: int = THREADS) -> list[threading.Thread]:
-    """The threads, which have begun; what one of them raises fails the test (pytest's threadexception)."""
+    """Starts the threads, and returns them. An exception in one fails the test (pytest's threadexception)."""
     threads = [threading.Thread(target=work, args=(i,)) for i in range(count)]
     for thread in threads:
         thread.start()
@@ -61,7 +61,7 @@ def test_threads_write_once_through_one_connection(hand: ByHand) -> None:
 
 
 def test_threads_take_turns_at_one_client(hand: ByHand) -> None:
-    """A thread that has not waited for its own last operation is refused, as ever."""
+    """A thread that has not waited for its own last operation is still refused."""
     with hand.connect() as r:
         client = r.client()
         client.put("x", "1", timeout=PATIENCE)

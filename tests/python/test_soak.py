@@ -38,13 +38,13 @@ FORMS = [("2pc", {"form": form}) for form in ("presumed-nothing", "participant-i
 MODES = [("primary-backup", {"mode": mode}) for mode in ("semi-sync", "async")]
 
 
-SYNCHRONOUS = {"3pc": ("kill", "duplicate", "skew")}  # the others of its kind stand kills only
+SYNCHRONOUS = {"3pc": ("kill", "duplicate", "skew")}  # the other synchronous protocols tolerate only kills
 
 
 @pytest.mark.parametrize(("protocol", "options"), [*OTHERS, *FORMS, *MODES])
 def test_every_protocol_has_its_soak(protocol: str, options: dict[str, str], tmp_path: Path):
-    """With all the faults that its model has room for, and no others: nothing is violated, answers come again
-    after each round, and what was captured replays.
+    """The soak uses all faults that the protocol's model allows, and no others. Nothing is violated, answers
+    come again after each round, and the capture replays.
     """
     live()
     rounds = 3 if LONG_FORM else 2  # the second kills a majority
@@ -63,7 +63,9 @@ def test_every_protocol_has_its_soak(protocol: str, options: dict[str, str], tmp
 
 
 def test_a_soak_stays_inside_the_model():
-    """A fault that the protocol does not tolerate is refused with its assumption; an unknown one too."""
+    """A fault that the protocol does not tolerate is refused, naming the assumption. An unknown fault is
+    refused too.
+    """
     assert choose_faults(None, "3pc") == SYNCHRONOUS["3pc"] and choose_faults(None) == FAULTS
     for fault in ("loss", "delay", "bandwidth", "reorder"):
         refused = rf"3pc does not tolerate the fault '{fault}'.*it tolerates kill"
@@ -83,7 +85,7 @@ def test_a_soak_stays_inside_the_model():
 
 
 def test_the_soak_of_the_command_line(capfd: pytest.CaptureFixture[str]):
-    """It hands the protocol and the cluster's options on, and says what is wrong with them."""
+    """The command passes the protocol and the cluster's options on, and reports errors in them."""
     live()
     command = ["soak", "--rounds", "1", "--nodes", "3", "--clients", "2", "--protocol", "ring", "--json"]
     assert main([*command, "--option", "arrangement=descending"]) == 0
@@ -100,7 +102,7 @@ def test_the_soak_of_the_command_line(capfd: pytest.CaptureFixture[str]):
 
 
 def test_the_faults_of_a_soak_are_chosen():
-    """Without kills nothing is killed; a fault that there is not is refused by its name."""
+    """Without kills nothing is killed. An unknown fault is refused by name."""
     live()
     done = soak(4, faults=["loss", "pause"], nodes=3, clients=2, seed=3)
     assert done.ok and done.kills == 0
@@ -122,8 +124,8 @@ def test_what_a_round_does_follows_from_the_seed():
 
 
 def test_a_write_of_which_nobody_knows_is_sent_again():
-    """A client's session may be lost with a switch-over where answers come early; not for longer than its
-    patience lasts, in which a cluster that keeps its word would have answered.
+    """With early answers, a switch-over may lose a client's session, so the write is retried. Retries end
+    after PATIENCE, within which a correct cluster would have answered.
     """
     clock = SimpleNamespace(now=0.0)
     steps = _write(clock, None, "k")
@@ -148,7 +150,7 @@ def test_growth_in_short():
 
 
 def test_growth_is_seen():
-    """One descriptor, one thread, or more memory than an allocator keeps."""
+    """The soak notices one more descriptor, one more thread, or more memory than an allocator keeps."""
     middle = Amounts(10, 4, 100 << 20)
     grown = (Amounts(11, 4, 100 << 20), Amounts(10, 5, 100 << 20), Amounts(10, 4, (100 << 20) + SPARE + 1))
     for end in grown:

@@ -114,7 +114,9 @@ class Breaker(RuleBasedStateMachine):
             assert result.verdict != "violated", str(result)
 
     def teardown(self) -> None:
-        """Mended, the cluster leads and answers, and everything acknowledged is there."""
+        """After all faults end, the cluster has a leader and answers, and every acknowledged write is
+        there.
+        """
         if not hasattr(self, "cluster"):
             return
         with self.cluster as c:

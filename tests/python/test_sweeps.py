@@ -25,7 +25,9 @@ def swept():
 
 
 def test_a_row_is_what_a_cluster_by_hand_comes_to(swept):
-    """Its options, its seed, its events; the measures too, as the leader is seen from outside."""
+    """A cluster with the row's options and seed gives the same measures, and they agree with polling its
+    leader.
+    """
     frame = swept.to_pandas()
     assert list(frame.columns) == ["delay", "election_timeout", "seed", "leaderless", "elections", "messages"]
     row = frame.iloc[8 * 5 + 2]
@@ -44,7 +46,7 @@ def test_a_row_is_what_a_cluster_by_hand_comes_to(swept):
 def test_medians_have_an_axis_an_option_and_lie_in_their_intervals(swept):
     median, (low, high) = swept.median("leaderless"), swept.interval("leaderless")
     assert median.shape == (2, 3) and (low <= median).all() and (median <= high).all()
-    assert (median[:, 0] < median[:, 2]).all()  # who waits longer is longer without a leader
+    assert (median[:, 0] < median[:, 2]).all()  # a longer timeout means more time without a leader
     assert len(swept["elections"]) == len(swept) == 48
     with pytest.raises(KeyError, match="did not measure 'leader'; it measured leaderless"):
         swept["leader"]
@@ -62,7 +64,7 @@ def test_functions_and_workers_give_the_same_table(swept):
 
 
 def test_what_was_interrupted_goes_on(swept, tmp_path):
-    """Rows that are there do not run again: one that says something else stays so. More seeds may follow."""
+    """Saved rows do not run again, and missing ones do. More seeds may be added."""
     file, measure = tmp_path / "sweep.rows", ["leaderless", "elections", "messages"]
     q.sweep("raft", measure=measure, save=file, **{**FIELDS, "seeds": 3})
     lines = file.read_text().splitlines(keepends=True)
@@ -140,7 +142,9 @@ def test_a_protocol_of_ones_own_has_drawn_plans_within_its_fault_model():
 
 
 def test_what_a_function_measures_beside_is_refused_before_anything_runs():
-    """As without one: a misspelt name, what clients measure without clients, and what makes no cluster."""
+    """Also with a measuring function: a misspelt name, a client measure without clients, and invalid options
+    or plans.
+    """
     ran = []
     for fields, text in [
         ({"measure": [ran.append, "elektions"]}, "did you mean 'elections'"),
@@ -171,7 +175,7 @@ def events(c):
 
 @pytest.mark.slow
 def test_a_workload_asks_until_the_end_and_as_often_as_its_cluster_says():
-    """Also where a function measures; `client_retry` counts unless the workload says otherwise."""
+    """That also holds if a function measures. `client_retry` applies unless the workload sets its own."""
     fields = {"seeds": 1, "nodes": 3, "time": 5}
     loads = (q.Workload(clients=4), {"clients": 4}, {"clients": 4, "operations": 0})
     hashes = {
@@ -270,7 +274,9 @@ def test_grades_and_proofs_are_the_same_from_workers():
 
 
 def test_campaigns_take_options():
-    """Fixed, or drawn from a list; all others are drawn as before, in proportion to the timeout."""
+    """An option is fixed, or drawn from a list. All others are drawn as before, in proportion to the
+    timeout.
+    """
     result = q.campaign("raft", 12, election_timeout=["50ms", "100ms"], snapshot_threshold=20)
     assert result.ok
     options = {"election_timeout": ["50ms", "100ms"], "snapshot_threshold": "20"}
@@ -281,7 +287,7 @@ def test_campaigns_take_options():
     assert {run["election_timeout"] for run in runs} == {"50ms", "100ms"}
     assert {run["snapshot_threshold"] for run in runs} == {"20"}
     with pytest.raises(q.RangeError, match=r"seed [0-9]+: heartbeat_interval must be below"):
-        q.campaign("raft", 30, heartbeat_interval="100ms")  # which some of the drawn timeouts do not go with
+        q.campaign("raft", 30, heartbeat_interval="100ms")  # which does not fit some of the drawn timeouts
     with pytest.raises(q.OptionError, match="did you mean 'election_timeout'"):
         q.campaign("raft", 2, election_timout="50ms")
 
@@ -290,7 +296,9 @@ def test_campaigns_take_options():
 
 
 def test_a_rate_shows_an_outage_in_the_latencies():
-    """Clients that wait hide it: only what they were at takes long. A timetable has all that was to begin."""
+    """Closed-loop clients hide an outage: only their current operations are slow. With a rate, every
+    operation that was due counts.
+    """
 
     def p99(**fields):
         with q.Cluster("raft", nodes=3, seed=2) as c:

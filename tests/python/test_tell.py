@@ -12,7 +12,7 @@ from test_view import model_of
 
 
 def test_a_run_is_followed():
-    """Rows go on where the last ones ended; messages say what they carry."""
+    """Each call continues where the last one ended, and messages show their contents."""
     with q.Cluster("raft", nodes=3) as c:
         leader = c.wait_leader()
         rows = c.tell()
@@ -32,7 +32,9 @@ def test_a_run_is_followed():
 
 
 def test_clients_say_what_they_ask():
-    """And what they are told, and by whom; a node that has joined may not vote, and shows its log."""
+    """The rows also show the clients' answers. A node that has just joined may not vote, and shows its
+    log.
+    """
     with q.Cluster("raft", nodes=3, spares=1) as c:
         c.wait_leader()
         client = c.client()
@@ -51,7 +53,7 @@ def test_clients_say_what_they_ask():
 
 
 def test_messages_that_are_under_way():
-    """They arrive when they are said to; one for a paused node waits."""
+    """Messages arrive at the announced times. One for a paused node waits."""
     with q.Cluster("raft", nodes=3) as c:
         leader = c.wait_leader()
         first, *_ = c.under_way()
@@ -65,7 +67,7 @@ def test_messages_that_are_under_way():
 
 
 def test_a_live_run_is_followed():
-    """In the words of its events; nobody knows where its messages are."""
+    """A live run is described by its events. Its messages in flight cannot be listed."""
     with PatientCluster("raft", nodes=1, runtime="live") as c:
         c.propose("x")
         assert any(r["says"].startswith("leads term") for r in c.tell())

@@ -19,7 +19,7 @@ ODD = "\x1b]0;title\x07red\x9b31m\u202e<b>&"
 
 
 def test_one_function_shows_text() -> None:
-    """Escapes for what a terminal obeys and for what is no UTF-8; letters, line ends and tabs stay."""
+    """Control characters and invalid UTF-8 are escaped; letters, line ends and tabs stay."""
     assert shown("plain\n\ttext, äöü, 日本") == "plain\n\ttext, äöü, 日本"
     assert shown("\x1b[31m\x07\x7f\x9b\r\0") == "\\u001b[31m\\u0007\\u007f\\u009b\\r\\u0000"
     assert shown("\u202e\u2066\ufeff\uffff") == "\\u202e\\u2066\\ufeff\\uffff"
@@ -28,7 +28,7 @@ def test_one_function_shows_text() -> None:
 
 
 def test_errors_and_their_ends() -> None:
-    """What a user has named is in them; long ones are cut between two characters."""
+    """Errors escape the names that a user gave. Long ones are cut between two characters."""
     for call in (
         lambda: q.Cluster(ODD),
         lambda: q.Cluster(**{ODD: 1}),
@@ -46,7 +46,7 @@ def test_errors_and_their_ends() -> None:
 
 
 def test_an_exception_of_a_users_node() -> None:
-    """Its words come to the status and to whoever prints it."""
+    """The exception's text appears in the status, with control characters escaped."""
 
     class Bad(q.Node):
         def on_propose(self, value: str | bytes, ticket: int) -> None:
@@ -74,7 +74,7 @@ NAMES = ["a b", "it's", "-x", "\x1b[31m", "new\nline", "äö €", "$HOME `x`", 
 
 @pytest.mark.parametrize("name", NAMES, ids=range(len(NAMES)))
 def test_a_line_that_is_printed_can_be_typed(name: str, tmp_path: Path) -> None:
-    """Bash makes the same name of it."""
+    """Bash parses the printed line back to the same name."""
     (tmp_path / name).touch()
     line = typed(name)
     assert line.isprintable()

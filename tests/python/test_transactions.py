@@ -28,7 +28,9 @@ def test_commit_and_abort():
 
 
 def test_transactions_at_one_time():
-    """Begun without waiting; done says when one is answered, and an unknown outcome is told again."""
+    """Transactions start without waiting. `done` says when one is answered, and an unknown outcome is
+    reported again.
+    """
     with q.Cluster("2pc", nodes=3, seed=1) as c:
         both = [c.transaction_later({1: "a", 2: "b"}), c.transaction_later([2, 3], refuse=[3])]
         assert not any(one.done for one in both)
@@ -88,7 +90,9 @@ def test_three_phase_commit_is_split_by_a_partition():
 
 
 def test_wrong_participants():
-    """A node that there is none of, one that is down, one listed for nothing: said before anything begins."""
+    """An unknown, down or paused node, an empty list, and too much work are refused before anything
+    begins.
+    """
     with q.Cluster("2pc", nodes=3, seed=1) as c:
         with pytest.raises(q.NotFoundError, match="there is no node 9 to take part; nodes are 1 to 3"):
             c.transaction([1, 9])
@@ -127,7 +131,7 @@ def test_values_and_load():
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", ["commit-before-decision-durable", "refuse-after-yes"])
 def test_mistakes_are_caught(bug: str):
-    """By the property that the list of mistakes names."""
+    """Each mistake is caught by the property that the list of mistakes names."""
     assert q.bugs("2pc")[bug]["property"] == "atomicity"
     result = q.campaign("2pc", seeds=40, bug=bug, jobs=1)
     assert result.properties["atomicity"] > 0

@@ -113,7 +113,7 @@ def restart(hand: ByHand, r: q.Remote, node: int) -> None:
 
 
 def forbid_elections(hand: ByHand, r: q.Remote) -> None:
-    """Afterwards there is a leader, and no node would stand for an hour."""
+    """Afterwards there is a leader, and no node would start an election for an hour."""
     last = r.wait_leader()
     new = hand.file.with_suffix(".new")
     text = hand.file.read_text(encoding="utf-8")

@@ -25,7 +25,7 @@ def hand(tmp_path: Path) -> Iterator[ByHand]:
 
 
 def test_health_of_full_disks(hand: ByHand) -> None:
-    """One full disk harms nobody. With all of them full, reads are answered and writes are not."""
+    """One full disk does no harm. If all are full, reads are answered and writes are not."""
     with hand.connect() as r:
         follower = r.wait_leader(PATIENCE) % 3 + 1
         r.fill_disk(follower)
@@ -58,7 +58,9 @@ def test_a_rolling_restart(hand: ByHand) -> None:
 
 
 def test_members_without_a_leader(hand: ByHand) -> None:
-    """They can be listed while any node answers; a change fails with 4, as the command was right."""
+    """Members can be listed while any node answers. A change fails with exit code 4, because the command
+    itself was valid.
+    """
     hand.kill(1)
     hand.kill(2)
     with hand.connect() as r:
@@ -75,7 +77,7 @@ def test_members_without_a_leader(hand: ByHand) -> None:
 
 
 def test_a_majority_of_those_that_were_added(hand: ByHand) -> None:
-    """A client that reaches no node counts them as the cluster file lists them."""
+    """A client that reaches no node counts the members that the cluster file lists."""
     text = hand.file.read_text(encoding="utf-8")
     for node, port in zip((4, 5), ports(2), strict=True):
         text += f'[node.{node}]\nendpoint = "tcp://127.0.0.1:{port}"\nadded = true\n'
@@ -87,8 +89,9 @@ def test_a_majority_of_those_that_were_added(hand: ByHand) -> None:
 
 
 def test_two_admins_add_members_at_once(hand: ByHand) -> None:
-    """In one folder, and then in two: the second waits until the node of the first runs. Each new node gets a
-    number and the key of its own."""
+    """The admins work in one folder, and then in two. The second waits until the first one's node runs. Each
+    new node gets its own number and key.
+    """
 
     added: list[int] = []
     wrong: list[str] = []
@@ -136,7 +139,7 @@ def test_a_removed_member_is_stopped_on_its_host(hand: ByHand) -> None:
 
 
 def test_injected_faults_are_shown(hand: ByHand) -> None:
-    """By the status and the log: what stands, since when, and what ends it."""
+    """The status and the log show which faults are active, since when, and how to end them."""
     with hand.connect() as r:
 
         def shows(words: str) -> bool:

@@ -27,7 +27,9 @@ def module(path: Path):
 
 
 def in_lua(program: str, modules: Path = BUILD / "lua") -> str:
-    """What a Lua program prints."""
+    """Arguments by position, by name, by a method's name in a plan, and as a plan's original fields are
+    equivalent.
+    """
     if not shutil.which("lua5.4") or not (BUILD / "lua/quorate/core.so").exists():
         pytest.skip("no lua5.4, or the Lua module is not built")
     path = {"LUA_PATH": f"{ROOT}/lua/?.lua;{ROOT}/lua/?/init.lua;;", "LUA_CPATH": f"{modules}/?.so;;"}
@@ -39,13 +41,13 @@ def in_lua(program: str, modules: Path = BUILD / "lua") -> str:
 
 
 def test_editors_and_the_page_know_every_verb():
-    """What is generated is as the core has it: else run python bindings/verbs.py."""
+    """The generated files match the core. If not, run python bindings/verbs.py."""
     for path, text in module(ROOT / "bindings/verbs.py").stubs().items():
         assert path.read_text(encoding="utf-8") == text, f"{path} is old: python bindings/verbs.py"
 
 
 def test_the_page_has_an_example_of_each_verb():
-    """That the core takes, and that another verb than the one before it needs."""
+    """The page has one example per verb, in the order of the table, and the core accepts each."""
     page = (ROOT / "docs/guides/plans.md").read_text(encoding="utf-8")
     examples = [json.loads(text) for text in re.findall(r'^\| `(\{"do".*?\})` \|', page, re.MULTILINE)]
     assert [e["do"] for e in examples] == [v["verb"] for v in q.verbs()]
@@ -105,7 +107,7 @@ REFUSED = [
 
 
 def test_refusals_are_the_same_in_lua():
-    """Worded in C, with the nearest name."""
+    """The messages come from C, and suggest the nearest name."""
     calls = "\n".join(f"says(function() return {lua} end)" for _, lua, _ in REFUSED)
     said = in_lua(f"""
         local q = require "quorate"
@@ -150,7 +152,9 @@ def python_binding(folder: Path) -> str:
 
 @pytest.fixture(scope="module")
 def more(tmp_path_factory) -> Path:
-    """A folder with both extensions, of a core that has these rows: all else is taken from the build."""
+    """A folder with both extensions, built from a core that has these rows. All else is taken from the
+    build.
+    """
     ninja = shutil.which("ninja") or str(Path(sys.executable).parent / "ninja")
     steps = subprocess.run(
         [ninja, "-C", BUILD, "-t", "commands", "lua/quorate/core.so"], capture_output=True, text=True
@@ -208,7 +212,7 @@ print(q.verbs()["scram"]["help"], inspect.signature(q.Cluster.scram))
 
 
 def test_a_new_verb_and_option_work_from_lua(more):
-    """The same."""
+    """The same from Lua."""
     said = in_lua(
         """
         local q = require "quorate"

@@ -111,7 +111,9 @@ def test_a_lost_disk_is_filled_by_reads_or_by_anti_entropy(repair, entropy):
 
 @pytest.mark.parametrize("bug", ["", "collect-despite-hints"])
 def test_a_tombstone_waits_for_a_hint(bug):
-    """The hint has the value, and reaches no replica before the tombstone could go."""
+    """A hint holds the deleted value, and reaches no replica until the tombstone would otherwise be
+    collected.
+    """
     with store(sloppy=True, write_quorum=3, bug=bug) as c:
         client = client_at(c, FIRST)
         c.isolate(THIRD)

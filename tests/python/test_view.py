@@ -59,7 +59,7 @@ def numbers(data: object) -> Iterator[float]:
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 def test_picture_has_every_message_that_fits(protocol: str) -> None:
-    """One line for each message that was sent: to its receipt, its loss, or into the open."""
+    """One line for each message that was sent: to its receipt, to its loss, or open-ended."""
     trace = short_run(protocol)
     sent = sum(kind == 1 for kind in trace.column("kind"))
     picture = trace.svg()
@@ -76,7 +76,7 @@ def test_picture_says_what_it_leaves_out() -> None:
 
 
 def test_lost_messages_are_always_drawn(browser: Browser, tmp_path: Path) -> None:
-    """A new leader stands because nobody heard the old one: picture and page show what was cut off."""
+    """A new leader is elected because no node heard the old one. Picture and page show the lost messages."""
     with q.Cluster("raft", nodes=3, seed=3) as c:
         old = c.wait_leader()
         c.run(0.2)
@@ -91,7 +91,7 @@ def test_lost_messages_are_always_drawn(browser: Browser, tmp_path: Path) -> Non
     model = model_of(page.read_text())
     lost = model["topics"].index("lost messages")
     kinds = {model["kinds"][model["events"]["kind"][i]] for i in model["story"]}
-    assert "drop" in kinds and 2 <= model["events"]["topic"].count(lost) < 20  # the first of each row of them
+    assert "drop" in kinds and 2 <= model["events"]["topic"].count(lost) < 20  # only the first of each series
     browser.open(page)
     switches = "[...document.querySelectorAll('.chips button[aria-pressed=true]')].map(b => b.textContent)"
     assert any(text.startswith("lost messages") for text in browser.run(switches))
@@ -111,7 +111,9 @@ def test_the_first_decision_is_drawn() -> None:
 
 
 def test_values_stand_where_they_are_decided(browser: Browser, tmp_path: Path) -> None:
-    """Proposals, messages and decisions have the value itself, in picture and page; votes their outcome."""
+    """Proposals, messages and decisions show the value itself, in picture and page. Votes show their
+    outcome.
+    """
     hostile = "<b>\x1b[31m\u202e"
     with q.Cluster("paxos", nodes=3, seed=2) as c:
         for node, value in enumerate(("green", "pay the rent"), 1):
@@ -158,7 +160,9 @@ def test_page_of_every_protocol(protocol: str, browser: Browser, tmp_path: Path)
 
 
 def test_picture_of_a_transaction_that_is_blocked() -> None:
-    """Nobody leads and nothing is violated: it begins at the beginning, where all of that is."""
+    """Without a leader or a violation, the picture begins at the start of the run, where the transaction
+    is.
+    """
     with q.Cluster("2pc", seed=1) as c:
         c.apply(q.Plan().at("1ms", "crash", node=1))
         c.transaction({2: "debit 5", 3: "credit 5"}, coordinator=1, timeout=2)
@@ -168,7 +172,9 @@ def test_picture_of_a_transaction_that_is_blocked() -> None:
 
 
 def test_files_are_what_their_names_say(tmp_path: Path) -> None:
-    """A slide asks for a picture: what is neither that nor a page is refused, in the shell too."""
+    """A slide must be a picture. A file name that is neither a picture nor a page is refused, in the shell
+    too.
+    """
     trace = short_run("raft")
     trace.save(tmp_path / "slide.SVG")
     assert (tmp_path / "slide.SVG").read_text().lstrip().startswith("<svg")
@@ -191,7 +197,7 @@ def failing() -> q.Cluster:
 
 
 def test_safe_but_blocked(browser: Browser, tmp_path: Path) -> None:
-    """Where nothing is violated and nothing goes on, the page does not say that all is well."""
+    """If nothing is violated but the run is blocked, the page does not say that all is well."""
 
     def verdict(c: q.Cluster) -> str:
         c.trace.save(page := tmp_path / "run.html")
@@ -273,7 +279,7 @@ def test_violation_first(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_where_it_parts(browser: Browser, tmp_path: Path) -> None:
-    """A run with a mistake stands beside itself without the act that mattered, and one can look at both."""
+    """The page compares a failing run with the same run without the decisive event, and can show either."""
     with failing() as c:
         act = c.check()["durability"].explain().act
         c.trace.save(page := tmp_path / "parts.html")
@@ -299,7 +305,7 @@ def test_where_it_parts(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_beside_another_run() -> None:
-    """The first event that differs from a run of one's choice; none, where both are the same."""
+    """The page marks the first event that differs from a chosen run, or nothing if both are the same."""
 
     def run(**options: str) -> q.Trace:
         with q.Cluster("raft", nodes=3, seed=3, **options) as c:
@@ -318,7 +324,7 @@ def test_beside_another_run() -> None:
 
 
 def test_no_arrow_looks_relayed(browser: Browser, tmp_path: Path) -> None:
-    """None passes through what a node between its ends does, in the picture and in the page."""
+    """No arrow passes through an event of a node between its ends, in the picture or in the page."""
     with q.Cluster("raft", nodes=5, seed=1) as c:
         c.wait_leader()
         trace = c.trace
@@ -360,7 +366,7 @@ def test_large_page(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_what_nodes_hold_and_messages_say() -> None:
-    """The run is told again for its page: every field of a message, and of a node after each step."""
+    """The run is repeated for its page, to show every field of a message, and of a node after each step."""
     with q.Cluster("raft", nodes=3, seed=3) as c:
         c.wait_leader()
         c.propose("x = 1")
@@ -393,7 +399,7 @@ def test_members_that_change_have_words(browser: Browser, tmp_path: Path) -> Non
 
 
 def test_captured_run(tmp_path: Path) -> None:
-    """A capture is replayed for what its events do not say, live ones too."""
+    """A capture, even a live one, is replayed to get the details that its events lack."""
     with PatientCluster("raft", nodes=3, runtime="live", capture=str(tmp_path / "run")) as c:
         c.wait_leader()
         c.propose("x = 1")
@@ -403,7 +409,9 @@ def test_captured_run(tmp_path: Path) -> None:
 
 
 def test_a_step_that_drops_cut_in_two(browser: Browser, tmp_path: Path) -> None:
-    """A dropped message is an event of its receiver amid the sender's step, whose state is told before."""
+    """A dropped message is an event of its receiver in the middle of the sender's step. The page must still
+    show the sender's new state.
+    """
     with q.Cluster("raft", nodes=5, seed=1) as c:
         c.wait_leader()
         c.partition([[1, 2], [3, 4, 5]])
@@ -432,7 +440,9 @@ class Echo(q.Node):
 
 
 def test_own_protocol(capsys: pytest.CaptureFixture[str], browser: Browser, tmp_path: Path) -> None:
-    """Its messages stand there as they were written, its state after each step; nothing is printed twice."""
+    """The page shows its messages as they were written, and its state after each step. Nothing is printed
+    twice.
+    """
     hostile = "</script><img src=x onerror=alert(1)>\u202e"
     with q.Cluster(Echo, nodes=3) as c:
         c.propose_later(hostile, node=1)
@@ -455,7 +465,7 @@ def test_own_protocol(capsys: pytest.CaptureFixture[str], browser: Browser, tmp_
 
 
 def test_history(browser: Browser, tmp_path: Path) -> None:
-    """Where no order explains what clients saw, the page has their operations, and marks the bad one."""
+    """If a history is not linearizable, the page shows its operations, and marks the bad one."""
     found = q.campaign("raft", seeds=200, bug="read-before-confirm", save=None)
     run = next(v.run for v in found.violations if "linearizability" in v.properties)
     page = tmp_path / "history.html"
@@ -469,7 +479,7 @@ def test_history(browser: Browser, tmp_path: Path) -> None:
 
 
 def test_verdict_in_a_notebook() -> None:
-    """The view of a run that violates something stands below the table, while its cluster is there."""
+    """The view of a violating run is shown below the table, as long as its cluster is open."""
     with failing() as c:
         result = c.check()
         assert "<iframe" in result._repr_html_()

@@ -1,5 +1,5 @@
-"""Every wait ends: where nobody answers, where nothing would ever be done, and after Ctrl-C, which breaks
-nothing and loses nothing that was found.
+"""Every wait ends: when no node answers, when it could never finish, and after Ctrl-C, which breaks nothing
+and loses no finding.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from test_readme import lua_environment
 
 @pytest.mark.parametrize("runtime", ["sim", "live"])
 def test_a_load_without_a_majority_ends(runtime: str) -> None:
-    """Each operation fails after its patience, which counts from the first attempt; nothing was sent."""
+    """Each operation fails unsent after its timeout, which counts from the first attempt."""
     with PatientCluster("raft", nodes=3, seed=7, runtime=runtime) as c:
         c.wait_leader()
         for n in (2, 3):
@@ -77,7 +77,7 @@ def _interrupt(after: float) -> None:
 
 @pytest.mark.parametrize("after", [0.05, 0.13, 0.31])
 def test_ctrl_c_is_no_crash_of_a_node(after: float) -> None:
-    """Wherever a handler is; and the cluster goes on."""
+    """Ctrl-C crashes no node, wherever its handler is, and the cluster goes on."""
     handler = signal.getsignal(signal.SIGINT)
     with q.Cluster(Busy, nodes=5, seed=1) as c:
         with pytest.raises(KeyboardInterrupt):
@@ -118,7 +118,7 @@ print(done, why:match "interrupted!", up, #c.tracebacks)
 
 
 def test_ctrl_c_is_no_crash_of_a_node_in_lua() -> None:
-    """The same there."""
+    """The same in Lua."""
     if not shutil.which("lua5.4"):
         pytest.skip("no Lua 5.4 here")
     command = ["lua5.4", "-e", LUA]
@@ -130,7 +130,9 @@ def test_ctrl_c_is_no_crash_of_a_node_in_lua() -> None:
 
 
 def test_an_interrupted_campaign_keeps_what_it_found(tmp_path: Path) -> None:
-    """Failing runs are files as soon as they are found; what was found is told, and how to replay it."""
+    """Failing runs are saved as soon as they are found. The output says what was found, and how to replay
+    it.
+    """
     words = ["campaign", "--bug", "vote-before-sync", "--seeds", "10000000", "--save", "found/here", "--json"]
     command = [sys.executable, "-m", "quorate", *words]
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
@@ -148,7 +150,9 @@ def test_an_interrupted_campaign_keeps_what_it_found(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_the_files_are_those_of_the_first_seeds(tmp_path: Path) -> None:
-    """Whatever the jobs; and a folder that is none is told before anything runs."""
+    """The saved files do not depend on the number of jobs. A path that is not a folder is refused before
+    anything runs.
+    """
     campaigns = [
         q.campaign("raft", 80, bug="vote-before-sync", jobs=n, save=tmp_path / str(n)) for n in (1, 2)
     ]
