@@ -39,7 +39,7 @@ function TestByHand:setUp()
    lu.assertEquals(#assert(q.keygen(self.file)), 5)
    for i = 1, 3 do
       assert(os.execute(string.format("%s format %s %d >/dev/null", program, self.file, i)))
-      -- Whatever becomes of this test, none of them outlives it by much.
+      -- The timeout ends the nodes, whatever happens to this test.
       assert(os.execute(string.format("timeout 600 %s run %s %d 2>>%s/err &", program, self.file, i, self.folder)))
    end
 end
@@ -71,7 +71,7 @@ function TestByHand:test_connect()
    lu.assertStrContains(why, "carol has the role read")
    lu.assertEquals(carol:get("x"), "3")
 
-   -- A key that the nodes do not know is told so at once.
+   -- A client whose key the nodes do not know gets that error at once.
    local strange = self.folder .. "/strange"
    assert(os.execute(string.format("mkdir %s && cp -r %s %s/keys %s", strange, self.file, self.folder, strange)))
    assert(q.keygen(strange .. "/cluster.toml", "alice"))
@@ -86,7 +86,7 @@ function TestByHand:test_connect()
    end
 end
 
--- What is wrong with a file is a value, with its line.
+-- An error in a file is returned as a value, with its line.
 function TestByHand:test_bad_file()
    write(self.folder .. "/bad.toml", '[cluster]\nname = "a"\nprotcol = "raft"\n')
    local r, why, name = q.connect(self.folder .. "/bad.toml")

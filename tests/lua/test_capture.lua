@@ -13,7 +13,7 @@ function TestCapture:tearDown()
    os.execute("rm -r '" .. self.folder .. "'")
 end
 
--- A thread a node, a crash, a restart: every step comes out as it was; with a mistake switched on one does not.
+-- One thread per node, a crash, a restart: every step replays exactly. With a mistake switched on, a step differs.
 function TestCapture:test_replay()
    local given = { runtime = "live", nodes = 3, election_timeout = "150ms", heartbeat_interval = "30ms" }
    given.capture, given.timeout = self.folder, 120

@@ -12,7 +12,7 @@ local function started(options)
    return c
 end
 
--- Half of four is 2.0 in Lua, and a node.
+-- In Lua 4 / 2 is the float 2.0, which must be accepted as a node.
 function TestCluster:test_whole_floats_are_nodes()
    local c <close> = q.cluster { nodes = 4 }
    c:crash(#c.nodes / 2)
@@ -21,7 +21,7 @@ function TestCluster:test_whole_floats_are_nodes()
    lu.assertEquals(c.metrics.crashes, 2)
 end
 
--- The job that a user comes with: elect, propose, break, mend, judge.
+-- A user's first job: elect, propose, inject faults, heal, check.
 function TestCluster:test_first_hour()
    local c <close> = q.cluster { protocol = "raft", nodes = 5, seed = 7 }
    lu.assertEquals(c.nodes, { 1, 2, 3, 4, 5 })
@@ -50,7 +50,7 @@ function TestCluster:test_first_hour()
    lu.assertStrMatches(tostring(result), ".*trace hash " .. c.hash)
 end
 
--- Time is virtual: a second takes no second, and the clock stands exactly where it was told to.
+-- Time is virtual: a second takes no real second, and the clock stops exactly at the requested time.
 function TestCluster:test_time()
    local c <close> = started()
    local now = c.now
@@ -71,7 +71,7 @@ function TestCluster:test_time()
    lu.assertEquals(select(3, c:run_until(function() return false end, 0.1)), "timeout")
 end
 
--- A run is followed in words, from the last event that was told.
+-- A run is described in words, from the last event that was reported.
 function TestCluster:test_tell()
    local c <close> = started()
    local rows = c:tell()
@@ -112,7 +112,7 @@ function TestCluster:test_no_leader_says_why()
    lu.assertStrContains(tostring(c), "no leader: 2 of 5 nodes are up, 3 are needed")
 end
 
--- Where every member is as good as any other, nothing is said of leaders.
+-- For a protocol without a leader, nothing reports a missing leader.
 function TestCluster:test_no_leader_is_missed_where_none_is_needed()
    local c <close> = assert(q.cluster { protocol = "benor", nodes = 3 })
    for _, text in ipairs { tostring(c), tostring(c:status()):match "^[^\n]*" } do
@@ -122,7 +122,7 @@ function TestCluster:test_no_leader_is_missed_where_none_is_needed()
    lu.assertEquals(c:status().leader, 0)
 end
 
--- Proposals: at a node, many at once, later; failure and ignorance are different errors.
+-- Proposals: at a node, many at once, later. A failure and an unknown outcome are different errors.
 function TestCluster:test_proposals()
    local c <close> = started { seed = 5 }
    local leader = c.leader
@@ -189,7 +189,7 @@ function TestCluster:test_register_counter_lock()
    lu.assertTrue(b:acquire "door" > token)
 end
 
--- Reads by name: a minority still answers stale ones.
+-- Reads by name: a minority still answers stale reads.
 function TestCluster:test_reads_by_name()
    local c <close> = started { nodes = 3 }
    local kv = c:client()
@@ -254,7 +254,7 @@ function TestCluster:test_mix_has_no_order()
    end
 end
 
--- Full disks: what is refused is an operating error with its reason, and room ends it.
+-- Full disks: a refused write is an operating error with its reason, until there is space again.
 function TestCluster:test_full_disks()
    local c <close> = started { nodes = 3 }
    c:wait_leader()
@@ -269,7 +269,7 @@ function TestCluster:test_full_disks()
    lu.assertNotNil(c:propose "y")
 end
 
--- Who fails by and by is suspected before it dies, and says so itself.
+-- A node that fails gradually is suspected before it dies, and reports its own decline.
 function TestCluster:test_leaks_are_noticed()
    local c <close> = started { nodes = 3, detector = "threshold" }
    c:wait_leader()
@@ -284,7 +284,7 @@ function TestCluster:test_leaks_are_noticed()
    lu.assertEquals(c:status().nodes[1].suspects, {})
 end
 
--- A mixture is a detector as it is, and its text another.
+-- A mixture can be given as a detector, as an object or as its text.
 function TestCluster:test_mixtures_are_detectors()
    local means, covariances = { { 0.1, 0.2 }, { 0.1, 0.8 } }, { { 1, 0.01 }, { 1, 0.01 } }
    local mixture = q.mixture(2, 2, "diag"):set({ 0.9, 0.1 }, means, covariances)
@@ -334,7 +334,7 @@ function TestCluster:test_faults_and_plans()
    lu.assertTrue(assert(c:check()).ok)
 end
 
--- A damaged member says what it takes from its peers, catches up, and the run is sound.
+-- A damaged member reports what it fetches from its peers and catches up, and no property is violated.
 function TestCluster:test_damage()
    local c <close> = q.cluster { nodes = 3, seed = 1 }
    assert(c:load { clients = 4, operations = 400 })
@@ -474,7 +474,7 @@ function TestCluster:test_svg()
    lu.assertErrorMsgContains("takes two times", picture, c.trace, { between = "1ms" })
 end
 
--- Both go on as one, until something is done to one of them.
+-- A fork and its original go on alike, until one of them is changed.
 function TestCluster:test_fork()
    local c <close> = started { seed = 8 }
    local f <close> = c:fork()
@@ -494,7 +494,7 @@ function TestCluster:test_fork()
    lu.assertEquals(c.hash, hash)
 end
 
--- What it shows of itself.
+-- A cluster's status, and the inspection of its nodes.
 function TestCluster:test_status_and_inspect()
    local c <close> = started { seed = 4 }
    local status = c:status()
@@ -512,7 +512,7 @@ function TestCluster:test_status_and_inspect()
    lu.assertStrContains(message, "n" .. leader .. " is down")
 end
 
--- A switched mistake is seen, its run is a file, and the file replays to the same hash.
+-- compare measures a protocol's costs, and suggests the nearest name for an unknown protocol.
 function TestCluster:test_compare()
    local costs = assert(q.compare { "raft", nodes = 3, operations = 50 })
    lu.assertEquals(costs[1].proposal, { messages = 4.0, delays = 2.0, writes = 3.0 })
@@ -532,7 +532,7 @@ function TestCluster:test_campaign_and_replay()
    again:close()
 end
 
--- Ends when it is told to, with what it has found and saved until then.
+-- A campaign ends when it is told to, with what it has found and saved until then.
 function TestCluster:test_campaign_that_is_stopped()
    local folder = os.tmpname()
    os.remove(folder)
@@ -548,7 +548,7 @@ function TestCluster:test_campaign_that_is_stopped()
    os.remove(folder)
 end
 
--- A run without an end, or a wait for clients without one, never comes back.
+-- A run without an end, or a wait for endless clients, would never return, so both are refused.
 function TestCluster:test_endless_waits_are_refused()
    local c <close> = q.cluster { nodes = 3 }
    lu.assertErrorMsgContains("this run would never end", c.run, c, math.huge)
@@ -558,7 +558,7 @@ function TestCluster:test_endless_waits_are_refused()
    lu.assertTrue(c:run_until "idle")
 end
 
--- The two events that contradict each other, and who is in both quorums.
+-- An explanation names the two events that contradict each other, and the node that is in both quorums.
 function TestCluster:test_explain()
    local c <close> = assert(q.replay(assert(q.run_file({ bug = "step-down-clears-vote" }, 62))))
    local result = assert(c:check())
@@ -579,7 +579,7 @@ function TestCluster:test_explain()
    lu.assertStrContains(tostring(history:check("cas-register"):explain()), "returned 2")
 end
 
--- Transactions have an isolation level; what violates it is named, as data and in words.
+-- Transactions have an isolation level. An anomaly is reported as data and as text.
 function TestCluster:test_isolation()
    local history <close> = assert(q.history.parse [=[
       [0 :invoke :txn [[:r :x nil] [:append :y 1]]] [1 :invoke :txn [[:r :y nil] [:append :x 1]]]
@@ -590,7 +590,7 @@ function TestCluster:test_isolation()
    lu.assertStrContains(tostring(verdict:explain()), "T1 did not see 1 in key :x, which T2 appended")
 end
 
--- The same failure under fewer faults; what does not fail is refused.
+-- Shrinking gives the same failure with fewer faults. A run that does not fail is refused.
 function TestCluster:test_shrink()
    local tries
    local small = assert(q.shrink(assert(q.run_file({ bug = "vote-before-sync" }, 3)), function(n) tries = n end))
@@ -604,7 +604,7 @@ function TestCluster:test_shrink()
    lu.assertErrorMsgContains("does not violate 'luck'", q.shrink, small, nil, { keep = "luck" })
 end
 
--- What there is.
+-- The lists of what the library offers.
 function TestCluster:test_catalogue()
    lu.assertStrMatches(q.version, "%d+%.%d+%.%d+")
    lu.assertEquals(q.protocols()[1].name ~= nil, true)
@@ -620,7 +620,7 @@ function TestCluster:test_catalogue()
    lu.assertIsTable(q.fault_model())
 end
 
--- `quorate run script.lua --json` hears of the last check.
+-- `quorate run script.lua --json` reports the last check.
 function TestCluster:test_report_file()
    local path, script = os.tmpname(), os.tmpname()
    local file = assert(io.open(script, "w"))
@@ -641,7 +641,7 @@ function TestCluster:test_report_file()
    os.remove(script)
 end
 
--- Between two turns of a call that waits somebody else may run: here another coroutine, with a cluster of its own.
+-- Other code may run between two turns of a waiting call: here another coroutine, with its own cluster.
 function TestCluster:test_between_turns()
    local turns, hashes = { 0, 0 }, {}
    local function life(number)

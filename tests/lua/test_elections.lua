@@ -36,7 +36,7 @@ function TestElections:test_errors()
    lu.assertErrorMsgContains("timout", function() c:elect(3, { timout = 1 }) end)
 end
 
--- Leadership of Raft is handed over: to who is named, or to any other.
+-- Raft's leadership is transferred to a named node, or to any other.
 function TestElections:test_transfer()
    local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 7 }
    local wanted = assert(c:wait_leader()) % 3 + 1
@@ -51,7 +51,7 @@ function TestElections:test_transfer()
    lu.assertErrorMsgContains("timout", function() c:transfer(1, { timout = 1 }) end)
 end
 
--- Everybody saves what he has applied.
+-- Every node saves what it has applied.
 function TestElections:test_checkpoint()
    local c <close> = q.cluster { protocol = "raft", nodes = 3, seed = 7 }
    assert(c:wait_leader())
@@ -90,7 +90,7 @@ function TestElections:test_only_protocols_that_elect_are_asked_to()
    lu.assertErrorMsgContains("at least one protocol", function() assert(q.compare {}) end)
 end
 
--- What an early answer loses is told with the check, and is no violation.
+-- The check reports early answers that were lost, which is no violation.
 function TestElections:test_primary_backup_lost_window()
    local c <close> = q.cluster { protocol = "primary-backup", nodes = 3, seed = 5, mode = "async",
       check_quorum = false }

@@ -1,5 +1,5 @@
--- Bad input: a clear error, the same sentence as in C and Python. Misuse raises at the place of the user's call;
--- what the cluster could not do, and data that is wrong, comes back as nil, message, name.
+-- Bad input gives a clear error, with the same text as in C and Python. Misuse raises at the user's call. Operating
+-- errors and malformed data are returned as nil, message, name.
 local lu = require "luaunit"
 local q = require "quorate"
 
@@ -137,7 +137,7 @@ function TestErrors:test_arguments()
    raises("a plan is a quorate.plan", function() q.campaign { seeds = 1, plan = 5 } end)
    raises("a list of protocols", function() q.compare "raft" end)
    raises("\\u001b]0;x", function() q.cluster { protocol = "\27]0;x" } end)
-   lu.assertTrue(c:run(0.1)) -- and it goes on as if nothing had been said
+   lu.assertTrue(c:run(0.1)) -- and the cluster goes on unharmed
    lu.assertTrue(assert(c:check()).ok)
 end
 

@@ -1,5 +1,5 @@
--- Every public function and method with arguments that make no sense, found by introspection: what is raised says so
--- at the place of the user's call, and never comes out of the middle of the library.
+-- Every public function and method with invalid arguments, found by introspection: the error names the user's call, and
+-- never a line inside the library.
 -- Not in `make quick`: it takes some seconds.
 local lu = require "luaunit"
 local q = require "quorate"
@@ -7,7 +7,7 @@ local q = require "quorate"
 TestErrorsApi = {}
 
 local ENDLESS = 2000 -- millions of instructions
--- Long by request, or tested elsewhere.
+-- Calls that are long by design, or tested elsewhere.
 local LEFT = { bench = true, campaign = true, compare = true, grade = true, twice = true, run_file = true, close = true,
    run = true, step = true, load = true, save = true }
 
@@ -40,7 +40,7 @@ local BAD = {
    { "nil", nil },
 }
 
--- What a call saves under such a name would lie in the folder in which the tests run: it goes nowhere.
+-- A call would save under such a name in the working folder of the tests, so it gets a temporary file instead.
 local open = io.open
 io.open = function(path, mode) -- luacheck: ignore 122
    if mode == "wb" and (type(path) == "number" or type(path) == "string" and not path:find "[/%z]") then
@@ -68,7 +68,8 @@ local function fault(f, ...)
    return (not ours or message:match "attempt to") and message or nil
 end
 
---- Tries each bad value as the first argument, and as the second behind one that may do; fixed: what comes before.
+--- Tries each bad value as the first argument, and as the second after a plausible one. `...` are fixed leading
+--- arguments.
 local function try(found, shown, f, ...)
    local before = table.pack(...)
    for _, bad in ipairs(BAD) do
@@ -88,7 +89,7 @@ local function try(found, shown, f, ...)
    end
 end
 
---- The tables in which an object's methods are looked up: those behind a function, too.
+--- The tables in which an object's methods are looked up, including the upvalues of an __index function.
 local function tables_of(index)
    if type(index) ~= "function" then
       return { index }
@@ -149,7 +150,8 @@ local OBJECTS = {
    end,
 }
 
---- An empty table is sound, and asks for 48 runs with up to 128 clients. Only the long form of this test waits for them.
+--- An empty table is sound, and asks for 48 runs with up to 128 clients. Only the long form of this test waits for
+--- them.
 local function short_curve(given, progress)
    local empty = type(given) == "table" and next(given) == nil
    local report = q.curve(empty and { seeds = 1, clients = { 1 } } or given, progress)
@@ -173,7 +175,7 @@ function TestErrorsApi:test_functions()
    lu.assertEquals(table.concat(found, "\n"), "")
 end
 
--- By itself, because what is a text would be written to.
+-- Tested separately, because a text argument would name a file to write.
 function TestErrorsApi:test_saving()
    for _, object in ipairs { q.history.parse '{"history": []}', q.plan() } do
       for _, path in ipairs { 1, true, {}, print } do

@@ -1,4 +1,5 @@
--- Every order of events of a protocol of one's own: what is found, and what is refused instead of being missed.
+-- Every order of events of a user's protocol: what the search finds, and what it refuses because it could miss
+-- something.
 local q = require "quorate"
 
 local RIVALS = { "a", "b" }

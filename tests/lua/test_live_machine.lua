@@ -19,7 +19,7 @@ function Sum:query()
    return self.state.total .. " in " .. self.state.count
 end
 
--- Each command counts once, whoever is killed, and who was wiped gets it all back by a snapshot.
+-- Each command counts once, whichever node is killed. A wiped node gets everything back from a snapshot.
 function TestLiveMachine:test_lives_dies_and_comes_back()
    local c <close>, why, what = q.cluster {
       machine = Sum, runtime = "live", transport = "ipc", snapshot_threshold = 10, snapshot_keep = 2, timeout = 120,

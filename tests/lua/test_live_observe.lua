@@ -4,7 +4,7 @@ local q = require "quorate"
 
 TestLiveObserve = {}
 
--- A line a role; the port of each process; the reason where an option makes no sense.
+-- One log line per role, a metrics port per process, and the reason if an option is invalid.
 function TestLiveObserve:test_log_and_metrics()
    local path = os.tmpname()
    local c, why, what = q.cluster {

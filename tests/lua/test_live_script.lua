@@ -7,7 +7,7 @@ local q = require "quorate"
 TestCarry = {}
 -- luacheck: globals TheWord TheFile TheOther
 
--- What functions share stays shared, cycles stay cycles, modules are themselves, numbers keep every bit.
+-- Shared upvalues stay shared, cycles stay cycles, modules keep their identity, and numbers keep every bit.
 function TestCarry:test_there_and_back()
    local count, limit = 0, math.huge
    local list = { 1.5, -0.0, 0 / 0, "\xff\0", [7] = true, [2.5] = "x" }
@@ -28,7 +28,7 @@ function TestCarry:test_there_and_back()
    lu.assertIs(it.list.base, core.Node)
 end
 
--- Globals go along, but for those that cannot; what cannot is named by its place.
+-- Globals are carried along, except those that cannot be packed. Any other such value is an error that names its place.
 function TestCarry:test_globals_and_refusals()
    TheWord, TheFile, TheOther = "said", io.stdout, { io.stdout }
    local packed = carry.pack(function() return TheWord, TheFile, TheOther end, "it")

@@ -95,7 +95,7 @@ function TestMachine:test_snapshots()
    lu.assertTrue(assert(c:check()).ok)
 end
 
--- A field beside `state` is in snapshots once it has changed; what is no plain data, and stays, may be there.
+-- A field other than `state` is in snapshots once it has changed. A field that never changes need not be plain data.
 function TestMachine:test_other_fields()
    local Sum = { name = "sum", total = 0, file = io.stdout }
    function Sum:apply(_, command)
@@ -138,7 +138,7 @@ function TestMachine:test_errors_crash_the_node()
    lu.assertStrContains(c.tracebacks[1], "test_machine.lua")
 end
 
--- What is no text is an error of the machine, too.
+-- An answer that is not text is an error of the machine, too.
 function TestMachine:test_answers_are_text()
    local c <close> = started { machine = stack(), nodes = 1 }
    c:client():call("object", { timeout = 0.2 })
@@ -218,7 +218,7 @@ function TestMachine:test_stack_overflow_inside()
    lu.assertStrContains(c.tracebacks[1] or "", "stack overflow")
 end
 
--- What is no machine raises where it is given.
+-- An invalid machine raises an error at the call that is given it.
 function TestMachine:test_no_machine()
    local function misuse(machine, sentence)
       local done, message = pcall(function() q.cluster { machine = machine } end)
@@ -268,7 +268,7 @@ function TestMachine:test_plain_data()
    lu.assertErrorMsgContains("holds itself", encode, loop)
 end
 
--- Bytes that are no plain data are rejected, whatever they are.
+-- Malformed bytes are rejected, whatever they are.
 function TestMachine:test_malformed_bytes()
    local good = core.plain_encode({ a = { 1, 2.5, "x" }, b = true }, "value", true)
    for i = 0, #good - 1 do

@@ -1,4 +1,4 @@
--- Who owns what: to-be-closed variables, the garbage collector at the worst moments, cycles, what outlives what.
+-- Ownership and lifetimes: to-be-closed variables, the garbage collector at the worst moments, cycles, views.
 local lu = require "luaunit"
 local q = require "quorate"
 

@@ -51,7 +51,7 @@ function TestOwnRuns:test_a_protocol_of_a_file_is_found_again()
    lu.assertFalse(assert(c:check()).ok)
    local small = core.json_decode(assert(q.shrink(run)))
    lu.assertTrue(#small.plan.directives <= 1)
-   os.rename(path, path .. ".lua") -- which nobody has loaded here
+   os.rename(path, path .. ".lua") -- a file that this process has not loaded
    small.code.protocol.file, small.code.properties[1].file = path .. ".lua", path .. ".lua"
    lu.assertEquals(assert(q.replay(small)).hash, small.hash)
    os.remove(path .. ".lua")
@@ -69,7 +69,8 @@ function TestOwnRuns:test_no_property_hides_a_checker()
    hiding.properties = { crashes = function(run)
       return #run:events "crashes" == 0
    end }
-   lu.assertTrue(assert(q.campaign(hiding)).properties.crashes == 1) -- what it raises: there is no such kind
+   -- the property raises: there is no such kind of event
+   lu.assertTrue(assert(q.campaign(hiding)).properties.crashes == 1)
 end
 
 function TestOwnRuns:test_a_property_judges_built_in_protocols()

@@ -30,7 +30,7 @@ local function echo()
    return Echo
 end
 
--- Messages, replies with an index, what people see, verdicts.
+-- Messages, replies with an index, inspection, verdicts.
 function TestScript:test_runs_and_answers()
    local c <close> = q.cluster { protocol = echo(), nodes = 5, seed = 1 }
    local done = assert(c:propose "hello")
@@ -41,7 +41,7 @@ function TestScript:test_runs_and_answers()
    lu.assertTrue(assert(c:check()).ok)
 end
 
--- The page tells the run again, also of a cluster that is closed.
+-- The page shows the run, even after its cluster is closed.
 function TestScript:test_view()
    local Echo, heard = echo(), 0
    local hear = Echo.on_message
@@ -58,7 +58,7 @@ function TestScript:test_view()
    lu.assertEquals(heard, 2 * once)
 end
 
--- Nodes that share a field of their protocol, a local around it or a global lose points: no two machines could.
+-- Nodes that share a field of their protocol, an upvalue or a global lose points: real machines could not share them.
 function TestScript:test_a_grade_sees_what_is_shared()
    local function lazy(memory)
       local Lazy = { name = "Lazy" }
@@ -91,7 +91,7 @@ function TestScript:test_a_grade_sees_what_is_shared()
    lu.assertNotStrContains(tostring(q.grade(echo(), { seeds = 3, events = 1000 })), "no-sharing")
 end
 
--- An error, an endless loop and a wish beyond the limits crash the node that had them, in words.
+-- An error, an endless loop and an effect beyond the limits each crash their node, with a message.
 function TestScript:test_errors_and_limits()
    local words = {
       boom = "it went boom",
@@ -128,8 +128,8 @@ function TestScript:test_errors_and_limits()
    end
 end
 
--- What coroutines did in earlier steps is not held against who resumes them, however many there are; one without end
--- is cut, and so is a loop that catches its own end.
+-- The work of coroutines in earlier steps does not count against the handler that resumes them, however many there are.
+-- An endless coroutine is stopped, and so is a loop that catches the stop.
 function TestScript:test_coroutines()
    local threads = {}
    local Worker = { name = "Worker" }
@@ -179,7 +179,7 @@ function TestScript:test_forks()
    lu.assertErrorMsgContains("n1 has the field 'extra'", c.fork, c)
 end
 
--- What is persisted comes back; how says how the node starts.
+-- Persisted values are recovered, and `how` says how the node started.
 function TestScript:test_persists()
    local Keeper = { name = "Keeper" }
    function Keeper:on_start()
@@ -200,7 +200,7 @@ function TestScript:test_persists()
    lu.assertEquals(assert(c:propose("b", { node = 1 })).answer, "wiped none")
 end
 
--- A script that stands a lost disk hears that a part of it is damaged.
+-- A script that tolerates a lost disk is told when a part of its disk is damaged.
 function TestScript:test_damaged()
    local Keeper = { name = "Keeper", fault_model = { crash_wipes = true } }
    function Keeper:on_start()
@@ -256,7 +256,7 @@ function TestScript:test_timers_and_misuse()
    })
 end
 
--- Plain data has one form, and what comes back is what went in.
+-- Plain data has one encoding, and decodes to what was encoded.
 function TestScript:test_plain_data()
    for _, value in ipairs {
       true, 0, 23, 24, 255, 256, 65536, 2 ^ 32 | 0, -1, math.mininteger, math.maxinteger, 1.5, "", ("é"):rep(40),
@@ -274,7 +274,7 @@ function TestScript:test_plain_data()
    end
 end
 
--- Points a property, all or nothing; a secret; JSON.
+-- Each property earns all its points or nothing; secret seeds; JSON.
 function TestScript:test_grades()
    local function even(run)
       assert(run.seed % 2 == 0, "an odd seed")
@@ -300,7 +300,7 @@ local function write(text)
    return path
 end
 
--- A seed runs alike in fresh processes; what goes by the order of pairs does not, and the event is named.
+-- A seed runs alike in fresh processes. A script that depends on the order of pairs does not, and the event is named.
 function TestScript:test_twice()
    local body = [[
       local N = { name = "N" }

@@ -25,7 +25,7 @@ for i, value in ipairs(result:column "leaderless") do
    assert(own:column "lead"[i] == value)
 end
 
--- Drawn plans are the core's own, also where a function measures; what makes no sense is refused before anything runs.
+-- Drawn plans are the core's own, even if a function measures. Invalid input is refused before anything runs.
 local function ok(c)
    return c:measures().ok
 end
@@ -40,7 +40,7 @@ for wrong, fields in pairs { ["did you mean 'ok'"] = { measure = { "okk", ok = o
    assert(tostring(done and why or made):find(wrong, 1, true), tostring(done and why or made))
 end
 
--- From a file on, and watched.
+-- Resuming from a file, and a progress callback.
 local seen = 0
 local file = os.tmpname()
 os.remove(file)

@@ -1,4 +1,4 @@
--- Two-phase commit from Lua: outcomes, votes, who is blocked, and what is refused, in the words that Python uses.
+-- Two-phase commit from Lua: outcomes, votes, blocking and refusals, with the same texts as in Python.
 local lu = require "luaunit"
 local q = require "quorate"
 
@@ -79,7 +79,7 @@ function TestTransactions:test_wrong_participants()
    end)
 end
 
--- Keys of several shards, by a client.
+-- A client's transaction over keys of several shards.
 function TestTransactions:test_of_a_client()
    local c <close> = q.cluster { protocol = "raft", nodes = 6, shards = 3, seed = 3 }
    c:wait_leader()
