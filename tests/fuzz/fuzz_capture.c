@@ -1,5 +1,5 @@
-/* A segment of a capture from arbitrary bytes: read to its end without harm. The first byte says how: as they are, or as
- * records whose checks are made good, so that what lies behind the checks is reached as well. */
+/* A segment of a capture from arbitrary bytes: read to its end without harm. The first byte chooses how: as they are,
+ * or as records with corrected checksums, so that the code after the checks is reached too. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,7 +31,7 @@ static void sealed_segment(struct buffer *out, struct bytes data) {
     }
 }
 
-/* What a record does to a history. */
+/* Applies a record to a history. */
 static void read_clients(const struct capture_record *r, struct history *h) {
     size_t count = h->count;
     bool taken = captured_history_take(h, r);

@@ -1,4 +1,4 @@
-/* Cluster files from arbitrary bytes: refused with a reason, or read to something that holds together. */
+/* Cluster files from arbitrary bytes: refused with a reason, or read into a consistent configuration. */
 #include <stdlib.h>
 #include <string.h>
 

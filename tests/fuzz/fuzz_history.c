@@ -1,5 +1,5 @@
-/* Histories from arbitrary bytes, in any of their formats: refused with a place and a reason, or read and then written as
- * JSON and read back to exactly the same. As transactions they are refused with a reason, or judged. */
+/* Histories from arbitrary bytes, in any of their formats: refused with a place and a reason, or read and then written
+ * as JSON and read back to exactly the same. As transactions they are refused with a reason, or judged. */
 #include <string.h>
 
 #include "base/check.h"

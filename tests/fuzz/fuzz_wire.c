@@ -1,5 +1,5 @@
-/* Frames from arbitrary bytes: refused, or read; and what is read is encoded again to the very same bytes. The seal is left
- * out, or no input would ever come past it. */
+/* Frames from arbitrary bytes: refused, or read and encoded again to the same bytes. The seal is left out, because no
+ * input would pass it. */
 #include <string.h>
 
 #include "base/check.h"
