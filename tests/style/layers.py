@@ -1,7 +1,7 @@
-"""Who may include whom: the folders of the core, as a table and a function that judges one file.
+"""Which folders of the core may include which: a table, and a function that judges one file.
 
-A file is judged by the longest folder of the table that its path begins with. Nothing includes what stands
-below it in the table, but for one list, ``protocol/list.h``, which names every protocol.
+A file is judged by the longest folder of the table that its path begins with. No folder includes one below it
+in the table. The exception is ``protocol/list.h``, which names every protocol.
 """
 
 from __future__ import annotations
@@ -71,12 +71,13 @@ LIST = "protocol/list.h"
 # The public header belongs to no layer: base gives its status codes and enums to all others.
 PUBLIC = "quorate.h"
 
-# A protocol is a pure function, so it may use the language's own headers and nothing of the system; and of
-# these headers not what reaches outside.
+# A protocol is a pure function. It may include only standard C headers, and may not call those of their
+# functions that reach outside the process.
 LANGUAGE = ("inttypes", "limits", "stdalign", "stdarg", "stdbool", "stddef", "stdint", "stdlib", "string")
 PURE_HEADERS = frozenset(f"{name}.h" for name in LANGUAGE)
 IMPURE_CALL = re.compile(r"(?<![\w.>])(s?rand|random|getenv|secure_getenv|setenv|system|exit)\s*\(")
-# Who else has no clock, socket, file or thread, though it may format text or take memory.
+# Headers for clocks, sockets, files and threads. Other pure folders may not include them either, though they
+# may format text or allocate memory.
 IMPURE = re.compile(
     r"(time|unistd|poll|fcntl|pthread|threads|netdb|signal|dirent|zmq|zmq_utils|sodium)\.h$"
     r"|(sys|arpa|netinet|net|sodium|nettle)/"

@@ -1,4 +1,4 @@
-"""Numbers are printed and read apart from any locale: who prints or reads them otherwise, in C and in Lua.
+"""Finds C and Lua code that prints or reads numbers by the locale.
 
 In a program that called ``setlocale``, the C library writes a half as "0,5" and reads "0.5" as 0, and
 ``isalnum`` takes other letters. ``base/text.h`` has what to use instead; in Lua it is ``core.format``.
@@ -30,7 +30,7 @@ _LUA_PRINTS = re.compile(r"\bstring\.format\s*\(|:format\s*\(")
 
 
 def _arguments(text: str, start: int) -> str:
-    """What stands between the bracket before ``start`` and the one that closes it."""
+    """The text between the bracket before ``start`` and the one that closes it."""
     depth, at = 1, start
     while depth and at < len(text):
         if text[at] == '"':

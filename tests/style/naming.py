@@ -1,7 +1,7 @@
-"""Who may name a protocol: its own folder, a checker's file of the same name, and the list of all. All other
-files ask its table.
+"""A protocol may be named only in its own folder, a checker's file of the same name, and the list of all. All
+other files ask its table.
 
-A benchmark names what it measures, and the front ends name the protocol that is meant where none is given.
+A benchmark names what it measures, and the front ends name the protocol that is meant by default.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ MEASURES = "core/src/bench/"
 FRONT_ENDS = ("python/quorate/", "lua/quorate/")
 
 EVERYDAY = frozenset({"null", "ring", "timestamp", "versions"})  # words that mean other things as well
-RELATED = re.compile(r"(?<=^    \.store = )\"[^\"]+\"", re.MULTILINE)  # the row of a table that says who else
+RELATED = re.compile(r"(?<=^    \.store = )\"[^\"]+\"", re.MULTILINE)  # a field that names another protocol
 LUA_TEXT = re.compile(r"--[^\n]*|\"((?:[^\"\\\n]|\\.)*)\"|'((?:[^'\\\n]|\\.)*)'")
 
 
@@ -35,7 +35,7 @@ def protocols(listed: str, sources: dict[str, str]) -> dict[str, set[str]]:
 
 
 def _texts(path: str, text: str) -> Iterator[tuple[int, str]]:
-    """The literals of a front end's file, with their lines; prose is none."""
+    """The string literals of a front end's file, with their lines, without comments."""
     if path.endswith(".py"):
         for node in ast.walk(ast.parse(text)):
             if isinstance(node, ast.Constant) and isinstance(node.value, str):
@@ -55,9 +55,9 @@ def judge(path: str, text: str, known: dict[str, set[str]]) -> list[str]:
         if path.startswith(CHECKERS):
             folder = path.removeprefix(CHECKERS).partition(".")[0]
         others = {name for other, names in known.items() if other != folder for name in names}
-        others -= set(folder.split("_"))  # whose name is made of another's may say that one
+        others -= set(folder.split("_"))  # a name made of other protocols' names may mention them
         text = RELATED.sub("", text)
-        # Not in the address of somebody else's project, which a mistake may come from.
+        # Ignores names within the address of another project, which a mistake may cite.
         words = re.compile(rf"(?<![\w/-])(?:{'|'.join(sorted(others))})(?![\w-])", re.IGNORECASE)
         named = [(text.count("\n", 0, match.start()) + 1, match[0]) for match in words.finditer(text)]
     else:

@@ -142,7 +142,9 @@ def test_missing_packages_are_named_at_once(tmp_path: Path) -> None:
 
 
 def test_nettle_4_has_another_signature(tmp_path: Path) -> None:
-    """Its md5_digest has no length. This declares what the file needs as nettle 4.0 does."""
+    """nettle 4's md5_digest has no length argument. The test declares what the file needs as nettle 4.0
+    does.
+    """
     (tmp_path / "nettle").mkdir()
     (tmp_path / "nettle/version.h").write_text("#define NETTLE_VERSION_MAJOR 4\n")
     (tmp_path / "nettle/md5.h").write_text(
@@ -156,7 +158,9 @@ def test_nettle_4_has_another_signature(tmp_path: Path) -> None:
 
 
 def test_a_free_threaded_python_is_refused(tmp_path: Path) -> None:
-    """It has no stable ABI, which the extension is built for; configuring says so."""
+    """A free-threaded Python lacks the stable ABI that the extension is built for, and configuring says
+    so.
+    """
     told = "import sysconfig\nsysconfig.get_config_vars()['Py_GIL_DISABLED'] = 1\n"
     (tmp_path / "sitecustomize.py").write_text(told)
     cmake = shutil.which("cmake", path=Path(sys.executable).parent) or "cmake"  # the system's may be too old

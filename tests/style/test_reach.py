@@ -1,6 +1,7 @@
 """Every function of quorate.h can be reached from Python, or there is a reason why not.
 
-For Lua, bindings/lua/generate.lua sees to it: it wraps them all, and what it leaves out it says itself."""
+For Lua, bindings/lua/generate.lua ensures that: it wraps them all, and lists the exceptions itself.
+"""
 
 from __future__ import annotations
 
@@ -74,7 +75,7 @@ def faults(declared: set[str], reached: set[str], excused: set[str]) -> list[str
 
 @pytest.mark.parametrize("front_end", sorted(SOURCES))
 def test_every_function_is_reached_or_excused(front_end: str) -> None:
-    """A function that only C can call is an oversight until somebody says why."""
+    """A function that only C can call is an oversight, unless a reason is listed."""
     declared = functions(HEADER.read_text(encoding="utf-8"))
     assert len(declared) > 150
     found = faults(declared, used(front_end), set(NOT_REACHED[front_end]))
@@ -82,7 +83,7 @@ def test_every_function_is_reached_or_excused(front_end: str) -> None:
 
 
 def test_the_judge_can_say_no() -> None:
-    """Missing, stale and invented: each is told."""
+    """Missing, stale and invented entries are each reported."""
     header = "QRT_API int qrt_a(void);\nQRT_API const char *\nqrt_b(int x);\n"
     assert functions(header) == {"qrt_a", "qrt_b"}
     assert faults({"qrt_a", "qrt_b"}, {"qrt_a"}, {"qrt_b"}) == []

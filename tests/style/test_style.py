@@ -1,4 +1,4 @@
-"""The layers of the design page hold for every file, and the judges that say so can say no."""
+"""The layers of the design page hold for every file, and the checks themselves can fail."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def test_includes_follow_the_layers() -> None:
 
 
 def test_protocols_are_named_where_they_are() -> None:
-    """What is to be known of a protocol, its table says."""
+    """Other code learns about a protocol from its table, and does not name it."""
     sources = core()
     known = naming.protocols(read(naming.LIST), sources)
     assert next(iter(known)) == "raft" and known["two_phase"] == {"two_phase", "2pc"}
@@ -109,7 +109,7 @@ def test_versions_agree() -> None:
     assert python and ".".join(header) == python[1]
 
 
-# --- The judges can say no ----------------------------------------------------------------------------------
+# --- The checks can fail ------------------------------------------------------------------------------------
 
 SAMPLE = frozenset(
     {
@@ -237,7 +237,9 @@ def test_names_of_protocols_are_found(path: str, line: str) -> None:
     ],
 )
 def test_names_of_protocols_are_permitted(path: str, line: str) -> None:
-    """At home, in a checker of the same name, in measurements and tests, and as the default."""
+    """Names are allowed in the protocol's folder, in a checker of the same name, in benchmarks and tests, and
+    as the default.
+    """
     assert not naming.judge(path, f"{line}\n", KNOWN)
 
 
@@ -276,5 +278,5 @@ def test_what_asks_no_locale_is_permitted(path: str, line: str) -> None:
 
 
 def test_machine_paths_are_found() -> None:
-    """The search for somebody's own paths finds one."""
+    """The search for machine-specific paths finds one."""
     assert MACHINE_PATHS.search("see /ho" + "me/someone/x") and not MACHINE_PATHS.search("src/net/home/x")

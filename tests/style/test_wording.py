@@ -1,4 +1,4 @@
-"""What users read says things plainly; wording.py has the phrases that it does not use."""
+"""Text that users read is plain; wording.py lists the forbidden phrases."""
 
 from __future__ import annotations
 
