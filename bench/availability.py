@@ -1,9 +1,9 @@
 """Measured availability against the formula for independent nodes.
 
-python bench/availability.py [RUNS]: Raft with 3 and 5 nodes at four rates of failure, each in so many runs
-(default: 10) of 2,000 failures. The share of the time in which somebody led a quorum, with the time that
-elections took added, stands beside the chance that a majority of nodes is up which each are for
-MTTF / (MTTF + MTTR) of the time. Ends with 1 where the two are more than 1 % apart.
+python bench/availability.py [RUNS]: Raft with 3 and 5 nodes at four failure rates, each in RUNS runs
+(default: 10) of 2,000 failures. The measured value is the share of time in which a leader had a quorum, plus
+the time that elections took. The prediction is the chance that a majority is up, if each node is up for MTTF
+/ (MTTF + MTTR) of the time. Exits with 1 if the two differ by more than 1 %.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ def formula(nodes: int, mttf: float, mttr: float) -> float:
 def measured(
     nodes: int, mttf: float, mttr: float, seed: int = 1, failures: int = FAILURES
 ) -> tuple[float, float]:
-    """The share of the time in which somebody led a quorum, and that which elections took."""
+    """The share of time in which a leader had a quorum, and the share that elections took."""
     options = {"election_timeout": "1s", "heartbeat_interval": "500ms", "record": "none"}  # few events
     with q.Cluster("raft", nodes=nodes, seed=seed, **options) as c:
         c.apply(q.Plan.random(mttf, mttr, nodes=nodes))

@@ -1,8 +1,8 @@
 /* The C side of bench/bindings.py: the loops that Python and Lua are measured against.
  *
- * As a shared object it calls the library that a Python process has loaded, through addresses, so that both sides run the
- * same machine code. As a program (-DPROGRAM, linked with libquorate) it makes the cluster itself, as the Lua side does, and
- * prints the processor seconds of: a run to the given time, steps of the given size. */
+ * As a shared object it calls the library that a Python process has loaded, through addresses, so that both sides run
+ * the same machine code. As a program (-DPROGRAM, linked with libquorate) it makes the cluster itself, as the Lua side
+ * does, and prints the processor seconds of: a run to the given time, steps of the given size. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,7 +37,7 @@ double drive_steps(step_call *step, qrt_cluster *c, int64_t events, int64_t chun
 }
 
 #ifdef PROGRAM
-/* bindings WORKLOAD UNTIL_NS EVENTS CHUNK; a workload "" is none. */
+/* bindings WORKLOAD UNTIL_NS EVENTS CHUNK; "" means no workload. */
 static qrt_cluster *make(const char *workload) {
     static const qrt_option options[] = {{"nodes", "5"}, {"seed", "7"}, {"record", "none"}};
     qrt_cluster *c = NULL;

@@ -1,11 +1,11 @@
 """What the front ends cost over C: one run of a million simulated events, and steps of a hundred.
 
 ``python bench/bindings.py [--json] [--instructions | ROUNDS]``. A cluster of five Raft nodes with the same
-seed does exactly the same each time, so the work is the same and only the calls differ: "steps" are set
-against one call of C for all events, "same steps" against C that steps by a hundred too. C, Python and Lua
-take turns within a round, in processor time. Reported are the median of the rounds' ratios, and the ratio of
-the fastest on each side, which a busy machine disturbs less. The C loop stands in bindings.c: for Python it
-calls the very code that Python has loaded; for Lua it is a program built like the Lua module.
+seed does exactly the same each time, so the work is the same and only the calls differ: "steps" are compared
+with one call of C for all events, "same steps" with C that steps by a hundred too. C, Python and Lua take
+turns within a round, in processor time. Reported are the median of the rounds' ratios, and the ratio of the
+fastest on each side, which a busy machine disturbs less. The C loop is in bindings.c: for Python it calls the
+very code that Python has loaded; for Lua it is a program built like the Lua module.
 
 With ``--instructions`` callgrind counts them instead, which a busy machine does not disturb: each program
 once with the calls and once without, and the difference is what the calls took (a quarter of an hour).
@@ -65,7 +65,7 @@ print(run, os.clock() - begun)
 
 
 def make(workload: str) -> q.Cluster:
-    """The cluster that everybody makes."""
+    """The cluster that every measurement uses."""
     c = q.Cluster("raft", nodes=5, seed=7, record="none")
     c.wait_leader()
     if workload:
@@ -74,12 +74,12 @@ def make(workload: str) -> q.Cluster:
 
 
 def address(name: str) -> int:
-    """Where a function of the library lies in this process."""
+    """The address of a function of the library in this process."""
     return int(ffi.cast("uintptr_t", ffi.addressof(lib, name)))
 
 
 def pointer(c: q.Cluster) -> ctypes.c_void_p:
-    """A cluster as C has it."""
+    """The C handle of a cluster."""
     return ctypes.c_void_p(int(ffi.cast("uintptr_t", c._handle.pointer)))
 
 
@@ -91,7 +91,7 @@ def spent(function: Any, *args: Any) -> float:
 
 
 def python_steps(c: q.Cluster, events: int = EVENTS, chunk: int = CHUNK) -> None:
-    """A million events in steps."""
+    """Runs a million events in steps."""
     for _ in range(events // chunk):
         c.step(chunk)
 
@@ -178,7 +178,7 @@ class Instructions:
         return int(found[1])
 
     def _taken(self, program: list[str], workload: str, until: float) -> dict[str, int]:
-        """By each kind of call."""
+        """The instructions that each kind of call takes."""
         end = str(until) if program[0] == "lua5.4" else str(round(until * 1e9))
         nothing = self._count(program, workload, "0", 0, CHUNK)
         return {
@@ -224,7 +224,7 @@ def build(folder: Path) -> None:
 
 
 def end_of(workload: str) -> float:
-    """When the million events are over."""
+    """The virtual time at which the million events end."""
     with make(workload) as c:
         c.step(EVENTS)
         return c.now

@@ -25,7 +25,7 @@ def measure(library: str, case: str) -> None:
     """Prints the report of one build."""
     try:
         core = ctypes.CDLL(library)
-    except OSError as error:  # it names the file
+    except OSError as error:  # the error names the file
         sys.exit(str(error))
     core.qrt_last_error.restype = core.qrt_bench_report.restype = ctypes.c_char_p
     bench = ctypes.c_void_p()
@@ -41,7 +41,7 @@ def results(library: str, case: str) -> list[dict[str, float]]:
     command = [sys.executable, __file__, "--measure", library, case]
     done = subprocess.run(command, stdout=subprocess.PIPE, check=False)
     if done.returncode:
-        sys.exit(done.returncode)  # it has said why
+        sys.exit(done.returncode)  # the child has printed the reason
     return json.loads(done.stdout)["results"]
 
 

@@ -1,9 +1,9 @@
-"""Nodes that fail by and by, and whether their peers give them up before they die.
+"""Nodes that fail gradually, and whether their peers suspect them before they die.
 
-python bench/decline.py [FAULTS]: so many seeded leaks, hogs and worn disks each (default: 300), in simulated
-clusters under load. For each detector: how many of the victims a majority of the others suspected while they
-lived, how long before, and how many healthy nodes somebody suspected. Ends with 1 where it was not 99 % of
-the victims, or more than 1 % of the healthy.
+python bench/decline.py [FAULTS]: FAULTS seeded leaks, hogs and worn disks each (default: 300), in simulated
+clusters under load. For each detector it prints how many victims a majority of the others suspected while
+they lived, how long before their death, and how many healthy nodes any node suspected. Exits with 1 if that
+was less than 99 % of the victims, or more than 1 % of the healthy nodes.
 """
 
 from __future__ import annotations
@@ -20,7 +20,9 @@ STEP = 0.05
 
 
 def declined(detector: str, strain: str, seed: int) -> tuple[float | None, int, int]:
-    """How long before its death the victim was given up (None: it was not), healthy nodes, suspected ones."""
+    """How long before its death the victim was suspected (None: never), and the numbers of healthy nodes and
+    of wrongly suspected ones.
+    """
     r = random.Random(seed)
     nodes, within = r.choice([3, 5, 7]), r.uniform(2, 6)
     with q.Cluster("raft", nodes=nodes, seed=seed, detector=detector, record="none", check=False) as c:

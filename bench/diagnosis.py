@@ -1,8 +1,8 @@
 """Faults of every kind, and whether the diagnosis names the right culprit.
 
-python bench/diagnosis.py [FAULTS]: so many seeded faults of each kind (default: 10,000), and as many pairs of
-them, in simulated clusters. Each has 1.5 seconds to show; what `diagnose()` says then is held against what
-was done. Ends with 1 where it named fewer than 99 % of a kind, or 95 % of the pairs.
+python bench/diagnosis.py [FAULTS]: FAULTS seeded faults of each kind (default: 10,000), and as many pairs of
+them, in simulated clusters. Each has 1.5 seconds to show; then the result of `diagnose()` is compared with
+the injected faults. Exits with 1 if it named fewer than 99 % of a kind, or 95 % of the pairs.
 """
 
 from __future__ import annotations
@@ -90,8 +90,8 @@ def named(found: q.Diagnosis) -> Named:
 
 
 def seen(done: Named) -> Named:
-    """What of several can be seen: of a dead node nothing else, and no delay where nothing arrives or a clock
-    is wrong.
+    """The faults that can be observed. A dead node hides its other faults. A cut link or a wrong clock hides
+    a delay.
     """
     gone = {who for what, who in done if what == "dead"}
     wrong = {who for what, who in done if what == "skewed"}
@@ -109,7 +109,7 @@ def seen(done: Named) -> Named:
 
 
 def tried(faults: int, draw: Callable[[random.Random], list[Fault]], least: int) -> tuple[int, list[str]]:
-    """How many were named, and those that were not."""
+    """The number of correct diagnoses, and the wrong ones."""
     right, wrong = 0, []
     for seed in range(-(-faults // FORKS)):
         r = random.Random(seed)

@@ -1,9 +1,9 @@
-"""A live cluster grows, shrinks and restarts under load: what operations wait that meet a kill or hand-over.
+"""A live cluster grows, shrinks and restarts under load: how long operations wait at a kill or hand-over.
 
 ``python bench/growing.py [KILLS]`` (default: 10 at each size). Three nodes become five and three again; at
 each size leaders are killed with -9 and come back, and leadership is handed over. Then every node is
-restarted, one after the other, its leader handing on first. Clients begin operations at a fixed rate, and
-each waits from when it was to begin.
+restarted, one after the other, and a leader transfers leadership first. Clients begin operations at a fixed
+rate, and each latency counts from the scheduled start.
 """
 
 from __future__ import annotations
@@ -18,13 +18,13 @@ SETTLE = 0.6  # seconds between two events
 
 
 def settle(c: q.Cluster) -> None:
-    """Everybody is up, somebody leads, and what was asked for is answered."""
+    """Waits until all nodes are up, one leads, and the pending operations are answered."""
     c.run(SETTLE)
     c.run_until("settled", timeout=30)
 
 
 def kill(c: q.Cluster) -> float:
-    """The leader dies and comes back; when it died."""
+    """Kills and restarts the leader. Returns the time of the kill."""
     leader, at = c.wait_leader(), c.now
     c.crash(leader)
     c.wait_leader(other_than=leader)
@@ -35,7 +35,7 @@ def kill(c: q.Cluster) -> float:
 
 
 def hand_over(c: q.Cluster) -> float:
-    """The leader hands on; when it was asked to."""
+    """Transfers leadership. Returns the time of the request."""
     at = c.now
     c.transfer()
     settle(c)
@@ -43,7 +43,7 @@ def hand_over(c: q.Cluster) -> float:
 
 
 def restart(c: q.Cluster, node: int) -> float:
-    """As for maintenance: whoever leads hands on, and goes then."""
+    """Restarts a node as for maintenance: a leader transfers leadership first."""
     at = c.now
     if c.wait_leader() == node:
         c.transfer()

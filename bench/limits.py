@@ -2,7 +2,7 @@
 
 ``python bench/limits.py [CASE...]`` (default: all). Every size runs in a process of its own; reported are its
 processor time and the most memory that it had beyond what Python and the library need. The last two columns
-say how much the last step up, tenfold in size, cost over ten times as much: about 1 or less is in proportion.
+say how much the cost grew in the last tenfold step, divided by ten: about 1 or less is in proportion.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def overwrites(count: int) -> None:
 
 
 def scan(count: int) -> None:
-    """A store of so many keys, filled and read whole."""
+    """A store with that many keys, filled and read whole."""
     with q.Cluster(seed=7, record="none", check=False) as c:
         client = c.client()
         for i in range(count):
@@ -98,7 +98,7 @@ def used() -> tuple[float, float]:
 
 
 def one(name: str, count: int) -> None:
-    """In the process of its own: does it once, and says what it took."""
+    """Runs one case once, in its own process, and prints what it took."""
     q.Cluster().close()
     before = used()
     CASES[name][0](count)

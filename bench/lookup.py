@@ -20,7 +20,7 @@ KEYS = [f"user:{i}" for i in range(20_000)]
 
 
 def nanoseconds(lookup: Callable[[str], str]) -> float:
-    """Of one look-up, in the mean over all keys."""
+    """The mean time of one look-up, over all keys."""
     begun = time.process_time()
     for key in KEYS:
         lookup(key)

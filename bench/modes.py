@@ -14,8 +14,8 @@ import quorate as q
 
 
 def run(mode: str, seed: int) -> tuple[float, float, int, float | None]:
-    """A write's latency; the time without a primary; the answered writes that were lost, and the time within
-    which they were answered. Times are in ms.
+    """Returns a write's latency, the time without a primary, the answered writes that were lost, and the time
+    within which they were answered. Times are in ms.
     """
     with q.Cluster("primary-backup", nodes=5, seed=seed, mode=mode) as c:
         c.wait_leader()

@@ -1,11 +1,11 @@
 """The page of `quorate play` in Chromium: size, start, touches, speed, and memory over time.
 
-``python bench/play.py [MINUTES]``. Other programs disturb wall-clock times, so start and touches are
-reported as processor time: of the whole page until it is ready, and for a touch of the thread that draws
-it. The simulator has a thread of its own; its share of a touch is the quickest answer of 40. Its speed is
-that of the quickest of 20 runs, against the same in the library. Then somebody watches a cluster for MINUTES
-(default: 10), and crashes and restarts a node in each. The memory is that of the page's objects and of the
-simulator.
+``python bench/play.py [MINUTES]``. Other programs disturb wall-clock times, so start and touches are reported
+as processor time: of the whole page until it is ready, and for a touch of the thread that draws it. The
+simulator has a thread of its own; its share of a touch is the quickest answer of 40. Its speed is that of the
+quickest of 20 runs, against the same in the library. Then the benchmark watches a cluster for MINUTES
+(default: 10), and crashes and restarts a node every minute. The memory is that of the page's objects and of
+the simulator.
 """
 
 from __future__ import annotations

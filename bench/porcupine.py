@@ -43,7 +43,7 @@ func TestSpeed(t *testing.T) {
 
 
 def go(folder: Path | str, *arguments: str) -> str:
-    """What a command of Go prints."""
+    """The output of a Go command."""
     try:
         done = subprocess.run(["go", *arguments], cwd=folder, capture_output=True, text=True, check=False)
     except FileNotFoundError:

@@ -1,9 +1,9 @@
 """What clients notice of a cluster that repairs itself while its nodes crash.
 
 python bench/repair.py [SECONDS] [live]: five nodes of Raft with spares and repair="replace", simulated for
-ten minutes, or live for one. Every 2 seconds a node crashes, every tenth of them for good; nobody restarts
-any. Clients begin 200 operations a second. Each is sent, after 250 ms of silence once more, and given up
-after another 250 ms. Ends with 1 where less than 99 % succeeded, or a property is violated.
+ten minutes, or live for one. Every 2 seconds a node crashes, every tenth of them for good; the benchmark
+restarts no node itself. Clients begin 200 operations a second. Each is resent after 250 ms of silence, and
+given up after another 250 ms. Exits with 1 if less than 99 % succeeded, or a property is violated.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ WORKLOAD = q.Workload(clients=8, operations=0, rate=200, timeout="500ms", retry=
 
 
 def crashes(until: float) -> q.Plan:
-    """Nine that leave the node's host there, and one that does not."""
+    """Nine crashes after which the host can restart, and one that loses the host for good."""
     plan = q.Plan()
     for k in range(10):
         disk = "gone" if k == 9 else "unsynced"

@@ -25,7 +25,7 @@ SEARCHES: dict[str, dict[str, Any]] = {
 
 
 def inputs(run: dict[str, Any], violated: str) -> int:
-    """What nodes take in that run, until that property is violated."""
+    """The inputs that nodes take in that run, until that property is violated."""
     with q.replay(run) as c:
         trace, last = c.trace, c.check()[violated].event
         assert last is not None

@@ -1,9 +1,9 @@
-"""Every failing run of every mistake made small: does it keep its harm, and is it explained?
+"""Shrinks every failing run of every mistake: does it still violate its property, and is it explained?
 
-python bench/shrinking.py [SEEDS [MISTAKE ...]]: the runs among so many seeds (default: 1,000) that violate
-the property that a mistake is known for, each shrunk, run again, and asked why. Prints how many kept the
-property, how many name two events that contradict each other, and the events up to the violation, before and
-after. Ends with 1 where one does not. All mistakes take hours; two processes share them.
+python bench/shrinking.py [SEEDS [MISTAKE ...]]: of SEEDS seeds (default: 1,000), each run that violates the
+property that a mistake is known for is shrunk, run again, and explained. Prints how many kept the property,
+how many name two events that contradict each other, and the events up to the violation, before and after.
+Exits with 1 if a run fails either check. All mistakes take hours; two processes share them.
 """
 
 from __future__ import annotations

@@ -18,7 +18,7 @@ BARE: dict[str, Any] = {"read_repair": False, "anti_entropy": 0, "record": "none
 
 
 def predicted(copies: int, reads: int, writes: int, k: int) -> float:
-    """The chance that a read returns none of the last k writes."""
+    """The chance that a read misses all of the last k writes."""
     return (comb(copies - writes, reads) / comb(copies, reads)) ** k
 
 

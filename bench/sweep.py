@@ -1,6 +1,6 @@
 """A researcher's sweep against the process pool that one would write by hand: the same runs and numbers.
 
-python bench/sweep.py [SEEDS]: 6 x 6 options, each on so many seeds (default: 100), time without a leader.
+python bench/sweep.py [SEEDS]: 6 x 6 options, each on SEEDS seeds (default: 100), time without a leader.
 """
 
 from __future__ import annotations
