@@ -17,7 +17,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-# What is carried, and the Debian package whose licence says the rest. xxHash is compiled in from its header.
+# The bundled libraries, each with the Debian package that has its licence. xxHash is compiled in from its
+# header.
 CARRIED = {
     "libjansson": "libjansson4",
     "libsodium": "libsodium23",
@@ -65,7 +66,7 @@ def add_licences(wheel: Path, lean: Path, work: Path) -> Path:
 
 
 def main(lean_text: str, page_text: str, out_text: str) -> None:
-    """Builds, adds, mends, checks the tag."""
+    """Builds the wheel, adds the licences, repairs it with auditwheel, and checks the tag."""
     lean, out = Path(lean_text).resolve(), Path(out_text)
     found = os.environ.get("PKG_CONFIG_PATH")
     paths = f"{lean}/lib/pkgconfig" + (f":{found}" if found else "")

@@ -1,11 +1,11 @@
 """What a peer's bytes do to a libzmq: ``prove_libzmq.py LIBRARY [EXPECTED]``, with Python 3.10 up.
 
 Loads the library, binds a ROUTER in a process of its own, and speaks ZMTP (RFC 23, 37) to it over a plain
-socket, as no well-behaved peer would. Each attack is one that packaging/patches mends. It prints what became
+socket, as no well-behaved peer would. Each attack is one that packaging/patches fixes. It prints what became
 of the process: it survives, aborts, swells (keeps more than four times what it was sent), or tells (answers
-with bytes of its memory). With EXPECTED any other end is a failure.
+with bytes of its memory). With EXPECTED any other outcome is a failure.
 
-Keys change nothing here: a peer that has one can say the same within CURVE.
+Keys change nothing here: a peer that has one can send the same within CURVE.
 """
 
 from __future__ import annotations
@@ -73,7 +73,9 @@ class Router:
         os._exit(0)
 
     def take(self) -> bytes:
-        """Has it receive for a while: the first message's routing id; nothing where the process has ended."""
+        """Lets the child receive for a while. Returns the first message's routing id, or nothing if the
+        process has ended.
+        """
         try:
             os.write(self.say, b"x")
         except BrokenPipeError:
@@ -81,7 +83,7 @@ class Router:
         return os.read(self.hear, 256)
 
     def end(self) -> str:
-        """What became of it."""
+        """Ends the child, and returns its outcome."""
         os.close(self.say)
         status = os.waitpid(self.process, 0)[1]
         if os.WIFSIGNALED(status):
@@ -120,13 +122,13 @@ def peer(router: Router, identity: bytes = b"", more: bytes = b"") -> socket.soc
 
 
 def reset(s: socket.socket) -> None:
-    """Ends a connection as a machine does that goes."""
+    """Resets a connection, as a crashing machine does."""
     s.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     s.close()
 
 
 def ping_of_the_gone(router: Router) -> None:
-    """A full queue, PINGs that were read ahead behind it, and a reset (upstream issue 4364)."""
+    """A full queue, PINGs that were read ahead after it, and a reset (upstream issue 4364)."""
     s = peer(router)
     s.sendall(frame(b"m") * (HIGH_WATER + 4) + frame(PING, 4) * 50)
     time.sleep(0.2)
@@ -136,9 +138,9 @@ def ping_of_the_gone(router: Router) -> None:
 
 
 def name_of_the_next(router: Router) -> None:
-    """A peer calls itself what the ROUTER is going to call the next without a name: a zero and a number.
+    """A peer takes the routing id that the ROUTER will give to the next anonymous peer: a zero and a number.
 
-    Here the number is asked for; who does not know it needs many connections, or luck.
+    Here the ROUTER reveals the number. A peer that does not know it needs many connections, or luck.
     """
     first = peer(router)
     first.sendall(frame(b"m"))
@@ -159,7 +161,7 @@ def names_without_end(router: Router) -> None:
 
 
 def short_ping(router: Router) -> None:
-    """A PING without its time and context: the answer must not hold what lies behind it in memory."""
+    """A PING without its time and context: the answer must not contain the memory that follows it."""
     with peer(router) as s:
         s.sendall(frame(PING[:5], 4))
         s.settimeout(1)

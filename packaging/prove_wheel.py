@@ -3,9 +3,8 @@
 Installs the wheel into a clean environment and hides the system's libzmq, libsodium, libjansson and
 libnettle, where that is permitted (a mount namespace, which root has): each file is covered by /dev/null, so
 that a loader that takes one fails. Then, from a folder away from the sources, it runs the demo simulated and
-with processes over tcp; and looks, in /proc, at what this process and a node's have in fact mapped. The last
-holds without the permission as well. What the carried libzmq was mended against is done to it
-(prove_libzmq.py).
+with processes over tcp; and looks, in /proc, at what this process and a node's have in fact mapped. That last
+check works without the permission too. prove_libzmq.py then checks the patches of the bundled libzmq.
 """
 
 from __future__ import annotations
