@@ -21,8 +21,8 @@ set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
-# A trace must not depend on the compiler: no contraction into fused operations, and square root is the
-# processor's instruction (it needs no errno). Nobody replaces our functions at load time either.
+# A trace must not depend on the compiler: no contraction into fused operations, and square root is the processor's
+# instruction (it needs no errno). Our functions cannot be interposed at load time either.
 add_library(quorate_flags INTERFACE)
 target_compile_definitions(quorate_flags INTERFACE _GNU_SOURCE)
 target_compile_options(quorate_flags INTERFACE -ffp-contract=off -fno-math-errno -fno-semantic-interposition)

@@ -6,8 +6,8 @@ if(NOT PkgConfig_FOUND)
   list(APPEND missing "pkg-config")
 endif()
 
-# quorate_need(PREFIX "pkg-config names, any of them" header debian-package): sets PkgConfig::PREFIX, or notes
-# what is missing. Where pkg-config itself is missing, the header tells whether the package is there.
+# quorate_need(PREFIX "pkg-config names, any of them" header debian-package): sets PkgConfig::PREFIX, or records the
+# missing package. Where pkg-config itself is missing, the header tells whether the package is there.
 macro(quorate_need prefix names header package)
   if(PkgConfig_FOUND)
     pkg_search_module(${prefix} QUIET IMPORTED_TARGET ${names})
@@ -31,7 +31,7 @@ if(QUORATE_LIVE)
   quorate_need(ZMQ "libzmq>=4.3" zmq.h libzmq3-dev)
 endif()
 if(QUORATE_LUA)
-  # It writes the module's wrappers while that is built: any version will do.
+  # Lua generates the module's wrappers during the build: any version will do.
   find_program(QUORATE_LUA_PROGRAM NAMES lua5.4 lua54 lua5.5 lua55 lua DOC "A Lua interpreter; the module is for 5.5 if it is")
   if(NOT QUORATE_LUA_PROGRAM)
     list(APPEND missing "lua5.4")

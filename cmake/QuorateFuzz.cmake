@@ -1,5 +1,5 @@
 # One libFuzzer program for each tests/fuzz/*.c; ctest runs each for QUORATE_FUZZ_SECONDS (label fuzz). Inputs worth
-# keeping lie in tests/fuzz/corpus/<name>; what a run finds new goes into the build folder.
+# keeping are in tests/fuzz/corpus/<name>; new inputs that a run finds go into the build folder.
 
 file(GLOB fuzz_sources CONFIGURE_DEPENDS tests/fuzz/*.c)
 foreach(source IN LISTS fuzz_sources)

@@ -1,5 +1,6 @@
-# The page of `quorate play`: the core as WebAssembly with its scripts, in one HTML file. The target `play` makes play.html in
-# the build folder; QUORATE_PLAY names such a file, to build it into the library. So a plain build needs no second compiler.
+# The page of `quorate play`: the core as WebAssembly with its scripts, in one HTML file. The target `play` makes
+# play.html in the build folder; QUORATE_PLAY names such a file, to build it into the library. So a plain build needs no
+# second compiler.
 
 set(play ${CMAKE_SOURCE_DIR}/bindings/play)
 add_custom_target(

@@ -1,4 +1,5 @@
-# libquorate.a: one object in which only the qrt_ functions are global, so that no name of ours clashes with a program's.
+# libquorate.a: one object in which only the qrt_ functions are global, so that no name of ours clashes with a
+# program's.
 
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND NOT CMAKE_C_COMPILER_ID STREQUAL GNU)
   message(FATAL_ERROR "${CMAKE_C_COMPILER_ID} cannot join objects that it optimises across files: "

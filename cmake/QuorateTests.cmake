@@ -33,5 +33,6 @@ foreach(source IN LISTS test_sources)
   elseif(name MATCHES "^test_determinism")
     set(label core determinism)
   endif()
-  set_tests_properties(${name} PROPERTIES LABELS "${label}" TIMEOUT 3600) # ends what hangs, however busy the machine
+  # ends a test that hangs; no busy machine takes this long
+  set_tests_properties(${name} PROPERTIES LABELS "${label}" TIMEOUT 3600)
 endforeach()

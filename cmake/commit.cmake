@@ -1,5 +1,5 @@
-# cmake -DSOURCES=folder -DOUT=file.c -P commit.cmake: writes the commit that results name. It ends with "-dirty" if tracked
-# files were changed, and is empty outside of a Git checkout.
+# cmake -DSOURCES=folder -DOUT=file.c -P commit.cmake: writes the commit that results name. It ends with "-dirty" if
+# tracked files were changed, and is empty outside of a Git checkout.
 set(commit "")
 if(EXISTS ${SOURCES}/.git)
   execute_process(
