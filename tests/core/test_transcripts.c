@@ -49,7 +49,7 @@
 #define FILES_MAX 64
 #define TICKETS_MAX 64
 
-struct txn_workload {
+struct transcript {
     const char *file;
     int line;
     struct cluster *c;
@@ -62,7 +62,7 @@ struct txn_workload {
 };
 
 static void __attribute__((format(printf, 2, 3), noreturn))
-refuse(const struct txn_workload *t, const char *format, ...) {
+refuse(const struct transcript *t, const char *format, ...) {
     char why[512];
     va_list args;
     va_start(args, format);
@@ -82,7 +82,7 @@ static int by_time(const void *a, const void *b) {
 }
 
 /* Runs that entry of the queue now, or at its time if that is later. The other entries wait, however late they get. */
-static void happen(struct txn_workload *t, size_t i, int64_t time) {
+static void happen(struct transcript *t, size_t i, int64_t time) {
     struct heap *h = &t->sim->heap;
     struct heap_key next = h->keys[i];
     h->keys[i] = h->keys[0];
@@ -93,9 +93,9 @@ static void happen(struct txn_workload *t, size_t i, int64_t time) {
 }
 
 /* The first entry for which `wanted` holds; SIZE_MAX: none. */
-typedef bool wanted_fn(const struct txn_workload *t, struct heap_key key, const struct queued_event *at,
+typedef bool wanted_fn(const struct transcript *t, struct heap_key key, const struct queued_event *at,
                        const void *what);
-static size_t find(const struct txn_workload *t, wanted_fn *wanted, const void *what) {
+static size_t find(const struct transcript *t, wanted_fn *wanted, const void *what) {
     const struct heap *h = &t->sim->heap;
     size_t found = SIZE_MAX;
     for (size_t i = 0; i < h->count; i++)
@@ -106,13 +106,13 @@ static size_t find(const struct txn_workload *t, wanted_fn *wanted, const void *
 }
 
 /* The disk, and timers that were set during this step to ring at once. */
-static bool is_at_once(const struct txn_workload *t, struct heap_key key, const struct queued_event *at,
+static bool is_at_once(const struct transcript *t, struct heap_key key, const struct queued_event *at,
                        const void *since) {
     bool recent = key.order >> HEAP_SLOT_BITS >= *(const uint64_t *)since;
     return at->type == QUEUED_FLUSH || (at->type == QUEUED_TIMER && recent && key.time <= t->sim->now);
 }
 
-static void settle(struct txn_workload *t, uint64_t since) {
+static void settle(struct transcript *t, uint64_t since) {
     for (size_t i; (i = find(t, is_at_once, &since)) != SIZE_MAX;) happen(t, i, 0);
 }
 
@@ -124,7 +124,7 @@ struct route {                          /* some of the links */
     uint64_t before;                    /* only what was sent before that; UINT64_MAX: all */
 };
 
-static bool is_routed(const struct txn_workload *t, struct heap_key key, const struct queued_event *at,
+static bool is_routed(const struct transcript *t, struct heap_key key, const struct queued_event *at,
                       const void *what) {
     const struct route *r = what;
     (void)t;
@@ -133,7 +133,7 @@ static bool is_routed(const struct txn_workload *t, struct heap_key key, const s
     return among || r->from[at->from] >> at->to & 1;
 }
 
-static void forget(struct txn_workload *t, size_t i) {
+static void forget(struct transcript *t, size_t i) {
     struct heap *h = &t->sim->heap;
     uint32_t event_id = heap_slot(h->keys[i]);
     h->keys[i] = h->keys[--h->count];
@@ -141,7 +141,7 @@ static void forget(struct txn_workload *t, size_t i) {
     queued_event_release(t->sim, queued_event_at(t->sim, event_id), event_id);
 }
 
-static struct route route_read(const struct txn_workload *t, const char *text) {
+static struct route route_read(const struct transcript *t, const char *text) {
     struct route r = {.before = UINT64_MAX};
     int nodes = (int)t->c->config.options.nodes, used;
     for (unsigned from, to; *text; text += used) {
@@ -160,7 +160,7 @@ static struct route route_read(const struct txn_workload *t, const char *text) {
     return r;
 }
 
-static void deliver(struct txn_workload *t, const char *text, bool lost) {
+static void deliver(struct transcript *t, const char *text, bool lost) {
     struct route r = route_read(t, text);
     size_t count = 0;
     for (size_t i; (i = find(t, is_routed, &r)) != SIZE_MAX; count++) {
@@ -178,7 +178,7 @@ static void deliver(struct txn_workload *t, const char *text, bool lost) {
 /* ---- the other steps ---- */
 
 /* Fires the node's earliest timer, or the given one. False: it is not set. */
-static bool ring(struct txn_workload *t, unsigned node, unsigned timer) {
+static bool ring(struct transcript *t, unsigned node, unsigned timer) {
     const struct alarms *alarms = &t->sim->nodes[node].alarms;
     const struct alarm *next = NULL;
     uint64_t since = t->sim->heap.sequence;
@@ -196,7 +196,7 @@ static bool ring(struct txn_workload *t, unsigned node, unsigned timer) {
 
 /* A node may wake too early, because it only notes when it should wake later. Then nothing happens, and it is woken
  * again. */
-static void time_out(struct txn_workload *t, const char *text) {
+static void time_out(struct transcript *t, const char *text) {
     const struct trace *trace = &t->sim->trace;
     unsigned node = 0, timer = 0;
     sscanf(text, "%u %u", &node, &timer);
@@ -207,7 +207,7 @@ static void time_out(struct txn_workload *t, const char *text) {
     } while (trace->count == t->shown + 1);
 }
 
-static void ask(struct txn_workload *t, unsigned node, struct bytes what) {
+static void ask(struct transcript *t, unsigned node, struct bytes what) {
     uint64_t since = t->sim->heap.sequence;
     if (node < 1 || node > (unsigned)t->c->config.options.nodes) refuse(t, "at which node?");
     if (t->ticket_count == TICKETS_MAX) refuse(t, "there are too many proposals");
@@ -217,14 +217,14 @@ static void ask(struct txn_workload *t, unsigned node, struct bytes what) {
     settle(t, since);
 }
 
-static void propose(struct txn_workload *t, const char *text) {
+static void propose(struct transcript *t, const char *text) {
     unsigned node = 0;
     int used = 0;
     if (sscanf(text, "%u %n", &node, &used) != 1 || !text[used]) refuse(t, "propose what, and at which node?");
     ask(t, node, bytes_text(text + used));
 }
 
-static void transact(struct txn_workload *t, const char *text) {
+static void transact(struct transcript *t, const char *text) {
     struct transaction_part parts[FAULT_NODES_MAX];
     struct buffer list = {0};
     unsigned coordinator = 0, node;
@@ -248,7 +248,7 @@ static bool is_plain(const char *value) {
 }
 
 /* "node=1 effect=2" as the directive {"do": "crash", "node": 1, "effect": 2}. */
-static void fault(struct txn_workload *t, const char *verb, char *fields) {
+static void fault(struct transcript *t, const char *verb, char *fields) {
     struct buffer json = {0};
     struct error e = {0};
     struct directive d;
@@ -273,7 +273,7 @@ static void fault(struct txn_workload *t, const char *verb, char *fields) {
 }
 
 /* Late events come first, and time never goes back. */
-static void run(struct txn_workload *t, const char *text) {
+static void run(struct transcript *t, const char *text) {
     struct heap *h = &t->sim->heap;
     struct error e = {0};
     int64_t ns = (int64_t)(atof(text) * MS);
@@ -284,7 +284,7 @@ static void run(struct txn_workload *t, const char *text) {
     if (cluster_run(t->c, t->sim->now + ns, NULL, 0, &e)) refuse(t, "%s", e.text);
 }
 
-static void tell_logs(struct txn_workload *t) {
+static void tell_logs(struct transcript *t) {
     for (uint16_t node = 1; node <= t->c->config.options.nodes; node++) {
         const struct host *h = &t->sim->nodes[node].host;
         const struct instance *in = &h->instances[0];
@@ -302,7 +302,7 @@ static void tell_logs(struct txn_workload *t) {
     }
 }
 
-static void tell_verdict(struct txn_workload *t) {
+static void tell_verdict(struct transcript *t) {
     struct error e = {0};
     size_t count;
     if (cluster_check(t->c, 10, (size_t)256 << 20, 0, &e)) refuse(t, "%s", e.text);
@@ -312,7 +312,7 @@ static void tell_verdict(struct txn_workload *t) {
         if (p[i].verdict != VERDICT_OK) buffer_printf(&t->out, "  %s: %s\n", p[i].name, p[i].text);
 }
 
-static void hide(struct txn_workload *t, char *kinds, bool hidden) {
+static void hide(struct transcript *t, char *kinds, bool hidden) {
     for (char *rest = kinds, *word; (word = strtok_r(rest, " ", &rest)) != NULL;) {
         uint8_t kind = 1;
         while (kind < 64 && strcmp(trace_kind_name(kind), word)) kind++;
@@ -324,7 +324,7 @@ static void hide(struct txn_workload *t, char *kinds, bool hidden) {
 /* ---- what came of it ---- */
 
 /* Prints events as users see them, but without hashes and without times, which the steps replace. */
-static void tell_events(struct txn_workload *t) {
+static void tell_events(struct transcript *t) {
     const struct trace *trace = &t->sim->trace;
     for (; t->shown < trace->count; t->shown++) {
         const qrt_event *e = trace_at(trace, t->shown);
@@ -338,7 +338,7 @@ static void tell_events(struct txn_workload *t) {
     }
 }
 
-static void tell_answers(struct txn_workload *t) {
+static void tell_answers(struct transcript *t) {
     for (size_t i = 0; i < t->ticket_count;) {
         const struct ticket *one = tickets_at(&t->sim->tickets, t->tickets[i]);
         if (!one->done) {
@@ -352,7 +352,7 @@ static void tell_answers(struct txn_workload *t) {
     }
 }
 
-static void begin(struct txn_workload *t, const char *protocol, const char *options) {
+static void begin(struct transcript *t, const char *protocol, const char *options) {
     t->c = scenario_new_of(protocol, options);
     t->sim = t->c->runtime;
     if (t->c->config.options.nodes >= 64) refuse(t, "a story of that many nodes cannot be read");
@@ -361,7 +361,7 @@ static void begin(struct txn_workload *t, const char *protocol, const char *opti
     settle(t, 0);
 }
 
-static void take_step(struct txn_workload *t, const char *step) {
+static void take_step(struct transcript *t, const char *step) {
     char *text = mem_string(step), *rest = text;
     const char *verb = strsep(&rest, " ");
     if (!rest) rest = text + strlen(text);
@@ -398,7 +398,7 @@ static void take_step(struct txn_workload *t, const char *step) {
 
 /* Returns the file with its expected events replaced by the actual ones. */
 static struct buffer retell(const char *name, const char *text) {
-    struct txn_workload t = {.file = name};
+    struct transcript t = {.file = name};
     while (*text) {
         size_t length = strcspn(text, "\n");
         char *line = mem_alloc(length + 1);
