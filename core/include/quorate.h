@@ -352,7 +352,8 @@ QRT_API qrt_status qrt_cluster_verdict(qrt_cluster *c, qrt_verdict *verdict);
  * call again. QRT_OK: the check is complete, whatever it found. */
 QRT_API qrt_status qrt_cluster_check(qrt_cluster *c, double seconds, size_t memory);
 /* The report of the last complete check:
- *   {"verdict","hash","events","time","properties":[{"name","says","verdict","text","event","time","node"}],
+ *   {"verdict","hash","events","time","properties":[{"name","says","verdict","text","event","time","node",
+ *    "judged" (how much; 0: nothing),"evidence" (the same in words)}],"not_judged":{name: reason},"raised":[nodes],
  *    "consistency":{"of":"logs"|"decisions","share","first_inconsistent"},"consensus":{"at"},"history":{..},
  *    "counts":{..},
  *    "availability":{"time","operations","fail_over","predicted","failures","mttf","mttr","detect","text"} or null}
@@ -880,7 +881,8 @@ QRT_API qrt_status qrt_campaign_stop(qrt_campaign *c);
  * stuck, unknown, ok. */
 QRT_API qrt_status qrt_campaign_verdict(qrt_campaign *c, qrt_verdict *verdict);
 /* {"seeds","violations":[{"seed","properties","time","run":{..}}],"stuck":[..],"properties":{name: violations},
- *  "sometimes":{name: seeds},"events","seconds","hash"} */
+ *  "judged":{name: how much},"evidence":{name: words},"why_unknown":{name: reason},"not_judged":{name: reason},
+ *  "sometimes":{name: seeds},"ok","events","seconds","hash"} */
 QRT_API const char *qrt_campaign_report(qrt_campaign *c);
 
 typedef struct qrt_campaign_row {                  /* one seed */
@@ -904,7 +906,7 @@ QRT_API qrt_status qrt_campaign_enter(qrt_campaign *c, qrt_cluster *run);
  *    graded, "unheard": [handlers that nothing calls], "unloaded": why there is nothing to run}
  * The report then has "grade":
  *   {"name","seeds","events","seconds","points","of","ok","hints":[..],"properties":[{"name","verdict","points","of",
- *    "held","seeds","first","text"}]}
+ *    "held","seeds","first","text","judged","evidence"}],"not_judged":{name: reason}}
  * A property that nothing could have violated is "unknown" and earns nothing. The first run whose callbacks take longer
  * than 10 s, and 1 ms more for each of "events", ends the grade. */
 

@@ -108,7 +108,6 @@ function campaign.run(given, progress)
    local report = made:_report()
    report.rows = made:_rows()
    results.each("violation", report.violations)
-   report.ok = #report.violations == 0 and #report.stuck == 0
    return results.as("campaign", report)
 end
 

@@ -27,7 +27,7 @@ TABLE: dict[str, str] = {
     "placement": "base",
     "protocol/versions": "base protocol protocol/shared machine placement",
     "shard": "base protocol machine history placement",
-    "report": "base trace",
+    "report": "base trace check",
     "client": "base protocol history machine shard",
     "check": "base trace",
     "check/linear": "base history check",

@@ -102,7 +102,7 @@ function saysHunt({mistake, property}) {
   );
 }
 function saysOk() {
-  const verdict = html('p', {class: 'verdict'}, html('b', {}, '✓ ok '), `${state.properties.length} properties hold`);
+  const verdict = html('p', {class: 'verdict'}, html('b', {}, '✓ ok '), 'no property is violated so far');
   const asks = STORES.includes(state.run.setup.protocol) ? ', c a client' : '';
   const help = `Click what you see; drag from node to node. Keys: ${numbers()} a node, m a message${asks}, space, ← →`;
   return [verdict, ...(state.word ? [] : [html('p', {}, html('small', {}, help))])];

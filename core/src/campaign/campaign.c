@@ -12,7 +12,9 @@
 #include "campaign/fields.h"
 #include "campaign/grade.h"
 #include "campaign/save.h"
+#include "campaign/totals.h"
 #include "campaign/unused_options.h"
+#include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 
 #define TWICE_EVERY 100          /* every such seed runs twice and must give the same hash */
@@ -53,6 +55,7 @@ struct campaign {
     uint64_t sometimes[COVERAGE_COUNT];
     const char *properties[RUN_PROPERTIES_MAX];
     uint64_t property_hits[RUN_PROPERTIES_MAX];
+    struct total totals[RUN_PROPERTIES_MAX];
     size_t property_count;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
     struct error refused;       /* the same, if the given options are the cause */
@@ -279,6 +282,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
                               seconds,      r->nodes, r->clients, (uint8_t)r->verdict};
     for (size_t k = 0; !c->grade && k < r->property_count; k++) {
         size_t slot = property_slot(c, r->properties[k]);
+        total_enter(&c->totals[slot], r, k, row->seed);
         if (!(r->violated >> k & 1)) continue;
         c->property_hits[slot]++;
         row->violated |= 1ull << slot;
@@ -460,7 +464,7 @@ static json_t *failure_part(const struct failure *f) {
 
 const char *campaign_part(struct campaign *c) {
     json_t *rows = json_array(), *failures = json_array(), *names = json_array(), *hits = json_array(),
-           *sometimes = json_array();
+           *totals = json_array(), *sometimes = json_array();
     for (uint64_t i = 0; i < c->pool.done; i++) { /* the finished seeds are the first ones */
         const qrt_campaign_row *r = &c->rows[i];
         json_array_append_new(rows, json_pack("[I, I, I, I, I, f, i, i, i]", (json_int_t)r->seed, (json_int_t)r->hash,
@@ -471,11 +475,13 @@ const char *campaign_part(struct campaign *c) {
     for (size_t i = 0; i < c->property_count; i++) {
         json_array_append_new(names, json_string(c->properties[i]));
         json_array_append_new(hits, json_integer((json_int_t)c->property_hits[i]));
+        json_array_append_new(totals, total_part(&c->totals[i]));
     }
     for (size_t i = 0; i < COVERAGE_COUNT; i++)
         json_array_append_new(sometimes, json_integer((json_int_t)c->sometimes[i]));
     json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
+    json_object_set_new(root, "totals", totals);
     if (c->grade) json_object_set_new(root, "grade", grade_part(c->grade));
     return dump_value(root, &c->report, 17);
 }
@@ -508,7 +514,7 @@ static bool add_failure(struct campaign *c, json_t *given) {
         return false;
     const qrt_campaign_row *row = &c->rows[(uint64_t)seed - c->first];
     struct run_result r = {
-        .verdict = row->verdict, .hash = row->hash, .violated = (uint32_t)violated, .violated_at = time};
+        .verdict = row->verdict, .hash = row->hash, .violated = (uint64_t)violated, .violated_at = time};
     json_array_foreach(names, k, name) {
         if (!json_is_string(name)) return false;
         r.properties[r.property_count++] = json_string_value(name);
@@ -534,6 +540,7 @@ static bool add_part(struct campaign *c, json_t *root) {
         if (!json_is_string(one)) return false;
         slots[i] = property_slot(c, json_string_value(one));
         c->property_hits[slots[i]] += (uint64_t)json_integer_value(json_array_get(hits, i));
+        if (!total_add(&c->totals[slots[i]], json_array_get(json_object_get(root, "totals"), i))) return false;
     }
     for (i = 0; i < COVERAGE_COUNT; i++) c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
     json_array_foreach(rows, i, one) if (!add_row(c, one, slots, json_array_size(names))) return false;
@@ -606,6 +613,34 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     return events;
 }
 
+/* Adds what each property has judged. False: a checker met an event that it could not judge. */
+static bool add_totals(const struct campaign *c, json_t *root) {
+    json_t *judged = json_object(), *evidence = json_object(), *why_unknown = json_object();
+    bool known = true;
+    for (size_t i = 0; i < c->property_count; i++) {
+        const struct total *t = &c->totals[i];
+        char why[TOTAL_WHY_MAX];
+        json_object_set_new(judged, c->properties[i], json_integer((json_int_t)t->judged));
+        json_object_set_new(evidence, c->properties[i], json_string(evidence_words(total_evidence(t)).text));
+        if (!t->unknown) continue;
+        total_why(t, t->first_unknown, why);
+        json_object_set_new(why_unknown, c->properties[i], words_value(why));
+        known = known && !checkers_acts(c->properties[i]);
+    }
+    json_object_set_new(root, "judged", judged);
+    json_object_set_new(root, "evidence", evidence);
+    json_object_set_new(root, "why_unknown", why_unknown);
+    return known;
+}
+
+/* The properties that the checkers leave out, by the configuration of the first seed. */
+static json_t *left_out_of(struct campaign *c) {
+    struct cluster *first = configure(c, 0);
+    json_t *left_out = left_out_value(first ? first->checkers : NULL);
+    cluster_free(first);
+    return left_out;
+}
+
 const char *campaign_report(struct campaign *c) {
     json_t *violations = json_array(), *stuck = json_array();
     for (size_t i = 0; i < c->failure_count; i++)
@@ -616,10 +651,15 @@ const char *campaign_report(struct campaign *c) {
                              "violations", violations, "stuck", stuck, "seconds", (double)(c->ended - c->started) / 1e9,
                              "jobs", (json_int_t)c->pool.jobs, "error", c->error, "unsaved", words_value(c->save.why));
     uint64_t events = add_counts(c, root);
+    bool known = add_totals(c, root);
+    json_t *left_out = left_out_of(c);
+    json_object_set_new(root, "ok", json_boolean(known && !c->failure_count));
+    json_object_set_new(root, "not_judged", left_out);
     add_build(root);
     if (c->grade)
-        json_object_set_new(root, "grade",
-                            grade_value(c->grade, c->pool.done, events, (double)(c->ended - c->started) / 1e9));
+        json_object_set_new(
+            root, "grade",
+            grade_value(c->grade, c->pool.done, events, (double)(c->ended - c->started) / 1e9, left_out));
     return dump_value(root, &c->report, 12);
 }
 

@@ -6,6 +6,8 @@
 #include "base/stopwatch.h"
 #include "protocol/acts.h"
 
+#define EXPLAINED_MAX 24 /* violated properties of one run; their explanations are on the stack */
+
 #define SINGLES_MAX 100  /* acts that are left out one at a time */
 #define SLACK_EVENTS 200 /* a violation that is at most this many events later counts as the same */
 
@@ -82,14 +84,14 @@ static void order_acts(struct culprit *c, const struct explanation *x) {
 }
 
 static void end_whole(struct culprit *c) {
-    struct explanation list[RUN_PROPERTIES_MAX], x = {0};
+    struct explanation list[EXPLAINED_MAX], x = {0};
     const struct trace *t = cluster_trace(c->trial->cluster);
     c->events = run_events_until(c->trial, c->property);
     while (c->count < c->acts.count && c->acts.at[c->count] <= c->events) c->count++;
     c->points = mem_zero((size_t)c->count + 1, sizeof *c->points);
     c->order = mem_zero((size_t)c->count + 1, sizeof *c->order);
     for (uint64_t i = 0; i < c->count; i++) point_fill(t, c->acts.at[i], &c->points[i]);
-    size_t found = cluster_explain(c->trial->cluster, list, RUN_PROPERTIES_MAX);
+    size_t found = cluster_explain(c->trial->cluster, list, EXPLAINED_MAX);
     for (size_t i = 0; i < found; i++)
         if (!strcmp(list[i].property, c->property)) x = list[i];
     order_acts(c, &x);

@@ -7,6 +7,8 @@
 
 #include "base/hash.h"
 #include "base/option.h"
+#include "campaign/totals.h"
+#include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 
 #define REPEATS_EVERY 100 /* every such seed runs twice and must give the same hash, as in a campaign */
@@ -20,9 +22,10 @@ struct row {
     char name[PROPERTY_NAME_MAX], text[PROPERTY_TEXT_MAX];
     double of;
     uint64_t held, seeds;
-    uint64_t first; /* the first place that violates it; UINT64_MAX: it holds */
-    bool wanted;    /* it is listed even if it was not judged */
-    bool pointed;   /* points were given for it, so it is listed too */
+    struct total total; /* its seeds are named by their places */
+    uint64_t first;     /* the first place that violates it; UINT64_MAX: it holds */
+    bool wanted;        /* it is listed even if it was not judged */
+    bool pointed;       /* points were given for it, so it is listed too */
 };
 
 struct grade {
@@ -224,9 +227,13 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
             continue;
         }
         if (!row) continue;
+        bool possible = could_violate(s, name), unknown = s->unknown >> i & 1;
+        if (possible || !unknown || checkers_acts(name)) total_enter(&row->total, s, i, place);
         if (violated) {
             violate(row, place, runner_text(r, i));
-        } else if (could_violate(s, name)) {
+        } else if (possible && unknown) {
+            row->seeds++;
+        } else if (possible) {
             row->held++;
             row->seeds++;
         }
@@ -236,6 +243,7 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
 void grade_compare(struct grade *g, uint64_t place, const struct run_result *first, const struct run_result *second) {
     struct row *row = row_named(g, "determinism");
     char text[PROPERTY_TEXT_MAX];
+    total_count(&row->total, (struct evidence){1, EVIDENCE_RUNS});
     if (first->hash != second->hash) {
         text_format(text, sizeof text,
                     "two runs of the seed hash %016" PRIx64 " and %016" PRIx64 "; twice() names the first event that "
@@ -254,9 +262,9 @@ json_t *grade_part(const struct grade *g) {
     json_t *rows = json_array();
     for (size_t i = 0; i < g->count; i++) {
         const struct row *r = &g->rows[i];
-        json_array_append_new(rows, json_pack("[s, I, I, I, o]", r->name, (json_int_t)r->held, (json_int_t)r->seeds,
+        json_array_append_new(rows, json_pack("[s, I, I, I, o, o]", r->name, (json_int_t)r->held, (json_int_t)r->seeds,
                                               r->first == UINT64_MAX ? (json_int_t)-1 : (json_int_t)r->first,
-                                              words_value(r->text)));
+                                              words_value(r->text), total_part(&r->total)));
     }
     return json_pack("{s:o, s:b, s:o}", "late", words_value(g->late), "passive", g->passive, "rows", rows);
 }
@@ -270,9 +278,10 @@ bool grade_add(struct grade *g, json_t *part) {
     json_array_foreach(rows, i, one) {
         const char *name, *text;
         json_int_t held, seeds, first;
-        if (json_unpack(one, "[s, I, I, I, s]", &name, &held, &seeds, &first, &text)) return false;
+        json_t *total;
+        if (json_unpack(one, "[s, I, I, I, s, o]", &name, &held, &seeds, &first, &text, &total)) return false;
         struct row *row = row_of(g, name, true);
-        if (!row) return false;
+        if (!row || !total_add(&row->total, total)) return false;
         row->held += (uint64_t)held;
         if (first >= 0) {
             violate(row, (uint64_t)first, text);
@@ -294,36 +303,53 @@ static const char *why_nothing(const struct grade *g, const struct row *r) {
                                        : "no seed reached the point at which progress is required";
 }
 
-static json_t *row_value(const struct grade *g, const struct row *r, bool earned) {
-    bool violated = r->first != UINT64_MAX;
-    json_t *first = json_null();
-    if (violated) first = json_integer(*g->secret ? (json_int_t)r->first + 1 : (json_int_t)number_at(g, r->first));
-    return json_pack("{s:s, s:s, s:f, s:f, s:I, s:I, s:o, s:o}", "name", r->name, "verdict",
-                     violated ? "violated"
-                     : earned ? "ok"
-                              : "unknown",
-                     "points", earned ? r->of : 0, "of", r->of, "held", (json_int_t)r->held, "seeds",
-                     (json_int_t)r->seeds, "first", first, "text",
-                     violated ? words_value(r->text) : words_value(earned ? "" : why_nothing(g, r)));
+/* A seed as the report names it. A secret hides the seed, and only its position is shown. */
+static json_int_t seed_shown(const struct grade *g, uint64_t place) {
+    return *g->secret ? (json_int_t)place + 1 : (json_int_t)number_at(g, place);
 }
 
-json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, double seconds) {
+/* left_out: why the checkers do not judge it; NULL: they do. */
+static json_t *row_value(const struct grade *g, const struct row *r, bool earned, const char *left_out) {
+    bool violated = r->first != UINT64_MAX;
+    char why[TOTAL_WHY_MAX] = "";
+    if (violated)
+        text_format(why, sizeof why, "%s", r->text);
+    else if (r->total.unknown)
+        total_why(&r->total, (uint64_t)seed_shown(g, r->total.first_unknown), why);
+    else if (left_out)
+        text_format(why, sizeof why, "it is not judged");
+    else if (!earned)
+        text_format(why, sizeof why, "%s", why_nothing(g, r));
+    json_t *value =
+        json_pack("{s:s, s:s, s:f, s:f, s:I, s:I, s:o, s:o}", "name", r->name, "verdict",
+                  violated ? "violated"
+                  : earned ? "ok"
+                           : "unknown",
+                  "points", earned ? r->of : 0, "of", r->of, "held", (json_int_t)r->held, "seeds", (json_int_t)r->seeds,
+                  "first", violated ? json_integer(seed_shown(g, r->first)) : json_null(), "text", words_value(why));
+    add_evidence(value, total_evidence(&r->total));
+    return value;
+}
+
+json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, double seconds, json_t *left_out) {
     json_t *properties = json_array(), *hints = json_array();
     double points = 0, of = 0;
     bool ok = !grade_ended(g);
     for (size_t i = 0; i < g->count; i++) {
         const struct row *r = &g->rows[i];
-        bool violated = r->first != UINT64_MAX, earned = !grade_ended(g) && r->seeds && !violated;
+        bool violated = r->first != UINT64_MAX, failed = violated || r->total.unknown;
+        bool earned = !grade_ended(g) && r->seeds && !failed;
         bool idle = !r->wanted || (g->passive && !r->seeds && !strcmp(r->name, "progress"));
         if (idle && !violated && !r->pointed) continue;
         points += earned ? r->of : 0;
         of += r->of;
-        ok = ok && !violated;
-        json_array_append_new(properties, row_value(g, r, earned));
+        ok = ok && !failed;
+        json_array_append_new(properties,
+                              row_value(g, r, earned, json_string_value(json_object_get(left_out, r->name))));
     }
     for (size_t i = 0; i < g->hint_count; i++) json_array_append_new(hints, words_value(g->hints[i]));
     if (*g->late) json_array_append_new(hints, words_value(g->late));
-    return json_pack("{s:o, s:I, s:I, s:f, s:f, s:f, s:b, s:o, s:o}", "name", words_value(g->name), "seeds",
+    return json_pack("{s:o, s:I, s:I, s:f, s:f, s:f, s:b, s:o, s:o, s:O}", "name", words_value(g->name), "seeds",
                      (json_int_t)seeds, "events", (json_int_t)events, "seconds", seconds, "points", points, "of", of,
-                     "ok", ok, "properties", properties, "hints", hints);
+                     "ok", ok, "properties", properties, "hints", hints, "not_judged", left_out);
 }

@@ -37,4 +37,5 @@ bool grade_ended(const struct grade *g); /* no more seeds are to run */
 json_t *grade_part(const struct grade *g);
 bool grade_add(struct grade *g, json_t *part);
 
-json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, double seconds);
+/* left_out: {property: reason} of those that the checkers do not judge; it is borrowed. */
+json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, double seconds, json_t *left_out);

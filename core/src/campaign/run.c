@@ -1,10 +1,12 @@
 #include "campaign/run.h"
 
+#include "base/check.h"
 #include "base/stopwatch.h"
 #include "campaign/culprit.h"
 #include "check/atomic.h"
 #include "check/linear/committed.h"
 #include "check/versioned.h"
+#include "cluster/json/evidence.h"
 #include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
 #include "protocol/untimed.h"
@@ -201,12 +203,23 @@ static bool has_events(const struct runner *r, uint64_t count) {
     return trace_of(r)->count >= count || !r->spec.workload.clients;
 }
 
-static void judge(struct runner *r, const char *name, enum verdict v, int64_t time, const char *text) {
+/* The evidence of a property that is judged once in a run, if at all. */
+static struct evidence once(bool judged) {
+    return (struct evidence){judged, EVIDENCE_RUNS};
+}
+
+static void judge(struct runner *r, const char *name, enum verdict v, int64_t time, const char *text,
+                  struct evidence evidence) {
     struct run_result *result = &r->result;
-    if (result->property_count == RUN_PROPERTIES_MAX) return;
+    CHECK(result->property_count < RUN_PROPERTIES_MAX);
     size_t i = result->property_count++;
     result->properties[i] = name;
-    if (v == VERDICT_UNKNOWN && result->verdict == RUN_OK) result->verdict = RUN_UNKNOWN;
+    result->evidence[i] = evidence;
+    if (v == VERDICT_UNKNOWN) {
+        text_format(result->why_unknown[i], sizeof result->why_unknown[i], "%s", text);
+        result->unknown |= UINT64_C(1) << i;
+        if (result->verdict == RUN_OK) result->verdict = RUN_UNKNOWN;
+    }
     if (v != VERDICT_VIOLATED) return;
     result->times[i] = time;
     if (!result->violated || time < result->violated_at) {
@@ -214,7 +227,7 @@ static void judge(struct runner *r, const char *name, enum verdict v, int64_t ti
         result->violated_at = time;
         snprintf(result->text, sizeof result->text, "%.*s", (int)sizeof result->text - 1, text);
     }
-    result->violated |= 1u << i;
+    result->violated |= UINT64_C(1) << i;
     result->verdict = RUN_VIOLATED;
 }
 
@@ -239,7 +252,7 @@ static void await_decisions(struct runner *r) {
     for (uint16_t i = 1; i <= r->result.nodes; i++)
         if (waits(r, i)) buffer_printf(&text, "%sn%u", text.size ? ", " : "no decision has reached ", i);
     if (text.size) buffer_printf(&text, " by %.4g s", (double)now_of(r) / 1e9);
-    judge(r, RUN_DECIDED, text.size ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), buffer_text(&text));
+    judge(r, RUN_DECIDED, text.size ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), buffer_text(&text), once(true));
     cluster_judged(r->cluster, RUN_DECIDED, text.size ? buffer_text(&text) : NULL);
     buffer_free(&text);
 }
@@ -383,13 +396,13 @@ static void judge_history(struct runner *r) {
     while (!linear_step(l, INT64_MAX)) continue;
     const struct linear_result *v = linear_result(l);
     int64_t time = v->verdict == VERDICT_VIOLATED && v->bad < h->count ? h->operations[v->bad].return_ns : 0;
-    judge(r, "linearizability", v->verdict, time, v->explanation);
+    judge(r, "linearizability", v->verdict, time, v->explanation, history_evidence(h, v->verdict));
     struct committed stale;
     committed_judge(h, &stale);
     bool wrong = stale.bad < h->count;
     if (stale.reads)
         judge(r, READ_COMMITTED, wrong ? VERDICT_VIOLATED : VERDICT_OK, wrong ? h->operations[stale.bad].return_ns : 0,
-              stale.text);
+              stale.text, (struct evidence){stale.reads, READ_COMMITTED_UNIT});
     for (size_t i = 0; i < h->count; i++)
         if (command_is_read(h->operations[i].function) && h->operations[i].outcome == HISTORY_OK)
             coverage_see(&r->coverage, COVERAGE_READ_SERVED);
@@ -402,7 +415,7 @@ static void judge_convergence(struct runner *r) {
     if (!r->result.probed || !versioned_counts_of(r->cluster->checkers, &n)) return;
     text_format(text, sizeof text, "the replicas of %llu keys still differ, long after all failures were healed",
                 (unsigned long long)n.differing);
-    judge(r, CONVERGENCE, n.differing ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text);
+    judge(r, CONVERGENCE, n.differing ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text, once(true));
 }
 
 static void judge_transactions(struct runner *r) {
@@ -410,7 +423,8 @@ static void judge_transactions(struct runner *r) {
     for (size_t i = 0, count = cluster_isolated(r->cluster, all); i < count; i++) {
         bool bad = all[i].verdict == VERDICT_VIOLATED;
         judge(r, all[i].name, all[i].verdict,
-              bad ? cluster_history(r->cluster)->operations[all[i].operation].return_ns : 0, all[i].text);
+              bad ? cluster_history(r->cluster)->operations[all[i].operation].return_ns : 0, all[i].text,
+              all[i].evidence);
     }
 }
 
@@ -448,13 +462,14 @@ static void in_check(struct runner *r) {
     bool stuck = r->result.verdict == RUN_STUCK;
     memcpy(r->waits, r->result.text, sizeof r->waits); /* the verdicts below write over it */
     struct runtime_counts counts;
-    for (size_t i = 0; i < count; i++) judge(r, p[i].name, p[i].verdict, p[i].time, p[i].text);
+    for (size_t i = 0; i < count; i++) judge(r, p[i].name, p[i].verdict, p[i].time, p[i].text, p[i].evidence);
     if (cluster_transacted(r->cluster))
         judge_transactions(r);
     else if (cluster_promises_linearizability(r->cluster))
         judge_history(r);
     judge_convergence(r);
-    judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits);
+    judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits,
+          once(r->result.probed || stuck));
     if (stuck && !(r->result.violated & (r->result.violated - 1))) r->result.verdict = RUN_STUCK;
     r->cluster->class->counts(r->cluster->runtime, &counts);
     r->result.faults = counts.faults;
@@ -505,7 +520,7 @@ static void sum_up(struct run_result *s) {
         }
     if (s->first && (!first || strcmp(first, s->first))) *s->text = 0;
     s->first = first;
-    if (!first && s->verdict != RUN_UNKNOWN) s->verdict = RUN_OK;
+    if (!first) s->verdict = s->unknown ? RUN_UNKNOWN : RUN_OK;
     if (first) s->verdict = s->violated & (s->violated - 1) || strcmp(first, "progress") ? RUN_VIOLATED : RUN_STUCK;
 }
 
@@ -521,9 +536,10 @@ qrt_status runner_judge(struct runner *r, const char *property, const char *text
                          RUN_PROPERTIES_MAX);
     if (i == s->property_count) s->properties[s->property_count++] = kept_name(property, true);
     if (s->properties[i] == kept_name(property, false)) cluster_judged(r->cluster, s->properties[i], text);
-    s->violated &= ~(1u << i);
-    if (text) s->violated |= 1u << i;
+    s->violated &= ~(UINT64_C(1) << i);
+    if (text) s->violated |= UINT64_C(1) << i;
     s->times[i] = now_of(r);
+    s->evidence[i] = once(!r->passive || strcmp(property, "progress"));
     sum_up(s);
     if (text && !strcmp(s->first, property)) text_format(s->text, sizeof s->text, "%s", text);
     return QRT_OK;

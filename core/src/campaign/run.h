@@ -91,25 +91,27 @@ enum run_verdict {
     RUN_STUCK = QRT_VERDICT_STUCK
 };
 
-#define RUN_PROPERTIES_MAX 24
+#define RUN_PROPERTIES_MAX 48 /* those of all checkers together, of histories, of a run, and some of the user's */
 
 struct run_result {
     enum run_verdict verdict;
     uint64_t hash, events, faults;
     uint16_t nodes, clients;
-    uint32_t violated;                          /* bit i: properties[i] */
+    uint64_t violated, unknown;                 /* bit i: properties[i] */
     const char *properties[RUN_PROPERTIES_MAX]; /* names, all that were judged */
     size_t property_count;
     int64_t times[RUN_PROPERTIES_MAX]; /* virtual time of each violation */
-    const char *first;                 /* the property that was violated first */
-    int64_t violated_at;               /* when */
-    char text[PROPERTY_TEXT_MAX];      /* of the first */
-    uint64_t sometimes;                /* bit per coverage condition */
-    struct broken_assumption broken;   /* what its plan does beyond the protocol's fault model */
-    bool probed;                       /* progress was demanded */
-    bool worked;    /* a request was answered; if the protocol takes no requests, a message was sent */
-    bool late;      /* the caller's code took more time than it had */
-    uint64_t kinds; /* bit per kind of the events that were judged */
+    struct evidence evidence[RUN_PROPERTIES_MAX];
+    const char *first;            /* the property that was violated first */
+    int64_t violated_at;          /* when */
+    char text[PROPERTY_TEXT_MAX]; /* of the first */
+    char why_unknown[RUN_PROPERTIES_MAX][PROPERTY_TEXT_MAX];
+    uint64_t sometimes;              /* bit per coverage condition */
+    struct broken_assumption broken; /* what its plan does beyond the protocol's fault model */
+    bool probed;                     /* progress was demanded */
+    bool worked;                     /* a request was answered; if the protocol takes no requests, a message was sent */
+    bool late;                       /* the caller's code took more time than it had */
+    uint64_t kinds;                  /* bit per kind of the events that were judged */
 };
 
 enum run_question { RUN_ASKS_PROPERTIES = 1, RUN_ASKS_TWICE = 2, RUN_ASKS_SHARING = 4 };

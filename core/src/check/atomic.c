@@ -32,10 +32,11 @@
 enum property_number { ATOMICITY, DECISION_STABLE, COMMIT_VALIDITY, NON_TRIVIALITY, PROPERTIES };
 
 static const struct property_entry properties[PROPERTIES] = {
-    {"atomicity", "all nodes that decide on a transaction decide the same"},
-    {"decision-stable", "no node reverses its decision on a transaction, even after crashes"},
-    {"commit-validity", "a transaction commits only if every participant has voted yes"},
-    {"non-triviality", "a transaction commits if every participant votes yes and nothing fails"},
+    {"atomicity", "all nodes that decide on a transaction decide the same", "decision(s)", "transaction(s)"},
+    {"decision-stable", "no node reverses its decision on a transaction, even after crashes", "decision(s)"},
+    {"commit-validity", "a transaction commits only if every participant has voted yes", "decision(s) to commit"},
+    {"non-triviality", "a transaction commits if every participant votes yes and nothing fails",
+     "decision(s) after all voted yes and nothing failed"},
 };
 
 struct seen {
@@ -202,6 +203,9 @@ static const char *did(uint8_t outcome) {
 static void judge_same_decision(struct step *s) {
     const qrt_event *e = s->event;
     const struct seen *t = s->seen;
+    judge_count(s->judge, ATOMICITY);
+    if (!t->outcome) judge_among(s->judge, ATOMICITY);
+    judge_count(s->judge, DECISION_STABLE);
     if (t->outcome && t->outcome != e->detail)
         judge_violate(s->judge, ATOMICITY,
                       (struct counterpart){.kinds = KIND(DECIDE), .node = t->first, .detail = t->outcome},
@@ -216,6 +220,7 @@ static void judge_same_decision(struct step *s) {
 
 static void judge_commit(struct step *s) {
     const struct seen *t = s->seen;
+    if (t->refuser || t->participants) judge_count(s->judge, COMMIT_VALIDITY);
     if (t->refuser)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(VOTE), .node = t->refuser, .detail = QRT_VOTE_NO},
@@ -228,9 +233,13 @@ static void judge_commit(struct step *s) {
                       s->event->node, node_of(t->id), sequence_of(t->id), t->agreed, t->participants);
 }
 
+static bool must_commit(const struct atomic *a, const struct seen *t) {
+    return t->participants && !t->refuser && t->agreed >= t->participants && a->last_failure <= t->number;
+}
+
 static void judge_abort(struct step *s) {
     const struct seen *t = s->seen;
-    if (!t->participants || t->refuser || t->agreed < t->participants || s->atomic->last_failure > t->number) return;
+    if (!must_commit(s->atomic, t)) return;
     judge_violate(s->judge, NON_TRIVIALITY, against(KIND(VOTE), 0, 0, 0),
                   "n%u aborted transaction n%u:%" PRIu64
                   ", though all %u participants had voted yes and nothing had failed",
@@ -242,6 +251,7 @@ static void on_decide(struct step *s) {
     struct atomic *a = s->atomic;
     if (e->detail != 1 && e->detail != 2) return;
     judge_same_decision(s);
+    if (must_commit(a, s->seen)) judge_count(s->judge, NON_TRIVIALITY);
     if (e->detail == 1)
         judge_commit(s);
     else

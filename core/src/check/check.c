@@ -81,6 +81,8 @@ static void properties_list(struct checkers *c) {
             const struct property_entry *entry = &registry[i]->properties[k];
             if (c->shared->config.fixed_members || !entry->fixed_members) p->name = entry->name;
             p->says = entry->says;
+            p->evidence = (struct evidence){.unit = entry->unit, .among_unit = entry->among_unit};
+            p->measured = entry->measured;
         }
     }
 }
@@ -175,6 +177,17 @@ const struct property *checkers_properties(const struct checkers *c, size_t *cou
     for (size_t i = 0; i < c->property_count; i++)
         if (c->properties[i].name) c->reported[(*count)++] = c->properties[i];
     return c->reported;
+}
+
+const char *checkers_left_out(const struct checkers *c, size_t i, const char **why) {
+    const struct check_config *config = &c->shared->config;
+    *why = config->byzantine            ? "it needs the votes of all nodes, and Byzantine nodes record no events"
+           : config->member_count > 128 ? "quorums are counted only among at most 128 nodes"
+                                        : "this protocol does not commit by a quorum of fixed members";
+    for (size_t checker = 0; checker < CHECKERS; checker++)
+        for (size_t k = 0; c->states[checker] && k < registry[checker]->property_count; k++)
+            if (!c->judges[checker].properties[k].name && i-- == 0) return registry[checker]->properties[k].name;
+    return NULL;
 }
 
 const void *checkers_state(const struct checkers *c, const struct checker *checker) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/memory.h"
+#include "check/evidence.h"
 #include "check/verdict.h"
 #include "trace/trace.h"
 
@@ -27,8 +28,10 @@ struct property {
     uint64_t event; /* violated: number of the first bad event */
     int64_t time;
     uint16_t node;
-    char text[PROPERTY_TEXT_MAX]; /* violated: shortest explanation, with terms, indices and nodes */
+    char text[PROPERTY_TEXT_MAX]; /* violated: shortest explanation, with terms, indices and nodes; unknown: why */
     struct counterpart against;   /* violated: what explain/ searches for */
+    struct evidence evidence;
+    bool measured; /* it reports a figure in `text`, and is never violated */
 };
 
 struct check_config {
@@ -87,6 +90,9 @@ struct checkers *checkers_clone(const struct checkers *c);
 struct trace_sink checkers_sink(struct checkers *c);
 /* All properties that are judged, with their verdicts as of now; the array belongs to c. */
 const struct property *checkers_properties(const struct checkers *c, size_t *count);
+/* The i-th property that is left out of the verdict, because this cluster's quorums cannot be counted; NULL after the
+ * last. *why gets the reason. */
+const char *checkers_left_out(const struct checkers *c, size_t i, const char **why);
 bool checkers_violated(const struct checkers *c); /* cheap, as is the next */
 size_t checkers_violations(const void *checkers); /* how many properties are violated */
 /* Appends the state that later verdicts depend on: checkers with equal bytes judge all later events alike. False: a

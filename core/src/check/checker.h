@@ -18,6 +18,14 @@ struct judge {
  * Later violations of the same property are ignored as its consequences. */
 void judge_violate(struct judge *j, size_t property, struct counterpart against, const char *format, ...)
     __attribute__((cold, format(printf, 4, 5)));
+/* Counts one thing that a property has judged, in the unit of its entry. */
+static inline void judge_count(struct judge *j, size_t property) {
+    j->properties[property].evidence.judged++;
+}
+/* Counts one more of the instances, transactions, ... in which it has judged. */
+static inline void judge_among(struct judge *j, size_t property) {
+    j->properties[property].evidence.among++;
+}
 /* A pattern for an event of that node, term and index; 0 matches any. */
 static inline struct counterpart against(uint64_t kinds, uint16_t node, uint64_t term, uint64_t index) {
     return (struct counterpart){.kinds = kinds, .node = node, .term = term, .index = index};
@@ -25,7 +33,9 @@ static inline struct counterpart against(uint64_t kinds, uint16_t node, uint64_t
 
 struct property_entry {
     const char *name, *says;
-    bool fixed_members; /* judged only where the membership never changes */
+    const char *unit, *among_unit; /* of its evidence */
+    bool fixed_members;            /* judged only where the membership never changes */
+    bool measured;
 };
 
 struct checker {

@@ -26,10 +26,11 @@
 enum property_number { AGREEMENT, VALIDITY, INTEGRITY, BALLOT_QUORUM, PROPERTIES };
 
 static const struct property_entry properties[PROPERTIES] = {
-    {"agreement", "no two nodes decide differently in an instance, even across crashes"},
-    {"validity", "a decided value was proposed"},
-    {"integrity", "a node decides an instance once; after a crash it decides the same again"},
-    {"ballot-quorum", "a ballot has one value, and a decided value was accepted by a quorum in one ballot", true},
+    {"agreement", "no two nodes decide differently in an instance, even across crashes", "decision(s)", "instance(s)"},
+    {"validity", "a decided value was proposed", "decision(s)"},
+    {"integrity", "a node decides an instance once; after a crash it decides the same again", "decision(s)"},
+    {"ballot-quorum", "a ballot has one value, and a decided value was accepted by a quorum in one ballot",
+     "ballot message(s) or decision(s)", .fixed_members = true},
 };
 
 struct decision { /* of one node */
@@ -106,6 +107,7 @@ static void on_ballot(struct consensus *c, struct judge *j, const qrt_event *e) 
     const struct ballot *b = c->config->fixed_members ? ballots_event(&c->ballots, e) : NULL;
     if (!b) return;
     group_of(c, e->group)->ballots = true;
+    judge_count(j, BALLOT_QUORUM);
     if (b->split)
         judge_violate(
             j, BALLOT_QUORUM,
@@ -116,6 +118,7 @@ static void on_ballot(struct consensus *c, struct judge *j, const qrt_event *e) 
 
 static void judge_quorum(const struct consensus *c, struct judge *j, const qrt_event *e) {
     const struct ballot *b = ballots_find(&c->ballots, e->group, e->index, e->term);
+    judge_count(j, BALLOT_QUORUM);
     if (!ballots_is_quorum(&c->ballots, e->group, b))
         judge_violate(j, BALLOT_QUORUM,
                       (struct counterpart){.kinds = KIND(BALLOT), .term = e->term, .detail = QRT_BALLOT_ACCEPTED},
@@ -145,6 +148,7 @@ static void note_known(struct consensus *c, const qrt_event *e) {
 static void judge_integrity(struct consensus *c, struct judge *j, struct instance *i, const qrt_event *e) {
     uint32_t incarnation = c->members[e->node].incarnation;
     struct decision *d = decision_of(c, i, e->node);
+    judge_count(j, INTEGRITY);
     if (!d) {
         c->decisions = mem_grow(c->decisions, &c->decision_capacity, c->decision_count + 1, sizeof *c->decisions);
         c->decisions[c->decision_count] = (struct decision){e->value, incarnation, i->latest, e->node};
@@ -166,13 +170,16 @@ static void on_decide(struct consensus *c, struct judge *j, const qrt_event *e) 
     g->instances =
         mem_reach(g->instances, &g->instance_count, &g->instance_capacity, (size_t)e->index + 1, sizeof *g->instances);
     struct instance *i = &g->instances[e->index];
+    judge_count(j, AGREEMENT);
     if (!i->node) {
+        judge_among(j, AGREEMENT);
         i->node = e->node;
         i->value = e->value;
     } else if (i->value != e->value) {
         judge_violate(j, AGREEMENT, (struct counterpart){.kinds = KIND(DECIDE), .node = i->node, .other = true},
                       "n%u and n%u decide differently in instance %" PRIu64, i->node, e->node, e->index);
     }
+    judge_count(j, VALIDITY);
     if (!was_proposed(g, e->value))
         judge_violate(j, VALIDITY, (struct counterpart){0},
                       "n%u decides in instance %" PRIu64 " a value that was not proposed", e->node, e->index);

@@ -44,6 +44,7 @@ static void name_leader(struct election *c, struct judge *j, const qrt_event *e,
     size_t i = g->epoch_count;
     while (i > 0 && g->epochs[i - 1].epoch > e->term) i--;
     const struct epoch_leader *known = i > 0 && g->epochs[i - 1].epoch == e->term ? &g->epochs[i - 1] : NULL;
+    judge_count(j, 0);
     if (known) {
         if (known->leader != leader)
             judge_violate(j, 0, against(KIND(DECIDE) | KIND(ROLE), known->named_by, e->term, 0),
@@ -59,6 +60,7 @@ static void name_leader(struct election *c, struct judge *j, const qrt_event *e,
     memmove(&g->epochs[i + 1], &g->epochs[i], (g->epoch_count - i) * sizeof *g->epochs);
     g->epochs[i] = (struct epoch_leader){e->term, leader, e->node};
     g->epoch_count++;
+    judge_among(j, 0);
 }
 
 static void epochs_event(void *state, struct judge *j, const qrt_event *e) {
@@ -79,6 +81,7 @@ static uint64_t *leading_of(struct group *g, uint16_t node) {
 static void on_role(struct election *c, struct judge *j, const qrt_event *e) {
     struct group *g = group_of(c, e->group);
     bool leads = e->detail == QRT_ROLE_LEADER;
+    if (leads) judge_count(j, 0);
     *leading_of(g, e->node) = leads ? e->term + 1 : 0;
     for (size_t i = 0; leads && i < g->leading_count; i++)
         if (i != e->node && g->leading[i])
@@ -142,11 +145,12 @@ static void election_save(const void *state, struct buffer *out) {
 }
 
 static const struct property_entry epochs_properties[] = {
-    {"one-leader-an-epoch", "no two nodes accept different leaders for the same epoch"},
+    {"one-leader-an-epoch", "no two nodes accept different leaders for the same epoch", "claim(s) about a leader",
+     "epoch(s)"},
 };
 
 static const struct property_entry leaders_properties[] = {
-    {"one-leader-at-a-time", "no node leads while another node that is up still leads"},
+    {"one-leader-at-a-time", "no node leads while another node that is up still leads", "election(s)"},
 };
 
 const struct checker election_checker = {

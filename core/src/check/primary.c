@@ -24,11 +24,13 @@
 enum property_number { ONE_PRIMARY, NO_ACKNOWLEDGED_LOST, BACKUPS_PREFIX, LOST_WINDOW, PROPERTIES };
 
 static const struct property_entry properties[PROPERTIES] = {
-    {"one-primary-an-epoch", "at most one node is the primary of an epoch"},
+    {"one-primary-an-epoch", "at most one node is the primary of an epoch", "promotion(s)"},
     {"no-acknowledged-write-lost",
-     "a write that a primary acknowledged together with its backups is on every later primary"},
-    {"backups-prefix", "nodes apply only acknowledged writes, in the primary's order, without gaps"},
-    {"lost-window", "answered writes that a fail-over lost: measured, not judged"},
+     "a write that a primary acknowledged together with its backups is on every later primary",
+     "commit(s) with backups"},
+    {"backups-prefix", "nodes apply only acknowledged writes, in the primary's order, without gaps", "apply event(s)"},
+    {"lost-window", "answered writes that a fail-over lost: measured, not judged", "commit(s) by the primary alone",
+     .measured = true},
 };
 
 struct acknowledged {
@@ -216,6 +218,7 @@ static void acknowledge(struct step *s, bool promised) {
     struct log_place at;
     if (!s->event->index || !place_named(s, s->event->index, s->event->value, &at)) return;
     if (!acks_reach(s, at.index)) return;
+    judge_count(s->judge, promised ? NO_ACKNOWLEDGED_LOST : LOST_WINDOW);
     while (at.index > 0 && acknowledge_one(s, at, promised)) {
         uint32_t parent = log_tree_at(&g->tree, at)->parent;
         if (parent == LOG_TREE_UNKNOWN) {
@@ -237,6 +240,7 @@ static void on_apply(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
+    judge_count(s->judge, BACKUPS_PREFIX);
     if (e->index != m->applied + 1)
         judge_violate(s->judge, BACKUPS_PREFIX, against(KIND(APPLY) | KIND(RESTORE) | KIND(START), e->node, 0, 0),
                       "n%u applied index %" PRIu64 " after index %" PRIu64, e->node, e->index, m->applied);
@@ -253,6 +257,7 @@ static void on_role(struct step *s) {
     const qrt_event *e = s->event;
     const struct member *m = s->member;
     if (e->detail != QRT_ROLE_LEADER) return;
+    judge_count(s->judge, ONE_PRIMARY);
     const struct reign *same =
         reigns_begin(&s->group->reigns, &(struct reign){e->term, m->tip, m->incarnation, e->node});
     if (same && (same->node != e->node || same->incarnation != m->incarnation))

@@ -53,17 +53,23 @@ enum property_number {
 };
 
 static const struct property_entry properties[PROPERTIES] = {
-    {"election-safety", "at most one leader is elected in a term"},
-    {"leader-append-only", "a leader never overwrites or deletes entries of its log"},
-    {"log-matching", "if two logs have an entry with the same index and term, they are identical up to that entry"},
-    {"leader-completeness", "an entry committed in a term is in the log of every leader of a higher term"},
-    {"state-machine-safety", "no two nodes commit, apply or answer different entries at one index, nor out of order"},
-    {"committed-never-truncated", "an entry that a node, or its leader, knows as committed stays in that node's log"},
-    {"durability", "votes and acknowledgements that a node has sent survive its crashes, or the node abstains"},
-    {"commit-in-log", "a node commits only entries of its own log"},
+    {"election-safety", "at most one leader is elected in a term", "election(s)"},
+    {"leader-append-only", "a leader never overwrites or deletes entries of its log", "change(s) to a leader's log"},
+    {"log-matching", "if two logs have an entry with the same index and term, they are identical up to that entry",
+     "append(s)"},
+    {"leader-completeness", "an entry committed in a term is in the log of every leader of a higher term",
+     "check(s) of a later leader's log"},
+    {"state-machine-safety", "no two nodes commit, apply or answer different entries at one index, nor out of order",
+     "commit, apply or snapshot event(s)"},
+    {"committed-never-truncated", "an entry that a node, or its leader, knows as committed stays in that node's log",
+     "truncation(s)"},
+    {"durability", "votes and acknowledgements that a node has sent survive its crashes, or the node abstains",
+     "vote(s) or restart(s)"},
+    {"commit-in-log", "a node commits only entries of its own log", "commit(s)"},
     {"commit-quorum", "a leader commits only entries that a quorum of the members, itself included, has acknowledged",
-     true},
-    {"monotonic", "between crashes, term, commit index and applied state never go back"},
+     "commit(s) by a leader", .fixed_members = true},
+    {"monotonic", "between crashes, term, commit index and applied state never go back",
+     "term, commit or restore event(s)"},
 };
 
 enum forgotten { FORGOT_NOTHING = 0, FORGOT_VOTE = 1, FORGOT_LOG = 2 };
@@ -234,6 +240,7 @@ static void log_settle(struct step *s) {
     case LOG_HOLDS_YES: break;
     case LOG_HOLDS_UNKNOWN: m->tip.record = LOG_TREE_UNKNOWN; break;
     case LOG_HOLDS_NO:
+        if (member_leads(m)) judge_count(s->judge, LEADER_APPEND_ONLY);
         if (member_leads(m))
             judge_violate(s->judge, LEADER_APPEND_ONLY, against(KIND(ROLE), s->event->node, m->term, 0),
                           "n%u, leading term %" PRIu64 ", replaced its log by a snapshot", s->event->node, m->term);
@@ -266,6 +273,7 @@ static void commit_against_leaders(struct step *s, struct log_place place, uint6
     const struct group *g = s->group;
     for (size_t i = g->reigns.count; i-- > 0 && g->reigns.list[i].term > term;) {
         const struct reign *r = &g->reigns.list[i];
+        judge_count(s->judge, LEADER_COMPLETENESS);
         if (log_tree_holds(&g->tree, r->tip, place) != LOG_HOLDS_NO) continue;
         judge_violate(s->judge, LEADER_COMPLETENESS, against(KIND(ROLE), r->node, r->term, 0),
                       "n%u committed index %" PRIu64 " in term %" PRIu64 ", but n%u was elected leader of term %" PRIu64
@@ -312,6 +320,7 @@ static void commit_advance(struct step *s, struct log_place place, uint64_t term
  * was decided is at most `term`, the node's own. */
 static void commit_judge(struct step *s, struct log_place place, uint64_t term, const char *did) {
     struct group *g = s->group;
+    judge_count(s->judge, STATE_MACHINE_SAFETY);
     if (log_tree_at(&g->tree, place)->decided) return;
     if (place.index > decision_last(g)->end.index) {
         commit_advance(s, place, term);
@@ -377,6 +386,7 @@ static void on_members(struct step *s) {
 static void commit_quorum(struct step *s) {
     const struct check_config *config = s->logs->config;
     unsigned holders = 0;
+    judge_count(s->judge, COMMIT_QUORUM);
     if (s->member->voters[0]) {
         commit_majorities(s);
         return;
@@ -397,10 +407,12 @@ static void on_commit(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
+    judge_count(s->judge, MONOTONIC);
     if (e->index < m->commit)
         judge_violate(s->judge, MONOTONIC, against(COMMITS, e->node, 0, m->commit),
                       "the commit index of n%u went back from %" PRIu64 " to %" PRIu64, e->node, m->commit, e->index);
     if (log_reaches_snapshot(m, e->index)) log_settle(s);
+    if (s->group->appends) judge_count(s->judge, COMMIT_IN_LOG);
     if (e->index > m->tip.index && s->group->appends)
         judge_violate(s->judge, COMMIT_IN_LOG, against(KIND(APPEND) | KIND(TRUNCATE) | KIND(START), e->node, 0, 0),
                       "n%u committed up to index %" PRIu64 ", but its log ends at index %" PRIu64, e->node, e->index,
@@ -417,6 +429,7 @@ static void on_commit(struct step *s) {
 static void truncate_judge(struct step *s, uint64_t from) {
     const struct member *m = s->member;
     struct log_place lowest;
+    judge_count(s->judge, COMMITTED_NEVER_TRUNCATED);
     if (from <= m->commit) {
         judge_violate(s->judge, COMMITTED_NEVER_TRUNCATED, against(COMMITS, s->event->node, 0, from),
                       "n%u truncated its log from index %" PRIu64 " on, but had committed up to index %" PRIu64,
@@ -435,6 +448,7 @@ static void truncate_judge(struct step *s, uint64_t from) {
 static void log_truncate(struct step *s, uint64_t from) {
     struct member *m = s->member;
     if (from == 0 || from > m->tip.index) return;
+    if (member_leads(m)) judge_count(s->judge, LEADER_APPEND_ONLY);
     if (member_leads(m))
         judge_violate(s->judge, LEADER_APPEND_ONLY, against(KIND(APPEND), s->event->node, 0, from),
                       "n%u, leading term %" PRIu64 ", removed its entries from index %" PRIu64 " on", s->event->node,
@@ -485,6 +499,8 @@ static void on_append(struct step *s) {
     struct log_place place;
     if (e->index == 0) return;
     s->group->appends = true;
+    judge_count(s->judge, LOG_MATCHING);
+    if (member_leads(m)) judge_count(s->judge, LEADER_APPEND_ONLY);
     if (log_reaches_snapshot(m, e->index - 1)) log_settle(s);
     if (e->index <= m->tip.index) log_truncate(s, e->index);
     uint32_t parent = m->tip.index + 1 == e->index ? m->tip.record : LOG_TREE_UNKNOWN;
@@ -508,6 +524,7 @@ static void on_restore(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place place;
+    judge_count(s->judge, MONOTONIC);
     if (e->index < m->applied)
         judge_violate(s->judge, MONOTONIC, against(COMMITS, e->node, 0, m->applied),
                       "n%u, which had applied up to index %" PRIu64 ", restored a snapshot of index %" PRIu64, e->node,
@@ -560,6 +577,7 @@ static void on_checkpoint(struct step *s) {
 
 static void on_term(struct step *s) {
     const qrt_event *e = s->event;
+    judge_count(s->judge, MONOTONIC);
     if (e->term < s->member->term)
         judge_violate(s->judge, MONOTONIC, against(KIND(TERM) | KIND(START), e->node, s->member->term, 0),
                       "the term of n%u went back from %" PRIu64 " to %" PRIu64, e->node, s->member->term, e->term);
@@ -571,6 +589,8 @@ static void elect_complete(struct step *s, struct log_place tip) {
     const struct group *g = s->group;
     const struct decision *d = decision_last(g);
     while (d > g->decisions && d->term >= s->event->term) d--;
+    if (!d->end.index) return; /* nothing was committed before */
+    judge_count(s->judge, LEADER_COMPLETENESS);
     if (log_tree_holds(&g->tree, tip, d->end) != LOG_HOLDS_NO) return;
     struct log_place common;
     uint64_t missing = d->end.index;
@@ -587,6 +607,7 @@ static void elect(struct step *s) {
     const struct member *m = s->member;
     struct log_place tip = m->tip.index < m->snapshot.index ? m->snapshot : m->tip;
     const struct reign *same = reigns_begin(&g->reigns, &(struct reign){e->term, tip, m->incarnation, e->node});
+    judge_count(s->judge, ELECTION_SAFETY);
     if (same && same->node != e->node)
         judge_violate(s->judge, ELECTION_SAFETY, against(KIND(ROLE), same->node, e->term, 0),
                       "n%u and n%u both led term %" PRIu64, same->node, e->node, e->term);
@@ -631,6 +652,7 @@ static void on_role(struct step *s) {
 static void on_vote(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
+    judge_count(s->judge, DURABILITY);
     if (m->forgot) promise_broken(s, "voted");
     if (m->vote_term == e->term && m->vote_peer != e->peer && e->term)
         judge_violate(s->judge, DURABILITY,
@@ -709,7 +731,7 @@ static void on_start(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place tip;
-    m->incarnation++;
+    if (m->incarnation++) judge_count(s->judge, DURABILITY);
     m->voters[0] = m->voters[1] = 0;
     if (m->role == QRT_ROLE_LEADER) m->role = QRT_ROLE_NONE; /* killed: no crash was noted */
     if (!place_named(s, e->index, e->value, &tip)) return;

@@ -29,10 +29,13 @@
 enum property_number { NO_LOST_WRITE, UNIQUE_DOTS, NO_RESURRECTION, MONOTONIC_READS, PROPERTIES };
 
 static const struct property_entry properties[PROPERTIES] = {
-    {"no-lost-write", "an acknowledged write stays until a write that knew it replaces it, or its disks are lost"},
-    {"unique-dots", "no two writes of a key have the same version number, even after a deletion or a lost disk"},
-    {"no-resurrection", "a deleted value does not return after its tombstone was removed"},
-    {"monotonic-reads", "a read with a context returns nothing older than that context"},
+    {"no-lost-write", "an acknowledged write stays until a write that knew it replaces it, or its disks are lost",
+     "acknowledged write(s)"},
+    {"unique-dots", "no two writes of a key have the same version number, even after a deletion or a lost disk",
+     "write(s)"},
+    {"no-resurrection", "a deleted value does not return after its tombstone was removed",
+     "write(s) stored after a tombstone was removed"},
+    {"monotonic-reads", "a read with a context returns nothing older than that context", "read(s) with a context"},
 };
 
 /* Items are found by a 64-bit name, which is their first field. They refer to each other by position + 1; 0 is the
@@ -163,6 +166,7 @@ static void judge_loss(struct judge *j, const struct write *w, bool excused, con
 
 static void on_written(struct versioned *c, struct judge *j, const qrt_event *e) {
     const struct actor *a = item_of(&c->actors, hash_fold(e->index, e->link));
+    judge_count(j, UNIQUE_DOTS);
     if (e->term <= a->acknowledged)
         judge_violate(j, UNIQUE_DOTS, (struct counterpart){0},
                       "n%u gives a write the number %" PRIu64 ", although its actor had reached %" PRIu64
@@ -199,6 +203,7 @@ static void on_knew(struct versioned *c, const qrt_event *e) {
 static void on_held(struct versioned *c, struct judge *j, struct write *w, const qrt_event *e) {
     const struct actor *a = item_of(&c->actors, hash_fold(e->index, w->actor));
     nodes_add(&w->holders, e->node);
+    if (a->collected) judge_count(j, NO_RESURRECTION);
     if (w->counter <= a->collected && w->made < a->collected_at)
         violate(j, NO_RESURRECTION, w, "stores", ", which was deleted; its tombstone is gone");
 }
@@ -219,6 +224,7 @@ static void on_write(struct versioned *c, struct judge *j, const qrt_event *e) {
     if (e->detail == VERSION_ACKNOWLEDGED) {
         struct actor *a = item_of(&c->actors, hash_fold(e->index, w->actor));
         if (w->counter > a->acknowledged) a->acknowledged = w->counter;
+        if (!w->acknowledged) judge_count(j, NO_LOST_WRITE);
         w->acknowledged = true;
         w->request = e->link;
         judge_loss(j, w, w->disk_lost, "acknowledges");
@@ -235,6 +241,11 @@ static void on_collected(struct versioned *c, const struct judge *j, const qrt_e
 }
 
 /* ---- reads ---- */
+
+static void on_read(struct versioned *c, struct judge *j, const qrt_event *e) {
+    judge_count(j, MONOTONIC_READS);
+    c->nodes[e->node].shown_count = 0;
+}
 
 static void on_carried(struct versioned *c, struct judge *j, const qrt_event *e) {
     const struct node *n = &c->nodes[e->node];
@@ -326,7 +337,7 @@ static void versioned_event(void *state, struct judge *j, const qrt_event *e) {
     case VERSION_HINT: on_copy(c, e); break;
     case VERSION_COLLECTED: on_collected(c, j, e); break;
     case VERSION_RECOVERED: on_recovered(c, j, e); break;
-    case VERSION_READ: c->nodes[e->node].shown_count = 0; break;
+    case VERSION_READ: on_read(c, j, e); break;
     case VERSION_CARRIED: on_carried(c, j, e); break;
     case VERSION_REPAIRED: break;
     default: on_write(c, j, e); break;

@@ -9,6 +9,7 @@
 #include "check/transactions/search.h"
 #include "check/transactions/transactions.h"
 #include "client/roles/txn_workload.h"
+#include "cluster/json/evidence.h"
 #include "history/edn.h"
 #include "node/holdings.h"
 
@@ -135,8 +136,10 @@ size_t cluster_isolated(struct cluster *c, struct isolated out[2]) {
     struct audits a = txn_workload_audits(cluster_history(c));
     struct buffer name = {0};
     judge_order(c, &out[0]);
+    out[0].evidence = history_evidence(cluster_history(c), out[0].verdict);
     if (!a.count) return 1;
     out[1] = (struct isolated){BANK_TOTAL, BANK_SAYS, a.wrong == SIZE_MAX ? VERDICT_OK : VERDICT_VIOLATED, a.wrong, ""};
+    out[1].evidence = (struct evidence){a.count, "read(s) of all accounts"};
     if (a.wrong == SIZE_MAX) return 2;
     linear_name(cluster_history(c), a.wrong, &name);
     text_format(out[1].text, sizeof out[1].text, "the accounts add up to %" PRId64 ", not %" PRId64 ": %s", a.found,

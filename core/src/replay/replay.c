@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 
 #define SETTINGS_MAX 256
@@ -197,6 +198,7 @@ static void judge_clients(const struct capture_replay *r, const struct linear_re
     const struct history *h = history_of(r);
     const char *end = history_end(r);
     p->verdict = result->verdict;
+    p->evidence = history_evidence(h, result->verdict);
     snprintf(p->text, sizeof p->text, "%.*s", PROPERTY_TEXT_MAX - 1, result->explanation);
     if (result->verdict == VERDICT_VIOLATED && result->bad < h->count)
         p->node = (uint16_t)(QRT_CLIENT + h->operations[result->bad].process);
@@ -219,8 +221,10 @@ static bool linearizability(const struct capture_replay *r, struct property *p) 
 }
 
 static json_t *property_value(const struct property *p) {
-    return json_pack("{s:s, s:s, s:s, s:o, s:i}", "name", p->name, "says", p->says, "verdict", verdict_name(p->verdict),
-                     "text", words_value(p->text), "node", p->node);
+    json_t *value = json_pack("{s:s, s:s, s:s, s:o, s:i}", "name", p->name, "says", p->says, "verdict",
+                              verdict_name(p->verdict), "text", words_value(p->text), "node", p->node);
+    add_evidence(value, p->evidence);
+    return value;
 }
 
 static json_t *explained_value(const struct capture_replay *r, const struct property *p) {
@@ -301,8 +305,9 @@ static void say_difference(struct buffer *out, const struct replay_difference *d
 }
 
 static void say_property(struct buffer *out, const struct property *p) {
-    buffer_printf(out, "%-25s %s  %s\n", p->name, verdict_name(p->verdict),
-                  p->verdict == VERDICT_OK ? p->says : p->text);
+    bool holds = p->verdict == VERDICT_OK;
+    const char *verdict = evidence_verdict(verdict_name(p->verdict), p->evidence.judged, p->measured);
+    buffer_printf(out, "%-25s %s  %s\n", p->name, verdict, holds ? evidence_words(p->evidence).text : p->text);
 }
 
 /* Explains the first violation. */

@@ -28,16 +28,36 @@ void write_violation(struct sheet *s, const json_t *r) {
     buffer_free(&how);
 }
 
-static void write_counts(struct sheet *s, const json_t *counts, const char *what, const char *of) {
+static void write_sometimes(struct sheet *s, const json_t *counts) {
     const char **names = names_of(counts);
     sheet_table(s, 2);
-    sheet_cell(s, "%s", what);
-    sheet_cell(s, "%s", of);
+    sheet_cell(s, "sometimes");
+    sheet_cell(s, "seeds");
     for (size_t i = 0; names[i]; i++) {
         sheet_cell(s, "%s", names[i]);
         sheet_cell(s, "%lld", whole_at(counts, names[i]));
     }
     sheet_table_end(s, true);
+    free(names);
+}
+
+static void write_properties(struct sheet *s, const json_t *r) {
+    static const char *const header[] = {"property", "violations", "evidence"};
+    const json_t *violations = json_object_get(r, "properties"), *evidence = json_object_get(r, "evidence");
+    const json_t *judged = json_object_get(r, "judged"), *why = json_object_get(r, "why_unknown");
+    const char **names = names_of(violations);
+    sheet_table(s, 3);
+    for (size_t i = 0; i < 3; i++) sheet_cell(s, "%s", header[i]);
+    for (const char **name = names; *name; name++) {
+        bool idle = has(evidence, *name) && !has(judged, *name) && !has(violations, *name) && !has(why, *name);
+        sheet_cell(s, "%s", *name);
+        sheet_cell(s, "%lld", whole_at(violations, *name));
+        sheet_cell(s, "%s%s", idle ? "nothing to judge: " : "", text_at(evidence, *name));
+    }
+    sheet_table_end(s, true);
+    for (const char **name = names; *name; name++)
+        if (has(why, *name)) sheet_line(s, "%s is unknown %s", *name, text_at(why, *name));
+    write_not_judged(s, r);
     free(names);
 }
 
@@ -49,8 +69,8 @@ void write_campaign(struct sheet *s, const json_t *r) {
     sheet_line(s, "%lld seeds, %lld events", whole_at(r, "seeds"), whole_at(r, "events"));
     sheet_line(s, "%zu violated, %zu stuck, %lld unknown; hash %s", json_array_size(violations), json_array_size(stuck),
                whole_at(r, "unknown"), text_at(r, "hash"));
-    write_counts(s, json_object_get(r, "properties"), "property", "violations");
-    write_counts(s, json_object_get(r, "sometimes"), "sometimes", "seeds");
+    write_properties(s, r);
+    write_sometimes(s, json_object_get(r, "sometimes"));
     json_array_foreach(violations, i, one) if (i < LISTED) write_violation(s, one);
     json_array_foreach(stuck, i, one) if (i < LISTED) write_failure(s, one, "makes no progress");
     /* The timing comes last, because the lines before it are the same in every run. */

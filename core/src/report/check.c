@@ -1,13 +1,16 @@
 /* Verdicts: of a run, of one property, of a history. */
 #include <jansson.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "report/report.h"
 #include "report/words.h"
 
 void write_property(struct sheet *s, const json_t *r) {
-    const char *text = text_at(r, "text");
-    sheet_line(s, "%s: %s (%s)", text_at(r, "name"), text_at(r, "verdict"), *text ? text : text_at(r, "says"));
+    const char *text = has(r, "text") ? text_at(r, "text") : text_at(r, "says"), *evidence = text_at(r, "evidence");
+    bool earned = *evidence && !strcmp(text_at(r, "verdict"), "ok");
+    sheet_line(s, "%s: %s (%s%s%s)", text_at(r, "name"), verdict_at(r), earned ? evidence : "", earned ? "; " : "",
+               text);
 }
 
 void write_history(struct sheet *s, const json_t *r) {
@@ -19,18 +22,29 @@ void write_history(struct sheet *s, const json_t *r) {
     if (*text_at(r, "unread")) sheet_line(s, "columns that were not read: %s", text_at(r, "unread"));
 }
 
+void write_not_judged(struct sheet *s, const json_t *r) {
+    const json_t *reasons = json_object_get(r, "not_judged");
+    const char **names = names_of(reasons);
+    for (size_t i = 0; names[i]; i++) sheet_line(s, "%s is not judged: %s", names[i], text_at(reasons, names[i]));
+    free(names);
+}
+
+/* A terminal has no room for the rules beside the evidence, so it shows only those that are violated. */
 static void write_properties(struct sheet *s, const json_t *properties) {
     size_t i;
     json_t *p;
-    sheet_table(s, 3);
+    sheet_table(s, s->html ? 4 : 3);
     json_array_foreach(properties, i, p) {
         sheet_cell(s, "%s", text_at(p, "name"));
-        sheet_cell(s, "%s", text_at(p, "verdict"));
-        sheet_cell(s, "%s", text_at(p, "says"));
+        sheet_cell(s, "%s", verdict_at(p));
+        sheet_cell(s, "%s", text_at(p, "evidence"));
+        if (s->html) sheet_cell(s, "%s", text_at(p, "says"));
     }
     sheet_table_end(s, false);
-    json_array_foreach(properties, i, p) if (has(p, "text"))
-        sheet_line(s, "%s: %s", text_at(p, "name"), text_at(p, "text"));
+    json_array_foreach(properties, i, p) {
+        if (has(p, "text")) sheet_line(s, "%s: %s", text_at(p, "name"), text_at(p, "text"));
+        if (!s->html && !strcmp(text_at(p, "verdict"), "violated")) sheet_line(s, "  the rule: %s", text_at(p, "says"));
+    }
 }
 
 static void write_figures(struct sheet *s, const json_t *r) {
@@ -62,6 +76,7 @@ void write_check(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *note;
     write_properties(s, json_object_get(r, "properties"));
+    write_not_judged(s, r);
     json_array_foreach(json_object_get(r, "notes"), i, note) sheet_line(s, "%s", text_of(note));
     sheet_line(s, "%s", text_at(json_object_get(r, "availability"), "text"));
     write_figures(s, r);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "check/evidence.h"
 #include "quorate.h"
 
 static const json_t *at(const json_t *report, const char *name) {
@@ -32,6 +33,12 @@ bool has(const json_t *report, const char *name) {
     const json_t *value = at(report, name);
     return json_is_true(value) || json_number_value(value) != 0 || json_string_length(value) ||
            json_array_size(value) || json_object_size(value);
+}
+
+const char *verdict_at(const json_t *property) {
+    const char *verdict = text_at(property, "verdict");
+    if (!has(property, "evidence")) return verdict; /* a result that an earlier release has saved */
+    return evidence_verdict(verdict, (uint64_t)whole_at(property, "judged"), has(property, "measured"));
 }
 
 static int by_name(const void *a, const void *b) {

@@ -14,6 +14,9 @@ bool has(const json_t *report, const char *name); /* present, and not null, fals
  * frees it. */
 const char **names_of(const json_t *object);
 
+/* A property's verdict as it is printed; see evidence_verdict. */
+const char *verdict_at(const json_t *property);
+
 struct words {
     char text[48];
 };

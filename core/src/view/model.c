@@ -321,6 +321,10 @@ static void write_property(struct model *m, const struct property *p) {
     buffer_append(m->out, ",", 1);
     write_name(m->out, "says", p->says);
     buffer_append(m->out, ",", 1);
+    write_name(m->out, "shown", evidence_verdict(verdicts[p->verdict], p->evidence.judged, p->measured));
+    buffer_append(m->out, ",", 1);
+    write_name(m->out, "evidence", evidence_words(p->evidence).text);
+    buffer_append(m->out, ",", 1);
     write_name(m->out, "text", x && *x->sentence ? x->sentence : p->verdict == VERDICT_OK ? "" : p->text);
     buffer_printf(m->out, ",\"event\":");
     write_position(m, p->verdict == VERDICT_VIOLATED ? p->event : UINT64_MAX);

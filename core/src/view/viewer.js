@@ -189,7 +189,8 @@ function view(element, model, from, back) {
     const sign = mark => html('b', {class: mark === '*' ? 'mark act' : 'mark'}, mark);
     const jump = ([mark, at, says]) => at === null ? says && html('span', {}, sign(mark), html('bdi', {}, says), ', not in this page')
       : html('button', {onclick: () => select(run.stepOf[at])}, sign(mark), html('bdi', {}, says || `${name(e.node[at])}: ${wrong(at)}`), `, ${ms(e.time[at])} ms`);
-    const unknown = run.properties.filter(p => p.verdict === 'unknown').length, fine = run.properties.length - violated.length - unknown;
+    const unknown = run.properties.filter(p => p.verdict === 'unknown').length, fine = run.properties.filter(p => p.shown === 'ok').length;
+    const idle = run.properties.filter(p => p.shown === 'nothing to judge').length;
     const outside = run.total - run.count;
     const judged = run.properties.length > 0 || run.holds, stuck = judged && run.standstill;
     return html('header', {class: violated.length ? 'bad' : stuck ? 'stuck' : 'good'},
@@ -197,9 +198,9 @@ function view(element, model, from, back) {
       violated.map(p => html('p', {class: 'verdict'}, html('b', {}, '✗ ' + p.name), ' ', html('bdi', {}, p.text),
         html('span', {class: 'rule'}, `The rule: ${p.says}.`), html('span', {class: 'jumps'}, (p.points.length ? p.points : [['2', p.event, '']]).map(jump)))),
       !violated.length && html('p', {class: 'verdict'}, html('b', {}, stuck ? `safe, but ${stuck}` : judged ? '✓ ok' : 'not judged'), run.holds && ` ${run.holds} holds`,
-        run.properties.length ? ` ${number(fine)} ${fine === 1 ? 'property holds' : 'properties hold'}${unknown ? `, ${unknown} unknown` : ''}` : ''),
+        run.properties.length ? ` ${number(fine)} ${fine === 1 ? 'property holds' : 'properties hold'}${unknown ? `, ${unknown} unknown` : ''}${idle ? `, ${idle} had nothing to judge` : ''}` : ''),
       run.properties.length > 0 && html('details', {}, html('summary', {}, 'What was judged'), html('table', {}, run.properties.map(p =>
-        html('tr', {}, html('th', {}, p.name), html('td', {}, p.verdict), html('td', {}, p.says))))),
+        html('tr', {}, html('th', {}, p.name), html('td', {}, p.shown), html('td', {}, p.evidence), html('td', {}, p.says))))),
       outside > 0 && run.count > 0 && html('p', {class: 'note'}, `This page has events ${number(run.first)} to ${number(run.first + run.count - 1)} of ${number(run.total)}; the others are not in it.`),
       run.origin !== '0' && html('p', {class: 'note'}, 'Times count from the first event that was kept.'));
   }

@@ -63,7 +63,9 @@ class Property(Report, kind="property"):
     """One property of a check: its name, its rule, and its verdict ("ok", "violated", "unknown").
 
     If it is violated, `text` is the shortest explanation, `event` the number of the first bad event in the
-    trace, `time` its time, and `node` its node (above 32768: a client).
+    trace, `time` its time, and `node` its node (above 32768: a client). If it is unknown, `text` says why.
+    `evidence` says how much it judged ("412 decisions in 97 instances"), and `judged` is the first of these
+    numbers. With `judged` 0 the verdict "ok" means that there was nothing to judge.
     """
 
     name: str
@@ -74,6 +76,8 @@ class Property(Report, kind="property"):
     time: float | None = None
     node: int = 0
     explained: Mapping[str, Any] | None = field(default=None, repr=False)
+    judged: int = 0
+    evidence: str = ""
 
     def explain(self) -> Explanation:
         """Explains why it is violated: the rule, and the events that contradict each other."""

@@ -51,7 +51,8 @@ class CheckResult(Report, kind="check"):
     did. `transactions`, for atomic commit, has their number, and for how long each node was blocked.
     `availability` has the share of the time and of operations, and the prediction for independent failures.
     `assumption`, for a live protocol that needs a bound on delays, has the first assumption that was broken
-    (assumes, broken_by, time, text).
+    (assumes, broken_by, time, text). `not_judged` has the properties that are left out of the verdict, each
+    with the reason. `raised` has the nodes that died of an exception.
     """
 
     verdict: str
@@ -68,6 +69,8 @@ class CheckResult(Report, kind="check"):
     availability: Mapping[str, Any] | None = None
     assumption: Mapping[str, Any] | None = None
     notes: Sequence[str] = ()  # remarks, such as a broken assumption or a plan that started late
+    not_judged: Mapping[str, str] = field(default_factory=dict)
+    raised: Sequence[int] = ()
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CheckResult:

@@ -79,10 +79,12 @@ class Violation(Report, kind="violation"):
 
 @dataclass(frozen=True, repr=False)
 class CampaignResult(Report, kind="campaign"):
-    """The result of a campaign. `properties` counts violations by name. `sometimes` counts the seeds that met
-    each condition; a condition with 0 was never exercised. `unknown` counts the seeds whose check reached its
-    limit of time or memory. `hash` covers all trace hashes, in the order of the seeds, and does not depend on
-    `jobs`. `version` and `commit` are those of Quorate."""
+    """The result of a campaign. `properties` counts violations by name. `evidence` says, by name, how much
+    each property judged ("4120 decisions in 10 seeds"), and `judged` has the first of these numbers.
+    `not_judged` has the properties that are left out, each with the reason. `sometimes` counts the seeds that
+    met each condition; a condition with 0 was never exercised. `unknown` counts the seeds in which a
+    property is unknown, and `why_unknown` has the reason for each such property. `hash` covers all trace
+    hashes, in the order of the seeds, and does not depend on `jobs`. `version` and `commit` are Quorate's."""
 
     seeds: int
     violations: tuple[Violation, ...]
@@ -97,6 +99,10 @@ class CampaignResult(Report, kind="campaign"):
     _rows: memoryview = field(repr=False, compare=False)
     version: str = ""
     commit: str = field(default="", compare=False)
+    judged: Mapping[str, int] = field(default_factory=dict)
+    evidence: Mapping[str, str] = field(default_factory=dict)
+    why_unknown: Mapping[str, str] = field(default_factory=dict)
+    not_judged: Mapping[str, str] = field(default_factory=dict)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:
@@ -112,8 +118,8 @@ class CampaignResult(Report, kind="campaign"):
 
     @property
     def ok(self) -> bool:
-        """Whether no seed violated a property, and every seed made progress after healing."""
-        return not self.violations and not self.stuck
+        """Whether no seed violated a property or got stuck, and the checkers could judge every event."""
+        return not self.violations and not self.stuck and bool(self.report.get("ok", True))
 
     @property
     def rows(self) -> numpy.ndarray[Any, Any]:

@@ -7,7 +7,7 @@ import os
 from collections.abc import Iterable, Mapping
 from concurrent.futures import Executor
 from contextlib import redirect_stdout
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from io import StringIO
 from pathlib import Path
 from typing import Any
@@ -32,7 +32,7 @@ class Points:
     A property earns its points if it `held` on all `seeds` that could have violated it, and there was at
     least one such seed. `first` is the first seed that violates it; with a secret, it is the seed's number,
     from 1. `text` explains the violation, or why a property without a violation earns no points. `verdict` is
-    "ok", "violated" or "unknown".
+    "ok", "violated" or "unknown". `evidence` says how much it judged, and `judged` is its first number.
     """
 
     name: str
@@ -43,14 +43,17 @@ class Points:
     first: int | None
     text: str
     verdict: str = "unknown"
+    judged: int = 0
+    evidence: str = ""
 
 
 @dataclass(frozen=True, repr=False)
 class Grade(Report, kind="grade"):
     """The grade of an implementation: `points` of `of`.
 
-    ``grade["agreement"]`` gives the :class:`Points` for one property. `ok` is true if nothing was violated
-    and every seed has run. `hints` lists names that may be misspelt, and why a file could not be loaded.
+    ``grade["agreement"]`` gives the :class:`Points` for one property. `ok` is true if nothing was violated,
+    every seed has run and every event could be judged. `hints` lists names that may be misspelt, and why a
+    file could not be loaded. `not_judged` has the properties that the checkers leave out, with the reasons.
     """
 
     name: str
@@ -62,6 +65,7 @@ class Grade(Report, kind="grade"):
     of: float = 0.0
     ok: bool = False
     hints: tuple[str, ...] = ()
+    not_judged: Mapping[str, str] = field(default_factory=dict)
 
     def __getitem__(self, name: str) -> Points:
         for p in self.properties:

@@ -7,6 +7,7 @@
 
 #define READ_COMMITTED "read-committed"
 #define READ_COMMITTED_SAYS "a stale read returns a value that was once committed"
+#define READ_COMMITTED_UNIT "stale read(s)"
 
 struct committed {
     size_t reads; /* that were judged; 0: no stale read returned a value */

@@ -23,7 +23,8 @@ void cluster_judged(struct cluster *c, const char *name, const char *text) {
                                        : "a property of your own",
                            .verdict = text ? VERDICT_VIOLATED : VERDICT_OK,
                            .event = t->count ? t->count - 1 : EXPLAIN_NONE,
-                           .time = cluster_now(c)};
+                           .time = cluster_now(c),
+                           .evidence = {1, EVIDENCE_RUNS}};
     text_format(p->text, sizeof p->text, "%s", text ? text : "");
 }
 

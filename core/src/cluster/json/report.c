@@ -1,6 +1,7 @@
 /* What users read, as JSON: the verdicts of a check, the table of nodes, one node's fields, a workload's figures. */
 #include "check/linear/committed.h"
 #include "cluster/json/availability.h"
+#include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/json/work.h"
 #include "cluster/timeout_advice.h"
@@ -17,9 +18,11 @@
 /* ---- check ---- */
 
 static json_t *property_value(const char *name, const char *says, enum verdict v, const char *text, json_t *event,
-                              json_t *time, uint16_t node) {
-    return json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:i}", "name", name, "says", says, "verdict", verdict_name(v),
-                     "text", words_value(text), "event", event, "time", time, "node", node);
+                              json_t *time, uint16_t node, struct evidence evidence) {
+    json_t *value = json_pack("{s:s, s:s, s:s, s:o, s:o, s:o, s:i}", "name", name, "says", says, "verdict",
+                              verdict_name(v), "text", words_value(text), "event", event, "time", time, "node", node);
+    add_evidence(value, evidence);
+    return value;
 }
 
 static void add_properties(struct cluster *c, json_t *list, const struct property *p, size_t count) {
@@ -27,7 +30,8 @@ static void add_properties(struct cluster *c, json_t *list, const struct propert
         bool bad = p[i].verdict == VERDICT_VIOLATED;
         json_t *value = property_value(p[i].name, p[i].says, p[i].verdict, p[i].text,
                                        bad ? json_integer((json_int_t)p[i].event) : json_null(),
-                                       bad ? seconds_value(p[i].time) : json_null(), p[i].node);
+                                       bad ? seconds_value(p[i].time) : json_null(), p[i].node, p[i].evidence);
+        if (p[i].measured) json_object_set_new(value, "measured", json_true());
         if (bad) {
             struct explanation x;
             cluster_explain_one(c, &p[i], &x);
@@ -62,15 +66,17 @@ static void add_linearizability(struct cluster *c, json_t *list, const struct hi
     c->ordered = (struct property){.name = "linearizability",
                                    .says = LINEARIZABILITY_SAYS,
                                    .verdict = r->verdict,
-                                   .event = kept ? x->event.number : EXPLAIN_NONE};
+                                   .event = kept ? x->event.number : EXPLAIN_NONE,
+                                   .evidence = history_evidence(h, r->verdict)};
     free(c->order);
     c->order = mem_copy(r->prefix, r->prefix_count * sizeof *r->prefix);
     c->order_count = r->prefix_count;
     c->unfit = r->bad;
     text_format(c->ordered.text, sizeof c->ordered.text, "%s", r->explanation);
-    json_t *value = property_value("linearizability", LINEARIZABILITY_SAYS, r->verdict, r->explanation,
-                                   kept ? json_integer((json_int_t)x->event.number) : json_null(),
-                                   x->property ? seconds_value(x->event.time) : json_null(), x->event.node);
+    json_t *value =
+        property_value("linearizability", LINEARIZABILITY_SAYS, r->verdict, r->explanation,
+                       kept ? json_integer((json_int_t)x->event.number) : json_null(),
+                       x->property ? seconds_value(x->event.time) : json_null(), x->event.node, c->ordered.evidence);
     if (x->property) json_object_set_new(value, "explained", explanation_value(x));
     json_array_append_new(list, value);
     worsen(&c->verdict, r->verdict);
@@ -85,8 +91,8 @@ static void add_committed(struct cluster *c, json_t *list, const struct history 
     enum verdict verdict = violated ? VERDICT_VIOLATED : VERDICT_OK;
     json_t *time = violated ? seconds_value(h->operations[r.bad].return_ns) : json_null();
     uint16_t client = violated ? (uint16_t)(QRT_CLIENT + h->operations[r.bad].process) : 0;
-    json_array_append_new(
-        list, property_value(READ_COMMITTED, READ_COMMITTED_SAYS, verdict, r.text, json_null(), time, client));
+    json_array_append_new(list, property_value(READ_COMMITTED, READ_COMMITTED_SAYS, verdict, r.text, json_null(), time,
+                                               client, (struct evidence){r.reads, READ_COMMITTED_UNIT}));
     worsen(&c->verdict, verdict);
 }
 
@@ -100,13 +106,14 @@ static void add_isolation(struct cluster *c, json_t *list, const struct history 
         if (shown) explain_operation(cluster_trace(c), h, p->operation, p->name, p->says, p->text, x);
         if (shown && c->act.property && !strcmp(c->act.property, p->name)) x->act = c->act.point;
         if (shown || !i) {
-            c->ordered = (struct property){p->name, p->says, p->verdict, .event = bad ? x->event.number : EXPLAIN_NONE};
+            c->ordered = (struct property){p->name, p->says, p->verdict, .event = bad ? x->event.number : EXPLAIN_NONE,
+                                           .evidence = p->evidence};
             text_format(c->ordered.text, sizeof c->ordered.text, "%s", p->text);
         }
         json_t *event =
             shown && x->event.number != EXPLAIN_NONE ? json_integer((json_int_t)x->event.number) : json_null();
         json_array_append_new(list, property_value(p->name, p->says, p->verdict, p->text, event,
-                                                   shown ? seconds_value(x->event.time) : json_null(), 0));
+                                                   shown ? seconds_value(x->event.time) : json_null(), 0, p->evidence));
         worsen(&c->verdict, p->verdict);
     }
     c->unfit = SIZE_MAX;
@@ -235,6 +242,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (say_missed(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     json_object_set_new(root, "notes", notes);
+    json_object_set_new(root, "not_judged", left_out_value(c->checkers));
     json_t *transactions = report_transactions(c);
     if (transactions) json_object_set_new(root, "transactions", transactions);
     dump_value(root, &c->report, 15);

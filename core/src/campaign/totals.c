@@ -1,0 +1,54 @@
+/* See totals.h. */
+#include "campaign/totals.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "cluster/json/values.h"
+
+static void add_judged(struct total *t, uint64_t judged, uint64_t seeds, const char *unit) {
+    t->judged += judged;
+    t->seeds += seeds;
+    if (!*t->unit && unit) text_format(t->unit, sizeof t->unit, "%s", unit);
+}
+
+static void add_unknown(struct total *t, uint64_t seeds, uint64_t first, const char *why) {
+    if (!t->unknown || first < t->first_unknown) {
+        t->first_unknown = first;
+        text_format(t->why, sizeof t->why, "%s", why);
+    }
+    t->unknown += seeds;
+}
+
+void total_count(struct total *t, struct evidence e) {
+    add_judged(t, e.judged, e.judged > 0, e.unit);
+}
+
+void total_enter(struct total *t, const struct run_result *r, size_t i, uint64_t seed) {
+    total_count(t, r->evidence[i]);
+    if (r->unknown >> i & 1) add_unknown(t, 1, seed, r->why_unknown[i]);
+}
+
+json_t *total_part(const struct total *t) {
+    return json_pack("[I, I, s, I, I, o]", (json_int_t)t->judged, (json_int_t)t->seeds, t->unit, (json_int_t)t->unknown,
+                     (json_int_t)t->first_unknown, words_value(t->why));
+}
+
+bool total_add(struct total *t, json_t *part) {
+    json_int_t judged, seeds, unknown, first;
+    const char *unit, *why;
+    if (json_unpack(part, "[I, I, s, I, I, s]", &judged, &seeds, &unit, &unknown, &first, &why)) return false;
+    add_judged(t, (uint64_t)judged, (uint64_t)seeds, unit);
+    if (unknown) add_unknown(t, (uint64_t)unknown, (uint64_t)first, why);
+    return true;
+}
+
+struct evidence total_evidence(const struct total *t) {
+    const char *unit = *t->unit ? t->unit : EVIDENCE_RUNS;
+    return (struct evidence){t->judged, unit, t->seeds, strcmp(unit, EVIDENCE_RUNS) ? "seed(s)" : NULL};
+}
+
+void total_why(const struct total *t, uint64_t seed, char why[TOTAL_WHY_MAX]) {
+    text_format(why, TOTAL_WHY_MAX, "in %s; seed %" PRIu64 ": %s",
+                evidence_words((struct evidence){t->unknown, "seed(s)"}).text, seed, t->why);
+}

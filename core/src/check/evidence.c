@@ -1,0 +1,37 @@
+/* See evidence.h. */
+#include "check/evidence.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/memory.h"
+#include "base/text.h"
+
+static void print_count(struct buffer *out, uint64_t count, const char *unit) {
+    if (count)
+        buffer_printf(out, "%" PRIu64 " ", count);
+    else
+        buffer_printf(out, "no ");
+    for (const char *mark; (mark = strstr(unit, "(s)")); unit = mark + strlen("(s)"))
+        buffer_printf(out, "%.*s%s", (int)(mark - unit), unit, count == 1 ? "" : "s");
+    buffer_printf(out, "%s", unit);
+}
+
+struct evidence_words evidence_words(struct evidence e) {
+    struct evidence_words words = {""};
+    struct buffer out = {0};
+    if (!e.unit) return words;
+    print_count(&out, e.judged, e.unit);
+    if (e.judged && e.among_unit) {
+        buffer_printf(&out, " in ");
+        print_count(&out, e.among, e.among_unit);
+    }
+    text_format(words.text, sizeof words.text, "%s", buffer_text(&out));
+    buffer_free(&out);
+    return words;
+}
+
+const char *evidence_verdict(const char *verdict, uint64_t judged, bool measured) {
+    if (strcmp(verdict, "ok")) return verdict;
+    return measured ? "measured" : judged ? "ok" : "nothing to judge";
+}

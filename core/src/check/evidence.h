@@ -1,0 +1,26 @@
+/* How much a property has judged, as a count and in words: "412 decisions in 97 instances". A verdict of ok says
+ * little without it, because a property also holds in a run that gave it nothing to judge. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define EVIDENCE_TEXT_MAX 120
+#define EVIDENCE_RUNS "run(s)" /* the unit of a property that is judged once, at the end of a run */
+
+/* A unit is written for any number, as in "append(s) by a leader". It lives as long as the process. */
+struct evidence {
+    uint64_t judged;
+    const char *unit;
+    uint64_t among;         /* in how many instances, transactions, ... */
+    const char *among_unit; /* NULL: the text has no such part */
+};
+
+struct evidence_words {
+    char text[EVIDENCE_TEXT_MAX];
+};
+
+/* "1 decision in 1 instance", "no decisions". */
+struct evidence_words evidence_words(struct evidence e);
+/* A verdict as it is printed: an "ok" that judged nothing, or that only measures, says that instead. */
+const char *evidence_verdict(const char *verdict, uint64_t judged, bool measured);

@@ -1,0 +1,25 @@
+/* See evidence.h. */
+#include "cluster/json/evidence.h"
+
+void add_evidence(json_t *property, struct evidence e) {
+    json_object_set_new(property, "judged", json_integer((json_int_t)e.judged));
+    json_object_set_new(property, "evidence", json_string(evidence_words(e).text));
+}
+
+json_t *left_out_value(const struct checkers *c) {
+    json_t *all = json_object();
+    const char *name, *why;
+    for (size_t i = 0; c && (name = checkers_left_out(c, i, &why)); i++)
+        json_object_set_new(all, name, json_string(why));
+    return all;
+}
+
+struct evidence history_evidence(const struct history *h, enum verdict verdict) {
+    struct evidence e = {.unit = "operation(s)"};
+    for (size_t i = 0; i < h->count && verdict != VERDICT_UNKNOWN; i++) {
+        const struct history_operation *op = &h->operations[i];
+        bool stale = op->flags & HISTORY_STALE && op->function != HISTORY_TRANSACTION;
+        e.judged += op->outcome == HISTORY_OK && op->function != HISTORY_SCAN && !stale;
+    }
+    return e;
+}
