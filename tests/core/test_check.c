@@ -517,7 +517,7 @@ static void test_a_truncation_may_be_noted_too_late(void **state) {
 }
 
 /* Appends may be lost with an interrupted step: the log is then known by its hash alone until others tell
- * more. */
+ * more. The restart itself cannot be judged. */
 static void test_unknown_entries_raise_no_alarm(void **state) {
     (void)state;
     struct run r = run_new();
@@ -536,7 +536,10 @@ static void test_unknown_entries_raise_no_alarm(void **state) {
     apply_(&r, 1, "a");
     apply_(&r, 1, "aa");
     lead(&r, 1, 5);
-    expect(&r, "");
+    size_t count;
+    for (const struct property *p = checkers_properties(r.checkers, &count); count--; p++)
+        assert_int_equal(p->verdict, strcmp(p->name, "durability") ? VERDICT_OK : VERDICT_UNKNOWN);
+    checkers_free(r.checkers);
 }
 
 /* A member whose disk was wiped neither votes nor counts until it has caught up (amnesia-votes). */

@@ -131,15 +131,17 @@ static void test_atomic_sees_a_trivial_abort(void **unused) {
         decide(&r, 1, false, T1);
         expect(&r, i ? "" : "non-triviality");
     }
-    struct run r = run_new(0);
-    begin(&r, T1, 2);
-    vote(&r, 1, QRT_VOTE_YES, T1);
-    decide(&r, 1, false, T1); /* n2 has not voted */
-    vote(&r, 2, QRT_VOTE_YES, T1);
-    expect(&r, "");
+    for (uint8_t late = QRT_VOTE_YES; late <= QRT_VOTE_NO; late++) {
+        struct run r = run_new(0);
+        begin(&r, T1, 2);
+        vote(&r, 1, QRT_VOTE_YES, T1);
+        decide(&r, 1, false, T1); /* n2 has not voted: its vote shows whether there was a reason */
+        vote(&r, 2, late, T1);
+        expect(&r, late == QRT_VOTE_YES ? "non-triviality" : "");
+    }
 }
 
-/* What is not known is not judged: a transaction whose beginning was not seen, votes of an election, other transactions. */
+/* What is not known raises no alarm: a transaction whose beginning was not seen, votes of an election, other transactions. */
 static void test_atomic_is_silent_about_what_it_does_not_know(void **unused) {
     (void)unused;
     struct run r = run_new(0);

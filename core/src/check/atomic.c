@@ -13,9 +13,12 @@
  * Why there is no false alarm. Votes and decisions are noted when they leave the node, which is after their record
  * is durable. So a correct node cannot have forgotten what is judged here, and a vote always precedes the decision
  * that rests on it. A no is never taken back, even when the request arrives twice, because a vote is a function of
- * the request. AC3 counts votes only if the event that began the transaction gave the number of participants. For
- * AC4 a timeout is a failure too: an abort is judged only if, since the transaction began, nothing failed, nothing
- * was dropped and no timer fired on any node. */
+ * the request. For AC4 a timeout is a failure too: an abort is judged only if, since the transaction began, nothing
+ * failed, nothing was dropped and no timer fired on any node.
+ *
+ * AC3 and AC4 need the number of participants, which the event that begins a transaction gives. Without it they are
+ * unknown, unless a no, a failure or the votes of all members settle them. A protocol that notes neither votes nor
+ * participants gives them nothing to judge. */
 #include "check/atomic.h"
 
 #include <inttypes.h>
@@ -40,13 +43,13 @@ static const struct property_entry properties[PROPERTIES] = {
 };
 
 struct seen {
-    uint64_t id, digest, number;   /* number: of the event that began it */
-    int64_t begun;                 /* -1: not seen to begin */
-    uint32_t participants, agreed; /* participants (0: not known); how many voted yes or read-only */
-    uint16_t refuser, first;       /* a node that voted no; the first that decided; 0: no node */
-    uint8_t outcome;               /* 1 commit, 2 abort */
-    bool torn, split;              /* torn: decided both ways; split: its members differ now */
-    uint32_t waiting;              /* nodes that voted yes and have not decided */
+    uint64_t id, digest, number;      /* number: of the event that began it, or else of its first event */
+    int64_t begun;                    /* -1: not seen to begin */
+    uint32_t participants, agreed;    /* participants (0: not known); how many voted yes or read-only */
+    uint16_t refuser, aborter, first; /* a node that voted no; one that aborted; the first that decided; 0: no node */
+    uint8_t outcome;                  /* 1 commit, 2 abort */
+    bool torn, split;                 /* torn: decided both ways; split: its members differ now */
+    uint32_t waiting;                 /* nodes that voted yes and have not decided */
 };
 
 struct seen_part {
@@ -62,7 +65,11 @@ struct atomic {
     struct lookup places; /* in the list, by id */
     struct atomic_episode *episodes;
     size_t episode_count, episode_capacity;
-    uint16_t stride;
+    uint16_t stride, member_count;
+    bool shares_decisions, shares_votes; /* another checker judges those that are not about a transaction */
+    bool votes;                          /* the protocol notes them */
+    uint64_t
+        unvoted; /* position + 1 of the first transaction that committed before any vote was noted; 0: no transaction did */
     uint64_t last_failure; /* number of the last event that was a failure or a timeout */
     uint64_t limit;
     struct atomic_counts counts;
@@ -92,7 +99,7 @@ static uint64_t memory_used(const struct atomic *a) {
 }
 
 /* NULL when memory is spent. */
-static struct seen *seen_of(struct atomic *a, uint64_t id) {
+static struct seen *seen_of(struct atomic *a, uint64_t id, uint64_t number) {
     struct seen *known = seen_find(a, id);
     if (known) return known;
     if (memory_used(a) > a->limit) return NULL;
@@ -100,7 +107,7 @@ static struct seen *seen_of(struct atomic *a, uint64_t id) {
     a->parts = mem_grow(a->parts, &a->part_capacity, (a->count + 1) * a->stride, sizeof *a->parts);
     struct seen_part *parts = &a->parts[a->count * a->stride];
     for (uint16_t i = 0; i < a->stride; i++) parts[i] = (struct seen_part){.episode = NO_EPISODE};
-    a->list[a->count] = (struct seen){.id = id, .begun = -1};
+    a->list[a->count] = (struct seen){.id = id, .number = number, .begun = -1};
     lookup_add(&a->places, hash_fold(0, id), a->count);
     return &a->list[a->count++];
 }
@@ -149,7 +156,7 @@ static void on_begun(struct step *s) {
     s->seen->begun = e->time;
     s->seen->number = s->judge->number;
     s->seen->digest = e->value;
-    s->seen->participants = (uint32_t)e->term;
+    s->seen->participants = e->term < UINT32_MAX ? (uint32_t)e->term : UINT32_MAX;
 }
 
 static void on_state(struct step *s) {
@@ -183,19 +190,6 @@ static void note_split(struct step *s) {
     t->split = split;
 }
 
-static void on_vote(struct step *s) {
-    const qrt_event *e = s->event;
-    uint8_t before = s->mine->part.vote;
-    bool agreed = before == QRT_VOTE_YES || before == QRT_VOTE_READ_ONLY;
-    if (e->detail == QRT_VOTE_NO) s->seen->refuser = e->node;
-    if (e->detail != QRT_VOTE_NO && !agreed) s->seen->agreed++;
-    if (e->detail == QRT_VOTE_NO && agreed) s->seen->agreed--;
-    if (!s->mine->part.decision && e->detail == QRT_VOTE_YES) s->seen->waiting++;
-    if (!s->mine->part.decision && before == QRT_VOTE_YES) s->seen->waiting--;
-    s->mine->part.vote = e->detail;
-    note_split(s);
-}
-
 static const char *did(uint8_t outcome) {
     return outcome == 1 ? "committed" : "aborted";
 }
@@ -218,9 +212,23 @@ static void judge_same_decision(struct step *s) {
                       node_of(t->id), sequence_of(t->id), did(s->mine->part.decision));
 }
 
+static void unknown_participants(struct step *s, size_t property, const struct seen *t) {
+    judge_unknown(s->judge, property,
+                  "transaction n%u:%" PRIu64
+                  " was %s, but its participants are not known: note their number when it begins, "
+                  "as the term of a state event with detail %d",
+                  node_of(t->id), sequence_of(t->id), did(property == COMMIT_VALIDITY ? 1 : 2), QRT_TRANSACTION_BEGUN);
+}
+
 static void judge_commit(struct step *s) {
+    struct atomic *a = s->atomic;
     const struct seen *t = s->seen;
-    if (t->refuser || t->participants) judge_count(s->judge, COMMIT_VALIDITY);
+    if (t->refuser || t->participants || t->agreed >= a->member_count)
+        judge_count(s->judge, COMMIT_VALIDITY);
+    else if (a->votes)
+        unknown_participants(s, COMMIT_VALIDITY, t);
+    else if (!a->unvoted)
+        a->unvoted = (uint64_t)(t - a->list) + 1;
     if (t->refuser)
         judge_violate(s->judge, COMMIT_VALIDITY,
                       (struct counterpart){.kinds = KIND(VOTE), .node = t->refuser, .detail = QRT_VOTE_NO},
@@ -233,24 +241,70 @@ static void judge_commit(struct step *s) {
                       s->event->node, node_of(t->id), sequence_of(t->id), t->agreed, t->participants);
 }
 
-static bool must_commit(const struct atomic *a, const struct seen *t) {
-    return t->participants && !t->refuser && t->agreed >= t->participants && a->last_failure <= t->number;
+static bool undisturbed(const struct atomic *a, const struct seen *t) {
+    return !t->refuser && a->last_failure <= t->number;
 }
 
+static bool must_commit(const struct atomic *a, const struct seen *t) {
+    return t->participants && t->agreed >= t->participants && undisturbed(a, t);
+}
+
+/* Called at an abort, and at each new vote after it. */
 static void judge_abort(struct step *s) {
     const struct seen *t = s->seen;
+    if (!t->participants && t->agreed && undisturbed(s->atomic, t)) unknown_participants(s, NON_TRIVIALITY, t);
     if (!must_commit(s->atomic, t)) return;
     judge_violate(s->judge, NON_TRIVIALITY, against(KIND(VOTE), 0, 0, 0),
                   "n%u aborted transaction n%u:%" PRIu64
                   ", though all %u participants had voted yes and nothing had failed",
-                  s->event->node, node_of(t->id), sequence_of(t->id), t->participants);
+                  t->aborter, node_of(t->id), sequence_of(t->id), t->participants);
+}
+
+/* A vote can show that an earlier decision was wrong. first: the node had not voted before. */
+static void judge_late_vote(struct step *s, bool first) {
+    struct atomic *a = s->atomic;
+    const struct seen *t = s->seen;
+    if (!a->votes && a->unvoted) unknown_participants(s, COMMIT_VALIDITY, &a->list[a->unvoted - 1]);
+    a->votes = true;
+    if (t->outcome == 1 && first && s->event->detail == QRT_VOTE_NO && !t->participants) {
+        judge_count(s->judge, COMMIT_VALIDITY);
+        judge_violate(s->judge, COMMIT_VALIDITY,
+                      (struct counterpart){.kinds = KIND(DECIDE), .node = t->first, .detail = 1},
+                      "n%u votes no on transaction n%u:%" PRIu64 ", which n%u has committed", s->event->node,
+                      node_of(t->id), sequence_of(t->id), t->first);
+    }
+    if (!t->aborter || !first) return;
+    if (must_commit(a, t)) judge_count(s->judge, NON_TRIVIALITY);
+    judge_abort(s);
+}
+
+static void on_vote(struct step *s) {
+    const qrt_event *e = s->event;
+    uint8_t before = s->mine->part.vote;
+    bool agreed = before == QRT_VOTE_YES || before == QRT_VOTE_READ_ONLY;
+    if (e->detail == QRT_VOTE_NO) s->seen->refuser = e->node;
+    if (e->detail != QRT_VOTE_NO && !agreed) s->seen->agreed++;
+    if (e->detail == QRT_VOTE_NO && agreed) s->seen->agreed--;
+    if (!s->mine->part.decision && e->detail == QRT_VOTE_YES) s->seen->waiting++;
+    if (!s->mine->part.decision && before == QRT_VOTE_YES) s->seen->waiting--;
+    s->mine->part.vote = e->detail;
+    note_split(s);
+    judge_late_vote(s, !before);
 }
 
 static void on_decide(struct step *s) {
     const qrt_event *e = s->event;
     struct atomic *a = s->atomic;
-    if (e->detail != 1 && e->detail != 2) return;
+    if (e->detail != 1 && e->detail != 2) {
+        for (size_t p = 0; p < PROPERTIES && (e->detail || !a->shares_decisions); p++)
+            judge_unknown(s->judge, p,
+                          "n%u decided transaction n%u:%" PRIu64
+                          " with the outcome %u: decide with outcome=1 to commit, or outcome=2 to abort",
+                          e->node, node_of(e->index), sequence_of(e->index), e->detail);
+        return;
+    }
     judge_same_decision(s);
+    if (e->detail == 2) s->seen->aborter = e->node;
     if (must_commit(a, s->seen)) judge_count(s->judge, NON_TRIVIALITY);
     if (e->detail == 1)
         judge_commit(s);
@@ -275,15 +329,27 @@ static bool about_transaction(const qrt_event *e) {
     return e->kind == QRT_KIND_DECIDE || e->kind == QRT_KIND_STATE;
 }
 
+static void unknown_vote(struct judge *j, const qrt_event *e) {
+    for (size_t p = COMMIT_VALIDITY; p <= NON_TRIVIALITY; p++)
+        judge_unknown(j, p, "n%u noted a vote with the detail %u: use %d for yes, %d for no, or %d for read-only",
+                      e->node, e->detail, QRT_VOTE_YES, QRT_VOTE_NO, QRT_VOTE_READ_ONLY);
+}
+
 static void atomic_event(void *state, struct judge *j, const qrt_event *e) {
     struct atomic *a = state;
-    if (__builtin_expect(j->spent, 0) || e->node == 0 || e->node >= a->stride) return;
+    if (__builtin_expect(j->spent, 0) || e->node == 0) return;
+    if (e->node >= a->stride) {
+        for (size_t p = 0; p < PROPERTIES && about_transaction(e); p++)
+            judge_unknown(j, p, "n%u takes part in a transaction, but it is not a member", e->node);
+        return;
+    }
     if (!about_transaction(e)) {
         a->last_failure = j->number;
         if (e->kind == QRT_KIND_CRASH) on_crash(a, e);
+        if (e->kind == QRT_KIND_VOTE && (e->detail || !a->shares_votes)) unknown_vote(j, e);
         return;
     }
-    struct seen *t = seen_of(a, e->index);
+    struct seen *t = seen_of(a, e->index, j->number);
     if (!t) {
         j->spent = true;
         return;
@@ -302,6 +368,9 @@ static void *atomic_create(const struct check_config *config) {
     struct atomic *a = mem_zero(1, sizeof *a);
     a->limit = config->memory;
     agreement_clock_init(&a->clock);
+    a->member_count = (uint16_t)(config->member_count - config->byzantine);
+    a->shares_decisions = checker_active(config, &consensus_checker) || checker_active(config, &election_checker);
+    a->shares_votes = checker_active(config, &replicated_log_checker) || checker_active(config, &election_checker);
     a->stride = 1;
     for (uint16_t i = 0; i < config->member_count; i++)
         if (config->members[i] >= a->stride) a->stride = (uint16_t)(config->members[i] + 1);

@@ -3,6 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/hash.h"
+
 #define ROLE_ACCEPTS 2 /* in the detail of QRT_KIND_STATE */
 
 void ballots_init(struct ballots *b, uint16_t member_count, ballots_quorum_fn *quorum, const void *rule) {
@@ -10,7 +12,7 @@ void ballots_init(struct ballots *b, uint16_t member_count, ballots_quorum_fn *q
 }
 
 void ballots_free(struct ballots *b) {
-    for (size_t i = 0; i < b->group_count; i++) free(b->groups[i].latest);
+    lookup_free(&b->places);
     free(b->groups);
     free(b->all);
     *b = (struct ballots){0};
@@ -20,16 +22,11 @@ void ballots_clone(struct ballots *to, const struct ballots *from) {
     *to = *from;
     to->all = mem_copy_array(from->all, from->count, &to->capacity, sizeof *from->all);
     to->groups = mem_copy_array(from->groups, from->group_count, &to->group_capacity, sizeof *from->groups);
-    for (size_t i = 0; i < to->group_count; i++) {
-        struct ballots_group *g = &to->groups[i];
-        g->latest = mem_copy_array(g->latest, g->count, &g->capacity, sizeof *g->latest);
-    }
+    lookup_clone(&to->places, &from->places);
 }
 
 size_t ballots_memory(const struct ballots *b) {
-    size_t bytes = b->capacity * sizeof *b->all;
-    for (size_t i = 0; i < b->group_count; i++) bytes += b->groups[i].capacity * sizeof *b->groups[i].latest;
-    return bytes;
+    return b->capacity * sizeof *b->all + b->places.size * sizeof *b->places.slots;
 }
 
 static struct ballots_group *group_of(struct ballots *b, uint16_t group) {
@@ -37,15 +34,15 @@ static struct ballots_group *group_of(struct ballots *b, uint16_t group) {
     return &b->groups[group];
 }
 
-static uint32_t *latest_of(struct ballots_group *g, uint64_t instance) {
-    g->latest = mem_reach(g->latest, &g->count, &g->capacity, (size_t)instance + 1, sizeof *g->latest);
-    return &g->latest[instance];
+static uint64_t ballot_hash(uint16_t group, uint64_t instance, uint64_t number) {
+    return hash_fold(hash_fold(group, instance), number);
 }
 
 const struct ballot *ballots_find(const struct ballots *b, uint16_t group, uint64_t instance, uint64_t number) {
-    if (group >= b->group_count || instance >= b->groups[group].count) return NULL;
-    for (uint32_t at = b->groups[group].latest[instance]; at; at = b->all[at - 1].next)
-        if (b->all[at - 1].number == number) return &b->all[at - 1];
+    for (struct probe p = lookup_probe(&b->places, ballot_hash(group, instance, number)); lookup_next(&p);) {
+        const struct ballot *at = &b->all[p.place];
+        if (at->instance == instance && at->number == number && at->group == group) return at;
+    }
     return NULL;
 }
 
@@ -72,12 +69,10 @@ bool ballots_is_quorum(const struct ballots *b, uint16_t group, const struct bal
 static struct ballot *ballot_of(struct ballots *b, const qrt_event *e) {
     const struct ballot *known = ballots_find(b, e->group, e->index, e->term);
     if (known) return &b->all[known - b->all];
-    uint32_t *latest = latest_of(group_of(b, e->group), e->index);
+    lookup_add(&b->places, ballot_hash(e->group, e->index, e->term), b->count);
     b->all = mem_grow(b->all, &b->capacity, b->count + 1, sizeof *b->all);
-    b->all[b->count] =
-        (struct ballot){.instance = e->index, .number = e->term, .chosen_at = -1, .group = e->group, .next = *latest};
-    *latest = (uint32_t)++b->count;
-    return &b->all[b->count - 1];
+    b->all[b->count] = (struct ballot){.instance = e->index, .number = e->term, .chosen_at = -1, .group = e->group};
+    return &b->all[b->count++];
 }
 
 static bool set_add(uint64_t *set, uint16_t node) {
@@ -93,9 +88,9 @@ static void on_state(struct ballots *b, const qrt_event *e) {
 }
 
 const struct ballot *ballots_event(struct ballots *b, const qrt_event *e) {
-    if (e->node >= BALLOTS_NODES || e->index >= BALLOTS_INSTANCE_MAX || b->count >= UINT32_MAX) return NULL;
+    if (e->node >= BALLOTS_NODES) return NULL; /* so large a cluster has no ballot-quorum */
     if (e->kind == QRT_KIND_STATE) on_state(b, e);
-    if (e->kind != QRT_KIND_BALLOT || !e->index) return NULL;
+    if (e->kind != QRT_KIND_BALLOT) return NULL;
     if (e->detail != QRT_BALLOT_ACCEPT && e->detail != QRT_BALLOT_ACCEPTED) return NULL;
     struct ballot *at = ballot_of(b, e);
     if (at->has_value && at->value != e->value) at->split = true;

@@ -6,11 +6,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/lookup.h"
 #include "base/memory.h"
 #include "quorate.h"
 
-#define BALLOTS_NODES 129                        /* node ids below this */
-#define BALLOTS_INSTANCE_MAX (UINT64_C(1) << 24) /* later instances are ignored */
+#define BALLOTS_NODES 129 /* node ids below this */
 
 /* Whether these acceptors (bit i % 64 of word i / 64: the i-th, by id) are a quorum to decide. */
 typedef bool ballots_quorum_fn(const void *rule, const uint64_t acceptors[2]);
@@ -21,16 +21,14 @@ struct ballot {
     uint64_t accepted_by[3]; /* bit per node id */
     uint16_t group, accepted;
     bool has_value;
-    bool split;    /* it carried two values */
-    uint32_t next; /* an older ballot of the same instance, as position + 1; 0: the oldest */
+    bool split; /* it carried two values */
 };
 
 struct ballots {
     struct ballot *all; /* in the order of their first events */
     size_t count, capacity;
+    struct lookup places; /* in `all`, by group, instance and number */
     struct ballots_group {
-        uint32_t *latest; /* by instance: position + 1 */
-        size_t count, capacity;
         uint64_t acceptors[3]; /* bit per node id; empty: every member is an acceptor */
         uint16_t acceptor_count;
     } * groups;

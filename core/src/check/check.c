@@ -87,12 +87,15 @@ static void properties_list(struct checkers *c) {
     }
 }
 
+bool checker_active(const struct check_config *config, const struct checker *checker) {
+    return !config->judged_by || text_lists(config->judged_by, checker->name);
+}
+
 struct checkers *checkers_new(const struct check_config *config) {
     struct checkers *c = mem_zero(1, sizeof *c);
     c->shared = shared_new(config);
     for (size_t i = 0; i < CHECKERS; i++)
-        if (!config->judged_by || text_lists(config->judged_by, registry[i]->name))
-            c->states[i] = registry[i]->create(&c->shared->config);
+        if (checker_active(config, registry[i])) c->states[i] = registry[i]->create(&c->shared->config);
     for (size_t i = 0; i < CHECKERS; i++)
         for (uint64_t kinds = c->states[i] ? registry[i]->kinds : 0; kinds; kinds &= kinds - 1)
             c->readers[__builtin_ctzll(kinds)] |= (uint8_t)(1u << i);
@@ -125,30 +128,47 @@ struct checkers *checkers_clone(const struct checkers *from) {
     return c;
 }
 
+__attribute__((format(printf, 3, 0))) static void describe(const struct judge *j, struct property *p,
+                                                           const char *format, va_list args) {
+    size_t at = j->event->group ? text_format(p->text, sizeof p->text, "shard %u: ", j->event->group) : 0;
+    text_print(p->text + at, sizeof p->text - at, format, args);
+}
+
 void judge_violate(struct judge *j, size_t property, struct counterpart against, const char *format, ...) {
     struct property *p = &j->properties[property];
-    if (p->verdict != VERDICT_OK) return;
+    if (p->verdict == VERDICT_VIOLATED) return;
     p->verdict = VERDICT_VIOLATED;
     p->event = j->number;
     p->time = j->event->time;
     p->node = j->event->node;
     p->against = against;
-    size_t at = j->event->group ? text_format(p->text, sizeof p->text, "shard %u: ", j->event->group) : 0;
     va_list args;
     va_start(args, format);
-    text_print(p->text + at, sizeof p->text - at, format, args);
+    describe(j, p, format, args);
     va_end(args);
     j->violated = true;
 }
 
+void judge_unknown(struct judge *j, size_t property, const char *format, ...) {
+    struct property *p = &j->properties[property];
+    if (p->verdict != VERDICT_OK) return;
+    p->verdict = VERDICT_UNKNOWN;
+    va_list args;
+    va_start(args, format);
+    describe(j, p, format, args);
+    va_end(args);
+}
+
+void judge_known(struct judge *j, size_t property) {
+    struct property *p = &j->properties[property];
+    if (p->verdict != VERDICT_UNKNOWN) return;
+    p->verdict = VERDICT_OK;
+    *p->text = 0;
+}
+
 static void properties_unknown(struct judge *j, size_t count) {
-    for (size_t k = 0; k < count; k++) {
-        struct property *p = &j->properties[k];
-        if (p->verdict != VERDICT_OK) continue;
-        p->verdict = VERDICT_UNKNOWN;
-        snprintf(p->text, sizeof p->text, "the memory budget of the checkers was spent at event %llu",
-                 (unsigned long long)j->number);
-    }
+    for (size_t k = 0; k < count; k++)
+        judge_unknown(j, k, "the memory budget of the checkers was spent at event %" PRIu64, j->number);
 }
 
 static void on_event(void *context, const qrt_event *e, uint64_t number) {

@@ -1,6 +1,9 @@
 /* The interface of a checker: the properties that it judges, the kinds of event that it wants, and one function that
- * sees them in order. check.c lists all checkers; a new protocol adds its own there. A checker reports only what the
- * events prove: it raises no alarm where a fact is missing, such as the history of an entry known only by its hash. */
+ * sees them in order. check.c lists all checkers; a new protocol adds its own there.
+ *
+ * For each event that a property is about, a checker does one of three things. It counts the event as evidence
+ * (judge_count); it counts it and reports a violation, if the events prove one (judge_violate); or, if a fact is
+ * missing, it makes the property unknown (judge_unknown). It never passes over such an event in silence. */
 #pragma once
 
 #include "check/check.h"
@@ -18,6 +21,12 @@ struct judge {
  * Later violations of the same property are ignored as its consequences. */
 void judge_violate(struct judge *j, size_t property, struct counterpart against, const char *format, ...)
     __attribute__((cold, format(printf, 4, 5)));
+/* Makes a property unknown: the event cannot be judged, for that reason. The first reason stays, and a later violation
+ * still counts. */
+void judge_unknown(struct judge *j, size_t property, const char *format, ...)
+    __attribute__((cold, format(printf, 3, 4)));
+/* Takes judge_unknown back: later events have shown that all events of the property were correct. */
+void judge_known(struct judge *j, size_t property);
 /* Counts one thing that a property has judged, in the unit of its entry. */
 static inline void judge_count(struct judge *j, size_t property) {
     j->properties[property].evidence.judged++;
@@ -52,6 +61,8 @@ struct checker {
     void (*save)(const void *state, struct buffer *out); /* see checkers_save; may be NULL */
 };
 
+/* Whether that checker judges runs of this configuration. */
+bool checker_active(const struct check_config *config, const struct checker *checker);
 /* The state of that checker in this run; NULL: the checker is not active. */
 const void *checkers_state(const struct checkers *c, const struct checker *checker);
 

@@ -41,14 +41,15 @@ struct decision { /* of one node */
 };
 
 struct instance { /* with its first decision */
-    uint64_t value;
+    uint64_t number, value;
     uint16_t node;   /* 0: no node has decided */
     uint32_t latest; /* its newest decision, as position + 1 */
 };
 
 struct group {
-    struct instance *instances;
+    struct instance *instances; /* in the order of their first decisions */
     size_t instance_count, instance_capacity;
+    struct lookup instance_places;
     uint64_t *proposed; /* hashes of values */
     size_t proposed_count, proposed_capacity;
     struct lookup places; /* index of `proposed` */
@@ -82,7 +83,7 @@ static void check_memory(const struct consensus *c, struct judge *j) {
     uint64_t taken = ballots_memory(&c->ballots) + c->decision_capacity * sizeof *c->decisions;
     for (size_t i = 0; i < c->group_count; i++)
         taken += c->groups[i].instance_capacity * sizeof(struct instance) +
-                 (c->groups[i].proposed_capacity + c->groups[i].places.size) * 8;
+                 (c->groups[i].proposed_capacity + c->groups[i].places.size + c->groups[i].instance_places.size) * 8;
     if (taken > c->config->memory) j->spent = true;
 }
 
@@ -106,7 +107,12 @@ static void propose(struct group *g, uint64_t value) {
 static void on_ballot(struct consensus *c, struct judge *j, const qrt_event *e) {
     const struct ballot *b = c->config->fixed_members ? ballots_event(&c->ballots, e) : NULL;
     if (!b) return;
-    group_of(c, e->group)->ballots = true;
+    struct group *g = group_of(c, e->group);
+    if (!g->ballots && g->instance_count) /* only now is it known that decisions need ballots */
+        judge_violate(j, BALLOT_QUORUM, against(KIND(DECIDE), g->instances->node, 0, g->instances->number),
+                      "n%u decided instance %" PRIu64 " before any acceptor had accepted a value", g->instances->node,
+                      g->instances->number);
+    g->ballots = true;
     judge_count(j, BALLOT_QUORUM);
     if (b->split)
         judge_violate(
@@ -165,11 +171,19 @@ static void judge_integrity(struct consensus *c, struct judge *j, struct instanc
     d->incarnation = incarnation;
 }
 
+static struct instance *instance_of(struct group *g, uint64_t number) {
+    uint64_t hash = hash_fold(0, number);
+    for (struct probe p = lookup_probe(&g->instance_places, hash); lookup_next(&p);)
+        if (g->instances[p.place].number == number) return &g->instances[p.place];
+    lookup_add(&g->instance_places, hash, g->instance_count);
+    g->instances = mem_grow(g->instances, &g->instance_capacity, g->instance_count + 1, sizeof *g->instances);
+    g->instances[g->instance_count] = (struct instance){.number = number};
+    return &g->instances[g->instance_count++];
+}
+
 static void on_decide(struct consensus *c, struct judge *j, const qrt_event *e) {
     struct group *g = group_of(c, e->group);
-    g->instances =
-        mem_reach(g->instances, &g->instance_count, &g->instance_capacity, (size_t)e->index + 1, sizeof *g->instances);
-    struct instance *i = &g->instances[e->index];
+    struct instance *i = instance_of(g, e->index);
     judge_count(j, AGREEMENT);
     if (!i->node) {
         judge_among(j, AGREEMENT);
@@ -189,7 +203,7 @@ static void on_decide(struct consensus *c, struct judge *j, const qrt_event *e) 
 
 static void consensus_event(void *state, struct judge *j, const qrt_event *e) {
     struct consensus *c = state;
-    if (j->spent || e->node == 0 || e->node >= QRT_CLIENT || e->index >= BALLOTS_INSTANCE_MAX) return;
+    if (j->spent || e->node == 0 || e->node >= QRT_CLIENT) return;
     if (e->node >= c->member_count)
         c->members = mem_reach(c->members, &c->member_count, &c->member_capacity, e->node + 1u, sizeof *c->members);
     switch (e->kind) {
@@ -224,6 +238,7 @@ static void consensus_destroy(void *state) {
         free(c->groups[i].instances);
         free(c->groups[i].proposed);
         lookup_free(&c->groups[i].places);
+        lookup_free(&c->groups[i].instance_places);
     }
     ballots_free(&c->ballots);
     agreement_free(&c->agreement);
@@ -245,6 +260,7 @@ static void *consensus_clone(const void *state) {
         g->instances = mem_copy_array(g->instances, g->instance_count, &g->instance_capacity, sizeof *g->instances);
         g->proposed = mem_copy_array(g->proposed, g->proposed_count, &g->proposed_capacity, sizeof *g->proposed);
         lookup_clone(&g->places, &g->places);
+        lookup_clone(&g->instance_places, &g->instance_places);
     }
     c->decisions = mem_copy_array(from->decisions, from->decision_count, &c->decision_capacity, sizeof *c->decisions);
     return c;

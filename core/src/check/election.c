@@ -19,10 +19,15 @@ struct epoch_leader {
     uint16_t named_by;
 };
 
+struct leading {
+    uint64_t epoch;
+    bool leads;
+};
+
 struct group {
     struct epoch_leader *epochs; /* ascending */
     size_t epoch_count, epoch_capacity;
-    uint64_t *leading; /* by node: the epoch that it leads, plus 1; 0: it does not lead */
+    struct leading *leading; /* by node */
     size_t leading_count, leading_capacity;
 };
 
@@ -73,7 +78,7 @@ static void epochs_event(void *state, struct judge *j, const qrt_event *e) {
 
 /* ---- one leader at a time ---- */
 
-static uint64_t *leading_of(struct group *g, uint16_t node) {
+static struct leading *leading_of(struct group *g, uint16_t node) {
     g->leading = mem_reach(g->leading, &g->leading_count, &g->leading_capacity, (size_t)node + 1, sizeof *g->leading);
     return &g->leading[node];
 }
@@ -82,16 +87,16 @@ static void on_role(struct election *c, struct judge *j, const qrt_event *e) {
     struct group *g = group_of(c, e->group);
     bool leads = e->detail == QRT_ROLE_LEADER;
     if (leads) judge_count(j, 0);
-    *leading_of(g, e->node) = leads ? e->term + 1 : 0;
+    *leading_of(g, e->node) = (struct leading){e->term, leads};
     for (size_t i = 0; leads && i < g->leading_count; i++)
-        if (i != e->node && g->leading[i])
-            judge_violate(j, 0, against(KIND(ROLE), (uint16_t)i, g->leading[i] - 1, 0),
+        if (i != e->node && g->leading[i].leads)
+            judge_violate(j, 0, against(KIND(ROLE), (uint16_t)i, g->leading[i].epoch, 0),
                           "n%u leads epoch %" PRIu64 " while n%u still leads epoch %" PRIu64, e->node, e->term,
-                          (unsigned)i, g->leading[i] - 1);
+                          (unsigned)i, g->leading[i].epoch);
 }
 
 static void on_gone(struct election *c, uint16_t node) {
-    for (size_t i = 0; i < c->group_count; i++) *leading_of(&c->groups[i], node) = 0;
+    for (size_t i = 0; i < c->group_count; i++) leading_of(&c->groups[i], node)->leads = false;
 }
 
 static void leaders_event(void *state, struct judge *j, const qrt_event *e) {
@@ -139,7 +144,7 @@ static void election_save(const void *state, struct buffer *out) {
         for (size_t k = 0; k < g->epoch_count; k++)
             buffer_printf(out, "%zu %" PRIu64 " %" PRIu64 ",", i, g->epochs[k].epoch, g->epochs[k].leader);
         for (size_t node = 0; node < g->leading_count; node++)
-            if (g->leading[node]) buffer_printf(out, "%zu %zu,", i, node);
+            if (g->leading[node].leads) buffer_printf(out, "%zu %zu,", i, node);
     }
     buffer_printf(out, ";");
 }

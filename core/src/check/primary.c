@@ -11,8 +11,8 @@
  *
  * Why there is no false alarm. A new primary's first acknowledgement covers the whole log that it took over. So an
  * entry that was acknowledged in an earlier epoch and is missing from the newly acknowledged log is lost: its
- * primary can come back only as a backup of this log. Where a log is not known (an entry known only by its hash), no
- * alarm is raised. Acknowledged means the primary's own commit: every message about it, to a client or a backup,
+ * primary can come back only as a backup of this log. Where a log is not known (an entry known only by its hash), the
+ * property is unknown. Acknowledged means the primary's own commit: every message about it, to a client or a backup,
  * leaves later. */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -45,6 +45,7 @@ struct member {
     struct log_place tip;
     uint64_t applied;
     uint32_t incarnation;
+    uint64_t unverified; /* the highest index that it applied without a known acknowledgement; 0: all are known */
 };
 
 struct loss { /* measured */
@@ -61,16 +62,18 @@ struct group {
     size_t ack_count, ack_capacity;
     struct reigns reigns;
     struct loss loss;
-    bool incomplete; /* part of an acknowledged log is not known */
+    uint64_t known_from; /* below this index, part of an acknowledged log is not known */
 };
 
 struct primary {
     struct group *groups; /* by number */
     size_t group_count, group_capacity;
     struct log_budget budget;
+    size_t unverified; /* how many members have such an index */
 };
 
 struct step { /* the event being judged, with its context */
+    struct primary *primary;
     struct judge *judge;
     struct group *group;
     struct member *member;
@@ -200,6 +203,13 @@ static bool acks_reach(struct step *s, uint64_t index) {
     return true;
 }
 
+static void unknown_log(struct step *s, uint64_t index) {
+    judge_unknown(s->judge, NO_ACKNOWLEDGED_LOST,
+                  "no event shows whether the log of n%u, primary of epoch %" PRIu64
+                  ", has the acknowledged entry at index %" PRIu64,
+                  s->event->node, s->event->term, index);
+}
+
 /* Entries after `index` that earlier epochs acknowledged are lost if this primary's log lacks them. */
 static void lose_the_rest(struct step *s, uint64_t index) {
     struct group *g = s->group;
@@ -207,10 +217,20 @@ static void lose_the_rest(struct step *s, uint64_t index) {
         const struct acknowledged a = g->acks[g->ack_count - 1];
         struct log_place place = {g->ack_count, a.record};
         bool older = a.present && a.epoch < s->event->term;
-        if (!older || log_tree_holds(&g->tree, s->member->tip, place) != LOG_HOLDS_NO) return;
+        if (!older) return;
+        enum log_holds holds = log_tree_holds(&g->tree, s->member->tip, place);
+        if (holds == LOG_HOLDS_UNKNOWN && a.promised) unknown_log(s, place.index);
+        if (holds != LOG_HOLDS_NO) return;
         g->ack_count--;
         lose(s, place.index, &a, s->event->term, s->event->node);
     }
+}
+
+/* The acknowledged log is known only from `index` on, so it cannot be compared with earlier promises below that. */
+static void unknown_before(struct step *s, uint64_t index) {
+    struct group *g = s->group;
+    if (g->known_from < index) g->known_from = index;
+    if (index > 1 && g->acks[index - 2].promised) unknown_log(s, index - 1);
 }
 
 static void acknowledge(struct step *s, bool promised) {
@@ -222,7 +242,7 @@ static void acknowledge(struct step *s, bool promised) {
     while (at.index > 0 && acknowledge_one(s, at, promised)) {
         uint32_t parent = log_tree_at(&g->tree, at)->parent;
         if (parent == LOG_TREE_UNKNOWN) {
-            g->incomplete = true;
+            unknown_before(s, at.index);
             break;
         }
         at = (struct log_place){at.index - 1, parent};
@@ -236,6 +256,23 @@ static void on_commit(struct step *s) {
 
 /* ---- applied entries ---- */
 
+/* The node applies an entry of the unknown part of the log. A later entry may still show that it was right. */
+static void apply_unverified(struct step *s) {
+    struct member *m = s->member;
+    s->primary->unverified += !m->unverified;
+    if (m->unverified < s->event->index) m->unverified = s->event->index;
+    judge_unknown(s->judge, BACKUPS_PREFIX,
+                  "n%u applied index %" PRIu64 ", but no event shows which entry a primary acknowledged there",
+                  s->event->node, s->event->index);
+}
+
+/* The hash of an acknowledged entry covers all entries before it. */
+static void apply_verified(struct step *s) {
+    if (!s->member->unverified || s->event->index <= s->member->unverified) return;
+    s->member->unverified = 0;
+    if (--s->primary->unverified == 0) judge_known(s->judge, BACKUPS_PREFIX);
+}
+
 static void on_apply(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
@@ -245,8 +282,11 @@ static void on_apply(struct step *s) {
         judge_violate(s->judge, BACKUPS_PREFIX, against(KIND(APPLY) | KIND(RESTORE) | KIND(START), e->node, 0, 0),
                       "n%u applied index %" PRIu64 " after index %" PRIu64, e->node, e->index, m->applied);
     m->applied = e->index;
-    if (s->group->incomplete) return;
-    if (!log_tree_find(&s->group->tree, e->index, e->value, &place) || !log_tree_at(&s->group->tree, place)->applied)
+    if (log_tree_find(&s->group->tree, e->index, e->value, &place) && log_tree_at(&s->group->tree, place)->applied)
+        apply_verified(s);
+    else if (e->index < s->group->known_from)
+        apply_unverified(s);
+    else
         judge_violate(s->judge, BACKUPS_PREFIX, against(KIND(APPEND), e->node, 0, e->index),
                       "n%u applied an entry at index %" PRIu64 " that no primary acknowledged", e->node, e->index);
 }
@@ -270,7 +310,7 @@ static void primary_event(void *state, struct judge *j, const qrt_event *e) {
     struct primary *c = state;
     if (__builtin_expect(j->spent, 0) || e->node == 0 || e->node >= QRT_CLIENT) return;
     struct group *g = group_of(c, e->group);
-    struct step s = {j, g, member_of(g, e->node), e};
+    struct step s = {c, j, g, member_of(g, e->node), e};
     switch (e->kind) {
     case QRT_KIND_START: on_start(&s); break;
     case QRT_KIND_ROLE: on_role(&s); break;

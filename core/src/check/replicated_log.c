@@ -28,7 +28,7 @@
  *    acknowledgements do not count, and are allowed.
  *  - A restored snapshot is in the machine before it is in the log: the log may live on until it is durable.
  *  - An entry known by its hash alone (its append was lost with the effects of an interrupted step) has no
- *    known history; what would need that history is not judged. */
+ *    known history; a property that needs that history is unknown. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -81,7 +81,7 @@ struct member {
     uint64_t term, commit, applied;
     uint64_t value;     /* prefix hash of the entries that it has applied */
     uint64_t led_term;  /* as a leader: the term in which it was elected */
-    uint64_t vote_term; /* the last vote that it sent; 0: no vote binds it */
+    uint64_t vote_term; /* of the last vote that it sent; 0 with vote_peer 0: no vote binds it */
     /* the index up to which it has promised a leader that its log is durable, and the term of that promise */
     uint64_t acked, acked_term;
     uint64_t ever_acked; /* the highest index that it ever acknowledged, even if truncated since */
@@ -267,14 +267,27 @@ static uint32_t decision_extend(struct group *g, uint16_t node, uint64_t term, s
     return (uint32_t)g->decision_count;
 }
 
+/* Whether the log with which a leader was elected, which ends in `tip`, certainly lacks a committed entry. */
+static bool leader_lacks(struct step *s, uint16_t node, uint64_t term, struct log_place tip, struct log_place entry) {
+    enum log_holds holds = log_tree_holds(&s->group->tree, tip, entry);
+    if (holds == LOG_HOLDS_UNKNOWN)
+        judge_unknown(s->judge, LEADER_COMPLETENESS,
+                      "no event shows whether the log of n%u, leader of term %" PRIu64
+                      ", has the committed entry at index %" PRIu64,
+                      node, term, entry.index);
+    else
+        judge_count(s->judge, LEADER_COMPLETENESS);
+    return holds == LOG_HOLDS_NO;
+}
+
 /* A leader of a higher term must hold the entry even if it was elected before this commit of an older term: the
  * quorum that acknowledged the entry shares a voter with the quorum that elected the leader. */
 static void commit_against_leaders(struct step *s, struct log_place place, uint64_t term) {
     const struct group *g = s->group;
     for (size_t i = g->reigns.count; i-- > 0 && g->reigns.list[i].term > term;) {
         const struct reign *r = &g->reigns.list[i];
-        judge_count(s->judge, LEADER_COMPLETENESS);
-        if (log_tree_holds(&g->tree, r->tip, place) != LOG_HOLDS_NO) continue;
+
+        if (!leader_lacks(s, r->node, r->term, r->tip, place)) continue;
         judge_violate(s->judge, LEADER_COMPLETENESS, against(KIND(ROLE), r->node, r->term, 0),
                       "n%u committed index %" PRIu64 " in term %" PRIu64 ", but n%u was elected leader of term %" PRIu64
                       " without it",
@@ -436,7 +449,14 @@ static void truncate_judge(struct step *s, uint64_t from) {
                       s->event->node, from, m->commit);
         return;
     }
-    if (!log_tree_ancestor(&s->group->tree, m->tip, from, &lowest)) return;
+    if (!log_tree_ancestor(&s->group->tree, m->tip, from, &lowest)) {
+        if (from <= decision_last(s->group)->end.index)
+            judge_unknown(s->judge, COMMITTED_NEVER_TRUNCATED,
+                          "n%u truncated index %" PRIu64
+                          ", and no event shows whether it had the committed entry there",
+                          s->event->node, from);
+        return;
+    }
     if (!log_tree_at(&s->group->tree, lowest)->decided) return;
     const struct decision *d = decision_of(s->group, lowest);
     if (m->term < d->term) return; /* it still follows an older leader: allowed, see above */
@@ -492,12 +512,24 @@ static void append_known(struct step *s, struct log_place place, uint32_t parent
     append_against_others(s, place);
 }
 
+/* The first append shows that the protocol keeps a log, so the commits before it needed one too. */
+static void judge_early_commits(struct step *s) {
+    for (uint16_t node = 1; node < s->group->member_count; node++) {
+        const struct member *m = &s->group->members[node];
+        if (m->commit <= m->tip.index || m->commit <= m->snapshot.index) continue;
+        judge_count(s->judge, COMMIT_IN_LOG);
+        judge_violate(s->judge, COMMIT_IN_LOG, against(KIND(COMMIT), node, 0, m->commit),
+                      "n%u committed up to index %" PRIu64 " before any node had appended an entry", node, m->commit);
+    }
+}
+
 static void on_append(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_tree *tree = &s->group->tree;
     struct log_place place;
     if (e->index == 0) return;
+    if (!s->group->appends) judge_early_commits(s);
     s->group->appends = true;
     judge_count(s->judge, LOG_MATCHING);
     if (member_leads(m)) judge_count(s->judge, LEADER_APPEND_ONLY);
@@ -590,8 +622,8 @@ static void elect_complete(struct step *s, struct log_place tip) {
     const struct decision *d = decision_last(g);
     while (d > g->decisions && d->term >= s->event->term) d--;
     if (!d->end.index) return; /* nothing was committed before */
-    judge_count(s->judge, LEADER_COMPLETENESS);
-    if (log_tree_holds(&g->tree, tip, d->end) != LOG_HOLDS_NO) return;
+
+    if (!leader_lacks(s, s->event->node, s->event->term, tip, d->end)) return;
     struct log_place common;
     uint64_t missing = d->end.index;
     if (log_tree_meet(&g->tree, tip, d->end, &common)) missing = common.index + 1;
@@ -649,16 +681,26 @@ static void on_role(struct step *s) {
     if (!led) elect(s);
 }
 
+static bool has_voted(const struct member *m) {
+    return m->vote_term || m->vote_peer;
+}
+
 static void on_vote(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     judge_count(s->judge, DURABILITY);
     if (m->forgot) promise_broken(s, "voted");
-    if (m->vote_term == e->term && m->vote_peer != e->peer && e->term)
+    if (e->detail && !e->term) return; /* a vote on a transaction */
+    if (has_voted(m) && m->vote_term == e->term && m->vote_peer != e->peer)
         judge_violate(s->judge, DURABILITY,
                       (struct counterpart){.kinds = KIND(VOTE), .node = e->node, .term = e->term, .peer = m->vote_peer},
                       "n%u voted for n%u and for n%u in term %" PRIu64, e->node, m->vote_peer, e->peer, e->term);
-    if (e->term < m->vote_term) return;
+    if (e->term < m->vote_term) {
+        judge_unknown(s->judge, DURABILITY,
+                      "n%u voted in term %" PRIu64 " after term %" PRIu64 ", and only its last vote is remembered",
+                      e->node, e->term, m->vote_term);
+        return;
+    }
     m->vote_term = e->term;
     m->vote_peer = e->peer;
 }
@@ -694,7 +736,7 @@ static void on_caught_up(struct step *s) {
 static void start_votes(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
-    if (!m->vote_term || e->term > m->vote_term || (e->term == m->vote_term && e->peer == m->vote_peer)) return;
+    if (!has_voted(m) || e->term > m->vote_term || (e->term == m->vote_term && e->peer == m->vote_peer)) return;
     m->forgot = FORGOT_VOTE;
     m->forgot_term = m->vote_term;
     m->forgot_peer = m->vote_peer;
@@ -709,7 +751,13 @@ static void start_log(struct step *s, struct log_place tip) {
     bool known = log_replace(s, tip);
     if (m->acked == promised) return;
     if (tip.index > m->acked && s->event->term > m->acked_term) return;
-    if (!known && tip.index >= promised) return;
+    if (!known && tip.index >= promised) {
+        judge_unknown(s->judge, DURABILITY,
+                      "n%u restarted, and no event shows whether its log has the entries that it acknowledged, up to "
+                      "index %" PRIu64,
+                      s->event->node, promised);
+        return;
+    }
     m->forgot = FORGOT_LOG;
     m->forgot_term = m->acked_term;
     m->forgot_index = promised;

@@ -327,7 +327,13 @@ static void on_recovered(struct versioned *c, struct judge *j, const qrt_event *
 
 static void versioned_event(void *state, struct judge *j, const qrt_event *e) {
     struct versioned *c = state;
-    if (j->spent || e->node == 0 || e->node > NODES_MAX) return;
+    if (j->spent || e->node == 0) return;
+    if (e->node > NODES_MAX) {
+        for (size_t p = 0; p < PROPERTIES && e->kind == QRT_KIND_VERSION; p++)
+            judge_unknown(j, p, "n%u has versions, but the checker follows only the first %d nodes", e->node,
+                          NODES_MAX);
+        return;
+    }
     switch (e->kind == QRT_KIND_VERSION ? e->detail : 0) {
     case 0: on_start(c, j, e); break;
     case VERSION_WRITTEN:
