@@ -354,8 +354,8 @@ QRT_API qrt_status qrt_cluster_check(qrt_cluster *c, double seconds, size_t memo
 /* The report of the last complete check:
  *   {"verdict","hash","events","time","properties":[{"name","says","verdict","text","event","time","node",
  *    "judged" (how much; 0: nothing),"evidence" (the same in words)}],"not_judged":{name: reason},"raised":[nodes],
- *    "consistency":{"of":"logs"|"decisions","share","first_inconsistent"},"consensus":{"at"},"history":{..},
- *    "counts":{..},
+ *    "why_raised","consistency":{"of":"logs"|"decisions","share","first_inconsistent"},"consensus":{"at"},
+ *    "history":{..},"counts":{..},
  *    "availability":{"time","operations","fail_over","predicted","failures","mttf","mttr","detect","text"} or null}
  *   Atomic commit: "transactions":{"begun","committed","aborted","undecided","times_blocked","blocked":[as in
  *     qrt_cluster_transaction]}.

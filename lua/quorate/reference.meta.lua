@@ -307,6 +307,7 @@
 ---@field violations quorate.Property[]
 ---@field not_judged table<string, string> the properties that are left out of the verdict, each with the reason
 ---@field raised integer[] the nodes that died of an exception
+---@field why_raised string one such exception
 ---@field verdicts table<string, string>
 ---@field consistency table
 ---@field consensus table
@@ -452,6 +453,8 @@
 ---@field of number
 ---@field ok boolean
 ---@field hints table
+---@field raised integer[]?
+---@field why_raised string?
 ---@field not_judged table<string, string>
 ---@field properties table[]
 ---@field to_json fun(self): string

@@ -457,9 +457,11 @@ static json_t *failure_part(const struct failure *f) {
     json_t *names = json_array();
     for (size_t i = 0; i < f->result.property_count; i++)
         json_array_append_new(names, json_string(f->result.properties[i]));
-    return json_pack("{s:I, s:o, s:I, s:I, s:o, s:b}", "seed", (json_int_t)f->seed, "properties", names, "violated",
-                     (json_int_t)f->result.violated, "time", (json_int_t)f->result.violated_at, "text",
-                     words_value(f->result.text), "differed", f->differed);
+    json_t *part = json_pack("{s:I, s:o, s:I, s:I, s:o, s:b}", "seed", (json_int_t)f->seed, "properties", names,
+                             "violated", (json_int_t)f->result.violated, "time", (json_int_t)f->result.violated_at,
+                             "text", words_value(f->result.text), "differed", f->differed);
+    add_raised(part, f->result.raisers, f->result.why_raised);
+    return part;
 }
 
 const char *campaign_part(struct campaign *c) {
@@ -502,6 +504,20 @@ static bool add_row(struct campaign *c, json_t *given, const size_t *slots, size
     return true;
 }
 
+static bool read_raised(json_t *given, struct run_result *r) {
+    json_t *nodes, *node;
+    const char *why;
+    size_t i;
+    if (json_unpack(given, "{s:o, s:s}", "raised", &nodes, "why_raised", &why)) return false;
+    text_format(r->why_raised, sizeof r->why_raised, "%s", why);
+    json_array_foreach(nodes, i, node) {
+        json_int_t bit = json_integer_value(node) - 1;
+        if (bit < 0 || bit >= SIM_NODES_MAX) return false;
+        r->raisers[bit / 64] |= UINT64_C(1) << bit % 64;
+    }
+    return true;
+}
+
 static bool add_failure(struct campaign *c, json_t *given) {
     json_int_t seed, violated, time;
     json_t *names, *name;
@@ -520,6 +536,7 @@ static bool add_failure(struct campaign *c, json_t *given) {
         r.properties[r.property_count++] = json_string_value(name);
     }
     text_format(r.text, sizeof r.text, "%s", text);
+    if (!read_raised(given, &r)) return false;
     struct run_spec spec;
     spec_draw(&spec, &c->request, (uint64_t)seed);
     r.broken = assumption_broken(&spec.plan, c->request.protocol->model);
@@ -571,6 +588,7 @@ static json_t *failure_value(const struct campaign *c, const struct failure *f) 
     json_t *run = text_to_json(f->run_file, strlen(f->run_file), 0, NULL);
     json_t *root = json_pack("{s:I, s:o, s:f, s:o, s:o}", "seed", (json_int_t)f->seed, "properties", names, "time",
                              (double)f->result.violated_at / 1e9, "text", words_value(f->result.text), "run", run);
+    add_raised(root, f->result.raisers, f->result.why_raised);
     if (f->saved) {
         char *path = save_path(&c->save, f->seed);
         json_object_set_new(root, "file", words_value(path));

@@ -33,7 +33,8 @@ struct grade {
     int64_t first, step; /* of the seeds' numbers */
     struct row rows[ROWS_MAX];
     size_t count;
-    bool passive; /* the protocol takes no proposals */
+    bool passive;   /* the protocol takes no proposals */
+    json_t *raised; /* the fields of add_raised, in the first seed that violates no-exception; or NULL */
     char hints[HINTS_MAX][PROPERTY_TEXT_MAX];
     size_t hint_count;
     char unloaded[PROPERTY_TEXT_MAX]; /* why there is nothing to run */
@@ -165,6 +166,7 @@ struct grade *grade_new(json_t *given, const struct protocol *own, uint64_t even
 }
 
 void grade_free(struct grade *g) {
+    if (g) json_decref(g->raised);
     free(g);
 }
 
@@ -208,6 +210,13 @@ static void violate(struct row *row, uint64_t place, const char *text) {
     text_format(row->text, sizeof row->text, "%s", text);
 }
 
+/* Call it before violate(). raised: borrowed. */
+static void keep_raised(struct grade *g, const struct row *row, uint64_t place, json_t *raised) {
+    if (strcmp(row->name, "no-exception") || place >= row->first) return;
+    json_decref(g->raised);
+    g->raised = json_incref(raised);
+}
+
 static bool could_violate(const struct run_result *s, const char *name) {
     uint64_t acts = checkers_acts(name);
     if (acts) return s->kinds & acts;
@@ -230,6 +239,10 @@ void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
         bool possible = could_violate(s, name), unknown = s->unknown >> i & 1;
         if (possible || !unknown || checkers_acts(name)) total_enter(&row->total, s, i, place);
         if (violated) {
+            json_t *raised = json_object();
+            add_raised(raised, s->raisers, s->why_raised);
+            keep_raised(g, row, place, raised);
+            json_decref(raised);
             violate(row, place, runner_text(r, i));
         } else if (possible && unknown) {
             row->seeds++;
@@ -266,7 +279,8 @@ json_t *grade_part(const struct grade *g) {
                                               r->first == UINT64_MAX ? (json_int_t)-1 : (json_int_t)r->first,
                                               words_value(r->text), total_part(&r->total)));
     }
-    return json_pack("{s:o, s:b, s:o}", "late", words_value(g->late), "passive", g->passive, "rows", rows);
+    return json_pack("{s:o, s:b, s:o, s:O*}", "late", words_value(g->late), "passive", g->passive, "rows", rows,
+                     "raised", g->raised);
 }
 
 bool grade_add(struct grade *g, json_t *part) {
@@ -284,6 +298,7 @@ bool grade_add(struct grade *g, json_t *part) {
         if (!row || !total_add(&row->total, total)) return false;
         row->held += (uint64_t)held;
         if (first >= 0) {
+            keep_raised(g, row, (uint64_t)first, json_object_get(part, "raised"));
             violate(row, (uint64_t)first, text);
             seeds--;
         }
@@ -349,7 +364,10 @@ json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, doub
     }
     for (size_t i = 0; i < g->hint_count; i++) json_array_append_new(hints, words_value(g->hints[i]));
     if (*g->late) json_array_append_new(hints, words_value(g->late));
-    return json_pack("{s:o, s:I, s:I, s:f, s:f, s:f, s:b, s:o, s:o, s:O}", "name", words_value(g->name), "seeds",
-                     (json_int_t)seeds, "events", (json_int_t)events, "seconds", seconds, "points", points, "of", of,
-                     "ok", ok, "properties", properties, "hints", hints, "not_judged", left_out);
+    json_t *value =
+        json_pack("{s:o, s:I, s:I, s:f, s:f, s:f, s:b, s:o, s:o, s:O}", "name", words_value(g->name), "seeds",
+                  (json_int_t)seeds, "events", (json_int_t)events, "seconds", seconds, "points", points, "of", of, "ok",
+                  ok, "properties", properties, "hints", hints, "not_judged", left_out);
+    if (g->raised) json_object_update(value, g->raised);
+    return value;
 }

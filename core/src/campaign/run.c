@@ -451,6 +451,8 @@ static void look_at_work(struct runner *r) {
 static void judge_own(struct runner *r, struct runtime_counts *n) {
     struct error e;
     n->why_raised[strcspn(n->why_raised, "\n")] = 0; /* where a traceback begins */
+    memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
+    text_format(r->result.why_raised, sizeof r->result.why_raised, "%s", n->why_raised);
     look_at_work(r);
     if (r->passive) runner_judge(r, "progress", NULL, &e);
     runner_judge(r, "no-exception", n->raised ? n->why_raised : NULL, &e);

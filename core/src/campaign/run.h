@@ -106,6 +106,8 @@ struct run_result {
     int64_t violated_at;          /* when */
     char text[PROPERTY_TEXT_MAX]; /* of the first */
     char why_unknown[RUN_PROPERTIES_MAX][PROPERTY_TEXT_MAX];
+    uint64_t raisers[SIM_NODE_WORDS]; /* as in struct runtime_counts */
+    char why_raised[PROPERTY_TEXT_MAX];
     uint64_t sometimes;              /* bit per coverage condition */
     struct broken_assumption broken; /* what its plan does beyond the protocol's fault model */
     bool probed;                     /* progress was demanded */

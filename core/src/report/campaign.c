@@ -25,6 +25,7 @@ void write_violation(struct sheet *s, const json_t *r) {
     json_array_foreach(json_object_get(r, "properties"), i, name)
         buffer_printf(&how, "%s%s", i ? ", " : "violates ", text_of(name));
     write_failure(s, r, buffer_text(&how));
+    write_raised(s, r);
     buffer_free(&how);
 }
 

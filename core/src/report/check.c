@@ -6,6 +6,8 @@
 #include "report/report.h"
 #include "report/words.h"
 
+enum { RAISED_NAMED = 10 }; /* nodes; more are counted */
+
 void write_property(struct sheet *s, const json_t *r) {
     const char *text = has(r, "text") ? text_at(r, "text") : text_at(r, "says"), *evidence = text_at(r, "evidence");
     bool earned = *evidence && !strcmp(text_at(r, "verdict"), "ok");
@@ -27,6 +29,19 @@ void write_not_judged(struct sheet *s, const json_t *r) {
     const char **names = names_of(reasons);
     for (size_t i = 0; names[i]; i++) sheet_line(s, "%s is not judged: %s", names[i], text_at(reasons, names[i]));
     free(names);
+}
+
+void write_raised(struct sheet *s, const json_t *r) {
+    const json_t *nodes = json_object_get(r, "raised");
+    size_t count = json_array_size(nodes);
+    struct buffer names = {0};
+    if (!count) return;
+    for (size_t i = 0; i < count && i < RAISED_NAMED; i++)
+        buffer_printf(&names, "%sn%lld", i ? ", " : "", json_integer_value(json_array_get(nodes, i)));
+    if (count > RAISED_NAMED) buffer_printf(&names, " and %zu more", count - RAISED_NAMED);
+    sheet_line(s, "%s died of an exception%s %s", buffer_text(&names), count > 1 ? ", such as:" : ":",
+               text_at(r, "why_raised"));
+    buffer_free(&names);
 }
 
 /* A terminal has no room for the rules beside the evidence, so it shows only those that are violated. */
@@ -77,6 +92,7 @@ void write_check(struct sheet *s, const json_t *r) {
     json_t *note;
     write_properties(s, json_object_get(r, "properties"));
     write_not_judged(s, r);
+    write_raised(s, r);
     json_array_foreach(json_object_get(r, "notes"), i, note) sheet_line(s, "%s", text_of(note));
     sheet_line(s, "%s", text_at(json_object_get(r, "availability"), "text"));
     write_figures(s, r);

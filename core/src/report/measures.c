@@ -29,6 +29,7 @@ void write_grade(struct sheet *s, const json_t *r) {
     }
     sheet_table_end(s, true);
     write_not_judged(s, r);
+    write_raised(s, r);
     /* The timing comes last, because the lines before it are the same in every run. */
     sheet_line(s, "%lld events in %s", whole_at(r, "events"), seconds_words(real_at(r, "seconds")).text);
 }

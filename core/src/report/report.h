@@ -11,7 +11,7 @@ qrt_status report_write(const char *kind, const char *json, struct sheet *s, str
 struct json_t;
 typedef void report_writer(struct sheet *s, const struct json_t *report);
 report_writer write_committed, write_elected, write_transaction, write_ballot, write_ill, write_load; /* outcomes.c */
-report_writer write_check, write_property, write_history, write_not_judged;                           /* check.c */
+report_writer write_check, write_property, write_history, write_not_judged, write_raised;             /* check.c */
 report_writer write_status, write_node_status, write_busiest;                                         /* status.c */
 report_writer write_campaign, write_violation;                                                        /* campaign.c */
 report_writer write_exploration;                          /* exploration.c */

@@ -55,6 +55,8 @@ qrt_status life_begin(struct life *n, uint8_t how) {
 void life_died(struct life *n, qrt_status why, const char *text) {
     if (why == QRT_OK) return;
     n->death = why;
+    uint16_t node = n->host->config.node;
+    if (why == QRT_ESCRIPT) n->counts->raisers[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
     if (why == QRT_ESCRIPT && !*n->counts->why_raised)
         text_format(n->counts->why_raised, sizeof n->counts->why_raised, "%s", text);
     snprintf(n->death_text, sizeof n->death_text, "%s", text);

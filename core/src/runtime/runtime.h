@@ -71,7 +71,8 @@ void tickets_free(struct tickets *t);
 struct runtime_counts {
     uint64_t delivered, dropped, duplicated, corrupted, lied, reordered, crashes, restarts, pauses, wipes, raised;
     uint64_t faults;
-    char why_raised[256]; /* the first time */
+    uint64_t raisers[SIM_NODE_WORDS]; /* bit i - 1: node i has died of an exception */
+    char why_raised[256];             /* the first time */
     /* Live: directives that were carried out more than 0.1 s after their time, and crashes and pauses that were left out. */
     uint64_t late, left_out;
     int64_t late_most; /* the longest delay in ns, with its verb and node (0: more than one) */

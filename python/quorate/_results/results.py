@@ -52,7 +52,7 @@ class CheckResult(Report, kind="check"):
     `availability` has the share of the time and of operations, and the prediction for independent failures.
     `assumption`, for a live protocol that needs a bound on delays, has the first assumption that was broken
     (assumes, broken_by, time, text). `not_judged` has the properties that are left out of the verdict, each
-    with the reason. `raised` has the nodes that died of an exception.
+    with the reason. `raised` has the nodes that died of an exception, and `why_raised` one such exception.
     """
 
     verdict: str
@@ -71,6 +71,7 @@ class CheckResult(Report, kind="check"):
     notes: Sequence[str] = ()  # remarks, such as a broken assumption or a plan that started late
     not_judged: Mapping[str, str] = field(default_factory=dict)
     raised: Sequence[int] = ()
+    why_raised: str = ""
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CheckResult:

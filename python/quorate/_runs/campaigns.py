@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -49,7 +49,8 @@ class Violation(Report, kind="violation"):
     """A seed that violated properties.
 
     `properties` are their names, `time` is when, and `run` is the run as data for :func:`replay`. `file` is
-    the run file, if the campaign has saved one.
+    the run file, if the campaign has saved one. `raised` has the nodes that died of an exception, and
+    `why_raised` one such exception.
 
     If the plan went beyond the protocol's fault model, `assumption` has the first assumption that it broke:
     assumes, broken_by (a verb) and time (s).
@@ -61,6 +62,8 @@ class Violation(Report, kind="violation"):
     run: Run = field(repr=False)
     assumption: Mapping[str, Any] | None = None
     file: str | None = None
+    raised: Sequence[int] = ()
+    why_raised: str = ""
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Violation:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import redirect_stdout
 from dataclasses import asdict, dataclass, field
@@ -54,6 +54,8 @@ class Grade(Report, kind="grade"):
     ``grade["agreement"]`` gives the :class:`Points` for one property. `ok` is true if nothing was violated,
     every seed has run and every event could be judged. `hints` lists names that may be misspelt, and why a
     file could not be loaded. `not_judged` has the properties that the checkers leave out, with the reasons.
+    `raised` has the nodes that died of an exception in the first seed that violates no-exception, and
+    `why_raised` one such exception.
     """
 
     name: str
@@ -65,7 +67,9 @@ class Grade(Report, kind="grade"):
     of: float = 0.0
     ok: bool = False
     hints: tuple[str, ...] = ()
-    not_judged: Mapping[str, str] = field(default_factory=dict)
+    not_judged: Mapping[str, str] = field(default_factory=dict, hash=False)
+    raised: Sequence[int] = field(default=(), hash=False)
+    why_raised: str = ""
 
     def __getitem__(self, name: str) -> Points:
         for p in self.properties:

@@ -1,6 +1,10 @@
 /* See evidence.h. */
 #include "cluster/json/evidence.h"
 
+#include <string.h>
+
+#include "cluster/json/values.h"
+
 void add_evidence(json_t *property, struct evidence e) {
     json_object_set_new(property, "judged", json_integer((json_int_t)e.judged));
     json_object_set_new(property, "evidence", json_string(evidence_words(e).text));
@@ -22,4 +26,12 @@ struct evidence history_evidence(const struct history *h, enum verdict verdict) 
         e.judged += op->outcome == HISTORY_OK && op->function != HISTORY_SCAN && !stale;
     }
     return e;
+}
+
+void add_raised(json_t *report, const uint64_t raisers[SIM_NODE_WORDS], const char *why) {
+    json_t *nodes = json_array();
+    for (int i = 0; i < SIM_NODES_MAX; i++)
+        if (raisers[i / 64] >> i % 64 & 1) json_array_append_new(nodes, json_integer(i + 1));
+    json_object_set_new(report, "raised", nodes);
+    json_object_set_new(report, "why_raised", text_value(bytes_of(why, strcspn(why, "\n"))));
 }

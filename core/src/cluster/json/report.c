@@ -242,6 +242,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (say_missed(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     json_object_set_new(root, "notes", notes);
+    add_raised(root, counts.raisers, counts.why_raised);
     json_object_set_new(root, "not_judged", left_out_value(c->checkers));
     json_t *transactions = report_transactions(c);
     if (transactions) json_object_set_new(root, "transactions", transactions);
