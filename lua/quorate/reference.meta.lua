@@ -305,10 +305,10 @@
 ---@field time number
 ---@field properties quorate.Property[]
 ---@field violations quorate.Property[]
----@field not_judged table<string, string> the properties that are left out of the verdict, each with the reason
----@field raised integer[] the nodes that died of an exception
----@field why_raised string one such exception
 ---@field verdicts table<string, string>
+---@field not_judged table<string, string>
+---@field raised integer[]
+---@field why_raised string
 ---@field consistency table
 ---@field consensus table
 ---@field history table
@@ -323,8 +323,8 @@
 ---@field name string
 ---@field says string
 ---@field verdict string
----@field judged integer how much it judged; with 0, "ok" means that there was nothing to judge
----@field evidence string the same in words: "412 decisions in 97 instances"
+---@field judged integer
+---@field evidence string
 ---@field text string
 ---@field event integer
 ---@field time number
@@ -420,10 +420,10 @@
 ---@field violations table[]
 ---@field stuck table[]
 ---@field properties table
----@field judged table<string, integer> how much each property judged
----@field evidence table<string, string> the same in words
----@field why_unknown table<string, string> the reason for each property that is unknown in some seed
----@field not_judged table<string, string> the properties that are left out, each with the reason
+---@field judged table<string, integer>
+---@field evidence table<string, string>
+---@field why_unknown table<string, string>
+---@field not_judged table<string, string>
 ---@field sometimes table
 ---@field events integer
 ---@field seconds number
@@ -453,10 +453,10 @@
 ---@field of number
 ---@field ok boolean
 ---@field hints table
+---@field properties table[]
+---@field not_judged table<string, string>
 ---@field raised integer[]?
 ---@field why_raised string?
----@field not_judged table<string, string>
----@field properties table[]
 ---@field to_json fun(self): string
 
 ---@class quorate.CaptureReplay

@@ -141,7 +141,8 @@ static void test_atomic_sees_a_trivial_abort(void **unused) {
     }
 }
 
-/* What is not known raises no alarm: a transaction whose beginning was not seen, votes of an election, other transactions. */
+/* What is not known raises no alarm: a transaction whose beginning was not seen, votes of an election, other
+ * transactions. */
 static void test_atomic_is_silent_about_what_it_does_not_know(void **unused) {
     (void)unused;
     struct run r = run_new(0);

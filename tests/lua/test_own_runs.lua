@@ -107,4 +107,25 @@ function TestOwnRuns:test_what_nodes_hold()
    lu.assertTrue(at >= 0 and at < 1 and #ring:points() > 3)
 end
 
+function TestOwnRuns.test_a_verdict_has_its_evidence()
+   local Decides = { name = "Decides", fault_model = { crashes = "0" } }
+   function Decides:on_propose(value, ticket)
+      self:decide(self.id << 40 | ticket, value)
+      self:reply(ticket, value)
+   end
+   local c <close> = q.cluster { protocol = Decides, nodes = 3 }
+   assert(c:propose("a", { node = 1 }))
+   local result = c:check()
+   lu.assertEquals({ result.properties[1].judged, result.properties[1].evidence }, { 1, "1 decision in 1 instance" })
+   lu.assertEquals({ result.ok, result.raised, result.not_judged }, { true, {}, {} })
+   lu.assertStrContains(tostring(result), "ballot-quorum  nothing to judge")
+   local found = assert(q.campaign { protocol = Decides, seeds = 2, events = 200 })
+   lu.assertTrue(found.ok)
+   lu.assertEquals(found.evidence.agreement, found.judged.agreement .. " decisions in 2 seeds")
+   Decides.judged_by = "atomic-commit"
+   found = assert(q.campaign { protocol = Decides, seeds = 2, events = 200 })
+   lu.assertFalse(found.ok)
+   lu.assertStrContains(found.why_unknown.atomicity, "outcome=1")
+end
+
 os.exit(lu.LuaUnit.run())

@@ -415,7 +415,8 @@ static void judge_convergence(struct runner *r) {
     if (!r->result.probed || !versioned_counts_of(r->cluster->checkers, &n)) return;
     text_format(text, sizeof text, "the replicas of %llu keys still differ, long after all failures were healed",
                 (unsigned long long)n.differing);
-    judge(r, CONVERGENCE, n.differing ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text, once(true));
+    judge(r, CONVERGENCE, n.differing ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), text,
+          (struct evidence){n.keys, CONVERGENCE_UNIT});
 }
 
 static void judge_transactions(struct runner *r) {

@@ -68,8 +68,8 @@ struct atomic {
     uint16_t stride, member_count;
     bool shares_decisions, shares_votes; /* another checker judges those that are not about a transaction */
     bool votes;                          /* the protocol notes them */
-    uint64_t
-        unvoted; /* position + 1 of the first transaction that committed before any vote was noted; 0: no transaction did */
+    /* The first transaction that committed before any vote was noted, as position + 1; 0: no transaction did. */
+    uint64_t unvoted;
     uint64_t last_failure; /* number of the last event that was a failure or a timeout */
     uint64_t limit;
     struct atomic_counts counts;
@@ -213,11 +213,12 @@ static void judge_same_decision(struct step *s) {
 }
 
 static void unknown_participants(struct step *s, size_t property, const struct seen *t) {
-    judge_unknown(s->judge, property,
-                  "transaction n%u:%" PRIu64
-                  " was %s, but its participants are not known: note their number when it begins, "
-                  "as the term of a state event with detail %d",
-                  node_of(t->id), sequence_of(t->id), did(property == COMMIT_VALIDITY ? 1 : 2), QRT_TRANSACTION_BEGUN);
+    judge_unknown(
+        s->judge, property,
+        "transaction n%u:%" PRIu64
+        " was %s, but its participants are not known: it began in an earlier run, or no event gave their number. In "
+        "your own protocol, note it as the term of a state event with detail %d",
+        node_of(t->id), sequence_of(t->id), did(property == COMMIT_VALIDITY ? 1 : 2), QRT_TRANSACTION_BEGUN);
 }
 
 static void judge_commit(struct step *s) {

@@ -418,6 +418,7 @@ bool versioned_counts_of(const struct checkers *checkers, struct versioned_count
     if (!c) return false;
     *n = (struct versioned_counts){.differing = c->differing};
     count_requests(c, n);
+    for (uint32_t i = 1; i <= c->keys.count; i++) n->keys += ((const struct key *)item_at(&c->keys, i))->copies != 0;
     for (uint32_t i = 1; i <= c->copies.count; i++) {
         const struct copy *p = item_at(&c->copies, i);
         n->hints += p->hash && p->hint;

@@ -5,8 +5,10 @@
 
 #define CONVERGENCE "convergence"
 #define CONVERGENCE_SAYS "all replicas of a key have the same versions, and no hint is left"
+#define CONVERGENCE_UNIT "key(s)"
 
 struct versioned_counts {
+    uint64_t keys; /* of which a replica has had a copy */
     uint64_t acknowledged;
     uint64_t discarded;         /* of these: merge=last preferred a concurrent write */
     uint64_t lost;              /* of these: with all disks that held them */

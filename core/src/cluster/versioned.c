@@ -1,6 +1,7 @@
 #include "cluster/versioned.h"
 
 #include "check/versioned.h"
+#include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "protocol/version_request.h"
 #include "protocol/version_set.h"
@@ -69,8 +70,9 @@ void versioned_report(const struct cluster *c, json_t *report) {
                                   (json_int_t)n.differing, "hints", (json_int_t)n.hints, "tombstones",
                                   (json_int_t)n.tombstones));
     if (n.differing) return;
-    json_array_append_new(json_object_get(report, "properties"),
-                          json_pack("{s:s, s:s, s:s, s:s, s:n, s:n, s:i}", "name", CONVERGENCE, "says",
-                                    CONVERGENCE_SAYS, "verdict", verdict_name(VERDICT_OK), "text", "", "event", "time",
-                                    "node", 0));
+    json_t *convergence =
+        json_pack("{s:s, s:s, s:s, s:s, s:n, s:n, s:i}", "name", CONVERGENCE, "says", CONVERGENCE_SAYS, "verdict",
+                  verdict_name(VERDICT_OK), "text", "", "event", "time", "node", 0);
+    add_evidence(convergence, (struct evidence){n.keys, CONVERGENCE_UNIT});
+    json_array_append_new(json_object_get(report, "properties"), convergence);
 }
