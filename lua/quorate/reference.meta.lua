@@ -306,6 +306,9 @@
 ---@field properties quorate.Property[]
 ---@field violations quorate.Property[]
 ---@field verdicts table<string, string>
+---@field not_judged table<string, string>
+---@field raised integer[]
+---@field why_raised string
 ---@field consistency table
 ---@field consensus table
 ---@field history table
@@ -320,6 +323,8 @@
 ---@field name string
 ---@field says string
 ---@field verdict string
+---@field judged integer
+---@field evidence string
 ---@field text string
 ---@field event integer
 ---@field time number
@@ -415,6 +420,10 @@
 ---@field violations table[]
 ---@field stuck table[]
 ---@field properties table
+---@field judged table<string, integer>
+---@field evidence table<string, string>
+---@field why_unknown table<string, string>
+---@field not_judged table<string, string>
 ---@field sometimes table
 ---@field events integer
 ---@field seconds number
@@ -445,6 +454,9 @@
 ---@field ok boolean
 ---@field hints table
 ---@field properties table[]
+---@field not_judged table<string, string>
+---@field raised integer[]?
+---@field why_raised string?
 ---@field to_json fun(self): string
 
 ---@class quorate.CaptureReplay
