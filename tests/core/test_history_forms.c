@@ -339,7 +339,7 @@ static void test_forms_of_columns(void **state) {
          "0,invoke,read,a,\n0,ok,read,a,1",
          "line 2: the column shelf is not known, and could say which register"},
         {"two answers", "process,type,f,value,result\n0,invoke,read,,\n0,ok,read,1,2",
-         "line 3, column 65: what did this read return?"});
+         "line 3, column 13: what did this read return?"});
 }
 
 /* Operations with both of their ends on a line: porcupine's, and those of most test programs. */
@@ -365,7 +365,7 @@ static void test_forms_of_whole_operations(void **state) {
          "[0,-1] 0 write -- -- 1 -- unknown unknown\n[2,-1] 1 write -- -- 2 -- pending ok\n[3,4] 2 write -- -- 3 -- "
          "failed failed\n"},
         {"an end before its start", "client,op,value,start,end\n0,write,2,4,3\n",
-         "line 2, column 61: this operation ends before"},
+         "line 2, column 13: this operation ends before"},
         {"no end at all", "{\"op\": \"write\", \"value\": 1, \"start\": 1, \"took\": 2}",
          "line 1, column 1: these operations have a start, but"});
 }

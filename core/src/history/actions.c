@@ -53,17 +53,34 @@ bool history_action_next(struct edn_reader *actions, struct edn_form *three) {
     return true;
 }
 
-/* Which version a read has seen is known once it is answered. */
+/* An action of a single operation, whose key and value may be forms of EDN. flag: that of the value. */
+static void print_single(struct buffer *out, const char *function, const struct history_operation *op,
+                         struct bytes value, enum history_flag flag) {
+    buffer_printf(out, "%s[:%s ", out->size ? " " : "[", function);
+    op->flags &HISTORY_KEY ? buffer_append(out, op->key.data, op->key.size) : print_text(out, op->key);
+    buffer_append(out, " ", 1);
+    op->flags &flag &&value.data ? buffer_append(out, value.data, value.size) : print_text(out, value);
+    buffer_append(out, "]", 1);
+}
+
+/* Which version a read has seen is known once it is answered. False: the operation is not a get, put or cas. */
 static bool print_actions(const struct history_operation *op, struct buffer *out) {
-    bool answered = op->outcome == HISTORY_OK, other = answered && op->status == QRT_ECAS;
+    bool answered = op->outcome == HISTORY_OK, other = answered && op->status != QRT_OK;
     struct bytes found = answered ? op->result : (struct bytes){0};
     buffer_clear(out);
+    if (!op->key.data) return op->function == HISTORY_READ && op->outcome == HISTORY_UNKNOWN; /* invoked with nil */
     switch (op->function) {
-    case HISTORY_GET: history_print_action(out, "r", op->key, found); break;
-    case HISTORY_PUT: history_print_action(out, "w", op->key, op->value); break;
+    case HISTORY_READ:
+    case HISTORY_GET:
+        if (op->function == HISTORY_READ && !found.data && op->status == QRT_OK) return true; /* nil tells nothing */
+        print_single(out, "r", op, found, HISTORY_RESULT);
+        break;
+    case HISTORY_WRITE:
+    case HISTORY_PUT: print_single(out, "w", op, op->value, HISTORY_VALUE); break;
     case HISTORY_CAS:
-        history_print_action(out, "r", op->key, other ? found : op->expected);
-        if (!other) history_print_action(out, "w", op->key, op->value);
+        if (other && !found.size) found = (struct bytes){0};
+        print_single(out, "r", op, other ? found : op->expected, other ? HISTORY_RESULT : HISTORY_EXPECTED);
+        if (!other) print_single(out, "w", op, op->value, HISTORY_VALUE);
         break;
     default: return false;
     }
@@ -71,13 +88,42 @@ static bool print_actions(const struct history_operation *op, struct buffer *out
     return true;
 }
 
+void history_print_transaction(const struct history_operation *op, struct buffer *out) {
+    struct buffer text = {0};
+    struct bytes told = history_told(op);
+    if (op->function == HISTORY_TRANSACTION) {
+        buffer_append(out, told.data, told.size);
+    } else if (print_actions(op, &text) && text.size) {
+        buffer_append(out, text.data, text.size);
+    } else { /* a delete or an append */
+        buffer_clear(&text);
+        print_single(&text, history_function_name(op->function), op, op->value, HISTORY_VALUE);
+        buffer_printf(out, "%s]", buffer_text(&text));
+    }
+    buffer_free(&text);
+}
+
 /* Quotes within a string are escaped, so this pattern cannot match inside a string. */
 static bool deletes(struct bytes transaction) {
     return transaction.size && memmem(transaction.data, transaction.size, "[:d \"", 5);
 }
 
+/* A machine tells a failed cas nothing both for an absent key and for "". It is the former if no client writes "". */
+static bool is_ambiguous(const struct history_operation *op, bool empty_written) {
+    bool mismatch = op->function == HISTORY_CAS && op->outcome == HISTORY_OK && op->status == QRT_ECAS;
+    return mismatch && !op->result.size && (empty_written || !op->expected.data);
+}
+
+static bool writes_empty(const struct history_operation *op) {
+    if (op->function == HISTORY_TRANSACTION)
+        return op->value.size && memmem(op->value.data, op->value.size, " \"\"]", 4);
+    return !is_read(op) && op->value.data && !op->value.size;
+}
+
 qrt_status history_as_transactions(const struct history *h, struct history *to, struct error *e) {
     struct buffer text = {0};
+    bool empty_written = false;
+    for (size_t i = 0; i < h->count; i++) empty_written = empty_written || writes_empty(&h->operations[i]);
     history_clone(to, h);
     for (size_t i = 0; i < to->count; i++) {
         struct history_operation *op = &to->operations[i];
@@ -89,8 +135,13 @@ qrt_status history_as_transactions(const struct history *h, struct history *to, 
                              "a client used %s; in histories with transactions, only get, put and cas can be judged",
                              history_function_name(whole ? HISTORY_DELETE : op->function));
         }
+        if (is_ambiguous(op, empty_written)) {
+            buffer_free(&text);
+            return error_set(e, QRT_EUNSUPPORTED, "a cas failed without telling which value it found");
+        }
         if (whole) continue;
-        if (op->flags & HISTORY_STALE) op->outcome = HISTORY_FAILED; /* it promises nothing about order */
+        if (op->outcome == HISTORY_PENDING) op->outcome = HISTORY_UNKNOWN; /* a cas that took effect has read */
+        if (op->flags & HISTORY_STALE || history_refused(op)) op->outcome = HISTORY_FAILED; /* no place in the order */
         op->function = HISTORY_TRANSACTION;
         op->value = op->result = history_copy(to, text.size ? bytes_of(text.data, text.size) : bytes_text("[]"));
     }

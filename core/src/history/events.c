@@ -50,18 +50,28 @@ uint8_t event_function(const struct edn_form *form) {
     return 0;
 }
 
-/* Whether a value is a list of operations, such as [[:r :x nil] [:append :y 1]]: elle-cli's samples do without a
- * function. */
-static bool is_transaction(struct edn_reader r, const struct edn_form *value) {
-    struct edn_reader inside, operation;
+bool event_is_transaction(const struct edn_reader *r, const struct edn_form *value) {
+    struct edn_reader whole = *r, inside, operation;
     struct edn_form name;
     enum edn_kind kind;
     if (value->kind != EDN_SEQUENCE) return false;
-    r.at = value->text.data;
-    if (edn_enter(&r, &inside, &kind, NULL) != QRT_OK || edn_enter(&inside, &operation, &kind, NULL) != QRT_OK)
+    whole.at = value->text.data;
+    if (edn_enter(&whole, &inside, &kind, NULL) != QRT_OK || edn_enter(&inside, &operation, &kind, NULL) != QRT_OK)
         return false;
-    return kind == EDN_SEQUENCE && edn_next(&operation, &name, NULL) == QRT_OK &&
-           is_among(name_of(&name), " r w append ");
+    if (kind != EDN_SEQUENCE || edn_next(&operation, &name, NULL) != QRT_OK ||
+        !is_among(name_of(&name), " r w append read write "))
+        return false;
+    int count = 0;
+    for (struct edn_form rest; edn_next(&operation, &rest, NULL) == QRT_OK && rest.kind != EDN_END;) count++;
+    return count == 2;
+}
+
+/* Jepsen's workloads label transactions :read, :write or as they like; elle-cli's samples have no function. */
+static uint8_t function_of(const struct edn_reader *r, const struct event *v) {
+    uint8_t function = event_function(&v->function);
+    bool single = function == HISTORY_CAS || (function && is_there(&v->key));
+    if (function == HISTORY_TRANSACTION || single) return function;
+    return event_is_transaction(r, &v->value) ? HISTORY_TRANSACTION : function;
 }
 
 enum history_outcome event_outcome(const struct edn_form *form) {
@@ -147,7 +157,7 @@ static qrt_status text_keep(struct events *s, const struct edn_reader *r, const 
     if (status != QRT_OK) return status;
     *kept = history_copy(s->history, text);
     bool string = form->kind == EDN_STRING || form->kind == EDN_HEX || !is_there(form);
-    op->flags = (uint8_t)(string ? op->flags & ~flag : op->flags | flag);
+    op->flags = (uint16_t)(string ? op->flags & ~flag : op->flags | flag);
     return QRT_OK;
 }
 
@@ -256,7 +266,8 @@ static bool wants_value(uint8_t function) {
 /* ---- Both ends of an operation ---- */
 
 static qrt_status invocation_take(struct events *s, const struct edn_reader *r, const struct event *v,
-                                  const struct event_place *at, uint32_t process, uint8_t function, struct error *e) {
+                                  const struct event_place *at, uint32_t process, uint8_t function, bool invoked,
+                                  struct error *e) {
     struct caller *caller = callers_at(&s->callers, process);
     struct history *h = s->history;
     bool unread = unread_note(s, v, process, at->line, true);
@@ -272,13 +283,14 @@ static qrt_status invocation_take(struct events *s, const struct edn_reader *r, 
     op.event = at->number;
     op.line = at->line;
     if (caller->last != SIZE_MAX && h->operations[caller->last].return_order > at->position) op.flags = HISTORY_AFTER;
+    if (!invoked) op.flags |= HISTORY_UNINVOKED;
     qrt_status status = time_take(s, r, v, at->position, &op.invoke_ns, e);
     if (status == QRT_OK) status = text_keep(s, r, &v->key, &op.key, &op, HISTORY_KEY, e);
     if (is_there(&v->stale) && !text_is_word(name_of(&v->stale), "false")) op.flags |= HISTORY_STALE;
     if (status == QRT_OK) status = arguments_take(s, r, v, &op, e);
     if (status != QRT_OK) return status;
     if (wants_value(function) && !op.value.data && (!v->value.kind || unread)) op.flags |= HISTORY_UNTOLD;
-    order_watch(s, v, op.invoke_ns);
+    if (invoked) order_watch(s, v, op.invoke_ns); /* otherwise the completion does it */
     caller->latest = s->latest_begin;
     *(s->whole ? &s->opened[at->row] : &caller->open) = history_append(h, &op);
     return QRT_OK;
@@ -329,6 +341,23 @@ static qrt_status result_find(const struct events *s, const struct edn_reader *r
     return edn_error(e, r, answer->text.data, "what did this read return? It has both a value and a result");
 }
 
+/* An :info may tell what was read too: that counts if the transaction turns out to have committed. */
+static qrt_status transaction_answer_take(struct events *s, const struct edn_reader *r, const struct event *v,
+                                          struct history_operation *op, struct error *e) {
+    const struct edn_form *answer = is_there(&v->result) && !event_outcome(&v->result) ? &v->result : &v->value;
+    bool ok = op->outcome == HISTORY_OK;
+    if (!ok && !event_is_transaction(r, answer)) return QRT_OK;
+    qrt_status status = text_keep(s, r, answer, &op->result, op, HISTORY_RESULT, e);
+    if (!op->value.data && op->result.data) { /* it was invoked with nil */
+        op->value = op->result;
+        op->flags = (uint16_t)((op->flags | HISTORY_VALUE) & ~HISTORY_UNTOLD);
+    }
+    if (ok || !bytes_equal(op->value, op->result)) return status;
+    op->result = (struct bytes){0}; /* it tells nothing new */
+    op->flags &= (uint16_t)~HISTORY_RESULT;
+    return status;
+}
+
 /* Takes the answer, and arguments that only the answer has, such as a value that the server chose. */
 static qrt_status answer_take(struct events *s, const struct edn_reader *r, const struct event *v,
                               struct history_operation *op, struct error *e) {
@@ -336,12 +365,9 @@ static qrt_status answer_take(struct events *s, const struct edn_reader *r, cons
     qrt_status status = QRT_OK;
     if (op->function == HISTORY_CAS && op->status == QRT_OK) status = cas_answer_check(r, v, e);
     if (status != QRT_OK) return status;
-    if (op->function == HISTORY_TRANSACTION) {
-        bool told = is_there(&v->result) && !event_outcome(&v->result);
-        return text_keep(s, r, told ? &v->result : &v->value, &op->result, op, HISTORY_RESULT, e);
-    }
+    if (op->function == HISTORY_TRANSACTION) return transaction_answer_take(s, r, v, op, e);
     bool chosen = !is_read(op) && op->function != HISTORY_CAS && !op->value.data && is_there(&v->value);
-    if (chosen) op->flags &= (uint8_t)~HISTORY_UNTOLD;
+    if (chosen) op->flags &= (uint16_t)~HISTORY_UNTOLD;
     if (chosen) return arguments_take(s, r, v, op, e);
     status = result_find(s, r, v, op, &result, e);
     return status == QRT_OK ? text_keep(s, r, result, &op->result, op, HISTORY_RESULT, e) : status;
@@ -368,7 +394,8 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
     op->line = at->line;
     outcome_take(v, type, op);
     int64_t time;
-    qrt_status status = op->outcome == HISTORY_OK ? answer_take(s, r, v, op, e) : QRT_OK;
+    bool tells = op->outcome == HISTORY_OK || (op->outcome == HISTORY_UNKNOWN && op->function == HISTORY_TRANSACTION);
+    qrt_status status = tells ? answer_take(s, r, v, op, e) : QRT_OK;
     if (status == QRT_OK) status = time_take(s, r, v, at->position, &time, e);
     if (status != QRT_OK) return status;
     if (is_read(op) && op->outcome == HISTORY_OK && op->status == QRT_OK) {
@@ -401,6 +428,17 @@ static qrt_status function_error(const struct edn_reader *r, const struct event 
     return QRT_EPARSE;
 }
 
+/* Only one end of a labelled transaction may show that it is one: a read is invoked with nil, a failure has no
+ * value. */
+static void labels_match(struct history_operation *op, const struct event *v, uint8_t *function) {
+    bool labelled =
+        !*function || *function == HISTORY_READ || *function == HISTORY_WRITE || *function == HISTORY_APPEND;
+    if (op->function == HISTORY_TRANSACTION && labelled) *function = HISTORY_TRANSACTION;
+    if (*function == HISTORY_TRANSACTION && op->function == HISTORY_READ && !op->value.data &&
+        event_function(&v->function) != HISTORY_TRANSACTION)
+        op->function = HISTORY_TRANSACTION;
+}
+
 qrt_status events_take(struct events *s, const struct edn_reader *r, const struct event *v, struct error *e) {
     enum event_type type = type_of(v);
     struct event_place at = place_of(s, v);
@@ -414,14 +452,17 @@ qrt_status events_take(struct events *s, const struct edn_reader *r, const struc
     }
     qrt_status status = client_find(s, r, v, &process, e);
     if (status != QRT_OK) return status;
-    uint8_t function = event_function(&v->function);
-    if (!is_there(&v->function) && is_transaction(*r, &v->value)) function = HISTORY_TRANSACTION;
-    bool open = callers_at(&s->callers, process)->open != SIZE_MAX, named = process >= HISTORY_NAMED;
+    uint8_t function = function_of(r, v);
+    size_t number = callers_at(&s->callers, process)->open;
+    bool open = number != SIZE_MAX, named = process >= HISTORY_NAMED;
+    if (open && type != TYPE_INVOKE) labels_match(&s->history->operations[number], v, &function);
     if (!function && type == TYPE_INFO && named && !open) return QRT_OK; /* one more nemesis */
     if (!function && (type == TYPE_INVOKE || is_there(&v->function) || !open)) return function_error(r, v, e);
     if (type == TYPE_NONE)
         return edn_error(e, r, v->type.kind ? v->type.text.data : v->at,
                          "an event's :type is :invoke, :ok, :fail or :info");
-    if (type == TYPE_INVOKE) return invocation_take(s, r, v, &at, process, function, e);
-    return completion_take(s, r, v, &at, process, function, type, e);
+    if (type == TYPE_INVOKE) return invocation_take(s, r, v, &at, process, function, true, e);
+    if (!open && !s->whole && function == HISTORY_TRANSACTION) /* Elle takes completions alone */
+        status = invocation_take(s, r, v, &at, process, function, false, e);
+    return status == QRT_OK ? completion_take(s, r, v, &at, process, function, type, e) : status;
 }

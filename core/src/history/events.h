@@ -10,6 +10,9 @@
  *   :time     nanoseconds; or seconds, where some have a fraction
  *   :index    the event's number. Without one, events are counted from 0
  *
+ * An operation whose value is a list such as [[:r :x nil]] is a transaction, whatever its :f is. A transaction needs no
+ * invocation.
+ *
  * Other tools call them otherwise (columns.h).
  *
  * An operation is named by the event that tells its end. The order of events is that of their lines, or that of their
@@ -31,7 +34,7 @@ enum event_source {
     EVENT_ETCD, /* a log line of 2014 */
 };
 
-enum { UNREAD_MAX = 16 };
+enum { UNREAD_MAX = 64 };
 
 struct event {         /* the forms that matter; kind EDN_END if absent */
     const uint8_t *at; /* where it begins in the text */
@@ -102,6 +105,8 @@ struct events {
 qrt_status events_take(struct events *s, const struct edn_reader *r, const struct event *v, struct error *e);
 /* Takes one map that is a whole operation (whole.c). */
 qrt_status whole_take(struct events *s, const struct edn_reader *r, struct event *v, struct error *e);
+/* Whether a value is a list of operations, such as [[:r :x nil] [:append :y 1]]. */
+bool event_is_transaction(const struct edn_reader *r, const struct edn_form *value);
 /* The function that a form names; 0: none. */
 uint8_t event_function(const struct edn_form *form);
 /* HISTORY_OK, HISTORY_FAILED or HISTORY_UNKNOWN, as a word for how an operation ended; HISTORY_PENDING for any other

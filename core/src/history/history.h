@@ -39,10 +39,11 @@ enum history_flag {
     HISTORY_VALUE = 2,
     HISTORY_EXPECTED = 4,
     HISTORY_RESULT = 8,
-    HISTORY_BLIND = 16,   /* an ok deletion that does not say whether there was anything */
-    HISTORY_AFTER = 32,   /* follows its client's previous operation, although equal times overlap */
-    HISTORY_STALE = 64,   /* a read that promises nothing about order */
-    HISTORY_UNTOLD = 128, /* during parsing: the value that this operation writes is still missing */
+    HISTORY_BLIND = 16,      /* an ok deletion that does not say whether there was anything */
+    HISTORY_AFTER = 32,      /* follows its client's previous operation, although equal times overlap */
+    HISTORY_STALE = 64,      /* a read that promises nothing about order */
+    HISTORY_UNINVOKED = 128, /* a transaction of which only the completion is known; it begins where it ends */
+    HISTORY_UNTOLD = 256,    /* during parsing: the value that this operation writes is still missing */
 };
 
 /* Clients from here on have names: history_client gives them their numbers. */
@@ -53,7 +54,7 @@ struct history_operation {
     uint32_t process; /* client number */
     uint8_t function; /* enum history_function */
     uint8_t outcome;
-    uint8_t flags;                       /* enum history_flag, together */
+    uint16_t flags;                      /* enum history_flag, together */
     int64_t invoke_ns, return_ns;        /* INT64_MAX: open to the end */
     int64_t late_ns;                     /* how long after its scheduled time the busy client began it */
     uint64_t invoke_order, return_order; /* positions in the file or run; UINT64_MAX: open */
@@ -70,6 +71,21 @@ struct history_operation {
 /* Only for an operation that has returned. */
 static inline int64_t history_latency(const struct history_operation *op) {
     return op->return_ns - op->invoke_ns + op->late_ns;
+}
+
+/* Whether `op` began after `before`, an answered operation of the same client, had ended. */
+static inline bool history_follows(const struct history_operation *before, const struct history_operation *op) {
+    return before->return_order < op->invoke_order || (op->flags & HISTORY_AFTER && before->return_ns <= op->invoke_ns);
+}
+
+/* Whether the machine answered with an error that tells nothing about its state. It has changed nothing then. */
+static inline bool history_refused(const struct history_operation *op) {
+    return op->outcome == HISTORY_OK && op->status != QRT_OK && op->status != QRT_ECAS && op->status != QRT_ENOTFOUND;
+}
+
+/* A transaction's operations, with the answers that it got. */
+static inline struct bytes history_told(const struct history_operation *op) {
+    return op->result.data && op->outcome != HISTORY_FAILED ? op->result : op->value;
 }
 
 /* Callbacks that run after each call of history_invoke and history_return. */
@@ -126,6 +142,8 @@ struct edn_reader;
 struct edn_form;
 struct edn_reader history_actions(struct bytes transaction);
 bool history_action_next(struct edn_reader *actions, struct edn_form *three);
+/* Prints an operation as a transaction, with the answers that it got. */
+void history_print_transaction(const struct history_operation *op, struct buffer *out);
 /* The same history, each operation as a transaction. QRT_EUNSUPPORTED: an operation cannot be converted. `to` is to be
  * freed in any case. */
 qrt_status history_as_transactions(const struct history *h, struct history *to, struct error *e);

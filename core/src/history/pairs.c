@@ -38,7 +38,7 @@ static bool pair_take(struct history *h, struct bytes text, bool form, struct pi
 
 static void text_set(struct history_operation *op, struct bytes *text, enum history_flag flag, struct piece piece) {
     *text = piece.text;
-    op->flags = (uint8_t)(piece.form ? op->flags | flag : op->flags & ~flag);
+    op->flags = (uint16_t)(piece.form ? op->flags | flag : op->flags & ~flag);
 }
 
 /* Splits the operation's values into key and value; false if they are not such pairs. */
@@ -134,13 +134,13 @@ qrt_status events_split(struct events *s, struct error *e) {
     for (size_t i = s->first; i < h->count && status == QRT_OK; i++) {
         struct history_operation *op = &h->operations[i];
         if (op->flags & HISTORY_UNTOLD && op->outcome != HISTORY_FAILED) return value_missing(s, op, e);
-        op->flags &= (uint8_t)~HISTORY_UNTOLD;
+        op->flags &= (uint16_t)~HISTORY_UNTOLD;
         if (keyed && !op->key.data && op->function != HISTORY_TRANSACTION && !operation_split(h, op))
             status = error_set(e, QRT_EPARSE, "line %" PRIu32 ": this %s has no [key value], as the reads do", op->line,
                                history_function_name(op->function));
         if (!is_read(op)) continue;
         op->value = (struct bytes){0};
-        op->flags &= (uint8_t)~HISTORY_VALUE;
+        op->flags &= (uint16_t)~HISTORY_VALUE;
     }
     return status;
 }

@@ -193,20 +193,23 @@ static qrt_status form_parse(struct history *h, struct bytes text, bool table, s
 }
 
 qrt_status history_parse(struct history *h, struct bytes text, struct error *e) {
-    struct buffer room = {0}, lines = {0};
+    struct buffer room = {0}, json = {0}, lines = {0};
     bool table = false;
     qrt_status status = packed_refuse(text, e);
     if (status == QRT_OK) status = unicode_decode(text, &room, &text, e);
     if (status == QRT_OK) status = python_refuse(text, e);
-    if (status == QRT_OK) status = table_decode(&text, &room, &table, e);
+    struct bytes source = text;
+    if (status == QRT_OK) status = table_decode(&text, &json, &table, e);
     if (status == QRT_OK) {
         status = form_parse(h, text, table, e);
+        if (status != QRT_OK && table && e) table_error_move(source, text, e);
         if (status != QRT_OK && !table && lines_pick(&text, &lines)) {
             if (e) error_clear(e);
             status = form_parse(h, text, false, e);
         }
     }
     buffer_free(&room);
+    buffer_free(&json);
     buffer_free(&lines);
     return status;
 }

@@ -13,7 +13,8 @@
  * read as well.
  *
  * What came out of another tool's file has more: a process with a name, and "says", words with spaces between them: the
- * fields whose text is not a string but another EDN form, "blind", "after" and "stale" (enum history_flag). */
+ * fields whose text is not a string but another EDN form, "blind", "after", "stale" and "uninvoked" (enum
+ * history_flag). */
 #include "history/callers.h"
 #include "history/edn.h"
 #include "history/text.h"
@@ -95,7 +96,7 @@ static qrt_status order_read(struct parse *p, struct history_operation *to, stru
         return field_error(p, INVOKE_ORDER, "must be greater than that of the operation before", e);
     to->return_order = UINT64_MAX;
     if (returned == INT64_MAX) return QRT_OK;
-    if (returned <= invoked || returned > INT64_MAX / 4)
+    if (returned < invoked + !(to->flags & HISTORY_UNINVOKED) || returned > INT64_MAX / 4)
         return field_error(p, RETURN_ORDER, "must be greater than invoke_order", e);
     to->return_order = p->base + (uint64_t)returned;
     return QRT_OK;
@@ -147,11 +148,12 @@ static qrt_status process_read(struct parse *p, struct history_operation *to, st
 static void says_read(const struct parse *p, struct history_operation *to) {
     struct bytes text = word_of(&p->fields[SAYS]);
     for (int i = 0; i < FLAGS; i++)
-        if (memmem(text.data, text.size, flag_words[i], strlen(flag_words[i]))) to->flags |= (uint8_t)(1 << i);
+        if (memmem(text.data, text.size, flag_words[i], strlen(flag_words[i]))) to->flags |= (uint16_t)(1 << i);
 }
 
 static qrt_status operation_take(struct parse *p, struct error *e) {
     struct history_operation to = {0};
+    says_read(p, &to);
     qrt_status status = process_read(p, &to, e);
     if (status == QRT_OK) status = names_read(p, &to, e);
     if (status == QRT_OK) status = order_read(p, &to, e);
@@ -162,7 +164,6 @@ static qrt_status operation_take(struct parse *p, struct error *e) {
     if (status == QRT_OK) status = text_read(p, EXPECTED, &to.expected, e);
     if (status == QRT_OK) status = text_read(p, RESULT, &to.result, e);
     if (status != QRT_OK) return status;
-    says_read(p, &to);
     bool returned = to.outcome == HISTORY_OK || to.outcome == HISTORY_FAILED;
     if (returned != (to.return_order != UINT64_MAX))
         return field_error(p, RETURN_ORDER,

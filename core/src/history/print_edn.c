@@ -66,7 +66,8 @@ static void event_end(struct print *p, const struct history_operation *op) {
 static void return_print(struct print *p, const struct history_operation *op) {
     bool ok = op->outcome == HISTORY_OK, mismatch = ok && op->status == QRT_ECAS;
     event_begin(p, op, mismatch || op->outcome == HISTORY_FAILED ? "fail" : ok ? "ok" : "info", op->return_ns);
-    if (ok && returns_value(op)) {
+    if ((ok && returns_value(op)) ||
+        (op->function == HISTORY_TRANSACTION && history_told(op).data == op->result.data)) {
         buffer_printf(p->out, ", :value ");
         value_print(p->out, op->result, op->flags & HISTORY_RESULT);
     } else {
@@ -84,7 +85,12 @@ static void invoke_print(struct print *p, size_t number) {
     const struct history_operation *op = &p->history->operations[number];
     size_t *open = &callers_at(&p->callers, op->process)->open;
     if (*open != SIZE_MAX) return_print(p, &p->history->operations[*open]);
-    *open = op->outcome == HISTORY_UNKNOWN ? number : SIZE_MAX;
+    *open = SIZE_MAX;
+    if (op->flags & HISTORY_UNINVOKED) {
+        if (op->outcome == HISTORY_UNKNOWN) return_print(p, op);
+        return;
+    }
+    if (op->outcome == HISTORY_UNKNOWN) *open = number;
     event_begin(p, op, "invoke", op->invoke_ns);
     argument_print(p->out, op);
     event_end(p, op);

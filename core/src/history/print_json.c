@@ -18,7 +18,7 @@ static void field_print(struct buffer *out, const char *name, struct bytes value
 }
 
 /* Prints the flags: which fields are not strings in EDN, and what else another tool's file said. */
-static void says_print(struct buffer *out, uint8_t flags) {
+static void says_print(struct buffer *out, uint16_t flags) {
     if (flags == 0) return;
     const char *before = ", \"says\": \"";
     for (int i = 0; i < FLAGS; i++) {

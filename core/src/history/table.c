@@ -1,6 +1,7 @@
 /* See table.h. */
 #include "history/table.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -25,6 +26,8 @@ struct row {
     bool text[GROUPS], numbers[GROUPS]; /* the group has a text; has a cell that is a number: so all are text */
     bool again;                         /* a group has just turned out to be text: start again */
     const char *refuse;                 /* why a row cannot be read */
+    size_t sought;                      /* an offset in the JSON, */
+    const uint8_t *origin;              /* and the cell that it was made from */
 };
 
 /* The next cell without its quotes and the blanks around it, in `cells`; false: the row has no more. */
@@ -170,6 +173,31 @@ static void value_print(struct row *r, size_t column, struct bytes text, bool qu
         unicode_quote(out, text);
 }
 
+/* One string as Python prints it, as a string of JSON. Returns the index of its closing quote. */
+static uint32_t python_string_print(struct bytes cell, uint32_t i, struct buffer *out) {
+    uint8_t quote = cell.data[i];
+    buffer_append(out, "\"", 1);
+    for (i++; i < cell.size && cell.data[i] != quote; i++) {
+        bool escaped = cell.data[i] == '\\' && i + 1 < cell.size;
+        uint8_t c = cell.data[i += escaped];
+        if (c == '"' || (escaped && c != '\'')) buffer_append(out, "\\", 1);
+        escaped &&c == 'x' ? buffer_append(out, "u00", 3) : buffer_append(out, &c, 1);
+    }
+    if (i < cell.size) buffer_append(out, "\"", 1);
+    return i;
+}
+
+/* A nested value. Python's csv module and pandas write it with single quotes: [['r', 'x', None]]. */
+static void nested_print(struct bytes cell, struct buffer *out) {
+    for (uint32_t i = 0; i < cell.size; i++) {
+        bool begins = i > 0 && strchr("[({,: ", cell.data[i - 1]);
+        if (cell.data[i] == '"' || (cell.data[i] == '\'' && begins))
+            i = python_string_print(cell, i, out);
+        else
+            buffer_append(out, &cell.data[i], 1);
+    }
+}
+
 /* [1, 2] of a cas: its values are of the same kind as those in cells of their own. What is nested deeper stays as it
  * is. */
 static void list_print(struct row *r, size_t column, struct bytes cell, struct buffer *out) {
@@ -178,7 +206,7 @@ static void list_print(struct row *r, size_t column, struct bytes cell, struct b
         if (strchr("[({", cell.data[k])) i = last; /* nested */
     bool list = strchr("[(", cell.data[0]) && strchr("])", cell.data[last]) && i < last;
     if (!list) {
-        buffer_append(out, cell.data, cell.size);
+        nested_print(cell, out);
         return;
     }
     buffer_append(out, "[", 1);
@@ -205,7 +233,9 @@ static void cell_print(struct row *r, size_t column, struct buffer *out) {
         list_print(r, column, text, out);
     else if (is_nil(text))
         buffer_append(out, "null", 4);
-    else if (form || (number && digits_of(text)))
+    else if (form)
+        nested_print(text, out);
+    else if (number && digits_of(text))
         buffer_append(out, cell->data, cell->size);
     else
         unicode_quote(out, text);
@@ -214,11 +244,13 @@ static void cell_print(struct row *r, size_t column, struct buffer *out) {
 /* Prints a row as one event on its line; prints nothing for an empty row. */
 static void row_print(struct row *r, struct buffer *out) {
     bool more = true, any = false;
-    for (size_t i = 0; cell_take(r, &more); i++) {
+    const uint8_t *cell = r->at;
+    for (size_t i = 0; cell_take(r, &more); i++, cell = r->at) {
         if (i >= r->count && r->cells.size)
             r->refuse = "this row has more cells than the heading: quote a cell that has the separator in it";
         bool empty = i >= r->count || !r->names[i].size || (!r->cells.size && !(any && r->moment[i]));
         if (empty) continue;
+        if (out->size <= r->sought) r->origin = cell;
         buffer_append(out, any ? ", " : "{", any ? 2 : 1);
         unicode_quote(out, r->names[i]);
         buffer_append(out, ": ", 2);
@@ -290,4 +322,24 @@ qrt_status table_decode(struct bytes *text, struct buffer *room, bool *found, st
     *room = out;
     *text = bytes_of(buffer_text(room), room->size);
     return QRT_OK;
+}
+
+/* Converts the table again, and notes on the way which cell reaches the error's place. */
+void table_error_move(struct bytes table, struct bytes json, struct error *e) {
+    size_t line, column, offset = 0;
+    int words = 0;
+    if (sscanf(e->text, "line %zu, column %zu: %n", &line, &column, &words) != 2 || !words || column == 1) return;
+    for (; line > 1 && offset < json.size; offset++) line -= json.data[offset] == '\n';
+    struct row r = {0};
+    struct buffer names = {0}, out = {0}, fixed = {0};
+    struct bytes lines = line_ends_fix(table, &fixed);
+    struct error first = *e;
+    bool found = heading_find(&r, lines, &names);
+    r.sought = offset + column - 1;
+    if (found && rows_print(&r, lines, &out, NULL) == QRT_OK && r.origin)
+        history_error(e, lines, r.origin, "%s", first.text + words);
+    buffer_free(&names);
+    buffer_free(&out);
+    buffer_free(&fixed);
+    buffer_free(&r.cells);
 }

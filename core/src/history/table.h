@@ -18,3 +18,5 @@
 /* found: the table as JSON is in `room`, and *text is that. Not found: the text is not a table, and nothing is
  * changed. */
 qrt_status table_decode(struct bytes *text, struct buffer *room, bool *found, struct error *e);
+/* An error about the JSON that table_decode made names a column of that JSON. Makes it name the table's cell. */
+void table_error_move(struct bytes table, struct bytes json, struct error *e);

@@ -32,7 +32,7 @@ static inline bool returns_value(const struct history_operation *op) {
     return is_read(op) || op->function == HISTORY_TRANSACTION;
 }
 /* The names of enum history_outcome, and of the bits of enum history_flag, in our own JSON. */
-enum { OUTCOMES = 4, FLAGS = 7 };
+enum { OUTCOMES = 4, FLAGS = 8 };
 extern const char *const outcome_words[OUTCOMES], *const flag_words[FLAGS];
 
 /* Some tools write OK, Invoke, and Process. */

@@ -112,6 +112,8 @@ qrt_status whole_take(struct events *s, const struct edn_reader *r, struct event
     qrt_status status = objects_open(s, r, v, e);
     if (!is_there(&v->function)) v->function = v->type;
     if (status != QRT_OK || s->gathers) return status == QRT_OK ? places_take(s, r, v, e) : status;
+    if (!is_there(&v->key) && (event_is_transaction(r, &v->value) || event_is_transaction(r, &v->result)))
+        v->function = (struct edn_form){EDN_ATOM, bytes_text(":txn")};
     uint8_t function = event_function(&v->function);
     bool read = is_reading(v), begins = s->place->begins;
     struct edn_form type = {EDN_ATOM, bytes_text(":invoke")}, nothing = {0};
