@@ -7,11 +7,6 @@ static bool is_demand(const struct step *s) {
     return s->kind == STEP_OBSERVE || s->kind == STEP_SWAP || s->kind == STEP_EMPTY;
 }
 
-/* The value that the step sees; nil for "nil or empty". */
-static uint32_t seen_by(const struct step *s) {
-    return s->kind == STEP_EMPTY ? STATE_NIL : s->a;
-}
-
 /* The first operation to return that saw a value before any write of it began, or SIZE_MAX. */
 static size_t forced_find(const struct partition *p) {
     uint64_t *made = mem_alloc(p->model.value_count * sizeof *made), first = UINT64_MAX;
@@ -34,20 +29,23 @@ static size_t forced_find(const struct partition *p) {
     return number;
 }
 
-/* Finds the operation that saw the next candidate value, after `tried` refuted values. False if no candidate is
+/* Finds the operation that saw the next candidate value, after b->tried refuted values. False if no candidate is
  * left. */
-static bool seen_find(const struct partition *p, size_t tried, size_t *number) {
+static bool seen_find(const struct partition *p, struct beginning *b) {
     uint64_t written = UINT64_MAX;
-    bool *known = mem_zero(p->model.value_count, sizeof *known), found = tried == 0;
-    *number = SIZE_MAX;
+    bool *known = mem_zero(p->model.value_count, sizeof *known), found = b->tried == 0;
     for (size_t i = 0; i < p->call_count; i++)
         if (!p->calls[i].step.pure && p->calls[i].returned < written) written = p->calls[i].returned;
     for (size_t i = 0, count = 0; i < p->call_count && !found; i++) {
         const struct call *c = &p->calls[i];
-        if (!is_demand(&c->step) || c->invoked > written || known[seen_by(&c->step)]) continue;
-        known[seen_by(&c->step)] = true;
-        found = ++count == tried;
-        if (found) *number = c->number;
+        if (!is_demand(&c->step) || c->invoked > written) continue;
+        for (int nil = c->step.kind == STEP_EMPTY; nil >= 0 && !found; nil--) { /* "nil or empty" is two candidates */
+            uint32_t value = nil ? STATE_NIL : c->step.a;
+            if (known[value]) continue;
+            known[value] = true;
+            found = ++count == b->tried;
+            if (found) b->number = c->number, b->nil = nil;
+        }
     }
     free(known);
     return found;
@@ -57,11 +55,12 @@ uint32_t beginning_state(struct partition *p, struct beginning *b) {
     struct step step = {0};
     if (!b->chosen) {
         b->number = forced_find(p);
+        b->nil = false;
         b->last = b->number != SIZE_MAX;
-        if (!b->last) b->last = !seen_find(p, b->tried, &b->number);
+        if (!b->last) b->last = !seen_find(p, b);
         b->chosen = true;
     }
     if (b->number == SIZE_MAX) return model_value(&p->model, bytes_text("its first value"), true);
-    return model_step_of(&p->model, &p->history->operations[b->number], &step) == STEP_NO_ROOM ? STATE_FULL
-                                                                                               : seen_by(&step);
+    if (b->nil) return STATE_NIL;
+    return model_step_of(&p->model, &p->history->operations[b->number], &step) == STEP_NO_ROOM ? STATE_FULL : step.a;
 }

@@ -10,6 +10,7 @@
 struct beginning {
     size_t tried;  /* values that were refuted */
     size_t number; /* of the operation that saw the value under trial; SIZE_MAX: never seen */
+    bool nil;      /* that operation saw "nil or empty", and nil is under trial */
     bool chosen;
     bool last; /* no other value is left, so the violation under this one is reported */
 };

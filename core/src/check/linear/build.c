@@ -2,7 +2,7 @@
  * search.
  *
  * Twins. Of two open calls with the same step, the one invoked first can take the place of the other in any order, so
- * only orders in which it goes first are tried.
+ * only orders in which it goes first are tried. That does not hold if it must wait for its client's previous call.
  *
  * Unseen writes. Let an open call make the value v, while no call demands v, and let every call that is not a write
  * demand one value (no append, no delete that found something, no cas that only says "another value"). In a legal order
@@ -171,7 +171,9 @@ static void twins_find(struct partition *p) {
     for (size_t i = 0; i < count; i++) order[i] = (uint32_t)(p->closed_count + i);
     qsort_r(order, count, sizeof *order, twin_order, p->calls);
     for (size_t i = 1; i < count; i++)
-        if (step_equal(&p->calls[order[i - 1]].step, &p->calls[order[i]].step)) p->calls[order[i]].twin = order[i - 1];
+        if (p->calls[order[i - 1]].before == CALL_NONE &&
+            step_equal(&p->calls[order[i - 1]].step, &p->calls[order[i]].step))
+            p->calls[order[i]].twin = order[i - 1];
     free(order);
 }
 
@@ -187,15 +189,17 @@ static int client_order(const void *a, const void *b, void *context) {
 static void successions_find(struct partition *p) {
     const struct history_operation *operations = p->history->operations;
     size_t flagged = 0;
-    for (size_t i = 0; i < p->closed_count; i++) flagged += (operations[p->calls[i].number].flags & HISTORY_AFTER) != 0;
+    for (size_t i = 0; i < p->call_count; i++) flagged += (operations[p->calls[i].number].flags & HISTORY_AFTER) != 0;
     if (flagged == 0) return;
-    uint32_t *order = mem_alloc(p->closed_count * sizeof *order);
-    for (size_t i = 0; i < p->closed_count; i++) order[i] = (uint32_t)i;
-    qsort_r(order, p->closed_count, sizeof *order, client_order, p);
-    for (size_t i = 1; i < p->closed_count; i++) {
+    uint32_t *order = mem_alloc(p->call_count * sizeof *order), last = CALL_NONE; /* the client's last closed call */
+    for (size_t i = 0; i < p->call_count; i++) order[i] = (uint32_t)i;
+    qsort_r(order, p->call_count, sizeof *order, client_order, p);
+    for (size_t i = 0; i < p->call_count; i++) {
         const struct history_operation *op = &operations[p->calls[order[i]].number];
-        bool same = op->process == operations[p->calls[order[i - 1]].number].process;
-        if (same && op->flags & HISTORY_AFTER) p->calls[order[i]].before = order[i - 1];
+        const struct history_operation *before = last == CALL_NONE ? NULL : &operations[p->calls[last].number];
+        if (before && before->process == op->process && op->flags & HISTORY_AFTER && history_follows(before, op))
+            p->calls[order[i]].before = last;
+        if (order[i] < p->closed_count) last = order[i];
     }
     free(order);
 }
@@ -267,8 +271,8 @@ void partition_prepare(struct partition *p, const struct partition_task *task) {
     if (p->call_count && values) values_reduce(p, task);
     qsort(p->calls, p->call_count, sizeof *p->calls, call_order);
     while (p->closed_count < p->call_count && !call_is_open(&p->calls[p->closed_count])) p->closed_count++;
-    twins_find(p);
     successions_find(p);
+    twins_find(p);
     list_make(p);
     p->mask = mem_zero(p->mask_words, sizeof *p->mask);
     p->seen_words = 1 + p->mask_words;

@@ -105,6 +105,7 @@ static void access_find(struct accesses *d, const struct makers *m, const struct
     bool impossible = found == 0 || c->step.kind == STEP_IMPOSSIBLE;
     if (impossible && c->returned < d->impossible) d->impossible = c->returned;
     if (found > 1) d->exact = false;
+    if (p->history->operations[c->number].flags & HISTORY_AFTER) d->exact = false; /* zones know only positions */
     d->items[call] = (struct access){found == 1 ? era : ERA_NONE, value_made(c) != STATE_ILLEGAL, impossible};
 }
 

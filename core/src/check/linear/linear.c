@@ -32,6 +32,7 @@ enum stage { STAGE_ZONES, STAGE_SEARCH, STAGE_NARROW, STAGE_EXPLAIN };
 struct part {
     size_t start, count; /* in numbers */
     bool decided;
+    bool judged;            /* decided as ok or violated */
     bool zoned;             /* zones have been tried */
     struct partition *kept; /* its search, to be resumed in the next round */
 };
@@ -163,6 +164,7 @@ static void prefix_take(struct linear *l) {
 }
 
 static void take_ok(struct linear *l) {
+    l->parts[l->next].judged = true;
     bool larger = l->parts[l->next].count > l->prefix_part;
     if (l->result.verdict == VERDICT_OK && larger) prefix_take(l);
 }
@@ -194,6 +196,7 @@ static void take_unfinished(struct linear *l, const char *why) {
 }
 
 static void take_violated(struct linear *l, size_t number, bool complete) {
+    l->parts[l->next].judged = true;
     l->result.verdict = VERDICT_VIOLATED;
     l->result.bad = number;
     l->result.bad_event = l->history.operations[number].return_order;
@@ -461,7 +464,8 @@ static void give_up(struct linear *l) {
     l->done = true;
     if (!l->under_way && !part_begin(l)) return;
     bool zoned = l->stage == STAGE_ZONES;
-    if (l->stage == STAGE_SEARCH || (zoned && !l->zones.returns))
+    bool guessing = l->options.any && !l->beginning.last; /* another initial value may still fit */
+    if (l->stage == STAGE_SEARCH || (zoned && (!l->zones.returns || guessing)))
         take_unfinished(l, why);
     else
         take_violated(l, returned_at(l, zoned ? l->zones.returns[l->zones.high] : l->returns[l->high]), false);
@@ -475,6 +479,37 @@ static void answers_count(struct linear *l) {
     l->result.verdict = VERDICT_UNKNOWN;
     snprintf(l->result.explanation, sizeof l->result.explanation, "nothing was judged: %s",
              l->history.count ? "no operation was answered" : "there is no operation");
+}
+
+static void evidence_make(struct linear *l) {
+    static const char *const words[UNJUDGED_KINDS][2] = {
+        [UNJUDGED_SCAN] = {"scan", "scans"},
+        [UNJUDGED_STALE] = {"stale read", "stale reads"},
+        [UNJUDGED_NIL] = {"read of nil", "reads of nil"},
+        [UNJUDGED_REFUSED] = {"refused operation", "refused operations"},
+    };
+    size_t counts[UNJUDGED_KINDS] = {0}, keys = 0;
+    for (const struct part *part = l->parts; part < l->parts + l->part_count; part++) {
+        size_t before = counts[JUDGED];
+        for (size_t i = part->start; i < part->start + part->count; i++) {
+            const struct history_operation *op = &l->history.operations[l->numbers[i]];
+            enum unjudged why = model_unjudged(op);
+            counts[why] += op->outcome == HISTORY_OK && (why != JUDGED || part->judged);
+        }
+        keys += counts[JUDGED] > before;
+    }
+    struct buffer text = {0};
+    l->result.judged = counts[JUDGED];
+    buffer_printf(&text, "%zu operation%s", counts[JUDGED], counts[JUDGED] == 1 ? "" : "s");
+    if (keys) buffer_printf(&text, " on %zu key%s", keys, keys == 1 ? "" : "s");
+    const char *separator = "; not judged: ";
+    for (int why = JUDGED + 1; why < UNJUDGED_KINDS; why++) {
+        if (!counts[why]) continue;
+        buffer_printf(&text, "%s%zu %s", separator, counts[why], words[why][counts[why] != 1]);
+        separator = ", ";
+    }
+    text_format(l->result.evidence, sizeof l->result.evidence, "%s", buffer_text(&text));
+    buffer_free(&text);
 }
 
 bool linear_step(struct linear *l, int64_t slice_ns) {
@@ -496,6 +531,7 @@ bool linear_step(struct linear *l, int64_t slice_ns) {
         elapsed = stopwatch_ns() - start;
         if (elapsed >= slice_ns) break;
     }
+    if (l->done && !*l->result.evidence) evidence_make(l);
     l->spent_ns += elapsed;
     l->worked_ns += stopwatch_work_ns() - work_start;
     l->result.seconds = (double)l->spent_ns * 1e-9;

@@ -39,6 +39,8 @@ struct linear_result {
     size_t prefix_count;
     struct bytes key;          /* the offending partition's key */
     size_t partitions, states; /* work done */
+    size_t judged;             /* answered operations that took part, in the partitions that were decided */
+    char evidence[200];        /* "412 operations on 7 keys; not judged: 3 scans" */
     double seconds;
     char explanation[512]; /* one or two sentences for people: what was read, what could have been */
 };
@@ -53,5 +55,7 @@ const struct linear_result *linear_result(const struct linear *l);
 void linear_free(struct linear *l);
 /* An operation in words, with its answer and its place in the history. */
 void linear_name(const struct history *h, size_t number, struct buffer *out);
+/* Whether a counter can have this value. */
+bool linear_is_count(struct bytes text);
 enum linear_model linear_model_find(const char *name); /* "cas-register", "append-kv", ...; 0 for none */
 const char *linear_model_name(enum linear_model model);

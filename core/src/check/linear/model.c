@@ -1,6 +1,7 @@
 /* Sequential models: see model.h. */
 #include "check/linear/model.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -200,8 +201,22 @@ static bool number_parse(struct bytes text, int64_t *number) {
     if (text.size == 0 || text.size >= sizeof digits) return false;
     memcpy(digits, text.data, text.size);
     if (digits[0] != '-' && (digits[0] < '0' || digits[0] > '9')) return false;
+    errno = 0;
     *number = strtoll(digits, &end, 10);
-    return end == digits + text.size;
+    return end == digits + text.size && errno != ERANGE;
+}
+
+bool linear_is_count(struct bytes text) {
+    int64_t number;
+    return number_parse(text, &number);
+}
+
+/* Whether the text is a whole number, but too large for 64 bits. */
+static bool is_huge(struct bytes text) {
+    if (text.size < 19 || linear_is_count(text)) return false;
+    for (uint32_t i = text.data[0] == '-'; i < text.size; i++)
+        if (text.data[i] < '0' || text.data[i] > '9') return false;
+    return true;
 }
 
 uint32_t model_initial(struct model *m, struct bytes initial) {
@@ -296,12 +311,14 @@ static struct step step_of_counter(const struct history_operation *op, bool open
     return add;
 }
 
-/* Whether the operation belongs to another data type: an add to a set, an append to a list. */
+/* Whether the operation belongs to another data type: an add to a set, an append to a list, a number beyond 64 bits. */
 static bool is_other_type(const struct model *m, const struct history_operation *op) {
-    int64_t number;
-    bool form = op->flags & HISTORY_RESULT;
-    if (m->kind == LINEAR_COUNTER && op->function == HISTORY_ADD) return !number_parse(op->value, &number);
-    if (m->kind == LINEAR_COUNTER) return form && !number_parse(op->result, &number);
+    bool form = op->flags & HISTORY_RESULT, told = op->outcome == HISTORY_OK && op->status == QRT_OK && op->result.size;
+    bool counts = op->function == HISTORY_ADD || op->function == HISTORY_APPEND; /* the answer is a sum or a length */
+    if (counts && told && !linear_is_count(op->result)) return true;
+    if (op->function == HISTORY_ADD) return !linear_is_count(op->value);
+    if (m->kind == LINEAR_COUNTER) return form ? !linear_is_count(op->result) : is_huge(op->result);
+    if (m->kind == LINEAR_LOCK) return told && is_huge(op->result);
     return m->joins && form && strchr("[{(#", op->result.data[0]);
 }
 
@@ -324,19 +341,28 @@ static struct step step_of_lock(struct model *m, const struct history_operation 
         return step;
     }
     step.b = (uint32_t)m->token_count;
-    m->tokens[m->token_count++] = (uint64_t)token;
+    m->tokens[m->token_count++] = token;
     return step;
+}
+
+static bool is_reading(const struct history_operation *op) {
+    return op->function == HISTORY_GET || op->function == HISTORY_READ;
+}
+
+enum unjudged model_unjudged(const struct history_operation *op) {
+    if (op->function == HISTORY_SCAN) return UNJUDGED_SCAN;
+    if (op->flags & HISTORY_STALE && is_reading(op)) return UNJUDGED_STALE;
+    if (history_refused(op)) return UNJUDGED_REFUSED;
+    bool told = op->result.data || op->status != QRT_OK || op->function != HISTORY_READ;
+    return told ? JUDGED : UNJUDGED_NIL; /* as knossos reads nil; see history/events.h */
 }
 
 enum step_use model_step_of(struct model *m, const struct history_operation *op, struct step *step) {
     bool open = op->outcome != HISTORY_OK;
-    if (op->outcome == HISTORY_FAILED || op->function == HISTORY_SCAN || op->flags & HISTORY_STALE) return STEP_DROPPED;
+    enum unjudged why = model_unjudged(op);
+    if (op->outcome == HISTORY_FAILED || why == UNJUDGED_SCAN || why == UNJUDGED_STALE) return STEP_DROPPED;
     if (!model_knows(m->kind, op->function) || is_other_type(m, op)) return STEP_UNKNOWN;
-    bool answered = op->status == QRT_OK || op->status == QRT_ECAS || op->status == QRT_ENOTFOUND;
-    if (!open && !answered) return STEP_DROPPED; /* the machine refused it, and changed nothing */
-    if (open && (op->function == HISTORY_GET || op->function == HISTORY_READ)) return STEP_DROPPED;
-    bool told = op->result.data || op->status != QRT_OK || op->function != HISTORY_READ;
-    if (!told) return STEP_DROPPED; /* as knossos reads nil; see history/events.h */
+    if (open ? is_reading(op) : why != JUDGED) return STEP_DROPPED;
     if (m->kind == LINEAR_COUNTER)
         *step = step_of_counter(op, open);
     else if (m->kind == LINEAR_LOCK)
@@ -366,7 +392,7 @@ static uint32_t step_lock(struct model *m, const struct step *step, uint32_t sta
         if (owner != step->a) return STATE_ILLEGAL;
         return words_intern(&m->words, last, m->budget);
     default:
-        if (owner != STATE_NIL || (step->b && m->tokens[step->b] <= m->tokens[last])) return STATE_ILLEGAL;
+        if (owner != STATE_NIL || (step->b && last && m->tokens[step->b] <= m->tokens[last])) return STATE_ILLEGAL;
         return words_intern(&m->words, (uint64_t)step->a << 32 | (step->b ? step->b : last), m->budget);
     }
     return legal ? state : STATE_ILLEGAL;

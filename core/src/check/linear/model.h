@@ -83,7 +83,7 @@ struct model {
     struct words ropes; /* pairs (parent, suffix), and what each is */
     uint32_t *rope_values;
     size_t rope_capacity;
-    uint64_t *tokens;
+    int64_t *tokens;
     size_t token_count, token_capacity;
 };
 
@@ -97,6 +97,10 @@ uint32_t model_value(struct model *m, struct bytes text, bool form);
 uint32_t model_initial(struct model *m, struct bytes initial);
 
 bool model_knows(enum linear_model kind, uint8_t function);
+
+/* Why an answered operation is not judged. */
+enum unjudged { JUDGED, UNJUDGED_SCAN, UNJUDGED_STALE, UNJUDGED_NIL, UNJUDGED_REFUSED, UNJUDGED_KINDS };
+enum unjudged model_unjudged(const struct history_operation *op);
 
 enum step_use { STEP_USED, STEP_DROPPED, STEP_UNKNOWN, STEP_NO_ROOM };
 /* The step that an operation is. Dropped are operations that constrain nothing: failed ones, refused ones,

@@ -22,7 +22,7 @@ struct call {                   /* an operation that takes part */
     struct step step;
     uint32_t slot; /* its bit in a configuration's mask */
     uint32_t twin; /* open: the call before it with the same step, which goes first */
-    /* Closed: the same client's previous call, which goes first although the two overlap by position. */
+    /* The same client's previous closed call, which goes first although the two overlap by position. */
     uint32_t before;
     bool done;    /* linearised */
     bool demands; /* its demand on the value is counted */
