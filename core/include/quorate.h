@@ -836,25 +836,29 @@ QRT_API const char *qrt_history_print(qrt_history *h, const char *format); /* "e
  * qrt_cluster_check. QRT_MORE: call again. QRT_OK: the check is complete, whatever it found. */
 QRT_API qrt_status qrt_history_check(qrt_history *h, const char *model, const char *initial, double seconds,
                                      size_t memory);
-/* The same of transactions, which have an isolation level. model: "list-append" or "rw-register"; or as above, with
- * isolation NULL. isolation: "read-uncommitted", "read-committed", "snapshot-isolation", "serializable" or
- * "strict-serializable"; NULL: the last one, which is also what qrt_history_check asks of transactions. Their check
- * takes about as long as parsing them: seconds and memory are for the other models. */
+/* The same for transactions, which have an isolation level. model: "list-append" or "rw-register"; or as above, with
+ * isolation NULL ("kv" also judges a cluster's history that has transactions). isolation: "read-uncommitted",
+ * "read-committed", "snapshot-isolation" or "serializable", each also with "strong-session-" or "strong-" before it;
+ * "repeatable-read"; or "strict-serializable". NULL: the last one, which is also what qrt_history_check asks of
+ * transactions. initial: the first value of every key, such as "nil", "0" or "[1 2]", or "any"; NULL: lists were empty,
+ * and each register's first value is inferred. Their check takes about as long as parsing them: seconds and memory are
+ * for the other models. */
 QRT_API qrt_status qrt_history_judge(qrt_history *h, const char *model, const char *isolation, const char *initial,
                                      double seconds, size_t memory);
 /* The verdict of that check. If the last call returned QRT_MORE, this one finishes the check first. */
 QRT_API qrt_status qrt_history_verdict(qrt_history *h, qrt_verdict *verdict);
 /* {"verdict","seconds","operations","prefix","bad","event","line","explanation","key","partitions","states","order",
- *  "unread"}
+ *  "unread","evidence","judged"}
+ *   evidence: how much was judged, such as "412 operations on 7 keys"; judged: that count; 0: nothing was judged.
  *   operations: how many the history has; bad: the number of the first that no order explains; event, line: where that
  *   one ends in the file, null if the file is not a list of events. "explained": as for a violated property in
  *   qrt_cluster_report, with numbers of operations. unread: the file's columns that were not understood, separated by
  *   commas.
  * For transactions also {"isolation","violates","anomalies": [{"name","violates","cycle","transactions": [{"number",
- *  "event","line","client","value"}],"reasons"}],"picture"}
+ *  "event","line","client","value"}],"reasons"}],"picture","exact"}
  *   isolation: the level asked for; violates: the weakest level that is violated, or null; anomalies: one of each kind,
  *   the worst first. cycle: each transaction comes before the next one, and the last before the first, for these
- *   reasons. picture: the worst anomaly as SVG. */
+ *   reasons. picture: the worst anomaly as SVG. exact: false if "ok" rests on cycles alone, and may be wrong. */
 QRT_API const char *qrt_history_report(qrt_history *h);
 
 /* --- Campaigns -------------------------------------------------------------------------------- */

@@ -403,6 +403,9 @@
 ---@field line integer
 ---@field explanation string
 ---@field unread string
+---@field evidence string
+---@field judged integer
+---@field exact boolean
 ---@field isolation string
 ---@field violates string
 ---@field anomalies table[]

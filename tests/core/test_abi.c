@@ -187,6 +187,9 @@ static void test_abi_judges_isolation(void **unused) {
     expect(qrt_history_judge(h, "list-append", "serializable", NULL, 0, 0), QRT_OK, h, "serializable");
     expect(qrt_history_verdict(h, &verdict), QRT_OK, h, "its verdict");
     assert_int_equal(verdict, QRT_VERDICT_OK);
+    expect(qrt_history_judge(h, "list-append", "strong-session-serializable", "nil", 0, 0), QRT_OK, h, "sessions");
+    expect(qrt_history_verdict(h, &verdict), QRT_OK, h, "its verdict");
+    assert_int_equal(verdict, QRT_VERDICT_OK);
     expect(qrt_history_check(h, "list-append", NULL, 0, 0), QRT_OK, h, "strict-serializable");
     expect(qrt_history_verdict(h, &verdict), QRT_OK, h, "its verdict");
     assert_int_equal(verdict, QRT_VERDICT_VIOLATED);

@@ -31,31 +31,29 @@ static void transaction(struct history *h, const char *actions) {
 static void test_search_finds_half_a_transfer(void **state) {
     (void)state;
     struct history h = {0};
-    size_t unfit = 0;
     transaction(&h, "[[:w \"a\" \"1\"] [:w \"b\" \"0\"]]");
     transaction(&h, "[[:w \"a\" \"0\"] [:w \"b\" \"1\"]]");
     begin(&h, HISTORY_TRANSACTION, "", "[[:r \"a\" \"0\"] [:w \"a\" \"1\"] [:w \"b\" \"0\"]]");
     transaction(&h, "[[:r \"a\" \"1\"] [:r \"b\" \"0\"]]");
-    assert_int_equal(transactions_search(&h, &unfit), VERDICT_OK);
+    assert_int_equal(transactions_search(&h).verdict, VERDICT_OK);
     transaction(&h, "[[:r \"a\" \"1\"] [:r \"b\" \"1\"]]");
-    assert_int_equal(transactions_search(&h, &unfit), VERDICT_VIOLATED);
-    assert_int_equal(unfit, 4);
+    assert_int_equal(transactions_search(&h).verdict, VERDICT_VIOLATED);
+    assert_int_equal(transactions_search(&h).unfit, 4);
     history_free(&h);
 }
 
 static void test_search_knows_appends_and_deletions(void **state) {
     (void)state;
     struct history h = {0};
-    size_t unfit = 0;
     whole(&h, HISTORY_DELETE, "a", "", QRT_ENOTFOUND, NULL);
     whole(&h, HISTORY_APPEND, "a", "x", QRT_OK, "1");
     whole(&h, HISTORY_APPEND, "a", "\"", QRT_OK, "2");
     transaction(&h, "[[:r \"a\" \"x\\\"\"] [:d \"a\" nil] [:w \"b\" \"\"]]");
     whole(&h, HISTORY_GET, "a", "", QRT_ENOTFOUND, NULL);
     whole(&h, HISTORY_GET, "b", "", QRT_OK, "");
-    assert_int_equal(transactions_search(&h, &unfit), VERDICT_OK);
+    assert_int_equal(transactions_search(&h).verdict, VERDICT_OK);
     whole(&h, HISTORY_DELETE, "a", "", QRT_OK, NULL);
-    assert_int_equal(transactions_search(&h, &unfit), VERDICT_VIOLATED);
+    assert_int_equal(transactions_search(&h).verdict, VERDICT_VIOLATED);
     history_free(&h);
 }
 
@@ -109,7 +107,6 @@ static void test_search_agrees_with_trying_every_order(void **state) {
         struct random r = random_stream(seed, 0, RANDOM_WORKLOAD);
         struct drawn all[OPERATIONS];
         struct history h = {0};
-        size_t unfit;
         for (int step = 0; step < 5 * OPERATIONS; step++) {
             size_t i = (size_t)random_below(&r, h.count + 1);
             if (i == h.count && i < OPERATIONS)
@@ -118,7 +115,7 @@ static void test_search_agrees_with_trying_every_order(void **state) {
                 history_return(&h, i, HISTORY_OK, QRT_OK, h.operations[i].value, 0);
         }
         bool expected = has_order(&h, all, 0, (int[KEYS]){0});
-        if (transactions_search(&h, &unfit) != (expected ? VERDICT_OK : VERDICT_VIOLATED))
+        if (transactions_search(&h).verdict != (expected ? VERDICT_OK : VERDICT_VIOLATED))
             fail_msg("seed %llu", (unsigned long long)seed);
         holds += expected;
         history_free(&h);

@@ -7,7 +7,7 @@
 #include "history/history.h"
 
 static void judge(const struct history *h, bool registers) {
-    struct transactions_options options = {registers, STRICT_SERIALIZABLE};
+    struct transactions_options options = {registers, STRICT_SERIALIZABLE, registers ? NULL : "any"};
     struct transactions_result result;
     struct error e = {0};
     struct buffer text = {0};

@@ -588,6 +588,8 @@ function TestCluster:test_isolation()
    local verdict = assert(history:check "list-append")
    lu.assertEquals({ verdict.violates, verdict.anomalies[1].name }, { "serializable", "G2-item" })
    lu.assertStrContains(tostring(verdict:explain()), "T1 did not see 1 in key :x, which T2 appended")
+   verdict = assert(history:check("list-append", { isolation = "strong-session-snapshot-isolation", initial = "nil" }))
+   lu.assertEquals({ verdict.ok, verdict.judged, verdict.evidence }, { true, 2, "2 transactions on 2 keys" })
 end
 
 -- The same failure under fewer faults; what does not fail is refused.

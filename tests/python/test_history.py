@@ -279,3 +279,58 @@ def test_columns_that_were_not_read_are_named():
     verdict = q.History.parse(text).check("cas-register")
     assert verdict.ok and verdict.unread == "node"
     assert str(verdict).endswith("columns that were not read: node")
+
+
+def test_a_verdict_shows_its_evidence():
+    """Operations that were not answered, or that promise nothing, are not counted."""
+    history = q.History.parse("""
+        {:process 0, :type :invoke, :f :put, :key "a", :value 1} {:process 0, :type :ok}
+        {:process 0, :type :invoke, :f :get, :key "b"} {:process 0, :type :ok}
+        {:process 0, :type :invoke, :f :get, :key "a", :stale true} {:process 0, :type :ok}
+        {:process 0, :type :invoke, :f :put, :key "c", :value 1} {:process 0, :type :info}
+    """)
+    verdict = history.check("kv")
+    assert (verdict.judged, verdict.evidence) == (2, "2 operations on 2 keys; not judged: 1 stale read")
+    assert str(verdict).startswith("linearizability: ok") and verdict.evidence in str(verdict)
+
+
+@pytest.mark.parametrize(
+    ("text", "model"),
+    [
+        ("[0 :invoke :read nil] [0 :ok :read nil]", "cas-register"),
+        ("[0 :invoke :scan nil] [0 :ok :scan [1 2]]", "kv"),
+        ("[0 :invoke :txn []] [0 :ok :txn []]", "list-append"),
+    ],
+)
+def test_nothing_to_judge_is_not_called_ok(text, model):
+    verdict = q.History.parse(text).check(model)
+    assert verdict.ok and verdict.judged == 0
+    assert ": nothing to judge (" in str(verdict) and ": ok" not in str(verdict)
+
+
+def test_a_client_keeps_its_order_where_times_are_equal():
+    rows = "client,op,value,start,end\na,write,1,0,1\na,write,2,1,2\n%s,read,1,2,3\n"
+    verdicts = [q.History.parse(rows % reader).check("cas-register").verdict for reader in "ab"]
+    assert verdicts == ["violated", "ok"]
+
+
+def test_numbers_that_a_model_cannot_hold_are_not_judged():
+    """Beyond 64 bits, two numbers must not look the same."""
+    huge = 2**64
+    history = q.History.parse(
+        f"[0 :invoke :add {huge}] [0 :ok :add] [0 :invoke :read] [0 :ok :read {huge + 1}]"
+    )
+    verdict = history.check("counter")
+    assert (verdict.verdict, verdict.judged) == ("unknown", 0) and "add(" in verdict.explanation
+    with pytest.raises(q.QuorateError, match="a counter begins with a whole number"):
+        history.check("counter", initial="five")
+
+
+def test_the_first_fencing_token_may_be_zero():
+    text = "{:process 0, :type :invoke, :f :acquire} {:process 0, :type :ok, :result 0}"
+    assert q.History.parse(text).check("lock").ok
+
+
+def test_an_error_in_a_table_names_its_cell():
+    with pytest.raises(q.ParseError, match="line 2, column 14: "):
+        q.History.parse("client,op,key,value,start,end\nanna,put,k,1,late,2\n")

@@ -62,6 +62,19 @@ LISTS = {
         ["0..2 [[:append :x 1] [:r :y [1]]]", "1..3 [[:append :y 1] [:r :x [1]]]"],
         ["T2 saw 1 in key :x, which T1 had appended", "T1 saw 1 in key :y, which T2 had appended"],
     ),
+    "reordered-appends": (
+        "read-committed",
+        ["0..1 [[:append :x 4] [:append :x 5] [:append :x 6]]", "2..3 [[:r :x [5 4 6]]]"],
+        ["T1 read 5 in key :x, but not after the element that T2 had appended before it"],
+    ),
+    "no-order": (  # both append to :y, so one is in the other's snapshot
+        "snapshot-isolation",
+        ["0..2 [[:r :x []] [:append :y 1]]", "1..3 [[:r :y []] [:append :y 2] [:append :x 2]]"],
+        [
+            "no order of these transactions explains what was read: each order of their writes makes one of"
+            " them miss a write in its snapshot, or lets two that write the same key run at the same time"
+        ],
+    ),
     "internal": (
         "snapshot-isolation",
         ["0..1 [[:append :x 1] [:r :x []]]"],
@@ -106,6 +119,27 @@ LISTS = {
 
 # The same of registers, where other transactions and real time show the order of the versions.
 REGISTERS = {
+    "unwritten-value": (
+        "read-uncommitted",
+        ["0..1 [[:r :x 5]]", "2..3 [[:r :x 6]]"],
+        ["T1 read key :x = 6, which no transaction wrote, but the key began as 5"],
+    ),
+    "G0": (  # each overwrites what the other has not committed: Maelstrom's issue 56
+        "read-uncommitted",
+        [
+            "0..2 [[:w :x 1] [:r :x 1] [:r :x 10] [:w :x 2] [:w :x 3] [:r :x 3]]",
+            "1..3 [[:r :x 1] [:w :x 10] [:r :x 3] [:w :x 11]]",
+        ],
+        ["T2 wrote key :x = 10 after T1 had written it", "T1 wrote key :x = 2 after T2 had written it"],
+    ),
+    "no-order": (  # the second writer of :x is after the first, and before its reader
+        "serializable",
+        ["0..3 [[:r :x nil] [:w :x 1]]", "1..4 [[:w :x 2] [:r :y nil]]", "2..5 [[:r :x 1] [:w :y 1]]"],
+        [
+            "no order of these transactions explains what was read:"
+            " in each, one of them would have read another value"
+        ],
+    ),
     "G-single-item": (
         "snapshot-isolation",
         ["0..2 [[:w :x 1] [:w :y 1]]", "1..3 [[:w :x 2] [:w :y 2]]", "4..5 [[:r :x 1] [:r :y 2]]"],
@@ -161,21 +195,20 @@ def edn(transactions: list[str]) -> str:
     return "\n".join(events[moment] for moment in sorted(events))
 
 
-def test_verdicts_of_elle():
-    """All levels of all histories in verdicts.tsv. What is unknown to Elle may be ok. Of registers more is
-    known here than Elle assumes: then a cycle shows it.
+@pytest.mark.parametrize("table", ["verdicts.tsv", "sessions.tsv"])
+def test_verdicts_of_elle(table):
+    """All levels of all histories. What is unknown to Elle may be ok. Of registers more is known here than
+    Elle assumes: then a cycle shows it, or the search for an order.
     """
     folder = data("transactions")
-    for row in csv.DictReader((folder / "verdicts.tsv").read_text().splitlines(), delimiter="\t"):
+    for row in csv.DictReader((folder / table).read_text().splitlines(), delimiter="\t"):
         with q.History.load(folder / row["file"]) as history:
-            for level in LEVELS:
+            for level in list(row)[2:-1]:
                 verdict = history.check(row["workload"], isolation=level)
                 expected = "violated" if row[level] == "invalid" else "ok"
-                stricter = row["workload"] == "rw-register" and verdict.verdict == "violated"
-                assert verdict.verdict == expected or (stricter and verdict.anomalies[0]["cycle"]), (
-                    row["file"],
-                    str(verdict),
-                )
+                shown = any(a["cycle"] or a["name"] == "no-order" for a in verdict.anomalies[:1])
+                stricter = row["workload"] == "rw-register" and shown
+                assert verdict.verdict == expected or stricter, (row["file"], str(verdict))
 
 
 @pytest.mark.parametrize(
@@ -217,8 +250,17 @@ def events(pattern: str) -> str:
         "process,type,f,value\n" + events(TABLE),
         events(LOG),
         "\n".join([WHOLE % (0, "x", "y", 0), WHOLE % (1, "y", "x", 1)]),
+        edn(SKEW).replace(":txn", ":read", 1).replace(":txn", ":write", 1).replace(":txn", ":read"),
+        edn(SKEW).replace(":txn", ":go-to-lunch"),
+        "\n".join([WHOLE % (0, "x", "y", 0), WHOLE % (1, "y", "x", 1)]).replace("txn", "read"),
+        "\n".join(line for line in edn(SKEW).splitlines() if ":ok" in line),
+        "process,type,f,value\n" + events(TABLE).replace('""', "'").replace("null", "None"),
+        "process,type,f,value\n" + events("""%d,%s,txn,"[('r', ""%s's"", []), ('append', '%s\\'s', 1)]" """),
     ],
-    ids=["edn", "transaction", "without-f", "json", "table", "log", "whole"],
+    ids=[
+        *("edn", "transaction", "without-f", "json", "table", "log", "whole"),
+        *("read-and-write", "own-label", "whole-read", "completions", "python", "python-tuples"),
+    ],
 )
 def test_every_form_of_a_file_has_transactions(text):
     """Each reads back to the same history, and names the lines."""
@@ -280,20 +322,165 @@ def test_command(tmp_path):
     good, bad, odd = tmp_path / "good.edn", tmp_path / "bad.edn", tmp_path / "odd.edn"
     good.write_text(edn(["0..1 [[:w :x 1]]", "2..3 [[:r :x 1]]"]))
     bad.write_text(edn(["0..1 [[:w :x 1]]", "2..3 [[:r :x nil]]"]))
-    odd.write_text(edn(["0..1 [[:w :x 1]]", "2..3 [[:r :x 5]]"]))
+    odd.write_text(edn(["0..2 [[:w :x 1]]", "1..3 [[:r :x 5]]"]))
     code, out, error = check("--model", "rw-register", good, bad)
     assert code == 1 and not error and "G-single-item-realtime violates strict-serializable:" in out
     assert check("--model", "rw-register", "--isolation", "serializable", bad)[0] == 0
     picture = tmp_path / "cycle.svg"
     code, out, _ = check("--model", "rw-register", "--json", "--picture", picture, bad)
     assert "1  T1 had ended before T2 began" in picture.read_text()
+    assert json.loads(out)["judged"] == 2
     assert code == 1 and json.loads(out)["anomalies"][0]["transactions"][1]["line"] == 4
     assert ":x = 5 was read, but no transaction wrote it" in check("--model", "rw-register", odd)[1]
+    firsts = [check("--model", "rw-register", "--initial", first, odd)[0] for first in ("5", "nil")]
+    assert firsts == [0, 1]
     code, out, error = check(good, "--model", "list-append")
     assert code == 2 and "good.edn: line 2: list-append has" in error
     assert (
         "there is no isolation level 'none'"
         in check("--model", "rw-register", "--isolation", "none", good)[2]
+    )
+
+
+def judge(text: str, model: str, level: str | None = None, initial: str | None = None) -> q.HistoryVerdict:
+    with q.History.parse(text) as history:
+        return history.check(model, initial, isolation=level)
+
+
+def in_turn(*values: str) -> str:
+    """One client runs these transactions."""
+    return "\n".join(f"[0 :{kind} :txn {value}]" for value in values for kind in ("invoke", "ok"))
+
+
+@pytest.mark.parametrize(
+    ("values", "initial", "anomaly"),
+    [
+        (["[[:r :x 0] [:r :y 7]]", "[[:w :x 1]]", "[[:r :x 1] [:r :y 7]]"], None, None),
+        (["[[:r :x 0]]", "[[:w :x 1]]", "[[:r :x 0]]"], None, "G-single-item-realtime"),
+        (["[[:w :x 1]]", "[[:r :x 9]]"], "any", "G-single-item-realtime"),
+        (["[[:r :x 9]]", "[[:r :x nil]]"], None, "unwritten-value"),
+        (["[[:r :x 0] [:w :x 1]]", "[[:r :x 0] [:w :x 2]]"], None, "lost-update"),
+        (["[[:r :x 0]]"], "0", None),
+        (['[[:r :x "old"]]'], "old", None),
+        (["[[:r :x 0]]"], "nil", "unwritten-value"),
+        (["[[:r :x nil]]"], "0", "unwritten-value"),
+        (["[[:append :x 3]]", "[[:r :x [1 2 3]] [:r :y [1 2]]]"], "[1 2]", None),
+        (["[[:append :x 3]]", "[[:r :x [1 3]] [:r :y []]]"], "any", None),
+        (["[[:append :x 3]]", "[[:r :x [3 1]]]"], "any", "unwritten-value"),
+        (["[[:append :x 3]]", "[[:r :x [3]]]"], "[1]", "unwritten-value"),
+        (["[[:append :x 3]]", "[[:r :x [1 3]]]"], "nil", "unwritten-value"),
+    ],
+)
+def test_a_key_has_one_initial_value(values, initial, anomaly):
+    model = "list-append" if "append" in values[0] else "rw-register"
+    verdict = judge(in_turn(*values), model, initial=initial)
+    assert [a["name"] for a in verdict.anomalies[:1]] == ([anomaly] if anomaly else []), str(verdict)
+    assert verdict.ok == (not anomaly)
+
+
+def test_the_initial_value_is_not_written_again():
+    with pytest.raises(q.ParseError, match="line 2: the value 0 is written to :x, which had it at first"):
+        judge(in_turn("[[:w :x 0]]"), "rw-register", initial="0")
+
+
+@pytest.mark.parametrize(
+    ("told", "seen", "verdict"),
+    [("[1]", "[2]", "violated"), ("nil", "[2]", "ok"), ("[1]", "[]", "ok"), ("[8]", "[]", "ok")],
+    ids=["committed", "no answer", "perhaps aborted", "its answer does not count"],
+)
+def test_reads_of_an_info_count_once_it_has_committed(told, seen, verdict):
+    """Also after the history was saved in either form."""
+    with q.History.parse(f"""
+        [0 :invoke :txn [[:r :x nil] [:append :y 2]]]  [1 :invoke :txn [[:append :x 1] [:r :y nil]]]
+        [0 :info :txn [[:r :x {told}] [:append :y 2]]] [1 :ok :txn [[:append :x 1] [:r :y {seen}]]]
+    """) as history:
+        forms = [history, q.History.parse(history.edn()), q.History.parse(history.json())]
+        assert [h.check("list-append", isolation="read-committed").verdict for h in forms] == [verdict] * 3
+
+
+def test_a_session_sees_its_own_writes():
+    """A failed transaction in between does not end the session. Another client may still miss the write."""
+    text = in_turn("[[:append :x 1]]") + "\n[0 :invoke :txn []] [0 :fail :txn []]\n" + in_turn("[[:r :x []]]")
+    verdict = judge(text, "list-append", "strong-session-serializable")
+    assert verdict.violates == "strong-session-snapshot-isolation"
+    assert verdict.anomalies[0]["name"] == "G-single-item-process"
+    assert verdict.anomalies[0]["reasons"][0] == "the client of T1 ran T2 after it"
+    assert judge(text, "list-append", "strong-session-read-committed").ok
+    two = edn(["0..1 [[:append :x 1]]", "2..3 [[:r :x []]]"])
+    assert judge(two, "list-append", "strong-session-serializable").ok
+    assert judge(two, "list-append", "strong-snapshot-isolation").violates == "strong-snapshot-isolation"
+
+
+def test_other_names_of_levels():
+    for name in ("strong-serializable", "repeatable-read", ":conflict-serializable", "PL-3"):
+        assert judge(edn(SKEW), "list-append", name).violates == "serializable"
+    assert judge(edn(SKEW), "list-append", "PL-SI").ok
+    said = str(judge(edn(SKEW), "list-append", "repeatable-read"))
+    assert "PostgreSQL's repeatable read is snapshot-isolation" in said
+
+
+def test_what_a_history_cannot_show_is_unknown():
+    """Real time without invocations; the session of a client that does two things at once."""
+    ends = "[0 :ok :txn [[:append :x 1]]]\n[1 :ok :txn [[:r :x []]]]"
+    verdict = judge(ends, "list-append")
+    assert verdict.verdict == "unknown" and "line 1: this transaction has no invocation" in str(verdict)
+    assert judge(ends, "list-append", "strong-session-serializable").ok
+    with q.History.parse(ends) as history:
+        assert [judge(form, "list-append").verdict for form in (history.edn(), history.json())] == [
+            "unknown"
+        ] * 2
+    both = "\n".join([WHOLE % (0, "x", "y", 0), WHOLE % (0, "z", "x", 1)])
+    verdict = judge(both, "list-append", "strong-session-serializable")
+    assert verdict.verdict == "unknown" and "sessions cannot be judged" in str(verdict)
+
+
+def test_a_large_history_rests_on_cycles_alone():
+    """The violation without a cycle is found among 64 transactions, and only its own three are shown."""
+    hidden = edn(REGISTERS["no-order"][1])
+    others = [f"[[:w :z {i}]]" for i in range(62)]
+    verdict = judge(f"{hidden}\n{in_turn(*others[:61])}", "rw-register", "serializable")
+    assert [t["number"] for t in verdict.anomalies[0]["transactions"]] == [0, 1, 2]
+    verdict = judge(f"{hidden}\n{in_turn(*others)}", "rw-register", "serializable")
+    assert verdict.ok and not verdict.exact and "rests on cycles alone" in str(verdict)
+    assert verdict.evidence == "65 transactions on 3 keys"
+    assert judge(f"{hidden}\n{in_turn(*others)}", "rw-register", "read-committed").exact
+
+
+def test_a_cluster_mixes_single_operations_and_transactions():
+    """kv also judges what the other model cannot: a value that is written twice, and a deletion."""
+    with q.Cluster("raft", nodes=6, shards=2, seed=2) as c:
+        client = c.client()
+        client.put("a", "1")
+        with client.transaction() as t:
+            t["b"] = t["a"] + "2"
+        assert client.get("b") == "12"
+        simple = c.history()
+        client.put("a", "1")
+        client.delete("b")
+        whole = c.history()
+    for model in ("kv", "rw-register"):
+        assert simple.check(model).ok and simple.check(model).judged == len(simple)
+    assert whole.check("kv").ok
+    with pytest.raises(q.ParseError, match="The model kv can judge this history"):
+        whole.check("rw-register")
+    for history, model in ((simple, "kv"), (simple, "rw-register"), (whole, "kv")):
+        stale = history.json().replace('"result": "12"', '"result": "1"')
+        assert judge(stale, model).verdict == "violated"
+
+
+def test_a_store_mixes_lists_and_single_values():
+    """Each kind has keys of its own. An append need not tell the new length."""
+    text = """
+        {:process 0, :type :invoke, :f :txn, :value [[:append "l" "1"]]}
+        {:process 0, :type :ok, :value [[:append "l" "1"]]}
+        {:process 0, :type :invoke, :f :append, :key "k", :value "1"} {:process 0, :type :ok}
+        {:process 0, :type :invoke, :f :get, :key "%s"} {:process 0, :type :ok, :value "1"}
+    """
+    assert judge(text % "k", "kv").ok and judge(text % "k", "kv").evidence == "3 transactions on 2 keys"
+    assert judge(text % "other", "kv").verdict == "violated"
+    shared = judge(text % "l", "kv")
+    assert shared.verdict == "unknown" and 'the key "l" is used as a list and as a single value' in str(
+        shared
     )
 
 
@@ -343,9 +530,9 @@ def drawn(r: random.Random, f: str) -> list[Transaction]:
 
 
 @pytest.mark.parametrize(("model", "f"), [("list-append", "append"), ("rw-register", "w")])
-def test_no_false_alarm(model, f):
-    """What is violated has no order; and nearly all that has none is found."""
-    r, missed = random.Random(1), 0
+def test_ok_means_that_there_is_an_order(model, f):
+    """A small history is ok exactly if it has an order."""
+    r = random.Random(1)
     for _ in range(400):
         transactions = drawn(r, f)
         lines = []
@@ -358,6 +545,4 @@ def test_no_false_alarm(model, f):
             for level in LEVELS[3:]:
                 ordered = can_be_ordered(transactions, level == "strict-serializable")
                 verdict = history.check(model, isolation=level)
-                assert verdict.ok or not ordered, (edn(lines), str(verdict))
-                missed += verdict.ok and not ordered
-    assert missed < 8
+                assert verdict.ok == ordered, (edn(lines), str(verdict))

@@ -5,7 +5,7 @@
 
 #include "abi/cluster.h"
 #include "base/interrupt.h"
-#include "check/transactions/transactions.h"
+#include "check/transactions/store.h"
 #include "cluster/json/values.h"
 #include "cluster/versioned.h"
 #include "view/anomaly.h"
@@ -81,6 +81,11 @@ static json_t *number_value(bool there, uint64_t number) {
     return there ? json_integer((json_int_t)number) : json_null();
 }
 
+static void evidence_add(json_t *root, size_t judged, const char *evidence) {
+    json_object_set_new(root, "judged", json_integer((json_int_t)judged));
+    json_object_set_new(root, "evidence", json_string(evidence));
+}
+
 static void write_report(qrt_history *h, const struct linear_result *r) {
     bool violated = r->verdict == VERDICT_VIOLATED && r->bad != SIZE_MAX;
     struct history_operation bad = violated ? h->history.operations[r->bad] : (struct history_operation){0};
@@ -94,6 +99,7 @@ static void write_report(qrt_history *h, const struct linear_result *r) {
                   r->explanation, "key", r->key.data ? text_value(r->key) : json_null(), "partitions",
                   (json_int_t)r->partitions, "states", (json_int_t)r->states, "order", order, "unread",
                   text_value(h->history.unread.data ? h->history.unread : bytes_text("")));
+    evidence_add(root, r->judged, r->evidence);
     struct explanation x;
     explain_history(&h->history, r, &x);
     if (x.property) json_object_set_new(root, "explained", explanation_value(&x));
@@ -102,12 +108,14 @@ static void write_report(qrt_history *h, const struct linear_result *r) {
 
 static json_t *transaction_value(const struct history *h, size_t number) {
     const struct history_operation *op = &h->operations[number];
-    struct buffer client = {0};
+    struct buffer client = {0}, told = {0};
+    history_print_transaction(op, &told);
     history_print_client(h, op->process, &client);
-    json_t *value = json_pack("{s:I, s:o, s:o, s:o, s:o}", "number", (json_int_t)number, "event",
-                              number_value(op->line > 0, op->event), "line", number_value(op->line > 0, op->line),
-                              "client", words_value(buffer_text(&client)), "value",
-                              text_value(op->outcome == HISTORY_OK ? op->result : op->value));
+    json_t *value =
+        json_pack("{s:I, s:o, s:o, s:o, s:o}", "number", (json_int_t)number, "event",
+                  number_value(op->line > 0, op->event), "line", number_value(op->line > 0, op->line), "client",
+                  words_value(buffer_text(&client)), "value", text_value(bytes_of(buffer_text(&told), told.size)));
+    buffer_free(&told);
     buffer_free(&client);
     return value;
 }
@@ -117,15 +125,17 @@ static json_t *case_value(const struct history *h, const struct anomaly_case *f)
     for (size_t i = 0; i < f->count; i++) json_array_append_new(transactions, transaction_value(h, f->operations[i]));
     for (size_t i = 0; i < f->reason_count; i++) json_array_append_new(reasons, words_value(f->reasons[i]));
     return json_pack("{s:s, s:s, s:b, s:o, s:o}", "name", anomaly_name(f->anomaly), "violates",
-                     isolation_name(anomaly_level(f->anomaly)), "cycle", f->cycle, "transactions", transactions,
-                     "reasons", reasons);
+                     isolation_name(f->violates), "cycle", f->cycle, "transactions", transactions, "reasons", reasons);
 }
 
-static void write_isolation(qrt_history *h, enum isolation level, const struct transactions_result *r) {
+/* level: as the user called it. remark: about that name, or NULL. */
+static void write_isolation(qrt_history *h, const char *level, const char *remark,
+                            const struct transactions_result *r) {
     struct buffer text = {0}, picture = {0};
     json_t *anomalies = json_array(), *explained = json_null();
     if (r->count) anomaly_svg(&h->history, r->cases, &picture);
     transactions_print(&h->history, r, &text);
+    if (remark) buffer_printf(&text, "%s%s", text.size ? "\n" : "", remark);
     for (size_t i = 0; i < r->count; i++) json_array_append_new(anomalies, case_value(&h->history, &r->cases[i]));
     size_t bad = r->count ? r->cases->operations[0] : SIZE_MAX;
     const struct history_operation *op = r->count ? &h->history.operations[bad] : NULL;
@@ -139,49 +149,74 @@ static void write_isolation(qrt_history *h, enum isolation level, const struct t
         number_value(op, bad), "event", number_value(op && op->line, op ? op->event : 0), "line",
         number_value(op && op->line, op ? op->line : 0), "explanation", words_value(buffer_text(&text)), "key",
         "partitions", 0, "states", 0, "order", "unread",
-        text_value(h->history.unread.data ? h->history.unread : bytes_text("")), "isolation", isolation_name(level),
-        "violates", r->violated ? isolation_name(r->violated) : NULL, "anomalies", anomalies, "explained", explained,
-        "picture", words_value(buffer_text(&picture)));
+        text_value(h->history.unread.data ? h->history.unread : bytes_text("")), "isolation", level, "violates",
+        r->violated ? isolation_name(r->violated) : NULL, "anomalies", anomalies, "explained", explained, "picture",
+        words_value(buffer_text(&picture)));
+    buffer_clear(&text);
+    transactions_print_evidence(&h->history, r, &text);
+    evidence_add(root, r->judged, buffer_text(&text));
+    json_object_set_new(root, "exact", json_boolean(r->exact || r->verdict != VERDICT_OK));
     buffer_free(&text);
     buffer_free(&picture);
     dump_value(root, &h->report, 15);
 }
 
-/* Checks with a transaction model, in one call rather than in slices. */
-static qrt_status check_transactions(qrt_history *h, bool registers, const char *isolation, const char *initial) {
-    struct transactions_options options = {registers, isolation ? isolation_find(isolation) : STRICT_SERIALIZABLE};
+/* The first transaction of the history, or NULL. */
+static const struct history_operation *transaction_find(const struct history *h) {
+    for (size_t i = 0; i < h->count; i++)
+        if (h->operations[i].function == HISTORY_TRANSACTION) return &h->operations[i];
+    return NULL;
+}
+
+static bool has_single_operations(const struct history *h) {
+    for (size_t i = 0; i < h->count; i++)
+        if (h->operations[i].function != HISTORY_TRANSACTION) return true;
+    return false;
+}
+
+/* A single get, put or cas counts as a transaction of its own. */
+static qrt_status judge_transactions(qrt_history *h, const struct transactions_options *options,
+                                     struct transactions_result *result) {
+    struct history all = {0};
+    struct error *e = &h->handle.error;
+    bool mixed = options->registers && transaction_find(&h->history) && has_single_operations(&h->history);
+    qrt_status status = mixed ? history_as_transactions(&h->history, &all, e) : QRT_OK;
+    if (status == QRT_OK) status = transactions_check(mixed ? &all : &h->history, options, result, e);
+    history_free(&all);
+    if (status != QRT_EPARSE || !store_recognises(&h->history)) return status;
+    struct error first = *e;
+    return error_set(e, QRT_EPARSE, "%.380s. The model kv can judge this history", first.text);
+}
+
+/* A model of transactions, or kv for a store's history that has some: the whole check at once. */
+static qrt_status check_transactions(qrt_history *h, const char *model, const char *isolation, const char *initial) {
+    struct transactions_options options = {!strcmp(model, "rw-register"), STRICT_SERIALIZABLE, initial};
     struct transactions_result result;
-    if (!options.isolation)
-        return error_set(&h->handle.error, QRT_ENOTFOUND,
-                         "there is no isolation level '%s'; there are read-uncommitted, read-committed, "
-                         "snapshot-isolation, serializable and strict-serializable",
-                         isolation);
-    if (initial)
-        return error_set(&h->handle.error, QRT_EINVAL,
-                         "transactions begin with empty lists and registers of nil: `initial` is for other models");
+    const char *remark = NULL;
+    qrt_status status = isolation ? isolation_find(isolation, &options.isolation, &remark, &h->handle.error) : QRT_OK;
+    if (status != QRT_OK) return status;
+    if (initial && !strcmp(initial, "'any'")) options.initial = "\"any\"";
     buffer_clear(&h->report);
     interrupt_watch();
-    qrt_status status = transactions_check(&h->history, &options, &result, &h->handle.error);
+    status = strcmp(model, "kv") ? judge_transactions(h, &options, &result) : store_check(&h->history, false, &result);
     interrupt_leave();
     if (status != QRT_OK) return status;
     h->verdict = (qrt_verdict)result.verdict;
-    write_isolation(h, options.isolation, &result);
+    write_isolation(h, isolation ? isolation + (*isolation == ':') : isolation_name(options.isolation), remark,
+                    &result);
     transactions_free(&result);
     return QRT_OK;
 }
 
 /* The models of single operations do not judge transactions. */
 static qrt_status transactions_refuse(qrt_history *h, const char *model) {
-    for (size_t i = 0; i < h->history.count; i++) {
-        const struct history_operation *op = &h->history.operations[i];
-        if (op->function != HISTORY_TRANSACTION) continue;
-        return error_set(
-            &h->handle.error, QRT_EPARSE,
-            "line %u has a transaction, which the model %s does not know: lists with appends are judged by the "
-            "model list-append, registers by rw-register",
-            (unsigned)op->line, model);
-    }
-    return QRT_OK;
+    const struct history_operation *op = transaction_find(&h->history);
+    if (!op) return QRT_OK;
+    return error_set(&h->handle.error, QRT_EPARSE,
+                     "%s %u has a transaction, which the model %s does not know: lists with appends are judged by the "
+                     "model list-append, registers by rw-register",
+                     op->line ? "line" : "operation", op->line ? op->line : (unsigned)(op - h->history.operations),
+                     model);
 }
 
 /* Unquoted, any means any value. In quotes, it means the text "any". */
@@ -192,6 +227,9 @@ static qrt_status initial_take(qrt_history *h, const char *initial, struct linea
         return error_set(&h->handle.error, QRT_EINVAL,
                          "a %s cannot begin with any value: `any` is for registers and keys",
                          linear_model_name(options->model));
+    if (initial && options->model == LINEAR_COUNTER && !linear_is_count(bytes_text(initial)))
+        return error_set(&h->handle.error, QRT_EINVAL, "a counter begins with a whole number of 64 bits, not '%s'",
+                         initial);
     free(h->initial);
     h->initial = initial ? mem_string(quoted ? "any" : initial) : NULL;
     if (initial && !options->any) options->initial = bytes_text(h->initial);
@@ -231,9 +269,10 @@ QRT_API qrt_status qrt_history_judge(qrt_history *h, const char *model, const ch
     qrt_status status = QRT_OK;
     if (!model) model = "";
     if (!h->linear) {
-        bool registers = !strcmp(model, "rw-register");
-        if (registers || !strcmp(model, "list-append"))
-            return handle_leave(&h->handle, check_transactions(h, registers, isolation, initial));
+        bool store = !strcmp(model, "kv") && !isolation && !initial && transaction_find(&h->history) &&
+                     store_recognises(&h->history);
+        if (store || !strcmp(model, "rw-register") || !strcmp(model, "list-append"))
+            return handle_leave(&h->handle, check_transactions(h, model, isolation, initial));
         status = isolation
                      ? error_set(&h->handle.error, QRT_EINVAL,
                                  "the model %s has no isolation levels: they are for transactions, which list-append "

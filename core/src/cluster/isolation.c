@@ -6,10 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "check/transactions/search.h"
-#include "check/transactions/transactions.h"
+#include "check/transactions/store.h"
 #include "client/roles/txn_workload.h"
-#include "history/edn.h"
 #include "node/holdings.h"
 
 #define ISOLATION_SAYS "transactions and single operations take effect one after another, in the order of real time"
@@ -48,87 +46,38 @@ bool cluster_unfinished(struct cluster *c, char *out, size_t size) {
 
 /* ---- verdicts ---- */
 
-static bool uses_lists(const struct history_operation *op) {
-    struct edn_reader r = history_actions(op->outcome == HISTORY_OK ? op->result : op->value);
-    struct edn_form action[3];
-    while (op->function == HISTORY_TRANSACTION && history_action_next(&r, action))
-        if (edn_is(&action[0], ":append") || action[2].kind == EDN_SEQUENCE) return true;
-    return false;
-}
-
-/* The operations on lists, or the others. They share no key, so each part is judged by itself. Operations keep their
- * numbers. False: none of the part has ended ok. */
-static bool take_part(const struct history *h, bool lists, struct history *part) {
-    bool answered = false;
-    history_clone(part, h);
-    for (size_t i = 0; i < part->count; i++) {
-        struct history_operation *op = &part->operations[i];
-        if (uses_lists(op) == lists) {
-            answered = answered || op->outcome == HISTORY_OK;
-            continue;
-        }
-        op->function = HISTORY_TRANSACTION;
-        op->outcome = HISTORY_FAILED;
-        op->value = op->result = bytes_text("[]");
+/* The operation of a finding that was answered last. */
+static size_t operation_last(const struct history *h, const struct anomaly_case *finding) {
+    size_t last = finding->operations[0];
+    for (size_t i = 1; i < finding->count; i++) {
+        const struct history_operation *one = &h->operations[finding->operations[i]], *known = &h->operations[last];
+        if (one->outcome == HISTORY_OK && (known->outcome != HISTORY_OK || one->return_order > known->return_order))
+            last = finding->operations[i];
     }
-    return answered;
-}
-
-/* False: reads do not show which write they have seen, and p says why. */
-static bool judge_by_dependencies(const struct history *h, bool lists, struct isolated *p) {
-    struct transactions_options options = {.registers = !lists, .isolation = STRICT_SERIALIZABLE};
-    struct transactions_result r = {0};
-    struct history all;
-    struct error e = {0};
-    struct buffer told = {0};
-    qrt_status status = history_as_transactions(h, &all, &e);
-    if (!status) status = transactions_check(&all, &options, &r, &e);
-    if (!status && r.verdict != VERDICT_OK) transactions_print(&all, &r, &told);
-    p->verdict = status ? VERDICT_UNKNOWN : r.verdict;
-    text_format(p->text, sizeof p->text, "%s",
-                status == QRT_MORE ? "the check was interrupted"
-                : status           ? e.text
-                                   : buffer_text(&told));
-    char *cut = told.size >= sizeof p->text ? strrchr(p->text, '\n') : NULL; /* after the last whole line */
-    if (cut) text_format(cut, sizeof p->text - (size_t)(cut - p->text), " ...");
-    for (size_t i = 0; r.count && i < r.cases[0].count; i++) {
-        size_t one = r.cases[0].operations[i];
-        bool later = h->operations[p->operation].outcome != HISTORY_OK ||
-                     h->operations[one].return_order > h->operations[p->operation].return_order;
-        if (!i || (h->operations[one].outcome == HISTORY_OK && later)) p->operation = one;
-    }
-    transactions_free(&r);
-    buffer_free(&told);
-    history_free(&all);
-    return status == QRT_OK || status == QRT_MORE;
-}
-
-static void judge_by_search(const struct history *h, struct isolated *p) {
-    struct buffer name = {0};
-    p->verdict = transactions_search(h, &p->operation);
-    if (p->verdict == VERDICT_OK) *p->text = 0;
-    if (p->verdict == VERDICT_UNKNOWN)
-        text_format(
-            p->text, sizeof p->text,
-            "the search for an order ended before it had one: too many operations overlap, or have an unknown "
-            "outcome. Write a new value each time, and use only get, put, cas and transactions: that needs no search");
-    if (p->verdict != VERDICT_VIOLATED) return;
-    linear_name(h, p->operation, &name);
-    text_format(p->text, sizeof p->text, "no order of the operations explains this one: %s", buffer_text(&name));
-    buffer_free(&name);
+    return last;
 }
 
 static void judge_order(struct cluster *c, struct isolated *p) {
     bool inherited = c->class->inherited && c->class->inherited(c->runtime); /* keys had values from the beginning */
-    *p = (struct isolated){STRICT_SERIALIZABILITY, ISOLATION_SAYS, VERDICT_UNKNOWN,
-                           .text = "no operation ended ok, so there is nothing to judge"};
-    for (int lists = 0; lists < 2; lists++) {
-        struct history part;
-        bool answered = take_part(cluster_history(c), lists, &part);
-        if (answered && !judge_by_dependencies(&part, lists, p) && !lists && !inherited) judge_by_search(&part, p);
-        history_free(&part);
-        if (answered && p->verdict != VERDICT_OK) return;
+    const struct history *h = cluster_history(c);
+    struct transactions_result r;
+    struct buffer told = {0};
+    *p =
+        (struct isolated){STRICT_SERIALIZABILITY, ISOLATION_SAYS, VERDICT_UNKNOWN, .text = "the check was interrupted"};
+    if (store_check(h, inherited, &r) != QRT_OK) return;
+    p->verdict = r.verdict;
+    if (r.count) p->operation = operation_last(h, r.cases);
+    if (r.count && r.cases->anomaly == ANOMALY_NO_ORDER && r.cases->count == 1) {
+        buffer_printf(&told, "%s: ", r.cases->reasons[0]);
+        linear_name(h, p->operation, &told);
+    } else if (r.verdict != VERDICT_OK) {
+        transactions_print(h, &r, &told);
     }
+    text_format(p->text, sizeof p->text, "%s", buffer_text(&told));
+    char *cut = told.size >= sizeof p->text ? strrchr(p->text, '\n') : NULL; /* after the last whole line */
+    if (cut) text_format(cut, sizeof p->text - (size_t)(cut - p->text), " ...");
+    transactions_free(&r);
+    buffer_free(&told);
 }
 
 size_t cluster_isolated(struct cluster *c, struct isolated out[2]) {

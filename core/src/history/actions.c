@@ -129,15 +129,17 @@ qrt_status history_as_transactions(const struct history *h, struct history *to, 
         struct history_operation *op = &to->operations[i];
         bool whole = op->function == HISTORY_TRANSACTION,
              known = whole ? !deletes(op->value) : print_actions(op, &text);
-        if (!known && op->outcome != HISTORY_FAILED) {
+        if ((!known && op->outcome != HISTORY_FAILED) || is_ambiguous(op, empty_written)) {
             buffer_free(&text);
-            return error_set(e, QRT_EUNSUPPORTED,
-                             "a client used %s; in histories with transactions, only get, put and cas can be judged",
-                             history_function_name(whole ? HISTORY_DELETE : op->function));
-        }
-        if (is_ambiguous(op, empty_written)) {
-            buffer_free(&text);
-            return error_set(e, QRT_EUNSUPPORTED, "a cas failed without telling which value it found");
+            const char *place = op->line ? "line" : "operation";
+            size_t number = op->line ? op->line : i;
+            if (known)
+                return error_set(e, QRT_EPARSE, "%s %zu: this cas failed, but does not say which value it found", place,
+                                 number);
+            return error_set(
+                e, QRT_EPARSE,
+                "%s %zu: a client used %s; beside transactions, only get, put and cas with a key can be judged", place,
+                number, history_function_name(whole ? HISTORY_DELETE : op->function));
         }
         if (whole) continue;
         if (op->outcome == HISTORY_PENDING) op->outcome = HISTORY_UNKNOWN; /* a cas that took effect has read */

@@ -144,7 +144,7 @@ struct edn_reader history_actions(struct bytes transaction);
 bool history_action_next(struct edn_reader *actions, struct edn_form *three);
 /* Prints an operation as a transaction, with the answers that it got. */
 void history_print_transaction(const struct history_operation *op, struct buffer *out);
-/* The same history, each operation as a transaction. QRT_EUNSUPPORTED: an operation cannot be converted. `to` is to be
+/* The same history, each operation as a transaction. QRT_EPARSE: an operation cannot be converted. `to` is to be
  * freed in any case. */
 qrt_status history_as_transactions(const struct history *h, struct history *to, struct error *e);
 

@@ -115,7 +115,7 @@ static bool is_event(struct edn_reader r) {
     if (edn_enter(&r, &inside, &kind, NULL) != QRT_OK || kind == EDN_END) return false;
     if (edn_enter(&inside, &first, &kind, NULL) == QRT_OK && kind != EDN_END) return true;
     return edn_next(&inside, &process, NULL) == QRT_OK && edn_next(&inside, &type, NULL) == QRT_OK &&
-           (edn_is(&type, ":invoke") || edn_is(&type, ":info"));
+           (edn_is(&type, ":invoke") || edn_is(&type, ":info") || edn_is(&type, ":ok") || edn_is(&type, ":fail"));
 }
 
 /* Whether the text is an empty list and no more: a history without operations, as history_print_edn writes it. */

@@ -11,10 +11,11 @@ void write_property(struct sheet *s, const json_t *r) {
 }
 
 void write_history(struct sheet *s, const json_t *r) {
-    const char *level = text_at(r, "isolation");
-    sheet_line(s, "%s: %s (%lld %s, judged in %s)", *level ? level : "linearizability", text_at(r, "verdict"),
-               whole_at(r, "operations"), *level ? "transactions" : "operations",
-               seconds_words(real_at(r, "seconds")).text);
+    const char *level = text_at(r, "isolation"), *evidence = text_at(r, "evidence"), *verdict = text_at(r, "verdict");
+    bool empty = *evidence && !whole_at(r, "judged") && !strcmp(verdict, "ok");
+    sheet_line(s, "%s: %s (%lld %s, judged in %s)%s%s", *level ? level : "linearizability",
+               empty ? "nothing to judge" : verdict, whole_at(r, "operations"), *level ? "transactions" : "operations",
+               seconds_words(real_at(r, "seconds")).text, *evidence ? "; evidence: " : "", evidence);
     sheet_line(s, "%s", text_at(r, "explanation"));
     if (*text_at(r, "unread")) sheet_line(s, "columns that were not read: %s", text_at(r, "unread"));
 }

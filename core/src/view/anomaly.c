@@ -74,14 +74,15 @@ static void text_draw(struct picture *p, const char *class, int x, int y, const 
 static void bar_draw(struct picture *p, size_t i) {
     const struct history_operation *op = operation_of(p, i);
     const struct bar *b = &p->bars[i];
-    struct bytes value = op->outcome == HISTORY_OK ? op->result : op->value;
-    struct buffer text = {0};
+    struct buffer text = {0}, value = {0};
+    history_print_transaction(op, &value);
     buffer_printf(&text, "T%zu ", i + 1);
     if (op->line) buffer_printf(&text, "line %" PRIu32 " ", op->line);
     text_draw(p, "head", TEXT, b->y + 4, buffer_text(&text));
     int from = TEXT + 2 * LETTER + (int)text.size * LETTER;
     buffer_clear(&text);
-    if (unicode_show(&text, value, SHOWN, 0) < value.size) buffer_printf(&text, "...");
+    if (unicode_show(&text, bytes_of(value.data, value.size), SHOWN, 0) < value.size) buffer_printf(&text, "...");
+    buffer_free(&value);
     text_draw(p, "text", from, b->y + 4, buffer_text(&text));
     buffer_free(&text);
     buffer_printf(p->out, "<rect class=\"qrt-bar%s\" x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" rx=\"3\"/>\n",

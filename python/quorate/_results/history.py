@@ -29,11 +29,15 @@ class HistoryVerdict(Report, kind="history"):
     (numbered as in the file) and `line` its end in a file of events. `unread` names the columns of the file
     that were not understood.
 
+    `evidence` says how much was judged, such as "412 operations on 7 keys", and `judged` is that count. With
+    0 there was nothing to judge, and the text says so in place of "ok".
+
     For transactions, `isolation` is the level that was asked for and `violates` the weakest level that is
     violated. `anomalies` has one of each kind that was found, the worst first: its `name`, the level that it
     `violates`, its `transactions` (`number`, `event`, `line`, `client`, `value`) and the `reasons`. If it is
     a `cycle`, each transaction comes before the next one, and the last before the first, for these reasons.
-    `picture` is the first of them as SVG, which a notebook displays.
+    `picture` is the first of them as SVG, which a notebook displays. `exact` is false if "ok" rests on cycles
+    alone, in a history that is too large to search for an order.
     """
 
     verdict: str
@@ -54,6 +58,9 @@ class HistoryVerdict(Report, kind="history"):
     violates: str | None = None
     anomalies: Sequence[Mapping[str, Any]] = field(default=(), repr=False)
     picture: str = field(default="", repr=False)
+    evidence: str = ""
+    judged: int = 0
+    exact: bool = True
 
     def explain(self) -> Explanation:
         """Explains a violation: the operation that fits no order, and the operation that it contradicts; or
@@ -143,9 +150,11 @@ class History:
         work or beyond `memory` bytes (0: 256 MiB). Raises NotFoundError for an unknown model.
 
         Transactions have the models "list-append" and "rw-register", and an `isolation` level:
-        "read-uncommitted", "read-committed", "snapshot-isolation", "serializable" or "strict-serializable"
-        (None); `seconds` and `memory` do not limit their check. Raises ParseError, with the line, if the
-        history does not consist of such transactions.
+        "read-uncommitted", "read-committed", "snapshot-isolation" or "serializable", each also with
+        "strong-session-" or "strong-" before it; "repeatable-read"; or "strict-serializable" (None).
+        `seconds` and `memory` do not limit their check. Without `initial`, each register's first value is
+        inferred. "kv" also judges a cluster's history that has transactions. Raises ParseError, with the
+        line, for a history that does not fit the model.
         """
         more = self._checking(model, initial, seconds, memory, isolation)
         with self._handle.held(), Progress("check") as progress:

@@ -32,11 +32,14 @@ JEPSEN = ("history.edn", "history.txt", "jepsen.log")
 def check_arguments(sub: Parser) -> None:
     sub.add_argument("histories", metavar="HISTORY", nargs="+", help="etcd's Jepsen log, EDN or JSON")
     sub.add_argument("--model", metavar="M", default="cas-register", help="cas-register, append-kv, kv, ...")
-    level = "of transactions, for --model list-append or rw-register (default: strict-serializable)"
+    level = (
+        "of transactions, for --model list-append or rw-register: read-committed, snapshot-isolation,"
+        " serializable, strong-session-serializable, ... (default: strict-serializable)"
+    )
     sub.add_argument("--isolation", metavar="LEVEL", help=level)
     add_picture(sub, "the transactions that violate it")
-    first = "the first value (default: nil); any: unknown"
-    sub.add_argument("--initial", metavar="V", default="nil", help=first)
+    first = "the first value (default: nil; rw-register infers it); any: unknown"
+    sub.add_argument("--initial", metavar="V", help=first)
     sub.add_argument(
         "--seconds", type=float, default=60.0, help="processor time for each history (default: 60)"
     )
@@ -59,11 +62,13 @@ def check(arguments: argparse.Namespace) -> int:
     return REFUSED if refused or verdict is None else EXIT[verdict]
 
 
-def _model(model: str, initial: str) -> tuple[str, str | None]:
+def _model(model: str, initial: str | None) -> tuple[str, str | None]:
     """Parses the model and its initial value. ``cas-register(0)`` gives both; nil means no value."""
     match = re.fullmatch(r"([\w-]+)\((.*)\)", model)
     if match:
         model, initial = match[1], match[2]
+    if initial is None or (initial == "nil" and model in ("list-append", "rw-register")):
+        return model, initial  # without `initial`, transactions infer it: nil is not the default
     if len(initial) >= 2 and initial[0] == initial[-1] and initial[0] in "'\"":
         return model, initial if initial[1:-1] == "any" else initial[1:-1]
     return model, None if initial == "nil" else initial
@@ -121,6 +126,7 @@ def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: s
 def _verdict_data(verdict: q.HistoryVerdict) -> dict[str, Any]:
     names = ["verdict", "seconds", "operations", "prefix", "bad", "event", "line", "key"]
     names += ["explanation", "explained", "unread", "isolation", "violates", "anomalies"]
+    names += ["evidence", "judged", "exact"]
     return {name: getattr(verdict, name) for name in names}
 
 

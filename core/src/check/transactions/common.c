@@ -33,7 +33,7 @@ static bool update_read(const struct transactions *t, const struct action *a, ui
 
 void updates_judge(struct transactions *t, struct found *f) {
     for (uint32_t i = 0; i < t->count; i++) {
-        if (t->items[i].outcome != HISTORY_OK) continue;
+        if (!t->items[i].committed) continue;
         for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) {
             const struct action *a = &t->actions[k];
             uint32_t read;

@@ -17,18 +17,19 @@
 #define WORK_MAX ((size_t)1 << 24) /* edges that the searches for one kind may follow */
 
 /* BLIND: anti-dependencies, to the writer of a version that the earlier transaction did not see. PLAIN: all other
- * edges. TIMED adds those that rest on real time. */
+ * edges. TIMED adds those that rest on real time. A graph has sessions or real time, never both. */
 enum {
     BLIND = READ_WRITE | SEEN_MISS,
     BLIND_TIMED = BLIND | LATE_MISS,
     PLAIN = WRITE_WRITE | WRITE_READ,
     PLAIN_SEEN = PLAIN | SEEN_WRITE,
     PLAIN_TIMED = PLAIN_SEEN | LATE_WRITE | REAL_TIME,
+    PLAIN_SESSION = PLAIN_SEEN | SESSION,
 };
 
 static const struct kind {
     enum anomaly anomaly;
-    uint8_t first, rest; /* the relation of one edge, and of all others */
+    uint16_t first, rest; /* the relation of one edge, and of all others */
     bool apart;
 } kinds[] = {
     {ANOMALY_G0, WRITE_WRITE, WRITE_WRITE, false},
@@ -36,26 +37,31 @@ static const struct kind {
     {ANOMALY_G_SINGLE, BLIND | SEEN_WRITE, PLAIN_SEEN, true},
     {ANOMALY_G_NONADJACENT, BLIND, PLAIN_SEEN | BLIND, true},
     {ANOMALY_G2_ITEM, BLIND, PLAIN_SEEN | BLIND, false},
+    {ANOMALY_G0_PROCESS, WRITE_WRITE, WRITE_WRITE | SESSION, false},
+    {ANOMALY_G1C_PROCESS, WRITE_READ, PLAIN | SESSION, false},
+    {ANOMALY_G_SINGLE_PROCESS, BLIND | SEEN_WRITE, PLAIN_SESSION, true},
+    {ANOMALY_G_NONADJACENT_PROCESS, BLIND, PLAIN_SESSION | BLIND, true},
+    {ANOMALY_G2_ITEM_PROCESS, BLIND, PLAIN_SESSION | BLIND, false},
     {ANOMALY_G0_REALTIME, WRITE_WRITE | LATE_WRITE, WRITE_WRITE | LATE_WRITE | REAL_TIME, false},
     {ANOMALY_G1C_REALTIME, WRITE_READ, PLAIN | LATE_WRITE | REAL_TIME, false},
     {ANOMALY_G_SINGLE_REALTIME, BLIND_TIMED | SEEN_WRITE, PLAIN_TIMED, true},
     {ANOMALY_G_NONADJACENT_REALTIME, BLIND_TIMED, PLAIN_TIMED | BLIND_TIMED, true},
     {ANOMALY_G2_ITEM_REALTIME, BLIND_TIMED, PLAIN_TIMED | BLIND_TIMED, false},
 };
-enum { KINDS = sizeof kinds / sizeof *kinds };
+enum { KINDS = sizeof kinds / sizeof *kinds, KINDS_PER_ORDER = KINDS / 3 };
 
 /* How the search came to a transaction. */
 struct arrival {
     uint32_t from; /* a place */
     uint32_t version, depth;
-    uint8_t relation;
+    uint16_t relation;
 };
 
 /* A place is a node and its state: 2 * node + state. */
 struct search {
     const struct graph *graph;
     uint32_t places;
-    uint8_t relations;
+    uint16_t relations;
     bool apart;
     uint32_t *components; /* of each place; 0: it is in no cycle */
     uint32_t component_count;
@@ -124,7 +130,7 @@ static void place_leave(struct search *s, struct tarjan *t, uint32_t place) {
     }
 }
 
-static void components_find(struct search *s, uint8_t relations, bool apart) {
+static void components_find(struct search *s, uint16_t relations, bool apart) {
     struct tarjan t = {.order = mem_zero(s->places, sizeof *t.order), .low = mem_alloc(s->places * sizeof *t.low)};
     t.stack = mem_alloc(s->places * sizeof *t.stack);
     t.visits = mem_alloc(s->places * sizeof *t.visits);
@@ -155,7 +161,7 @@ static void components_find(struct search *s, uint8_t relations, bool apart) {
 
 static enum anomaly cycle_name(const struct step *steps, size_t count) {
     size_t blind = 0;
-    uint8_t all = 0;
+    uint16_t all = 0;
     bool adjacent = false;
     for (size_t i = 0; i < count; i++) {
         bool misses = steps[i].relation & BLIND_TIMED;
@@ -164,7 +170,8 @@ static enum anomaly cycle_name(const struct step *steps, size_t count) {
         adjacent = adjacent || (misses && steps[(i + 1) % count].relation & BLIND_TIMED);
     }
     int kind = adjacent ? 4 : blind > 1 ? 3 : blind || all & SEEN_WRITE ? 2 : all & WRITE_READ ? 1 : 0;
-    return kinds[kind + (all & (REAL_TIME | LATE_WRITE | LATE_MISS) ? KINDS / 2 : 0)].anomaly;
+    int order = all & (REAL_TIME | LATE_WRITE | LATE_MISS) ? 2 : all & SESSION ? 1 : 0;
+    return kinds[order * KINDS_PER_ORDER + kind].anomaly;
 }
 
 /* The search has returned to its start. Keeps the cycle if it is the shortest of its kind, rotated so that the earliest
@@ -249,19 +256,24 @@ static void kind_find(struct search *s, const struct kind *k) {
     components_find(s, k->first | k->rest, k->apart);
     for (uint32_t i = 0; i < s->graph->transactions && s->work < WORK_MAX && !interrupt_seen(); i++)
         if (s->components[2 * i] && s->found->counts[k->anomaly] != 2) cycle_search(s, i);
+    if (s->work >= WORK_MAX) s->found->unfinished = true;
 }
 
 void cycles_find(const struct graph *g, enum isolation level, struct found *f) {
     struct search s = {.graph = g, .found = f, .places = 2 * (g->transactions + (uint32_t)g->link_count)};
     s.components = mem_zero(s.places, sizeof *s.components);
-    components_find(&s, PLAIN_TIMED | BLIND_TIMED, false);
+    components_find(&s, PLAIN_TIMED | BLIND_TIMED | SESSION, false);
     if (s.component_count) {
         s.seen = mem_zero(s.places, sizeof *s.seen);
         s.walked = mem_zero(g->transactions, sizeof *s.walked);
         s.arrivals = mem_alloc(2 * g->transactions * sizeof *s.arrivals);
         s.queue = mem_alloc(2 * g->transactions * sizeof *s.queue);
-        for (int i = 0; i < KINDS; i++)
-            if (anomaly_level(kinds[i].anomaly) <= level) kind_find(&s, &kinds[i]);
+        for (int i = 0; i < KINDS; i++) {
+            enum isolation violated = anomaly_level(kinds[i].anomaly);
+            bool in_graph =
+                isolation_order(violated) == UNORDERED || isolation_order(violated) == isolation_order(level);
+            if (in_graph && isolation_implies(level, violated)) kind_find(&s, &kinds[i]);
+        }
     }
     free(s.components);
     free(s.seen);

@@ -7,12 +7,14 @@
 
 struct step { /* a transaction and, in a cycle, why the next one depends on it */
     uint32_t transaction, version, key;
-    uint8_t relation; /* enum relation; 0: the anomaly is not a cycle */
+    uint16_t relation; /* enum relation; 0: the anomaly is not a cycle */
 };
 
 struct found {
     struct step *steps[ANOMALY_KINDS];
     size_t counts[ANOMALY_KINDS]; /* 0: not found */
+    enum isolation unordered;     /* the level that ANOMALY_NO_ORDER violates */
+    bool unfinished;              /* a search for cycles ran out of work */
 };
 
 /* Records an anomaly that is not a cycle: the transaction that shows it, a second transaction or NONE, and the version
@@ -21,10 +23,12 @@ void found_add(struct found *f, enum anomaly anomaly, uint32_t transaction, uint
                uint32_t version);
 void found_free(struct found *f);
 
+/* initial.c. initial: as in struct transactions_options; the text must outlive t. */
+qrt_status initial_judge(struct transactions *t, const char *initial, struct found *f, struct error *e);
 /* lists.c and registers.c: single anomalies, and the dependencies that do not rest on real time. */
 void lists_judge(struct transactions *t, struct graph *g, struct found *f);
 void registers_judge(struct transactions *t, struct graph *g, struct found *f);
-/* inferred.c: more dependencies of registers. timed: include those that only strict serializability implies. */
+/* inferred.c: more dependencies of registers. timed: include those that rest on real time. */
 void orders_infer(struct transactions *t, struct graph *g, bool timed);
 /* common.c: shared by lists and registers. Adds an edge between two different transactions that may both have
  * committed. */
@@ -40,6 +44,13 @@ void unseen_connect(struct graph *g, struct transactions *t);
 /* cycles.c: cycles of all kinds that violate the level or a weaker one. */
 void cycles_find(const struct graph *g, enum isolation level, struct found *f);
 
-/* words.c */
+/* schedule.c: searches for an order of the committed transactions that has the level. Needs snapshot isolation or more,
+ * and a history without any anomaly of that level. Unknown: too many transactions, or too many states. */
+#define SCHEDULE_MAX 64 /* transactions */
+enum verdict schedule_find(const struct transactions *t, const struct graph *g, enum isolation level, struct found *f);
+
+/* words.c: fills in the cases that violate the level, the weakest levels first. */
 void found_tell(const struct transactions *t, const struct found *f, enum isolation level,
                 struct transactions_result *out);
+/* Names a value that was taken for a key's initial value, if there is one: it may be a mistake of the history. */
+void initial_tell(const struct transactions *t, struct buffer *out);

@@ -9,7 +9,7 @@ void graph_add(struct graph *g, uint32_t from, uint32_t to, enum relation relati
     g->edges = mem_grow(g->edges, &g->edge_capacity, g->edge_count + 1, sizeof *g->edges);
     g->from = mem_grow(g->from, &g->from_capacity, g->edge_count + 1, sizeof *g->from);
     g->from[g->edge_count] = from;
-    g->edges[g->edge_count++] = (struct edge){to, version, (uint8_t)relation};
+    g->edges[g->edge_count++] = (struct edge){to, version, (uint16_t)relation};
 }
 
 uint32_t graph_link(struct graph *g, uint32_t transaction, uint32_t version, uint32_t next) {
@@ -23,7 +23,7 @@ static uint32_t begun_before(const struct transactions *t, uint64_t position) {
     uint32_t low = 0, high = (uint32_t)t->count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (t->history->operations[t->items[middle].operation].invoke_order < position)
+        if (operation_of(t, middle)->invoke_order < position)
             low = middle + 1;
         else
             high = middle;
@@ -31,16 +31,33 @@ static uint32_t begun_before(const struct transactions *t, uint64_t position) {
     return low;
 }
 
-/* Events with equal times are unordered, but the transactions of one client follow each other. */
-static void clients_add(struct graph *g, const struct transactions *t) {
+/* Connects each transaction to its client's last ok transaction, unless g is NULL. Returns the first transaction that
+ * overlaps that one, or NONE. With REAL_TIME only equal times need an edge: the chain leaves them unordered. */
+static uint32_t clients_walk(struct graph *g, const struct transactions *t, enum relation relation) {
     struct callers callers = {0};
+    uint32_t overlap = NONE;
     for (uint32_t i = 0; i < t->count; i++) {
-        const struct history_operation *op = &t->history->operations[t->items[i].operation];
+        const struct history_operation *op = operation_of(t, i);
+        if (!is_possible(t, i)) continue;
         size_t *last = &callers_at(&callers, op->process)->last;
-        if (op->flags & HISTORY_AFTER && *last != SIZE_MAX) graph_add(g, (uint32_t)*last, i, REAL_TIME, NONE);
-        *last = op->outcome == HISTORY_OK ? i : SIZE_MAX;
+        if (*last != SIZE_MAX) {
+            bool follows = history_follows(operation_of(t, (uint32_t)*last), op);
+            if (!follows && overlap == NONE) overlap = i;
+            if (g && follows && (relation == SESSION || op->flags & HISTORY_AFTER))
+                graph_add(g, (uint32_t)*last, i, relation, NONE);
+        }
+        if (op->outcome == HISTORY_OK) *last = i;
     }
     callers_free(&callers);
+    return overlap;
+}
+
+void graph_add_sessions(struct graph *g, const struct transactions *t) {
+    clients_walk(g, t, SESSION);
+}
+
+uint32_t sessions_overlap(const struct transactions *t) {
+    return clients_walk(NULL, t, SESSION);
 }
 
 void graph_add_time(struct graph *g, const struct transactions *t) {
@@ -48,10 +65,10 @@ void graph_add_time(struct graph *g, const struct transactions *t) {
     for (uint32_t i = count; i-- > 0;) next = graph_link(g, i, NONE, next);
     for (uint32_t i = 0; i < count; i++) {
         if (t->items[i].outcome != HISTORY_OK) continue;
-        uint32_t after = begun_before(t, t->history->operations[t->items[i].operation].return_order);
+        uint32_t after = begun_before(t, operation_of(t, i)->return_order);
         if (after < count) graph_add(g, i, next - after, REAL_TIME, NONE);
     }
-    clients_add(g, t);
+    clients_walk(g, t, REAL_TIME);
 }
 
 void graph_finish(struct graph *g) {

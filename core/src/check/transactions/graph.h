@@ -21,12 +21,13 @@ enum relation {
     SEEN_MISS = 32,  /* by seeing another write of the earlier writer; */
     LATE_WRITE = 64, /* or where real time shows it. See inferred.c */
     LATE_MISS = 128,
+    SESSION = 256, /* one client ran both, in this order */
 };
 
 struct edge {
     uint32_t to;      /* a node */
     uint32_t version; /* the version that `relation` is about; NONE: real time, or the link has it */
-    uint8_t relation;
+    uint16_t relation;
 };
 
 struct link {
@@ -50,6 +51,10 @@ void graph_add(struct graph *g, uint32_t from, uint32_t to, enum relation relati
 uint32_t graph_link(struct graph *g, uint32_t transaction, uint32_t version, uint32_t next);
 /* Adds real time: a transaction comes before all that began after it had ended. */
 void graph_add_time(struct graph *g, const struct transactions *t);
+/* Adds an edge to each transaction from its client's last ok transaction. */
+void graph_add_sessions(struct graph *g, const struct transactions *t);
+/* The first transaction that began before its client's last ok transaction had ended, or NONE. */
+uint32_t sessions_overlap(const struct transactions *t);
 /* Sorts the edges by source. Nothing may be added afterwards. */
 void graph_finish(struct graph *g);
 void graph_free(struct graph *g);

@@ -5,8 +5,8 @@
  *   T1 wrote x = 1 and had ended before T3 began, which read x = 2;
  *   T1 wrote x = 1 and had ended before T2 began, which wrote x = 2.
  *
- * The first rule holds from snapshot isolation on, the others in strict serializability alone. Then the writer of x = 1
- * and all its readers come before the writer of x = 2. Each write is compared with those that began next; real time
+ * The first rule holds from snapshot isolation on, the others only if real time counts as well. Then the writer of x =
+ * 1 and all its readers come before the writer of x = 2. Each write is compared with those that began next; real time
  * connects it with the others. */
 #include <stdlib.h>
 
@@ -112,8 +112,8 @@ static void seen_find(struct inference *x, uint32_t transaction, struct list *or
     }
 }
 
-static const struct history_operation *operation_of(const struct transactions *t, uint32_t version) {
-    return &t->history->operations[t->items[t->versions[version].writer].operation];
+static const struct history_operation *writing_of(const struct transactions *t, uint32_t version) {
+    return operation_of(t, t->versions[version].writer);
 }
 
 /* Whether a transaction that read `version` began after the writer of `other` had ended. */
@@ -122,7 +122,7 @@ static bool is_read_after(const struct inference *x, uint32_t version, uint32_t 
     uint32_t end = x->readers.first[version + 1];
     if (end == x->readers.first[version]) return false;
     uint32_t last = t->items[x->readers.items[end - 1]].operation;
-    return t->history->operations[last].invoke_order > operation_of(t, other)->return_order;
+    return t->history->operations[last].invoke_order > writing_of(t, other)->return_order;
 }
 
 static void late_find(const struct inference *x, uint32_t key, struct list *orders) {
@@ -132,9 +132,9 @@ static void late_find(const struct inference *x, uint32_t key, struct list *orde
         uint64_t next = UINT64_MAX; /* the earliest end among the writers that began after this writer ended */
         for (uint32_t k = i + 1; k < x->writes.first[key + 1] && k <= i + NEIGHBOURS_MAX; k++) {
             uint32_t other = x->writes.items[k];
-            const struct history_operation *op = operation_of(t, other);
+            const struct history_operation *op = writing_of(t, other);
             if (op->invoke_order > next) break;
-            bool after = op->invoke_order > operation_of(t, one)->return_order;
+            bool after = op->invoke_order > writing_of(t, one)->return_order;
             if (after && op->return_order < next) next = op->return_order;
             if (after || is_read_after(x, other, one)) list_add(orders, one, other);
             if (!after && is_read_after(x, one, other)) list_add(orders, other, one);

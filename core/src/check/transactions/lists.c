@@ -1,5 +1,6 @@
 /* Lists. A read shows all appends before it in their order, so the longest read of a key is the order of its versions.
  * Appends that no transaction has read came later: otherwise the longest read would contain them. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "check/transactions/found.h"
@@ -49,6 +50,12 @@ static void internal_judge(const struct transactions *t, uint32_t transaction, u
 
 /* ---- The order of versions ---- */
 
+/* Whether the writer's previous append to the key is missing from the order so far. */
+static bool is_reordered(const struct transactions *t, const struct version *v) {
+    uint32_t before = write_before(t, &t->actions[v->action]);
+    return before != NONE && !t->versions[t->actions[before].version].ordered;
+}
+
 /* Takes the order from the longest read. Also finds appends on top of an aborted transaction's append. */
 static void order_take(struct transactions *t, struct key *key, struct found *f) {
     const struct action *longest = &t->actions[key->longest];
@@ -57,6 +64,9 @@ static void order_take(struct transactions *t, struct key *key, struct found *f)
         uint32_t number = elements_of(t, longest)[i];
         struct version *v = &t->versions[number];
         if (v->ordered) continue; /* a duplicate */
+        if (is_possible(t, v->writer) && is_reordered(t, v))
+            found_add(f, ANOMALY_REORDERED_APPENDS, key->reader, v->writer == key->reader ? NONE : v->writer, v->key,
+                      number);
         v->ordered = true;
         *(key->last == NONE ? &key->first : &t->versions[key->last].next) = number;
         key->last = number;
@@ -84,13 +94,21 @@ static void orders_find(struct transactions *t, struct found *f) {
 
 /* ---- Dependencies ---- */
 
+/* Appends of failed transactions are not versions in Adya's sense, so the order goes on across them. */
 static void writes_connect(struct graph *g, const struct transactions *t) {
-    for (uint32_t i = 0; i < t->version_count; i++) {
-        const struct version *v = &t->versions[i];
-        uint32_t last = t->keys[v->key].last;
-        if (v->next != NONE) dependency_add(g, t, v->writer, t->versions[v->next].writer, WRITE_WRITE, v->next);
-        if (!v->ordered && last != NONE) dependency_add(g, t, t->versions[last].writer, v->writer, WRITE_WRITE, i);
+    uint32_t *last = mem_alloc(t->key_count * sizeof *last); /* per key: the last writer in the known order */
+    for (size_t key = 0; key < t->key_count; key++) {
+        last[key] = NONE;
+        for (uint32_t i = t->keys[key].first; i != NONE; i = t->versions[i].next) {
+            uint32_t writer = t->versions[i].writer;
+            dependency_add(g, t, last[key], writer, WRITE_WRITE, i);
+            if (is_possible(t, writer)) last[key] = writer;
+        }
     }
+    for (uint32_t i = 0; i < t->version_count; i++)
+        if (!t->versions[i].ordered)
+            dependency_add(g, t, last[t->versions[i].key], t->versions[i].writer, WRITE_WRITE, i);
+    free(last);
 }
 
 static void read_connect(struct graph *g, const struct transactions *t, uint32_t transaction, const struct action *a) {

@@ -12,12 +12,11 @@
 #include "base/unicode.h"
 #include "history/edn.h"
 
-enum { SHOWN_MAX = 40 }; /* characters of a text in an error */
-
 struct reading {
     struct transactions *t;
     const struct history_operation *op;
     uint32_t transaction;
+    bool reads; /* the transaction's reads are taken */
     struct error *e;
 };
 
@@ -26,13 +25,17 @@ void transaction_place(const struct transactions *t, uint32_t transaction, struc
     buffer_printf(out, line ? "line %" PRIu32 : "operation %" PRIu32, line ? line : number);
 }
 
-static qrt_status wrong(const struct reading *s, struct buffer *why) {
+qrt_status transaction_refuse(const struct transactions *t, uint32_t transaction, struct buffer *why, struct error *e) {
     struct buffer place = {0};
-    transaction_place(s->t, s->transaction, &place);
-    error_set(s->e, QRT_EPARSE, "%s: %s", buffer_text(&place), buffer_text(why));
+    transaction_place(t, transaction, &place);
+    error_set(e, QRT_EPARSE, "%s: %s", buffer_text(&place), buffer_text(why));
     buffer_free(&place);
     buffer_free(why);
     return QRT_EPARSE;
+}
+
+static qrt_status wrong(const struct reading *s, struct buffer *why) {
+    return transaction_refuse(s->t, s->transaction, why, s->e);
 }
 
 /* ---- Keys and versions ---- */
@@ -45,11 +48,11 @@ static uint32_t key_find(struct transactions *t, struct bytes text) {
     t->keys = mem_grow(t->keys, &t->key_capacity, t->key_count + 1, sizeof *t->keys);
     struct key *key = &t->keys[t->key_count];
     *key = (struct key){.text = text};
-    key->recent = key->longest = key->reader = key->first = key->last = key->update = key->head = NONE;
+    key->recent = key->longest = key->reader = key->first = key->last = key->update = key->initial = key->head = NONE;
     return (uint32_t)t->key_count++;
 }
 
-static uint32_t version_find(struct transactions *t, uint32_t key, struct bytes text) {
+uint32_t version_find(struct transactions *t, uint32_t key, struct bytes text) {
     uint64_t hash = hash_bytes(text.data, text.size, key + 1);
     for (struct probe p = lookup_probe(&t->places, hash); lookup_next(&p);)
         if (t->versions[p.place].key == key && bytes_equal(t->versions[p.place].text, text)) return p.place;
@@ -88,8 +91,7 @@ static qrt_status version_write(const struct reading *s, struct action *a, struc
     v->writer = s->transaction;
     v->action = (uint32_t)t->action_count;
     v->passing = false;
-    uint32_t before = a->before;
-    while (before != NONE && !t->actions[before].writes) before = t->actions[before].before;
+    uint32_t before = write_before(t, a);
     if (before == NONE) return QRT_OK;
     struct version *passed = &t->versions[t->actions[before].version];
     if (passed->writer == s->transaction) passed->passing = true;
@@ -189,13 +191,19 @@ static qrt_status forms_take(const struct reading *s, struct edn_reader *r, stru
     return read && !whole.kind ? QRT_MORE : malformed(s, read ? whole.text : r->whole);
 }
 
+/* Without an ok, nil is only the placeholder of the invocation. */
+static bool is_read_answered(const struct reading *s, const struct edn_form *value) {
+    if (s->op->outcome == HISTORY_OK) return true;
+    return s->reads && (s->t->registers ? value->kind != EDN_NIL : value->kind == EDN_SEQUENCE);
+}
+
 static qrt_status action_take(const struct reading *s, const struct edn_reader *r, const struct edn_form of[3]) {
     struct transactions *t = s->t;
-    bool reads = is_called(of[0].text, "r", "read"), answered = s->op->outcome == HISTORY_OK,
+    bool reads = is_called(of[0].text, "r", "read"),
          writes = t->registers ? is_called(of[0].text, "w", "write") : is_called(of[0].text, "append", "append");
     qrt_status status = QRT_OK;
     if (!reads && !writes) return strange(s, of[0].text);
-    if (reads && !answered) return QRT_OK;
+    if (reads && !is_read_answered(s, &of[2])) return QRT_OK;
     struct action a = {.key = key_find(t, of[1].text), .version = NONE, .before = NONE, .writes = writes};
     uint32_t *recent = &t->keys[a.key].recent;
     if (*recent != NONE && *recent >= t->items[s->transaction].first) a.before = *recent;
@@ -226,12 +234,25 @@ static bool is_answer(const struct edn_form asked[3], const struct edn_form answ
             bytes_equal(asked[2].text, answered[2].text));
 }
 
+/* What a transaction with an unknown outcome has told: its completion, if that lists the operations that were asked. */
+static struct bytes told_without_ok(const struct reading *s) {
+    struct reading quiet = {.t = s->t, .op = s->op, .transaction = s->transaction};
+    struct edn_form asked[3], answered[3];
+    struct edn_reader question = operations_of(s->op->value), answer = operations_of(s->op->result);
+    for (;;) {
+        qrt_status status = forms_take(&quiet, &question, asked), other = forms_take(&quiet, &answer, answered);
+        if (status == QRT_MORE && other == QRT_MORE) return s->op->result;
+        if (status != QRT_OK || other != QRT_OK || !is_answer(asked, answered)) return s->op->value;
+    }
+}
+
 static qrt_status transaction_take(const struct reading *s) {
     const struct history_operation *op = s->op;
     struct buffer why = {0};
     struct edn_form asked[3], answered[3];
-    struct edn_reader question = operations_of(op->value), answer = operations_of(op->result);
     bool ok = op->outcome == HISTORY_OK;
+    struct edn_reader question = operations_of(!ok && s->reads && op->result.data ? told_without_ok(s) : op->value);
+    struct edn_reader answer = operations_of(op->result);
     if (ok && !op->result.data) {
         buffer_printf(
             &why, "this transaction ended ok, but does not say what it has read: it needs the value of its operations");
@@ -261,27 +282,9 @@ static qrt_status no_transaction(const struct reading *s) {
     return wrong(s, &why);
 }
 
-/* Refuses elements of lists that were never appended. A register may have had such a value from the beginning. */
-static qrt_status unwritten_refuse(struct reading *s) {
-    struct transactions *t = s->t;
-    for (size_t i = 0; i < t->version_count && !t->registers; i++) {
-        const struct version *v = &t->versions[i];
-        struct buffer why = {0};
-        if (v->writer != NONE) continue;
-        s->transaction = v->reader;
-        buffer_printf(&why, "the element ");
-        unicode_show(&why, v->text, SHOWN_MAX, 0);
-        buffer_printf(&why, " was read in ");
-        unicode_show(&why, t->keys[v->key].text, SHOWN_MAX, 0);
-        buffer_printf(
-            &why,
-            ", but no transaction appends it: either the history is not complete, or the element came from nowhere");
-        return wrong(s, &why);
-    }
-    return QRT_OK;
-}
-
-qrt_status transactions_read(struct transactions *t, const struct history *h, bool registers, struct error *e) {
+/* committed: the transactions whose reads count; NULL: all that ended with ok or info. */
+static qrt_status all_take(struct transactions *t, const struct history *h, bool registers, const bool *committed,
+                           struct error *e) {
     *t = (struct transactions){.history = h, .registers = registers};
     struct reading s = {.t = t, .e = e};
     t->items = mem_alloc((h->count + 1) * sizeof *t->items);
@@ -289,13 +292,66 @@ qrt_status transactions_read(struct transactions *t, const struct history *h, bo
     for (size_t i = 0; i < h->count && status == QRT_OK && !interrupt_seen(); i++) {
         s.op = &h->operations[i];
         s.transaction = (uint32_t)t->count;
-        t->items[t->count] = (struct transaction){(uint32_t)i, (uint32_t)t->action_count, s.op->outcome};
+        s.reads = s.op->outcome == HISTORY_UNKNOWN && (!committed || committed[i]);
+        t->items[t->count] = (struct transaction){(uint32_t)i, (uint32_t)t->action_count, s.op->outcome,
+                                                  committed ? committed[i] : s.op->outcome == HISTORY_OK};
         t->items[++t->count].first = (uint32_t)t->action_count;
         status = s.op->function == HISTORY_TRANSACTION ? transaction_take(&s) : no_transaction(&s);
         t->items[t->count].first = (uint32_t)t->action_count;
     }
-    if (interrupt_seen()) return QRT_MORE;
-    return status == QRT_OK ? unwritten_refuse(&s) : status;
+    return interrupt_seen() ? QRT_MORE : status;
+}
+
+static bool is_undecided(const struct transactions *t, uint32_t transaction) {
+    return is_possible(t, transaction) && !t->items[transaction].committed;
+}
+
+/* A transaction with an unknown outcome has committed if a committed transaction saw one of its writes. */
+static void committed_find(struct transactions *t) {
+    uint32_t *stack = mem_alloc(t->count * sizeof *stack), depth = 0, undecided = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        if (t->items[i].committed) stack[depth++] = i;
+        undecided += is_undecided(t, i) && actions_end(t, i) > t->items[i].first;
+    }
+    /* Usually no such write was read at all, and the reads need not be visited. */
+    bool seen = false;
+    for (size_t i = 0; i < t->version_count && undecided && !seen; i++)
+        seen = t->versions[i].reader != NONE && is_undecided(t, t->versions[i].writer);
+    while (seen && depth) {
+        uint32_t reader = stack[--depth];
+        for (uint32_t i = t->items[reader].first; i < actions_end(t, reader); i++) {
+            const struct action *a = &t->actions[i];
+            uint32_t count = t->registers ? !a->writes && a->version != NONE : a->count;
+            for (uint32_t k = 0; k < count; k++) {
+                uint32_t writer = t->versions[t->registers ? a->version : t->elements[a->start + k]].writer;
+                if (!is_undecided(t, writer)) continue;
+                t->items[writer].committed = true;
+                stack[depth++] = writer;
+            }
+        }
+    }
+    free(stack);
+}
+
+static bool has_undecided_reads(const struct transactions *t) {
+    for (uint32_t i = 0; i < t->count; i++)
+        for (uint32_t k = t->items[i].first; !t->items[i].committed && k < actions_end(t, i); k++)
+            if (!t->actions[k].writes) return true;
+    return false;
+}
+
+/* Which reads count is known only after all were taken. If some do not count, the history is read again without. */
+qrt_status transactions_read(struct transactions *t, const struct history *h, bool registers, struct error *e) {
+    qrt_status status = all_take(t, h, registers, NULL, e);
+    if (status != QRT_OK) return status;
+    committed_find(t);
+    if (!has_undecided_reads(t)) return QRT_OK;
+    bool *committed = mem_alloc(t->count * sizeof *committed);
+    for (size_t i = 0; i < t->count; i++) committed[i] = t->items[i].committed;
+    transactions_end(t);
+    status = all_take(t, h, registers, committed, e);
+    free(committed);
+    return status;
 }
 
 void transactions_end(struct transactions *t) {

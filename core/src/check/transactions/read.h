@@ -12,6 +12,8 @@
 
 #define NONE UINT32_MAX
 
+enum { SHOWN_MAX = 40 }; /* characters of a user's text in a message */
+
 struct action { /* one operation of a transaction */
     uint32_t key;
     uint32_t version;      /* written; or read, of a list its last element. NONE: nil, or an empty list */
@@ -23,7 +25,8 @@ struct action { /* one operation of a transaction */
 struct transaction {
     uint32_t operation; /* its number in the history */
     uint32_t first;     /* its first action; its actions end where the next transaction's begin */
-    uint8_t outcome;    /* enum history_outcome; unless it is ok, only the writes are known */
+    uint8_t outcome;    /* enum history_outcome */
+    bool committed;     /* it ended ok, or a committed transaction saw one of its writes. Otherwise it has no reads */
 };
 
 struct version {
@@ -46,6 +49,7 @@ struct key {
     uint32_t longest, reader; /* of a list: its longest read and the reading transaction, or NONE */
     uint32_t first, last;     /* the ends of the known version order, or NONE */
     uint32_t update;          /* like version.update, for the initial state */
+    uint32_t initial;         /* of a register: the version that it began with; NONE: nil */
     uint32_t head;            /* for unseen_connect: a link */
 };
 
@@ -65,15 +69,27 @@ struct transactions {
     struct lookup places, key_places;
 };
 
-/* QRT_EPARSE names the line of an operation that is not a transaction, of a value that is written twice, or of a list
- * element that is never written. */
+/* QRT_EPARSE names the line of an operation that is not a transaction, or of a value that is written twice. */
 qrt_status transactions_read(struct transactions *t, const struct history *h, bool registers, struct error *e);
+/* The number of the key's version with that text, made when new. The text is borrowed. */
+uint32_t version_find(struct transactions *t, uint32_t key, struct bytes text);
+/* Fails with QRT_EPARSE and "line 7: why"; frees `why`. */
+qrt_status transaction_refuse(const struct transactions *t, uint32_t transaction, struct buffer *why, struct error *e);
 void transactions_end(struct transactions *t);
 /* Prints "line 7", or "operation 7" if the history was not read from a file of events. */
 void transaction_place(const struct transactions *t, uint32_t transaction, struct buffer *out);
 
+static inline const struct history_operation *operation_of(const struct transactions *t, uint32_t transaction) {
+    return &t->history->operations[t->items[transaction].operation];
+}
 static inline uint32_t actions_end(const struct transactions *t, uint32_t transaction) {
     return t->items[transaction + 1].first;
+}
+/* The previous write of the same key by the action's transaction, or NONE. */
+static inline uint32_t write_before(const struct transactions *t, const struct action *a) {
+    uint32_t before = a->before;
+    while (before != NONE && !t->actions[before].writes) before = t->actions[before].before;
+    return before;
 }
 /* Whether it may have taken effect. */
 static inline bool is_possible(const struct transactions *t, uint32_t transaction) {

@@ -23,11 +23,23 @@ static void read_connect(struct graph *g, const struct transactions *t, uint32_t
     if (v->update != NONE) dependency_add(g, t, transaction, t->versions[v->update].writer, READ_WRITE, v->update);
 }
 
+/* A write replaces what its transaction has read of the key, or a later version. That holds for uncommitted versions
+ * too, so it shows write cycles at read uncommitted. */
+static void write_connect(struct graph *g, const struct transactions *t, uint32_t transaction, const struct action *a) {
+    for (uint32_t i = a->before; i != NONE && !t->actions[i].writes; i = t->actions[i].before) {
+        uint32_t read = t->actions[i].version;
+        if (read != NONE) dependency_add(g, t, t->versions[read].writer, transaction, WRITE_WRITE, a->version);
+    }
+}
+
 void registers_judge(struct transactions *t, struct graph *g, struct found *f) {
     updates_judge(t, f);
     for (uint32_t i = 0; i < t->count; i++) {
         for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) {
-            if (t->actions[k].writes) continue;
+            if (t->actions[k].writes) {
+                write_connect(g, t, i, &t->actions[k]);
+                continue;
+            }
             read_judge(t, i, k, f);
             read_connect(g, t, i, &t->actions[k]);
         }

@@ -104,7 +104,7 @@ static void add_single(struct search *s, const struct history_operation *op) {
         break;
     case HISTORY_APPEND:
         effect_add(s, key, APPENDS, content_of(op->value));
-        if (!answered || !edn_number(&(struct edn_form){EDN_ATOM, op->result}, 0, &told)) break;
+        if (!answered || !op->result.size || !edn_number(&(struct edn_form){EDN_ATOM, op->result}, 0, &told)) break;
         length.length = (uint64_t)told;
         effect_add(s, key, EXPECTS_LENGTH, length);
         break;
@@ -126,7 +126,7 @@ static struct bytes decoded(struct search *s, const struct edn_reader *r, const 
 /* In a transaction without an answer, a read of nil is only a placeholder. */
 static void add_transaction(struct search *s, const struct history_operation *op) {
     bool answered = op->outcome == HISTORY_OK;
-    struct edn_reader r = history_actions(answered ? op->result : op->value);
+    struct edn_reader r = history_actions(history_told(op));
     struct edn_form action[3];
     while (history_action_next(&r, action)) {
         uint32_t key = place_find(s, decoded(s, &r, &action[1]));
@@ -143,7 +143,7 @@ static uint32_t place_root(struct search *s, uint32_t key) {
 
 static void candidate_add(struct search *s, const struct history_operation *op) {
     struct candidate c = {.op = op, .first = (uint32_t)s->effect_count, .next = NONE};
-    if (op->outcome == HISTORY_FAILED || op->flags & HISTORY_STALE) return;
+    if (op->outcome == HISTORY_FAILED || op->flags & HISTORY_STALE || history_refused(op)) return;
     (op->function == HISTORY_TRANSACTION ? add_transaction : add_single)(s, op);
     c.end = (uint32_t)s->effect_count;
     for (uint32_t i = c.first; i < c.end; i++) c.writes = c.writes || s->effects[i].kind >= WRITES;
@@ -274,16 +274,18 @@ static enum verdict search_connected(struct search *s, struct place *p, uint32_t
     }
 }
 
-enum verdict transactions_search(const struct history *h, size_t *unfit) {
+struct searched transactions_search(const struct history *h) {
     struct search s = {0};
-    enum verdict verdict = VERDICT_OK;
+    struct searched found = {.verdict = VERDICT_OK};
     for (size_t i = 0; i < h->count; i++) candidate_add(&s, &h->operations[i]);
     candidates_link(&s);
     uint32_t *path = mem_alloc(s.count * sizeof *path), number;
-    for (size_t i = 0; i < s.place_count && verdict == VERDICT_OK; i++) {
-        verdict = search_connected(&s, &s.places[i], path, &number);
-        if (verdict == VERDICT_VIOLATED) *unfit = (size_t)(s.all[number].op - h->operations);
+    for (size_t i = 0; i < s.place_count && found.verdict == VERDICT_OK; i++) {
+        found.verdict = search_connected(&s, &s.places[i], path, &number);
+        if (found.verdict == VERDICT_VIOLATED) found.unfit = (size_t)(s.all[number].op - h->operations);
     }
+    for (size_t i = 0; i < s.count; i++) found.operations += s.all[i].op->outcome == HISTORY_OK;
+    found.keys = s.place_count;
     free(path);
     free(s.all);
     free(s.effects);
@@ -293,5 +295,5 @@ enum verdict transactions_search(const struct history *h, size_t *unfit) {
     lookup_free(&s.states);
     history_free(&s.texts);
     buffer_free(&s.scratch);
-    return verdict;
+    return found;
 }

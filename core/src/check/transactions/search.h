@@ -9,5 +9,10 @@
 
 #define SEARCH_STATES_MAX 1000000 /* in addition to one per operation; beyond that the verdict is unknown */
 
-/* After a violation, *unfit is the operation that no order explains. */
-enum verdict transactions_search(const struct history *h, size_t *unfit);
+struct searched {
+    enum verdict verdict;
+    size_t unfit;            /* violated: the operation that no order explains */
+    size_t operations, keys; /* the answered operations that took part, and all keys */
+};
+
+struct searched transactions_search(const struct history *h);

@@ -2,7 +2,6 @@
 #include "check/transactions/transactions.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/interrupt.h"
 #include "base/stopwatch.h"
@@ -17,12 +16,6 @@ static const struct {
 #undef ANOMALY
 };
 
-static const char *const isolation_names[] = {
-    [READ_UNCOMMITTED] = "read-uncommitted",       [READ_COMMITTED] = "read-committed",
-    [SNAPSHOT_ISOLATION] = "snapshot-isolation",   [SERIALIZABLE] = "serializable",
-    [STRICT_SERIALIZABLE] = "strict-serializable",
-};
-
 const char *anomaly_name(enum anomaly anomaly) {
     return anomalies[anomaly].name;
 }
@@ -31,14 +24,126 @@ enum isolation anomaly_level(enum anomaly anomaly) {
     return anomalies[anomaly].level;
 }
 
-const char *isolation_name(enum isolation level) {
-    return isolation_names[level];
+/* ---- what a history cannot show ---- */
+
+/* The strongest level up to the wanted one that the history has the facts for. If it is weaker, `why` says why. */
+static enum isolation level_possible(const struct transactions *t, enum isolation wanted, struct buffer *why) {
+    enum isolation level = wanted;
+    for (uint32_t i = 0; i < t->count && isolation_order(level) == BY_REAL_TIME; i++) {
+        if (!(operation_of(t, i)->flags & HISTORY_UNINVOKED) || !t->items[i].committed) continue;
+        level = isolation_with(level, BY_SESSION);
+        transaction_place(t, i, why);
+        buffer_printf(why,
+                      ": this transaction has no invocation, so real time cannot be judged. Record invocations, "
+                      "or ask for %s\n",
+                      isolation_name(level));
+    }
+    uint32_t overlap = isolation_order(level) == BY_SESSION ? sessions_overlap(t) : NONE;
+    if (overlap == NONE) return level;
+    level = isolation_with(level, UNORDERED);
+    transaction_place(t, overlap, why);
+    buffer_printf(why,
+                  ": this transaction began before its client's last one had ended, so sessions cannot be judged. "
+                  "Give each session a client of its own, or ask for %s\n",
+                  isolation_name(level));
+    return level;
 }
 
-enum isolation isolation_find(const char *name) {
-    enum isolation level = STRICT_SERIALIZABLE;
-    while (level && strcmp(name, isolation_names[level]) != 0) level--;
-    return level;
+/* ---- the steps of a check ---- */
+
+static void graph_make(struct transactions *t, enum isolation level, struct graph *g, struct found *f) {
+    enum isolation_order order = isolation_order(level);
+    *g = (struct graph){.transactions = (uint32_t)t->count};
+    (t->registers ? registers_judge : lists_judge)(t, g, f);
+    if (t->registers && isolation_base(level) >= SNAPSHOT_ISOLATION) orders_infer(t, g, order == BY_REAL_TIME);
+    if (order == BY_SESSION) graph_add_sessions(g, t);
+    if (order == BY_REAL_TIME) graph_add_time(g, t);
+    graph_finish(g);
+}
+
+static bool is_violated(const struct found *f, enum isolation level) {
+    for (enum anomaly i = 0; i < ANOMALY_NO_ORDER; i++)
+        if (f->counts[i] && isolation_implies(level, anomaly_level(i))) return true;
+    return false;
+}
+
+/* Whether a history without anomalies and cycles always has the level. Below snapshot isolation any order of the
+ * transactions that the graph allows is an order of versions. The same holds for a serial order of lists, where only
+ * appends that no transaction read are free. */
+static bool cycles_decide(const struct transactions *t, enum isolation level) {
+    enum isolation base = isolation_base(level);
+    return base < SNAPSHOT_ISOLATION || (base == SERIALIZABLE && !t->registers);
+}
+
+/* Searches for an order where cycles leave the level open. After a violation it tries the weaker levels too, to name
+ * the weakest. Unknown: the verdict rests on cycles alone. */
+static enum verdict orders_search(const struct transactions *t, const struct graph *g, enum isolation level,
+                                  struct found *f) {
+    static const enum isolation weaker[] = {SNAPSHOT_ISOLATION, SERIALIZABLE, SESSION_SNAPSHOT_ISOLATION};
+    enum verdict verdict = VERDICT_VIOLATED;
+    if (!is_violated(f, level)) verdict = cycles_decide(t, level) ? VERDICT_OK : schedule_find(t, g, level, f);
+    for (size_t i = 0; i < sizeof weaker / sizeof *weaker && verdict == VERDICT_VIOLATED; i++) {
+        enum isolation one = weaker[i];
+        bool in_graph = isolation_order(one) == UNORDERED || isolation_order(one) == isolation_order(level);
+        if (one == level || !in_graph || !isolation_implies(level, one)) continue;
+        if (is_violated(f, one)) break;
+        if (!cycles_decide(t, one) && schedule_find(t, g, one, f) == VERDICT_VIOLATED) break;
+    }
+    return verdict;
+}
+
+static void evidence_count(const struct transactions *t, struct transactions_result *out) {
+    bool *used = mem_zero(t->key_count, sizeof *used);
+    for (uint32_t i = 0; i < t->count; i++) {
+        if (!t->items[i].committed) continue;
+        out->judged += actions_end(t, i) > t->items[i].first;
+        for (uint32_t k = t->items[i].first; k < actions_end(t, i); k++) used[t->actions[k].key] = true;
+    }
+    for (size_t i = 0; i < t->key_count; i++) out->keys += used[i];
+    free(used);
+}
+
+static void cycles_alone_tell(const struct transactions_result *r, struct buffer *note) {
+    if (r->exact && r->judged > SCHEDULE_MAX)
+        buffer_printf(note, "the verdict rests on cycles alone, which decide this level exactly\n");
+    if (r->exact) return;
+    buffer_printf(note, "the verdict rests on cycles alone: the history is too large to search for an order, so a "
+                        "violation without a cycle would be missed\n");
+}
+
+/* Gives the verdict of a history in which nothing is violated. unjudged: why its level was lowered, if it was. */
+static void unviolated_tell(const struct transactions *t, const struct found *f, struct buffer *unjudged,
+                            struct transactions_result *out, struct buffer *note) {
+    bool answered = false;
+    for (size_t i = 0; i < t->count; i++) answered = answered || t->items[i].outcome == HISTORY_OK;
+    out->verdict = answered && !unjudged->size && !f->unfinished ? VERDICT_OK : VERDICT_UNKNOWN;
+    if (!answered)
+        buffer_printf(note, "no transaction ended ok, so there is nothing to judge\n");
+    else if (unjudged->size)
+        buffer_printf(note, "%s", buffer_text(unjudged));
+    else if (f->unfinished)
+        buffer_printf(note, "the search for cycles reached its limit of work; check a shorter part of the history\n");
+    else
+        cycles_alone_tell(out, note);
+}
+
+static void judge(struct transactions *t, const struct transactions_options *options, struct found *f,
+                  struct transactions_result *out) {
+    struct buffer unjudged = {0}, note = {0};
+    struct graph g;
+    enum isolation level = level_possible(t, options->isolation, &unjudged);
+    graph_make(t, level, &g, f);
+    cycles_find(&g, level, f);
+    out->exact = interrupt_seen() || f->unfinished || orders_search(t, &g, level, f) != VERDICT_UNKNOWN;
+    graph_free(&g);
+    evidence_count(t, out);
+    found_tell(t, f, level, out);
+    out->verdict = VERDICT_VIOLATED;
+    if (!out->count) unviolated_tell(t, f, &unjudged, out, &note);
+    if (!options->initial) initial_tell(t, &note);
+    if (note.size) note.size--; /* the last line break */
+    out->note = note.data ? buffer_text(&note) : NULL;
+    buffer_free(&unjudged);
 }
 
 qrt_status transactions_check(const struct history *h, const struct transactions_options *options,
@@ -48,21 +153,13 @@ qrt_status transactions_check(const struct history *h, const struct transactions
     struct found found = {0};
     *out = (struct transactions_result){0};
     qrt_status status = transactions_read(&t, h, options->registers, e);
-    if (status == QRT_OK) {
-        struct graph g = {.transactions = (uint32_t)t.count};
-        (options->registers ? registers_judge : lists_judge)(&t, &g, &found);
-        bool timed = options->isolation == STRICT_SERIALIZABLE;
-        if (options->registers) orders_infer(&t, &g, timed);
-        if (timed) graph_add_time(&g, &t);
-        graph_finish(&g);
-        cycles_find(&g, options->isolation, &found);
-        graph_free(&g);
-        if (interrupt_seen()) status = QRT_MORE;
+    if (status == QRT_OK) status = initial_judge(&t, options->initial, &found, e);
+    if (status == QRT_OK) judge(&t, options, &found, out);
+    if (status == QRT_OK && interrupt_seen()) {
+        transactions_free(out);
+        status = QRT_MORE;
     }
-    if (status == QRT_OK) {
-        found_tell(&t, &found, options->isolation, out);
-        out->seconds = (double)(stopwatch_ns() - start) / 1e9;
-    }
+    out->seconds = (double)(stopwatch_ns() - start) / 1e9;
     found_free(&found);
     transactions_end(&t);
     return status;

@@ -4,11 +4,16 @@
 #include "base/unicode.h"
 #include "check/transactions/found.h"
 
-enum { SHOWN_MAX = 40 /* characters of a user's text */, TRANSACTIONS_MAX = 20 /* that are printed */ };
+enum { TRANSACTIONS_MAX = 20 }; /* that are printed */
 
-/* {1}, {2}: the two transactions; {v}: the version's value; {k}: its key. The first text is for lists, the second for
- * registers. */
+/* {1}, {2}: the two transactions; {v}: the version's value; {k}: its key; {i}: the key's initial value. The first text
+ * is for lists, the second for registers. */
 static const char *const single_words[ANOMALY_KINDS][2] = {
+    [ANOMALY_UNWRITTEN_VALUE] =
+        {"no transaction appended {v} to key {k}, and {1} did not read it as a part of the key's initial list",
+         "{1} read key {k} = {v}, which no transaction wrote, but the key began as {i}"},
+    [ANOMALY_REORDERED_APPENDS] = {"{1} read {v} in key {k}, but not after the element that {2} had appended before it",
+                                   ""},
     [ANOMALY_DUPLICATE_ELEMENTS] = {"{1} read {v} twice in key {k}, but it was appended once", ""},
     [ANOMALY_G1A] = {"{1} read {v} in key {k}, which {2} appended, but {2} failed",
                      "{1} read key {k} = {v}, which {2} wrote, but {2} failed"},
@@ -35,9 +40,11 @@ static const char *const relation_words[][2] = {
     [REAL_TIME] = {"{1} had ended before {2} began", "{1} had ended before {2} began"},
 };
 
-static const struct history_operation *operation_of(const struct transactions *t, uint32_t transaction) {
-    return &t->history->operations[t->items[transaction].operation];
-}
+static const char *const session_words[2] = {"the client of {1} ran {2} after it",
+                                             "the client of {1} ran {2} after it"};
+
+static const char *const snapshot_words = "each order of their writes makes one of them miss a write in its snapshot, "
+                                          "or lets two that write the same key run at the same time";
 
 /* Whether the transaction's first action on a key read `version`; or, if that is NONE, any version of `writer`. */
 static bool has_read(const struct transactions *t, uint32_t transaction, uint32_t version, uint32_t writer) {
@@ -80,6 +87,11 @@ static void proof_print(const struct transactions *t, const struct step *s, size
                             : " and had seen the writer of the earlier value)");
 }
 
+static void value_print(const struct transactions *t, uint32_t key, uint32_t version, struct buffer *out) {
+    if (version == NONE) version = t->keys[key].initial;
+    unicode_show(out, version == NONE ? bytes_text("nil") : t->versions[version].text, SHOWN_MAX, 0);
+}
+
 /* Fills in a pattern; the caller frees the text. one, two: positions among the transactions of the finding. */
 static char *sentence(const struct transactions *t, const char *const pattern[2], const struct step *s, size_t one,
                       size_t two) {
@@ -92,8 +104,7 @@ static char *sentence(const struct transactions *t, const char *const pattern[2]
         }
         if (p[1] == '1' || p[1] == '2') buffer_printf(&out, "T%zu", (p[1] == '1' ? one : two) + 1);
         if (p[1] == 'k') unicode_show(&out, t->keys[key].text, SHOWN_MAX, 0);
-        if (p[1] == 'v' && s->version == NONE) buffer_printf(&out, "nil");
-        if (p[1] == 'v' && s->version != NONE) unicode_show(&out, t->versions[s->version].text, SHOWN_MAX, 0);
+        if (p[1] == 'v' || p[1] == 'i') value_print(t, key, p[1] == 'v' ? s->version : NONE, &out);
         p += 2;
     }
     proof_print(t, s, two, &out);
@@ -101,53 +112,69 @@ static char *sentence(const struct transactions *t, const char *const pattern[2]
 }
 
 /* The basic relation that an inferred relation stands for. */
-static enum relation plain_relation(uint8_t relation) {
+static enum relation plain_relation(uint16_t relation) {
     if (relation & (SEEN_WRITE | LATE_WRITE)) return WRITE_WRITE;
     return relation & (SEEN_MISS | LATE_MISS) ? READ_WRITE : (enum relation)relation;
 }
 
-static void case_make(const struct transactions *t, enum anomaly anomaly, const struct step *steps, size_t count,
-                      struct anomaly_case *out) {
+static const char *const *words_of(enum anomaly anomaly, uint16_t relation) {
+    if (relation == SESSION) return session_words;
+    return relation ? relation_words[plain_relation(relation)] : single_words[anomaly];
+}
+
+static char *no_order_sentence(enum isolation level) {
+    enum isolation_order order = isolation_order(level);
+    return mem_format("no order of these transactions%s explains what was read: %s",
+                      order == BY_REAL_TIME ? " that respects real time"
+                      : order == BY_SESSION ? " that keeps each client's order"
+                                            : "",
+                      isolation_base(level) == SERIALIZABLE ? "in each, one of them would have read another value"
+                                                            : snapshot_words);
+}
+
+static void case_make(const struct transactions *t, enum anomaly anomaly, enum isolation violates,
+                      const struct step *steps, size_t count, struct anomaly_case *out) {
     bool cycle = steps[0].relation || anomaly == ANOMALY_FUTURE_READ; /* a future read depends on itself */
-    *out = (struct anomaly_case){.anomaly = anomaly, .count = count, .reason_count = cycle ? count : 1, .cycle = cycle};
+    *out = (struct anomaly_case){
+        .anomaly = anomaly, .violates = violates, .count = count, .reason_count = cycle ? count : 1, .cycle = cycle};
     out->operations = mem_alloc(count * sizeof *out->operations);
     out->reasons = mem_alloc(out->reason_count * sizeof *out->reasons);
     for (size_t i = 0; i < count; i++) out->operations[i] = t->items[steps[i].transaction].operation;
-    for (size_t i = 0; i < out->reason_count; i++) {
-        const char *const *pattern =
-            steps[i].relation ? relation_words[plain_relation(steps[i].relation)] : single_words[anomaly];
-        out->reasons[i] = sentence(t, pattern, &steps[i], i, (i + 1) % count);
-    }
+    for (size_t i = 0; i < out->reason_count; i++)
+        out->reasons[i] = anomaly == ANOMALY_NO_ORDER
+                              ? no_order_sentence(violates)
+                              : sentence(t, words_of(anomaly, steps[i].relation), &steps[i], i, (i + 1) % count);
 }
 
-/* Describes an assumption of the verdict that may hide a mistake in the history. */
-static char *note_make(const struct transactions *t) {
-    struct buffer out = {0};
+void initial_tell(const struct transactions *t, struct buffer *out) {
     for (size_t i = 0; i < t->version_count; i++) {
         const struct version *v = &t->versions[i];
-        if (v->writer != NONE) continue;
-        transaction_place(t, v->reader, &out);
-        buffer_printf(&out, ": ");
-        unicode_show(&out, t->keys[v->key].text, SHOWN_MAX, 0);
-        buffer_printf(&out, " = ");
-        unicode_show(&out, v->text, SHOWN_MAX, 0);
-        buffer_printf(&out, " was read, but no transaction wrote it: it was taken for a value from before the history");
-        break;
+        if (v->writer != NONE || t->keys[v->key].initial != i) continue;
+        transaction_place(t, v->reader, out);
+        buffer_printf(out, ": ");
+        unicode_show(out, t->keys[v->key].text, SHOWN_MAX, 0);
+        buffer_printf(out, " = ");
+        unicode_show(out, v->text, SHOWN_MAX, 0);
+        buffer_printf(out, " was read, but no transaction wrote it: it was taken for the key's initial value\n");
+        return;
     }
-    return out.size ? buffer_text(&out) : NULL;
 }
 
 void found_tell(const struct transactions *t, const struct found *f, enum isolation level,
                 struct transactions_result *out) {
     out->cases = mem_alloc(ANOMALY_KINDS * sizeof *out->cases);
-    for (enum anomaly i = 0; i < ANOMALY_KINDS; i++)
-        if (f->counts[i] && anomaly_level(i) <= level)
-            case_make(t, i, f->steps[i], f->counts[i], &out->cases[out->count++]);
-    bool answered = false;
-    for (size_t i = 0; i < t->count; i++) answered = answered || t->items[i].outcome == HISTORY_OK;
-    out->note = answered ? note_make(t) : mem_string("no transaction ended ok, so there is nothing to judge");
-    out->violated = out->count ? anomaly_level(out->cases[0].anomaly) : ISOLATION_NONE;
-    out->verdict = out->count ? VERDICT_VIOLATED : answered ? VERDICT_OK : VERDICT_UNKNOWN;
+    /* The search runs only for a level that no other anomaly violates, so its finding is the weakest. */
+    if (f->counts[ANOMALY_NO_ORDER])
+        case_make(t, ANOMALY_NO_ORDER, f->unordered, f->steps[ANOMALY_NO_ORDER], f->counts[ANOMALY_NO_ORDER],
+                  &out->cases[out->count++]);
+    for (enum anomaly i = 0; i < ANOMALY_NO_ORDER; i++) {
+        enum isolation violates = anomaly_level(i);
+        if (!f->counts[i] || !isolation_implies(level, violates)) continue;
+        /* An order of versions that real time shows may be valid only at the level that was asked for. */
+        if (isolation_order(violates) == BY_REAL_TIME) violates = level;
+        case_make(t, i, violates, f->steps[i], f->counts[i], &out->cases[out->count++]);
+    }
+    out->violated = out->count ? out->cases[0].violates : ISOLATION_NONE;
 }
 
 static void transaction_print(const struct history *h, size_t number, size_t name, struct buffer *out) {
@@ -158,16 +185,18 @@ static void transaction_print(const struct history *h, size_t number, size_t nam
     buffer_printf(out, op->outcome == HISTORY_FAILED ? ", which failed: "
                        : answered                    ? ": "
                                                      : ", whose end is not known: ");
-    struct bytes value = answered ? op->result : op->value;
-    if (unicode_show(out, value, 4 * SHOWN_MAX, 0) < value.size) buffer_printf(out, "...");
+    struct buffer text = {0};
+    history_print_transaction(op, &text);
+    if (unicode_show(out, bytes_of(text.data, text.size), 4 * SHOWN_MAX, 0) < text.size) buffer_printf(out, "...");
+    buffer_free(&text);
 }
 
 void transactions_print(const struct history *h, const struct transactions_result *r, struct buffer *out) {
     const struct anomaly_case *worst = r->cases;
     if (r->count) {
-        enum isolation level = anomaly_level(worst->anomaly);
+        enum isolation level = worst->violates;
         buffer_printf(out, "%s violates %s%s:", anomaly_name(worst->anomaly), isolation_name(level),
-                      level < STRICT_SERIALIZABLE ? " and all stronger levels" : "");
+                      level != STRICT_SERIALIZABLE ? " and all stronger levels" : "");
         for (size_t i = 0; i < worst->count && i < TRANSACTIONS_MAX; i++) {
             buffer_printf(out, "\n  ");
             transaction_print(h, worst->operations[i], i + 1, out);
@@ -180,4 +209,15 @@ void transactions_print(const struct history *h, const struct transactions_resul
     for (size_t i = 1; i < r->count; i++)
         buffer_printf(out, "%s%s", i > 1 ? ", " : "\nalso found: ", anomaly_name(r->cases[i].anomaly));
     if (r->note) buffer_printf(out, "%s%s", r->count ? "\n" : "", r->note);
+}
+
+void transactions_print_evidence(const struct history *h, const struct transactions_result *r, struct buffer *out) {
+    size_t stale = 0;
+    for (size_t i = 0; i < h->count; i++) {
+        const struct history_operation *op = &h->operations[i];
+        stale += op->flags & HISTORY_STALE && op->function != HISTORY_TRANSACTION && op->outcome == HISTORY_OK;
+    }
+    buffer_printf(out, "%zu transaction%s", r->judged, r->judged == 1 ? "" : "s");
+    if (r->judged) buffer_printf(out, " on %zu key%s", r->keys, r->keys == 1 ? "" : "s");
+    if (stale) buffer_printf(out, "; not judged: %zu stale read%s", stale, stale == 1 ? "" : "s");
 }
