@@ -103,7 +103,7 @@ static void test_explore_calls_its_watcher(void **state) {
         qrt_explore_script(&script, "{\"proposals\": [\"a\"], \"invariants\": [\"holds\", \"silent\"]}",
                            &(qrt_watcher){.judge = third_is_silent});
     has(report, "silent is violated: it knows");
-    has(report, "n3 receives \\\"a\\\" from n1");
+    has(report, "n3 receives the proposal \\\"a\\\"");
     report =
         qrt_explore_script(NULL, "{\"protocol\": \"paxos\", \"proposals\": [\"a\"]}", &(qrt_watcher){&calls, stop});
     has(report, "not complete: interrupted");
@@ -122,7 +122,7 @@ static void test_explore_refuses_with_the_reason(void **state) {
         {NULL, "{\"protocol\": \"floodset\", \"proposals\": [\"a\"]}", "its safety rests on clocks"},
         {NULL, "{\"protocol\": \"raft\", \"timeouts\": 1, \"lease\": \"50ms\"}", "a lease rests on clocks"},
         {&script, "{}", "nothing happens in First"},
-        {&script, "{\"proposals\": [\"a\", \"c\"]}", "when n2 receives a proposal, it reads the clock"},
+        {&script, "{\"proposals\": [\"a\", \"c\"]}", "when n1 receives a proposal, it reads the clock"},
         {&script, "{\"proposals\": [\"s\"]}", "acts differently when the same inputs come again"},
         {&script, "{\"proposals\": [\"a\"], \"invariants\": [\"holds\"]}", "which the watcher's `judge` judges"},
     };

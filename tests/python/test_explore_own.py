@@ -160,7 +160,7 @@ def test_every_outcome_of_finite_draws_is_tried():
 
     kind = handlers(on_propose=on_propose)
     result = q.explore(kind, proposals=["a"], invariants=[lambda nodes: seen.add(str(nodes[1].state))])
-    assert result.ok and result.distinct == len(seen) == 1 + 4 + 1 + 4
+    assert result.ok and len(seen) == 1 + 4 + 1 + 4 and result.distinct == 1 + 3 * (4 + 1 + 4)
     assert q.explore(kind, proposals=["b"]).confirmed
 
 
@@ -184,7 +184,7 @@ def test_the_order_of_a_dict_counts_only_where_it_matters():
     result = q.explore(Ordered, proposals=["a"])
     assert result.confirmed and [step["says"][-2:] for step in result.steps[:2]] == ["n3", "n2"]
     unordered = type("Unordered", (Ordered,), {"on_propose": lambda *_: None})
-    assert q.explore(unordered, proposals=["a"]).distinct == 4**3
+    assert q.explore(unordered, proposals=["a"]).distinct == 4**3 * (1 + 3)
 
 
 @pytest.mark.slow
@@ -278,7 +278,7 @@ def test_handlers_run_on_the_calling_thread():
             assert threading.current_thread() is threading.main_thread()
             super().on_message(sender, message)
 
-    assert q.explore(Here, proposals=["a", "b", "c"], crashes=1, jobs=4).ok
+    assert q.explore(Here, proposals=["a", "b", "c"], crashes=1, jobs=4, anywhere=False).ok
 
 
 def test_ctrl_c(monkeypatch: pytest.MonkeyPatch):

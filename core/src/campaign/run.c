@@ -218,7 +218,20 @@ static void judge(struct runner *r, const char *name, enum verdict v, int64_t ti
     result->verdict = RUN_VIOLATED;
 }
 
-/* Without protocol_untimed.waits, a node waits while it owes an answer to a proposal. */
+/* Whether the plan proposes the value of that ticket again. A search's plan makes all proposals of its run. */
+static bool is_retried(const struct plan *p, uint64_t ticket) {
+    const char *value = NULL;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct directive *d = &p->directives[i];
+        if (d->verb != FAULT_PROPOSE) continue;
+        if (value && !strcmp(value, d->value)) return true;
+        if (--ticket == 0) value = d->value;
+    }
+    return false;
+}
+
+/* Without protocol_untimed.waits, a node waits while it owes an answer to a proposal. A refusal or a failure is not a
+ * decision: the proposal waits until it is made again. A crash ends a proposal with QRT_EUNKNOWN. */
 static bool waits(const struct runner *r, uint16_t node) {
     const struct cluster *c = r->cluster;
     const struct protocol_untimed *untimed = c->config.protocol->untimed;
@@ -226,8 +239,10 @@ static bool waits(const struct runner *r, uint16_t node) {
     struct ticket t;
     struct bytes answer;
     if (untimed && untimed->waits) return state && untimed->waits(state);
-    for (uint64_t number = 1; c->class->ticket(c->runtime, number, &t, &answer); number++)
-        if (t.node == node && !t.done) return true;
+    for (uint64_t number = 1; c->class->ticket(c->runtime, number, &t, &answer); number++) {
+        bool refused = t.done && t.status != QRT_OK && t.status != QRT_EUNKNOWN;
+        if (t.node == node && (!t.done || (refused && !is_retried(&r->spec.plan, number)))) return true;
+    }
     return false;
 }
 

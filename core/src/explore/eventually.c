@@ -81,7 +81,13 @@ json_t *eventually_properties(const struct search *s, const struct stall *stall,
     if (s->end != SEARCH_VIOLATED)
         return json_pack("{s:s}", "eventually-decided", s->end == SEARCH_COMPLETE ? "ok" : "unknown");
     buffer_printf(violated, "eventually-decided is violated: ");
-    say_nodes(stall->waiting, "waits for ever", "wait for ever", violated);
+    if (stall->refused) {
+        struct bytes value = s->system.nodes.proposals[__builtin_ctz(stall->refused)];
+        buffer_printf(violated, "the proposal \"%.*s\" is refused or fails whenever it is made", (int)value.size,
+                      (const char *)value.data);
+    } else {
+        say_nodes(stall->waiting, "waits for ever", "wait for ever", violated);
+    }
     buffer_printf(violated, "%s", stall->down ? ", while " : ", although no node is down");
     if (stall->down) say_nodes(stall->down, "stays down", "stay down", violated);
     return json_pack("{s:s}", "eventually-decided", "violated");

@@ -138,7 +138,8 @@ static uint64_t give(struct input_logs *l, void *node, const struct trial *t, ui
     if (e.kind == EVENT_MESSAGE) e.as.message = &m;
     if (e.kind == EVENT_TIMER) e.as.timer.id = t->input.what;
     if (e.kind == EVENT_PROPOSE) {
-        e.as.propose.token = t->input.what;
+        e.as.propose.token = t->input.ticket;
+        e.as.propose.asker = (struct asker){.number = t->input.what};
         e.as.propose.kind = ENTRY_OPAQUE;
         e.as.propose.data = data;
     }
@@ -288,12 +289,14 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
     if (e->kind == EVENT_START) input.what = e->as.start.how;
     if (e->kind == EVENT_TIMER) input.what = e->as.timer.id;
     if (e->kind == EVENT_MESSAGE) input.what = e->as.message->from, data = e->as.message->as.script.data;
-    if (e->kind == EVENT_PROPOSE) input.what = (uint32_t)e->as.propose.token, data = e->as.propose.data;
-    uint64_t hash = hash_bytes(data.data, data.size, hash_fold(hash_fold(state, input.kind), input.what));
+    if (e->kind == EVENT_PROPOSE) input.what = (uint32_t)e->as.propose.asker.number, data = e->as.propose.data;
+    if (e->kind == EVENT_PROPOSE) input.ticket = e->as.propose.token;
+    uint64_t hash =
+        hash_bytes(data.data, data.size, hash_fold(hash_fold(state, input.kind), input.what + input.ticket));
     for (struct probe p = lookup_probe(&l->trials_by, hash); lookup_next(&p);) {
         const struct trial *t = &l->trials[p.place];
         if (t->from == state && t->input.kind == input.kind && t->input.what == input.what &&
-            is_kept(l, t->input.data, data))
+            t->input.ticket == input.ticket && is_kept(l, t->input.data, data))
             return p.place;
     }
     uint32_t first = (uint32_t)l->trial_count;

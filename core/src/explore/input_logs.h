@@ -43,8 +43,9 @@ struct input_log {
 };
 
 struct own_input {
-    uint32_t kind;    /* enum event_kind */
-    uint32_t what;    /* how it starts, the sender, the timer or the ticket */
+    uint32_t kind; /* enum event_kind */
+    uint32_t what; /* how it starts, the sender, the timer, or the sequence number of a proposal */
+    uint64_t ticket;
     struct span data; /* of a message or a proposal */
 };
 

@@ -166,6 +166,7 @@ static size_t carry_out(struct nodes *n, struct place *p) {
             durable += is_durable(n);
         } else if (e->kind == FX_REPLY) {
             n->now.refused = n->now.refused || e->b != QRT_OK;
+            if (e->b != QRT_OK && nodes_retry(n) && !n->now.input.crash) n->now.retried |= (uint8_t)(1u << (e->a - 1));
         } else if (e->kind == FX_NOTE && leaves(n, e)) {
             note(n, e);
         }
@@ -193,8 +194,10 @@ static void propose(struct nodes *n, struct place *p, struct input input) {
         value = bytes_of(n->scratch.data, n->scratch.size);
     }
     step(n, p,
-         (struct event){.kind = EVENT_PROPOSE,
-                        .as.propose = {.token = input.what + 1, .kind = ENTRY_OPAQUE, .data = value}});
+         (struct event){
+             .kind = EVENT_PROPOSE,
+             .as.propose = {
+                 .token = input.what + 1, .kind = ENTRY_OPAQUE, .data = value, .asker.number = input.sequence}});
 }
 
 static void receive(struct nodes *n, struct place *p, uint32_t which) {
@@ -230,8 +233,10 @@ static void crash(struct nodes *n, struct place *p, bool wipes) {
     }
     if (start_forgot(how)) p->clock = 0;
     p->damaged = false;
+    void *next = n->protocol->clone(p->disk);
+    if (n->protocol->untimed->survives) n->protocol->untimed->survives(next, p->live);
     n->protocol->destroy(p->live);
-    p->live = n->protocol->clone(p->disk);
+    p->live = next;
     p->timers = 0;
     p->down = true;
     n->now.input.crash = 0; /* what it writes when it starts is durable */
@@ -270,9 +275,10 @@ void nodes_init(struct nodes *n, const struct protocol *protocol, const struct p
     for (uint16_t i = 0; i < config->member_count; i++) begin(n, config->members[i]);
 }
 
+/* Only a proposal has a sequence number, and its `what` is small. */
 static uint64_t input_number(struct input i) {
-    return (uint64_t)i.what << 32 | (uint64_t)i.draw << 24 | (uint64_t)i.refusers << 16 | (uint64_t)i.crash << 8 |
-           (uint64_t)i.loses_disk << 7 | i.kind;
+    return (uint64_t)i.sequence << 56 | (uint64_t)i.what << 32 | (uint64_t)i.draw << 24 | (uint64_t)i.refusers << 16 |
+           (uint64_t)i.crash << 8 | (uint64_t)i.loses_disk << 7 | i.kind;
 }
 
 /* The upper half, which depends on all bits. */

@@ -27,6 +27,7 @@ struct input {
     uint8_t kind;  /* enum input_kind */
     uint8_t crash; /* 0: none; else the node crashes in this step, and its disk keeps crash - 1 of the step's records */
     uint8_t refusers; /* of a proposal: see protocol_untimed.refused_by */
+    uint8_t sequence; /* of a proposal to a user's protocol: its number in the cluster, from 1 */
     bool stays;       /* synchronous: a copy of the message stays under way */
     uint8_t draw;     /* the outcomes of the step's random draws: struct draws */
     bool loses_disk;  /* a crash wipes the disk. Any other step writes to a bad sector: see place.damaged */
@@ -63,6 +64,7 @@ struct reaction {
     uint32_t armed;              /* bit i: it has set the timer i */
     struct draws draws;
     uint8_t written; /* records */
+    uint8_t retried; /* bit i: the proposal i was refused or has failed, and its client will try again */
     bool early;      /* something left the node before the first of them was durable */
     bool refused;    /* the node refused the proposal */
     bool ignored;    /* the node ignores the message for ever */
@@ -104,6 +106,10 @@ static inline bool nodes_synchronous(const struct nodes *n) {
 /* Whether a message leaves the network when it arrives, and a restart is a step of its own. */
 static inline bool nodes_tracked(const struct nodes *n) {
     return nodes_synchronous(n) || n->eventually;
+}
+/* Whether a proposal that is refused or fails is made again. A search of progress needs this for a user's protocol. */
+static inline bool nodes_retry(const struct nodes *n) {
+    return n->eventually && n->protocol->user;
 }
 static inline uint8_t nodes_kind(const struct nodes *n, uint32_t message) {
     return n->bytes.data[n->parcels[message].at + 9];

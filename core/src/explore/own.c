@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/unicode.h"
 #include "explore/input_logs.h"
+#include "explore/tickets.h"
 
 #define JUDGED_MAX (1u << 17) /* clusters whose invariants are remembered to hold */
 #define NO_EXCEPTION SIZE_MAX
@@ -35,12 +36,14 @@ struct proxy {
     struct own *own;
     struct draws *draws;
     uint32_t state;
-    uint32_t open; /* with `eventually`; bit i: the proposal with ticket i has no answer yet */
+    struct ticket_table tickets;
 };
 
 static void *own_create(const struct protocol_config *c) {
     struct own *o = (struct own *)(uintptr_t)c->context;
-    return mem_copy(&(struct proxy){o, c->draws, input_logs_begin(&o->logs, c->node, NULL), 0}, sizeof(struct proxy));
+    struct proxy s = {.own = o, .draws = c->draws, .state = input_logs_begin(&o->logs, c->node, NULL)};
+    ticket_table_init(&s.tickets);
+    return mem_copy(&s, sizeof s);
 }
 
 static void *own_clone(const void *state) {
@@ -50,15 +53,29 @@ static void *own_clone(const void *state) {
 static void own_save(const void *state, struct buffer *out) {
     const struct proxy *s = state;
     buffer_append(out, &s->state, sizeof s->state);
-    buffer_append(out, &s->open, sizeof s->open);
+    buffer_append(out, &s->tickets, sizeof s->tickets);
 }
 
-/* The search treats an error reply as a refused proposal, which changes nothing. So a reply is left out if the step has
- * changed something. */
-static void copy_effects(const struct input_logs *l, const struct trial *t, struct outbox *out) {
+static void own_survives(void *next, const void *crashed) {
+    struct proxy *s = next;
+    s->tickets = ((const struct proxy *)crashed)->tickets;
+    ticket_table_crash(&s->tickets);
+}
+
+/* The search knows a proposal by its number + 1, and the user's node by its ticket. With `eventually`, a proposal may
+ * be refused for ever. Its ticket is then used again, or there would be no end of states. False: no proposal waits for
+ * this reply. */
+static bool translate_reply(struct proxy *s, struct effect *reply) {
+    uint32_t proposal = ticket_table_close(&s->tickets, reply->a, s->own->eventually && reply->b != QRT_OK);
+    reply->a = proposal + 1u;
+    return proposal != TICKETS_NONE;
+}
+
+static void copy_effects(struct proxy *s, const struct trial *t, struct outbox *out) {
+    const struct input_logs *l = &s->own->logs;
     for (uint32_t i = 0; i < t->effect_count; i++) {
         struct effect e = l->done.effects[t->effect + i];
-        if (e.kind == FX_RAISE || (e.kind == FX_REPLY && (t->effect_count > 1 || t->to != t->from))) continue;
+        if (e.kind == FX_RAISE || (e.kind == FX_REPLY && !translate_reply(s, &e))) continue;
         struct effect *copy = outbox_add(out, e.kind);
         *copy = e;
         copy->offset = (uint32_t)out->arena.size;
@@ -85,14 +102,8 @@ static const struct trial *draw(struct proxy *s, const struct trial *t) {
 
 /* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does
  * not. */
-static void follow_answers(struct proxy *s, const struct trial *t) {
-    struct input_logs *l = &s->own->logs;
+static void refuse_exception(struct input_logs *l, const struct trial *t) {
     struct bytes error = input_logs_bytes(l, l->states[t->to].saved);
-    if (t->input.kind == EVENT_PROPOSE) s->open |= 1u << t->input.what;
-    for (uint32_t i = 0; i < t->effect_count; i++) {
-        const struct effect *e = &l->done.effects[t->effect + i];
-        if (e->kind == FX_REPLY && e->a <= EXPLORE_PROPOSALS_MAX) s->open &= ~(1u << e->a);
-    }
     if (l->states[t->to].phase == OWN_RAISED)
         error_set(&l->refused, QRT_EUNSUPPORTED,
                   "eventually cannot be checked for %s: a handler fails; search with timeouts instead of eventually to "
@@ -101,7 +112,39 @@ static void follow_answers(struct proxy *s, const struct trial *t) {
 }
 
 static bool own_waits(const void *state) {
-    return ((const struct proxy *)state)->open;
+    return ((const struct proxy *)state)->tickets.open;
+}
+
+/* Whether two trials have the same kinds of effects, and the same outcomes of proposals. */
+static bool answer_alike(const struct input_logs *l, const struct trial *a, const struct trial *b) {
+    bool alike = a->effect_count == b->effect_count;
+    for (uint32_t i = 0; alike && i < a->effect_count; i++) {
+        const struct effect *x = &l->done.effects[a->effect + i], *y = &l->done.effects[b->effect + i];
+        alike = x->kind == y->kind && (x->kind != FX_REPLY || x->b == y->b);
+    }
+    return alike;
+}
+
+/* A retry has the ticket and the sequence number of an earlier attempt, but in a cluster it has new ones. */
+static void check_retry(struct input_logs *l, uint32_t state, struct event proposal, uint32_t trial) {
+    proposal.as.propose.token += UINT64_C(1) << 48;
+    proposal.as.propose.asker.number += 1u << 16;
+    uint32_t fresh = input_logs_step(l, state, &proposal);
+    if (l->refused.status || answer_alike(l, &l->trials[trial], &l->trials[fresh])) return;
+    error_set(
+        &l->refused, QRT_EUNSUPPORTED,
+        "eventually cannot be checked for %s: n%u remembers the ticket or the sequence number of a proposal that it "
+        "has refused, so retries would have no end of states; forget them with the refusal",
+        l->protocol->name, l->states[state].node);
+}
+
+/* Returns the first trial. Only retries need to know which proposal has a ticket. */
+static uint32_t propose(struct proxy *s, struct event e) {
+    struct input_logs *l = &s->own->logs;
+    e.as.propose.token = ticket_table_open(&s->tickets, s->own->eventually ? (uint32_t)e.as.propose.token - 1 : 0);
+    uint32_t first = input_logs_step(l, s->state, &e);
+    if (!l->refused.status && e.as.propose.asker.number > EXPLORE_PROPOSALS_MAX) check_retry(l, s->state, e, first);
+    return first;
 }
 
 static void own_step(void *state, const struct event *e, struct outbox *out) {
@@ -110,11 +153,11 @@ static void own_step(void *state, const struct event *e, struct outbox *out) {
     if (e->kind == EVENT_RECORD) s->state = input_logs_begin(l, l->states[s->state].node, &e->as.record.data);
     if (e->kind == EVENT_RECORD || e->kind == EVENT_STORED) return;
     if (l->refused.status || l->states[s->state].phase == OWN_RAISED) return;
-    uint32_t first = input_logs_step(l, s->state, e);
+    uint32_t first = e->kind == EVENT_PROPOSE ? propose(s, *e) : input_logs_step(l, s->state, e);
     if (l->refused.status) return;
     const struct trial *t = draw(s, &l->trials[first]);
-    copy_effects(l, t, out);
-    if (s->own->eventually) follow_answers(s, t);
+    copy_effects(s, t, out);
+    if (s->own->eventually) refuse_exception(l, t);
     s->state = t->to;
 }
 
@@ -139,6 +182,7 @@ static const struct protocol_untimed untimed = {.save = own_save,
                                                 .timer_name = own_timer_name,
                                                 .draws = true,
                                                 .disk_loss = true,
+                                                .survives = own_survives,
                                                 .say_message = own_say_message,
                                                 .waits = own_waits};
 
@@ -209,7 +253,8 @@ static qrt_status check_beginning(const struct wanted *w) {
             acts = acts || kind == FX_SEND || (kind == FX_TIMER && w->bounds.timeouts);
         }
         if (!w->bounds.proposals) continue;
-        e = (struct event){.kind = EVENT_PROPOSE, .as.propose = {.token = 1, .data = w->proposals[0]}};
+        e = (struct event){.kind = EVENT_PROPOSE,
+                           .as.propose = {.token = 1, .data = w->proposals[0], .asker.number = 1}};
         first = input_logs_step(l, t->to, &e);
         if (l->refused.status) break;
         const struct effect *answer = l->trials[first].effect_count ? &l->done.effects[l->trials[first].effect] : NULL;

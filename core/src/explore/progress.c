@@ -214,7 +214,7 @@ static void expand(struct progress *p, uint32_t number) {
     struct graph *g = &p->graph;
     uint64_t base = lowest_round(p, &p->now);
     uint32_t first = (uint32_t)g->edge_count;
-    bool waits = waiting_in(p, &p->now);
+    bool waits = waiting_in(p, &p->now) || system_refused(p->system, p->now.at);
     system_actions(p->system, p->now.at, p->now.count, &p->actions);
     if (waits) add_owed(p, base);
     for (size_t i = 0; i < p->actions.count; i++) {
@@ -265,6 +265,8 @@ static void unroll(struct progress *p, const struct lasso *l, struct stall *foun
     found->rounds = lowest_round(p, &p->now) - base;
     for (size_t i = l->count; i < all; i++)
         found->path[i] = follow(p, &p->graph.edges[l->edges[l->stem + (i - l->stem) % lap]]);
+    for (size_t i = l->stem; i < l->count; i++)
+        found->refused |= nodes_step(&p->system->nodes, found->path[i].place, found->path[i].input)->retried;
     found->waiting = waiting_in(p, &p->now);
     for (uint16_t node = 1; node <= p->system->node_count; node++)
         found->down |= (uint32_t)place_in(p, &p->now, node)->down << (node - 1);

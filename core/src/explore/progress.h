@@ -7,6 +7,8 @@
  *   - A timer that stays set fires. A timer that is set again has not stayed.
  *   - A running node receives its proposals.
  *
+ * In a user's protocol, a proposal that was refused or has failed waits too, and is made again (system.h).
+ *
  * No crash and no restart is owed. Timeouts and rounds have no bound, so no run ends because it has used one up. */
 #pragma once
 
@@ -19,6 +21,7 @@ struct stall {              /* a fair run that never decides */
     size_t count, unrolled; /* steps up to the end of the first lap, and of all */
     size_t stem;            /* the steps before the cycle. If it equals `count`, the run ends, and nothing is owed */
     uint64_t rounds;        /* by how many the rounds are higher in each repetition */
+    uint32_t refused;       /* the proposals that are refused again and again; bit i: the proposal i */
     uint32_t waiting, down; /* the nodes that wait, or are down, for ever; bit i - 1: node i */
 };
 

@@ -22,7 +22,10 @@ struct follower {
     struct nodes *nodes;
     const struct step *path;
     size_t count, taken;
-    int32_t draw; /* of the step under way, as in a directive */
+    int32_t draw;                          /* of the step under way, as in a directive */
+    bool retried;                          /* a proposal was refused, and is made again */
+    uint64_t sends[EXPLORE_NODES_MAX + 1]; /* by node */
+    uint64_t *ids;                         /* by parcel: the simulator's id of its latest copy */
     struct run_spec spec;
     struct cluster *cluster;
     bool raised;           /* a handler raised before the hold ended. A run's result does not say when */
@@ -72,12 +75,22 @@ static bool is_needed_again(const struct follower *f, uint32_t parcel) {
     return false;
 }
 
-/* The simulator's nodes must have sent the same bytes as those of the search. */
+/* A message's id is made of its sender and the number of that node's sends (node/host.h). */
+static void count_sends(struct follower *f, const uint32_t *parcels, size_t count) {
+    for (size_t i = 0; i < count; i++) {
+        uint16_t from = f->nodes->parcels[parcels[i]].from;
+        f->ids[parcels[i]] = (uint64_t)from << 40 | ++f->sends[from];
+    }
+}
+
+/* The simulator's nodes must have sent the same bytes as those of the search. But after a retry, their tickets and
+ * sequence numbers differ, and messages may carry these. Then the order of the sends identifies a message. */
 static void pass_message(struct follower *f, struct input input) {
     const struct parcel *p = &f->nodes->parcels[input.what];
     struct sought s = {bytes_of(f->nodes->bytes.data + p->at, p->size), 0, 0};
     f->cluster->class->under_way(f->cluster->runtime, compare, &s);
-    if (!s.copies)
+    if (!s.copies && f->retried) s.id = f->ids[input.what];
+    if (!s.id)
         error_set(&f->error, QRT_EFAILED, "the message of step %zu was never sent there", f->taken + 1);
     else if (input.kind == INPUT_LOSS)
         direct(f, (struct directive){.verb = FAULT_LOSE, .message = s.id});
@@ -136,7 +149,8 @@ static uint32_t timer_of(const struct follower *f, const struct step *step) {
 static void take(struct follower *f, const struct step *step) {
     uint16_t node = f->nodes->places[step->place].node;
     struct input input = step->input;
-    struct draws draws = nodes_step(f->nodes, step->place, input)->draws;
+    const struct reaction r = *nodes_step(f->nodes, step->place, input);
+    struct draws draws = r.draws;
     f->draw = draws.count ? (int32_t)draws.drawn : -1;
     wait_for(f, input.kind == INPUT_TIMER ? TIMEOUT_NS : STEP_NS - cluster_now(f->cluster) % STEP_NS);
     switch ((enum input_kind)input.kind) {
@@ -152,6 +166,8 @@ static void take(struct follower *f, const struct step *step) {
     if (input.crash) await_writes(f, input.crash - 1u);
     uint8_t disk = f->nodes->places[step->place].damaged ? QRT_DISK_DAMAGED : QRT_DISK_LOST;
     if (input.crash || input.kind == INPUT_CRASH) crash(f, node, input.loses_disk ? QRT_DISK_WIPED : disk);
+    if (r.sent_count) count_sends(f, f->nodes->sent + r.sent, r.sent_count);
+    f->retried = f->retried || r.retried;
 }
 
 /* ---- the run ---- */
@@ -215,6 +231,8 @@ static void write_plan(struct follower *f, const struct wanted *w, const json_t 
     struct runner *r = start(f);
     if (!r) return;
     f->cluster = r->cluster;
+    f->ids = mem_zero(f->nodes->parcel_count + 1, sizeof *f->ids);
+    count_sends(f, f->nodes->sent, f->nodes->begun_sent);
     direct(f, (struct directive){.verb = FAULT_HOLD});
     for (; f->taken < f->count && !f->error.status; f->taken++) take(f, &f->path[f->taken]);
     wait_for(f, STEP_NS);
@@ -225,6 +243,7 @@ static void write_plan(struct follower *f, const struct wanted *w, const json_t 
     for (uint64_t i = trace_first(t); i < t->count; i++)
         f->raised = f->raised || trace_at(t, i)->kind == QRT_KIND_RAISE;
     direct(f, (struct directive){.verb = FAULT_HEAL});
+    free(f->ids);
     runner_free(r);
 }
 

@@ -9,6 +9,11 @@
  * disk. */
 enum { USED_CRASHES = 0, USED_TIMEOUTS = 8, USED_PROPOSALS = 16, USED_DUPLICATES = 24, USED_DISK = 31 };
 
+/* A byte of `retries` is 0 until its proposal is first refused. Then it has this bit, and bit i - 1 if the client has
+ * asked node i since it began to go round. */
+#define RETRIED 0x80u
+_Static_assert(EXPLORE_NODES_MAX < 8, "a byte of `retries` has a bit for each node");
+
 static uint32_t used(const struct system *s, const uint32_t *state, unsigned what) {
     return state[s->node_count + 1] >> what & 0xff;
 }
@@ -22,9 +27,48 @@ static const struct place *place_in(const struct system *s, const uint32_t *stat
     return &s->nodes.places[state[node - 1]];
 }
 
-/* The first proposal is made at the first node that takes any, and so on. 0: at any node. */
+static uint8_t retries_of(const struct system *s, const uint32_t *state, uint32_t proposal) {
+    return s->retry_words ? ((const uint8_t *)(state + s->node_count + 2))[proposal] : 0;
+}
+
+/* A Byzantine node owes no answer, so a search of progress does not ask it. */
+static bool takes_proposals(const struct system *s, uint16_t node) {
+    return !s->retry_words || !node_list_has(protocol_byzantine(s->nodes.protocol), node);
+}
+
+/* Bit i - 1: node i runs and takes proposals. */
+static uint32_t reachable(const struct system *s, const uint32_t *state) {
+    uint32_t nodes = 0;
+    for (uint16_t node = 1; node <= s->node_count; node++)
+        if (!place_in(s, state, node)->down && takes_proposals(s, node)) nodes |= 1u << (node - 1);
+    return nodes;
+}
+
+uint32_t system_refused(const struct system *s, const uint32_t *state) {
+    uint32_t refused = 0;
+    for (uint32_t i = 0; i < s->bounds.proposals; i++) refused |= retries_of(s, state, i) ? 1u << i : 0;
+    return refused && reachable(s, state) ? refused & ~used(s, state, USED_PROPOSALS) : 0;
+}
+
+/* 0: the proposal may go to any node. Else the first proposal is made at the first node that takes any, and so on. */
 static uint16_t proposer_of(const struct system *s, uint32_t proposal) {
-    return s->proposer_count && !s->nodes.protocol->untimed->symmetric ? s->proposers[proposal % s->proposer_count] : 0;
+    if (!s->proposer_count || s->bounds.anywhere || s->nodes.protocol->untimed->symmetric) return 0;
+    return s->proposers[proposal % s->proposer_count];
+}
+
+static bool may_ask(const struct system *s, const uint32_t *state, uint32_t proposal, uint16_t node) {
+    uint32_t asked = retries_of(s, state, proposal);
+    if (!asked) return !proposer_of(s, proposal) || proposer_of(s, proposal) == node;
+    uint32_t left = reachable(s, state) & ~asked;
+    return !left || left >> (node - 1) & 1;
+}
+
+/* A cluster numbers the proposals of all nodes in their order. Endless retries would make endless states, so all
+ * retries of a proposal share one number, above those of first attempts. */
+static uint8_t sequence_of(const struct system *s, const uint32_t *state, uint32_t proposal) {
+    if (!s->nodes.protocol->user) return 0;
+    if (retries_of(s, state, proposal)) return (uint8_t)(EXPLORE_PROPOSALS_MAX + 1 + proposal);
+    return (uint8_t)(__builtin_popcount(used(s, state, USED_PROPOSALS) | system_refused(s, state)) + 1);
 }
 
 /* Symmetry of values: proposals for the same node are made in their order. Any other run is such a run with the values
@@ -39,9 +83,9 @@ static void list_proposals(const struct system *s, const uint32_t *state, uint16
     uint32_t made = used(s, state, USED_PROPOSALS);
     uint32_t sets = s->nodes.protocol->untimed->refused_by ? 1u << s->node_count : 1;
     for (uint32_t i = 0; i < s->bounds.proposals && !place_in(s, state, node)->decided; i++) {
-        bool due = is_due(s, made, i) && (!proposer_of(s, i) || proposer_of(s, i) == node);
-        for (uint32_t refusers = 0; due && refusers < sets; refusers++)
-            add(a, node, (struct input){.kind = INPUT_PROPOSE, .refusers = (uint8_t)refusers, .what = i});
+        if (!is_due(s, made, i) || !takes_proposals(s, node) || !may_ask(s, state, i, node)) continue;
+        struct input input = {.kind = INPUT_PROPOSE, .sequence = sequence_of(s, state, i), .what = i};
+        for (; input.refusers < sets; input.refusers++) add(a, node, input);
     }
 }
 
@@ -125,6 +169,14 @@ static uint32_t use(const struct system *s, const struct action *a) {
     return more;
 }
 
+/* That node has refused these proposals, so they are to be made again. */
+static void retry(const struct system *s, uint32_t proposals, uint16_t node, uint32_t *state) {
+    uint8_t *asked = (uint8_t *)(state + s->node_count + 2), bit = (uint8_t)(1u << (node - 1));
+    state[s->node_count + 1] &= ~(proposals << USED_PROPOSALS);
+    for (; proposals; asked++, proposals >>= 1)
+        if (proposals & 1) *asked = (uint8_t)((*asked & bit ? 0u : *asked) | bit | RETRIED);
+}
+
 static bool was_sent(const struct system *s, const uint32_t *state, size_t count, uint32_t message) {
     size_t i = system_header(s);
     while (i < count && state[i] < message) i++;
@@ -139,7 +191,7 @@ static bool is_ignored(struct system *s, const uint32_t *state, uint32_t message
 
 /* Whether the step leaves the node and the messages as they were. */
 static bool is_idle(const struct system *s, const uint32_t *state, size_t count, const struct reaction *r) {
-    bool idle = r->from == r->to && !(s->bounds.copies && r->sent_count);
+    bool idle = r->from == r->to && !r->retried && !(s->bounds.copies && r->sent_count);
     for (uint32_t i = 0; idle && i < r->sent_count; i++) idle = was_sent(s, state, count, s->nodes.sent[r->sent + i]);
     return idle;
 }
@@ -194,6 +246,7 @@ static bool take(struct system *s, const uint32_t *state, size_t count, const st
     to->at[a->node - 1] = r.to;
     to->at[s->node_count] = account;
     to->at[s->node_count + 1] += use(s, a);
+    if (r.retried) retry(s, r.retried, a->node, to->at);
     forget(s, a, gone, to);
     for (uint32_t i = 0; i < r.sent_count; i++) send(s, to, s->nodes.sent[r.sent + i]);
     return true;
@@ -230,16 +283,22 @@ bool system_pools(const struct system *s) {
            !s->bounds.copies;
 }
 
+/* The roles of a built-in protocol are fixed, so its first state shows them. A user's node may change its mind. */
+static bool is_proposer(struct system *s, uint16_t node) {
+    if (s->nodes.protocol->user) return takes_proposals(s, node);
+    return !nodes_step(&s->nodes, node - 1u, (struct input){.kind = INPUT_PROPOSE})->refused;
+}
+
 void system_begin(struct system *s, struct words *first) {
     uint32_t account = 0;
     s->proposer_count = 0;
-    for (uint16_t i = 0; i < s->node_count && s->bounds.proposals; i++)
-        if (!nodes_step(&s->nodes, i, (struct input){.kind = INPUT_PROPOSE})->refused)
-            s->proposers[s->proposer_count++] = (uint16_t)(i + 1);
+    s->retry_words = nodes_retry(&s->nodes) ? EXPLORE_PROPOSALS_MAX / sizeof(uint32_t) : 0;
+    for (uint16_t node = 1; node <= s->node_count && s->bounds.proposals; node++)
+        if (is_proposer(s, node)) s->proposers[s->proposer_count++] = node;
     for (size_t i = 0; i < s->nodes.begun; i++) account = judges_enter(&s->judges, account, s->nodes.events, i);
     for (uint16_t i = 0; i < s->node_count; i++) words_put(first, i);
     words_put(first, account);
-    words_put(first, 0);
+    while (first->count < system_header(s)) words_put(first, 0);
     for (size_t i = 0; i < s->nodes.begun_sent; i++) send(s, first, s->nodes.sent[i]);
     begin_symmetry(s, account);
 }

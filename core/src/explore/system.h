@@ -1,7 +1,7 @@
 /* A whole cluster as states and steps: what may happen next, and the state that it leads to. A search (search.h) walks
  * over these.
  *
- *   words of a state   | place of n1 | .. | place of nN | account | used | messages, ascending |
+ *   words of a state   | place of n1 | .. | place of nN | account | used | (retries) | messages, ascending |
  *
  * A state is the place of each node (nodes.h), the account of the checkers (judge.h), what is used up of the bounds,
  * and all messages that were sent.
@@ -13,7 +13,10 @@
  * it was sent.
  *
  * A synchronous protocol is another exception, as its timers wait until no message is under way. There a message leaves
- * the state when it arrives, unless a copy stays; it is lost only if its sender or its receiver is down. */
+ * the state when it arrives, unless a copy stays; it is lost only if its sender or its receiver is down.
+ *
+ * Each proposal is made once. With nodes_retry, its client makes it again after a refusal or a failure. The client asks
+ * every running honest node before it asks one of them again. `retries` has a byte for each proposal to track this. */
 #pragma once
 
 #include "explore/judge.h"
@@ -31,6 +34,7 @@ struct bounds {
     uint32_t jobs;                         /* threads; 0: one for each core */
     uint32_t copies;     /* 0: a message may arrive any number of times; else 1 + how many duplicates there may be */
     bool disk_loss;      /* one of the crashes may find its disk wiped or damaged */
+    bool anywhere;       /* any node may receive any proposal; else each proposal has its own node */
     bool early_timeouts; /* timers of a synchronous protocol do not wait for messages */
     bool symmetry;       /* merge states that differ only in the names of nodes or values */
     bool partial_order;  /* deliveries that commute are followed in one order. Both keep only safety */
@@ -63,7 +67,7 @@ struct system {
     struct symmetry symmetry;
     struct bounds bounds;
     bool values_alike; /* symmetry of values is on */
-    uint16_t node_count;
+    uint16_t node_count, retry_words;
     uint16_t proposers[EXPLORE_NODES_MAX], proposer_count; /* the nodes that take proposals */
 };
 
@@ -74,7 +78,7 @@ static inline void words_put(struct words *w, uint32_t word) {
 
 /* How many words of a state come before its messages. */
 static inline size_t system_header(const struct system *s) {
-    return s->node_count + 2u;
+    return s->node_count + 2u + s->retry_words;
 }
 
 /* Whether states forget the messages that their receivers ignore for ever. A node that loses its disk may react to them
@@ -87,6 +91,8 @@ static inline bool system_forgets(const struct system *s) {
 bool system_pools(const struct system *s);
 /* The account after the events of that reaction. */
 uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r);
+/* Bit i: the proposal i was refused or has failed, is not made again yet, and a node runs that could take it. */
+uint32_t system_refused(const struct system *s, const uint32_t *state);
 /* Appends the first state. */
 void system_begin(struct system *s, struct words *first);
 /* Lists all steps that are enabled in the state. */

@@ -140,6 +140,20 @@ static qrt_status read_reduction(struct wanted *w, const char *name, bool *on) {
     return QRT_OK;
 }
 
+static qrt_status read_anywhere(struct wanted *w) {
+    const json_t *given = json_object_get(w->root, "anywhere");
+    bool always = w->protocol->untimed->symmetric;
+    if (given && !json_is_null(given) && !json_is_boolean(given))
+        return error_set(w->e, QRT_ETYPE, "anywhere of an exploration must be true or false");
+    if (always && json_is_false(given))
+        return error_set(w->e, QRT_EOPTION,
+                         "anywhere cannot be false for %s: any node may become the leader that takes proposals; leave "
+                         "the option out",
+                         w->protocol->name);
+    w->bounds.anywhere = json_is_boolean(given) ? json_is_true(given) : always || w->own;
+    return QRT_OK;
+}
+
 static qrt_status read_faults(struct wanted *w) {
     const json_t *given = json_object_get(w->root, "disk_loss");
     if (given && !json_is_boolean(given))
@@ -163,7 +177,8 @@ static bool is_field(const char *name) {
     for (size_t i = 0; i < NUMBERS; i++)
         if (!strcmp(name, numbers[i].name)) return true;
     return text_lists(
-        "protocol proposals bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss", name);
+        "protocol proposals anywhere bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss",
+        name);
 }
 
 /* Options that people try, and that no search can have. */
@@ -198,13 +213,14 @@ static qrt_status read_options(struct wanted *w) {
         if (is_field(name) || (w->own && text_lists("invariants code", name))) continue;
         if (refuse_known(w, name)) return w->e->status;
         if (!text_lists(taken, name) || count == OPTIONS_MAX)
-            return error_set(w->e, QRT_EOPTION,
-                             "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
-                             "threads; it takes protocol, nodes, proposals, crashes, disk_loss, timeouts, duplicates, "
-                             "rounds, early_timeouts, bug, "
-                             "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
-                             "of %s's options: %s",
-                             name, w->protocol->name, *taken ? taken : "none");
+            return error_set(
+                w->e, QRT_EOPTION,
+                "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
+                "threads; it takes protocol, nodes, proposals, anywhere, crashes, disk_loss, timeouts, duplicates, "
+                "rounds, early_timeouts, bug, "
+                "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
+                "of %s's options: %s",
+                name, w->protocol->name, *taken ? taken : "none");
         if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
             return error_set(w->e, QRT_ETYPE, "%s of an exploration must be a whole number, a text, true or false",
                              name);
@@ -228,7 +244,7 @@ qrt_status wanted_read(struct wanted *w, struct bytes text) {
     if ((s = read_reduction(w, "symmetry", &w->bounds.symmetry))) return s;
     if ((s = read_reduction(w, "partial_order", &w->bounds.partial_order))) return s;
     if ((s = eventually_read(w)) || (s = read_timeouts(w))) return s;
-    if ((s = read_faults(w))) return s;
+    if ((s = read_anywhere(w)) || (s = read_faults(w))) return s;
     w->options = mem_zero(1, w->protocol->options_size);
     if ((s = read_options(w))) return s;
     return w->own ? own_fits(w) : QRT_OK;

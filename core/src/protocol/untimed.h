@@ -99,6 +99,8 @@ struct protocol_untimed {
     void (*refused_by)(const struct protocol_config *config, struct bytes value, uint32_t refusers, struct buffer *out);
     /* Whether the node ignores that message now and forever, also after a crash. The search discards such messages. */
     bool (*ignores)(const void *state, const struct message *m);
+    /* Copies what the node's host keeps through a crash into the state that will start next. */
+    void (*survives)(void *next, const void *crashed);
     /* Descriptions for reports, if the message's kind or "times out" says too little. */
     void (*say_message)(struct bytes frame, struct buffer *out);
     const char *(*timer_name)(const void *state, uint32_t timer);
