@@ -386,9 +386,9 @@ def test_what_a_search_cannot_see_is_refused(kind: type[q.Node], says: str):
         (q.RangeError, "byzantine names n4", {"byzantine": {4: Vote}}),
         (q.OptionError, "instead of safety", {"invariants": [print], "eventually": "decided"}),
         (
-            q.UnsupportedError,
-            "stays down",
-            {"protocol": handlers(fault_model={"crash_recovers": False}), "crashes": 1},
+            q.OptionError,
+            "disk_loss changes nothing for Mine: .* stays down",
+            {"protocol": handlers(fault_model={"crash_recovers": False}), "crashes": 1, "disk_loss": True},
         ),
         (q.OptionError, "judged by its checkers", {"protocol": "paxos", "invariants": [print]}),
         (

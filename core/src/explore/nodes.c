@@ -88,6 +88,7 @@ static uint32_t place_of(struct nodes *n, struct place *p) {
     buffer_append(&n->scratch, &p->timers, sizeof p->timers);
     buffer_append(&n->scratch, &p->down, sizeof p->down);
     buffer_append(&n->scratch, &p->damaged, sizeof p->damaged);
+    buffer_append(&n->scratch, &p->how, sizeof p->how);
     n->protocol->untimed->save(p->live, &n->scratch);
     size_t before_disk = n->scratch.size;
     n->protocol->untimed->save(p->disk, &n->scratch);
@@ -132,6 +133,7 @@ static void write_record(struct nodes *n, struct place *p, const struct effect *
     struct event record = {.kind = EVENT_RECORD, .as.record.data = {n->out.arena.data + e->offset, e->size}};
     n->protocol->step(p->disk, &record, &n->ignored);
     outbox_clear(&n->ignored);
+    p->how = QRT_START_RECOVERED;
 }
 
 /* Whether the step's records so far become durable. */
@@ -223,15 +225,21 @@ static void start(struct nodes *n, struct place *p, uint8_t how) {
     step(n, p, (struct event){.kind = EVENT_START, .as.start.how = how});
 }
 
+static void restart(struct nodes *n, struct place *p) {
+    n->now.before_restart = (uint16_t)(n->now.draws.count ? n->now.draws.count : 1);
+    start(n, p, p->how);
+}
+
 /* After the loss of a disk the clock restarts at 0, so that the node's state does not depend on the path to the
  * crash. */
-static void crash(struct nodes *n, struct place *p, bool wipes) {
-    uint8_t how = wipes ? QRT_START_WIPED : p->damaged ? QRT_START_DAMAGED : QRT_START_RECOVERED;
-    if (wipes) {
+static void crash(struct nodes *n, struct place *p, enum disk_fault fault) {
+    if (p->damaged || fault == DISK_UNREADABLE) p->how = QRT_START_DAMAGED;
+    if (fault == DISK_WIPED) p->how = QRT_START_WIPED;
+    if (fault == DISK_WIPED || fault == DISK_UNREADABLE) {
         n->protocol->destroy(p->disk);
         p->disk = n->protocol->create(&n->config);
     }
-    if (start_forgot(how)) p->clock = 0;
+    if (start_forgot(p->how)) p->clock = 0;
     p->damaged = false;
     void *next = n->protocol->clone(p->disk);
     if (n->protocol->untimed->survives) n->protocol->untimed->survives(next, p->live);
@@ -241,27 +249,28 @@ static void crash(struct nodes *n, struct place *p, bool wipes) {
     p->down = true;
     n->now.input.crash = 0; /* what it writes when it starts is durable */
     note(n, &(struct effect){.a = QRT_KIND_CRASH});
-    if (!nodes_tracked(n)) start(n, p, how);
+    if (nodes_restart_at_once(n)) restart(n, p);
 }
 
 static void take(struct nodes *n, struct place *p, struct input input) {
     if (p->down && input.kind != INPUT_RESTART) return;
-    if (input.loses_disk && input.kind != INPUT_CRASH) p->damaged = true;
+    if (input.disk == DISK_BAD_SECTOR) p->damaged = true;
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE: receive(n, p, input.what); break;
     case INPUT_TIMER: time_out(n, p, input.what); break;
     case INPUT_PROPOSE: propose(n, p, input); break;
-    case INPUT_RESTART: start(n, p, QRT_START_RECOVERED); break;
+    case INPUT_RESTART: restart(n, p); break;
     case INPUT_CRASH:
     case INPUT_LOSS: break;
     }
-    if (input.kind == INPUT_CRASH || input.crash) crash(n, p, input.loses_disk && input.kind == INPUT_CRASH);
+    if (input.kind == INPUT_CRASH || input.crash) crash(n, p, (enum disk_fault)input.disk);
 }
 
 static void begin(struct nodes *n, uint16_t node) {
     n->config.node = n->out.node = node;
     struct place p = {.live = n->protocol->create(&n->config), .disk = n->protocol->create(&n->config), .node = node};
     n->now = (struct reaction){0};
+    p.how = QRT_START_RECOVERED;
     start(n, &p, QRT_START_FORMAT);
     n->begun_sent = n->sent_count;
     n->begun = n->event_count;
@@ -278,7 +287,7 @@ void nodes_init(struct nodes *n, const struct protocol *protocol, const struct p
 /* Only a proposal has a sequence number, and its `what` is small. */
 static uint64_t input_number(struct input i) {
     return (uint64_t)i.sequence << 56 | (uint64_t)i.what << 32 | (uint64_t)i.draw << 24 | (uint64_t)i.refusers << 16 |
-           (uint64_t)i.crash << 8 | (uint64_t)i.loses_disk << 7 | i.kind;
+           (uint64_t)i.crash << 8 | (uint64_t)i.disk << 6 | i.kind;
 }
 
 /* The upper half, which depends on all bits. */
@@ -345,11 +354,25 @@ static void say_proposal(const struct nodes *n, struct input input, struct buffe
     }
 }
 
+static const char *disk_words(uint8_t how) {
+    if (how == QRT_START_DAMAGED) return "what it wrote before the bad sector";
+    return how == QRT_START_WIPED ? "a wiped disk" : "its disk";
+}
+
+/* What follows "crashes". */
+static void say_restart(const struct nodes *n, const struct place *p, struct input input, struct buffer *out) {
+    uint8_t how = input.disk == DISK_WIPED ? QRT_START_WIPED : p->damaged ? QRT_START_DAMAGED : p->how;
+    if (input.disk == DISK_UNREADABLE)
+        buffer_printf(out, ", and a bad sector hides all that it wrote%s",
+                      nodes_restart_at_once(n) ? "; it restarts" : "");
+    else if (nodes_restart_at_once(n))
+        buffer_printf(out, ", and restarts with %s", disk_words(how));
+    else if (input.disk == DISK_WIPED)
+        buffer_printf(out, ", and its disk is wiped");
+}
+
 void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct buffer *out) {
     const struct place *p = &n->places[place];
-    const char *restarts = nodes_tracked(n) ? "" : ", and restarts with its disk";
-    if (p->damaged) restarts = ", and restarts with what it wrote before the bad sector";
-    if (input.loses_disk) restarts = ", and restarts with a wiped disk";
     buffer_printf(out, "n%u ", p->node);
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE:
@@ -370,11 +393,11 @@ void nodes_say(const struct nodes *n, uint32_t place, struct input input, struct
         buffer_printf(out, "receives ");
         say_proposal(n, input, out);
         break;
-    case INPUT_CRASH: buffer_printf(out, "crashes%s", restarts); break;
-    case INPUT_RESTART: buffer_printf(out, "restarts with its disk"); break;
+    case INPUT_CRASH: buffer_printf(out, "crashes"); break;
+    case INPUT_RESTART: buffer_printf(out, "restarts with %s", disk_words(p->how)); break;
     }
-    if (input.loses_disk && input.kind != INPUT_CRASH) buffer_printf(out, "; it writes to a bad sector");
-    if (input.crash == 1) buffer_printf(out, "; it crashes before its write is durable%s", restarts);
-    if (input.crash > 1)
-        buffer_printf(out, "; it crashes before its write number %u is durable%s", input.crash, restarts);
+    if (input.disk == DISK_BAD_SECTOR) buffer_printf(out, "; it writes to a bad sector");
+    if (input.crash == 1) buffer_printf(out, "; it crashes before its write is durable");
+    if (input.crash > 1) buffer_printf(out, "; it crashes before its write number %u is durable", input.crash);
+    if (input.crash || input.kind == INPUT_CRASH) say_restart(n, p, input, out);
 }

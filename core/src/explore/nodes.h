@@ -18,9 +18,16 @@ enum input_kind {
     INPUT_MESSAGE = 1,
     INPUT_TIMER = 2,
     INPUT_PROPOSE = 3,
-    INPUT_CRASH = 4,   /* between two steps. The node restarts at once, unless the protocol is synchronous: */
-    INPUT_RESTART = 5, /* then this is a step of its own, */
-    INPUT_LOSS = 6,    /* and so is the loss of a message whose sender is down */
+    INPUT_CRASH = 4,   /* between two steps */
+    INPUT_RESTART = 5, /* only where nodes_tracked; otherwise it is part of the crash */
+    INPUT_LOSS = 6,    /* of a message; likewise */
+};
+
+enum disk_fault {
+    DISK_SOUND,
+    DISK_WIPED,      /* in a crash between two steps */
+    DISK_UNREADABLE, /* likewise: a bad sector comes before the first record */
+    DISK_BAD_SECTOR, /* the step writes to one: see place.damaged */
 };
 
 struct input {
@@ -30,7 +37,7 @@ struct input {
     uint8_t sequence; /* of a proposal to a user's protocol: its number in the cluster, from 1 */
     bool stays;       /* synchronous: a copy of the message stays under way */
     uint8_t draw;     /* the outcomes of the step's random draws: struct draws */
-    bool loses_disk;  /* a crash wipes the disk. Any other step writes to a bad sector: see place.damaged */
+    uint8_t disk;     /* enum disk_fault */
     uint32_t what;    /* the number of the message, timer or proposal */
 };
 
@@ -48,6 +55,7 @@ struct place { /* a local state of one node */
     uint32_t disk_size;         /* the disk's part of `size`, at the end */
     struct lookup reactions_by; /* one index for each place: a state uses few places, so these stay in the cache */
     bool damaged; /* `disk` has stopped growing: the next start finds only what was written before the bad sector */
+    uint8_t how;  /* qrt_start of the next start. As in the store, a lost disk shows until a record is durable again */
 };
 
 struct parcel { /* a message that was ever sent */
@@ -63,11 +71,12 @@ struct reaction {
     uint32_t event, event_count; /* in `events` */
     uint32_t armed;              /* bit i: it has set the timer i */
     struct draws draws;
-    uint8_t written; /* records */
-    uint8_t retried; /* bit i: the proposal i was refused or has failed, and its client will try again */
-    bool early;      /* something left the node before the first of them was durable */
-    bool refused;    /* the node refused the proposal */
-    bool ignored;    /* the node ignores the message for ever */
+    uint16_t before_restart; /* the combinations of the draws before a restart, at least 1; 0: there is no restart */
+    uint16_t written;        /* records */
+    uint8_t retried;         /* bit i: the proposal i was refused or has failed, and its client will try again */
+    bool early;              /* something left the node before the first of them was durable */
+    bool refused;            /* the node refused the proposal */
+    bool ignored;            /* the node ignores the message for ever */
 };
 
 struct nodes {
@@ -106,6 +115,9 @@ static inline bool nodes_synchronous(const struct nodes *n) {
 /* Whether a message leaves the network when it arrives, and a restart is a step of its own. */
 static inline bool nodes_tracked(const struct nodes *n) {
     return nodes_synchronous(n) || n->eventually;
+}
+static inline bool nodes_restart_at_once(const struct nodes *n) {
+    return !nodes_tracked(n) && n->protocol->model->crash_recovers;
 }
 /* Whether a proposal that is refused or fails is made again. A search of progress needs this for a user's protocol. */
 static inline bool nodes_retry(const struct nodes *n) {

@@ -217,10 +217,11 @@ static qrt_status check_class(const struct wanted *w) {
     if (!p->model->tolerates_reorder)
         return refuse(w, "its fault_model rules out reordered messages, but a search tries every order; take that out "
                          "of the fault_model to see what happens then");
-    if (w->bounds.crashes && !p->model->crash_recovers)
-        return refuse(w,
-                      "its fault_model says that a crashed node stays down, but in a search it restarts; set crashes "
-                      "to 0, which still tries every run in which nodes fall silent");
+    if (w->bounds.disk_loss && !p->model->crash_recovers)
+        return error_set(w->e, QRT_EOPTION,
+                         "disk_loss changes nothing for %s: its fault_model says that a crashed node stays down; leave "
+                         "the option out",
+                         p->name);
     if (w->eventually && json_array_size(w->own->invariants))
         return error_set(w->e, QRT_EOPTION,
                          "eventually checks progress instead of safety; judge invariants in a search of their own");

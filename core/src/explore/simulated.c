@@ -15,6 +15,7 @@
 
 #define STEP_NS INT64_C(10000000)          /* between two steps; the writes of a step take far less */
 #define TIMEOUT_NS (2 * RUN_TIME_SCALE_NS) /* before a timer fires: the longest election timeout */
+#define SEEDS_MAX 200                      /* that are tried for a path with a bad sector */
 #define FRAME_ID 16                        /* where a frame has its id; the checksum ends at WIRE_VERSION_AT */
 
 struct follower {
@@ -23,6 +24,7 @@ struct follower {
     const struct step *path;
     size_t count, taken;
     int32_t draw;                          /* of the step under way, as in a directive */
+    bool damages;                          /* the path has a crash with a bad sector */
     bool retried;                          /* a proposal was refused, and is made again */
     uint64_t sends[EXPLORE_NODES_MAX + 1]; /* by node */
     uint64_t *ids;                         /* by parcel: the simulator's id of its latest copy */
@@ -117,12 +119,26 @@ static void await_writes(struct follower *f, unsigned writes) {
     }
 }
 
-static void crash(struct follower *f, uint16_t node, uint8_t disk) {
+/* A restart cannot name the outcome of its draws, so one more hold does. */
+static void restart(struct follower *f, uint16_t node, const struct reaction *r) {
+    if (r->draws.count > r->before_restart) {
+        f->draw = (int32_t)(r->draws.drawn / r->before_restart);
+        direct(f, (struct directive){.verb = FAULT_HOLD});
+    }
+    direct(f, (struct directive){.verb = FAULT_RESTART, .node = node});
+}
+
+static void crash(struct follower *f, const struct step *step, const struct reaction *r) {
+    const struct place *p = &f->nodes->places[step->place];
+    uint16_t node = p->node;
+    uint8_t disk = p->damaged || step->input.disk == DISK_UNREADABLE ? QRT_DISK_DAMAGED : QRT_DISK_LOST;
+    if (step->input.disk == DISK_WIPED) disk = QRT_DISK_WIPED;
+    f->damages = f->damages || disk == QRT_DISK_DAMAGED;
     wait_for(f, 1000);
     direct(f, (struct directive){.verb = FAULT_CRASH, .node = node, .disk = disk});
-    if (nodes_tracked(f->nodes)) return;
+    if (!r->before_restart) return;
     wait_for(f, STEP_NS);
-    direct(f, (struct directive){.verb = FAULT_RESTART, .node = node});
+    restart(f, node, r);
 }
 
 struct named_timer {
@@ -150,8 +166,8 @@ static void take(struct follower *f, const struct step *step) {
     uint16_t node = f->nodes->places[step->place].node;
     struct input input = step->input;
     const struct reaction r = *nodes_step(f->nodes, step->place, input);
-    struct draws draws = r.draws;
-    f->draw = draws.count ? (int32_t)draws.drawn : -1;
+    uint32_t outcomes = r.before_restart ? r.before_restart : r.draws.count; /* of the step itself */
+    f->draw = r.draws.count ? (int32_t)(r.draws.drawn % outcomes) : -1;
     wait_for(f, input.kind == INPUT_TIMER ? TIMEOUT_NS : STEP_NS - cluster_now(f->cluster) % STEP_NS);
     switch ((enum input_kind)input.kind) {
     case INPUT_MESSAGE:
@@ -160,21 +176,20 @@ static void take(struct follower *f, const struct step *step) {
         direct(f, (struct directive){.verb = FAULT_EXPIRE, .node = node, .timer = timer_of(f, step)});
         break;
     case INPUT_PROPOSE: propose(f, node, input); break;
-    case INPUT_RESTART: direct(f, (struct directive){.verb = FAULT_RESTART, .node = node}); break;
+    case INPUT_RESTART: restart(f, node, &r); break;
     case INPUT_CRASH: break;
     }
     if (input.crash) await_writes(f, input.crash - 1u);
-    uint8_t disk = f->nodes->places[step->place].damaged ? QRT_DISK_DAMAGED : QRT_DISK_LOST;
-    if (input.crash || input.kind == INPUT_CRASH) crash(f, node, input.loses_disk ? QRT_DISK_WIPED : disk);
+    if (input.crash || input.kind == INPUT_CRASH) crash(f, step, &r);
     if (r.sent_count) count_sends(f, f->nodes->sent + r.sent, r.sent_count);
     f->retried = f->retried || r.retried;
 }
 
 /* ---- the run ---- */
 
-static void describe(const struct wanted *w, struct run_spec *spec) {
+static void describe(const struct wanted *w, unsigned seed, struct run_spec *spec) {
     const char *bug = json_string_value(json_object_get(w->root, "bug"));
-    *spec = (struct run_spec){.seed = 1,
+    *spec = (struct run_spec){.seed = seed,
                               .patience = RUN_PATIENCE_ELECTING,
                               .nodes = (uint16_t)w->nodes,
                               .election_timeout = RUN_TIME_SCALE_NS};
@@ -182,7 +197,7 @@ static void describe(const struct wanted *w, struct run_spec *spec) {
     workload_standard(&spec->workload, "kv");
     spec->workload.clients = 0;
     spec_set(spec, "nodes", "%u", spec->nodes);
-    spec_set(spec, "seed", "1");
+    spec_set(spec, "seed", "%u", seed);
     if (bug && *bug) spec_set(spec, "bug", "%s", bug);
 }
 
@@ -269,13 +284,13 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
     const char *folder = json_string_value(json_object_get(w->root, "save")), *bug = spec_get(&r->spec, "bug");
     spec_print(&r->spec, r->result.hash, &r->result, &file);
     json_t *run = text_to_json(file.data, file.size, 0, NULL);
-    json_t *violation =
-        json_pack("{s:i, s:O, s:f, s:o, s:o}", "seed", 1, "properties", json_object_get(run, "violated"), "time",
-                  (double)r->result.violated_at / 1e9, "text", words_value(r->result.text), "run", run);
+    json_t *violation = json_pack("{s:i, s:O, s:f, s:o, s:o}", "seed", (int)r->spec.seed, "properties",
+                                  json_object_get(run, "violated"), "time", (double)r->result.violated_at / 1e9, "text",
+                                  words_value(r->result.text), "run", run);
     char *name = mem_format("explored-%s", r->spec.protocol);
     if (folder && *folder && !save_begin(&save, folder, name, bug ? bug : "", &e) &&
-        save_write(&save, 1, buffer_text(&file))) {
-        char *path = save_path(&save, 1);
+        save_write(&save, r->spec.seed, buffer_text(&file))) {
+        char *path = save_path(&save, r->spec.seed);
         json_object_set_new(violation, "file", words_value(path));
         free(path);
     } else if (folder && *folder) {
@@ -286,18 +301,37 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
     return violation;
 }
 
+/* Returns the finished run, or NULL. f->error says whether it confirms the search. */
+static struct runner *follow(struct follower *f, const struct wanted *w, unsigned seed, json_t *properties) {
+    describe(w, seed, &f->spec);
+    describe_options(w, &f->spec);
+    spec_parse_code(f->spec.code, json_object_get(w->root, "code"), &f->error);
+    write_plan(f, w, properties);
+    struct runner *r = f->error.status ? NULL : start(f);
+    if (!r) return NULL;
+    runner_step(r, 0);
+    if (f->invariant) runner_judge(r, f->invariant, buffer_text(&f->why), &f->error);
+    judge(f, &r->result, properties);
+    return r;
+}
+
+static void follower_free(struct follower *f, struct runner *r) {
+    if (r) runner_free(r);
+    spec_free(&f->spec);
+    buffer_free(&f->why);
+}
+
+/* The seed decides which sector the simulator damages, so a path that needs a certain sector may need several. */
 void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count, json_t *report,
                       struct buffer *text) {
-    struct follower f = {.own = w->own ? w->caller->own : NULL, .nodes = n, .path = path, .count = count, .draw = -1};
-    describe(w, &f.spec);
-    describe_options(w, &f.spec);
-    spec_parse_code(f.spec.code, json_object_get(w->root, "code"), &f.error);
-    write_plan(&f, w, json_object_get(report, "properties"));
-    struct runner *r = f.error.status ? NULL : start(&f);
-    if (r) {
-        runner_step(r, 0);
-        if (f.invariant) runner_judge(r, f.invariant, buffer_text(&f.why), &f.error);
-        judge(&f, &r->result, json_object_get(report, "properties"));
+    struct follower f;
+    struct runner *r;
+    for (unsigned seed = 1;; seed++) {
+        f = (struct follower){
+            .own = w->own ? w->caller->own : NULL, .nodes = n, .path = path, .count = count, .draw = -1};
+        r = follow(&f, w, seed, json_object_get(report, "properties"));
+        if (!f.error.status || !f.damages || seed == SEEDS_MAX) break;
+        follower_free(&f, r);
     }
     bool fails_at_once = !count && f.error.status == QRT_ESCRIPT;
     if (fails_at_once) {
@@ -314,7 +348,5 @@ void simulated_report(const struct wanted *w, struct nodes *n, const struct step
         json_array_append_new(json_object_get(report, "violations"), violation_of(w, r, text));
     }
     json_object_set_new(report, "confirmed", json_boolean(fails_at_once || !f.error.status));
-    if (r) runner_free(r);
-    spec_free(&f.spec);
-    buffer_free(&f.why);
+    follower_free(&f, r);
 }

@@ -93,38 +93,47 @@ static void list_messages(const struct system *s, const uint32_t *state, size_t 
     uint32_t duplicates = used(s, state, USED_DUPLICATES) & 0x7f;
     bool stays =
         s->bounds.copies ? duplicates + 1 < s->bounds.copies : nodes_tracked(&s->nodes) && !s->nodes.eventually;
+    bool lossy = s->nodes.protocol->model->tolerates_loss && !s->nodes.eventually;
     for (size_t i = system_header(s); i < count; i++) {
         const struct parcel *p = &s->nodes.parcels[state[i]];
         if (i > system_header(s) && state[i] == state[i - 1]) continue;
         add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .what = state[i]});
         if (stays) add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
-        if (nodes_tracked(&s->nodes) && place_in(s, state, p->from)->down)
+        if (nodes_tracked(&s->nodes) &&
+            (place_in(s, state, p->from)->down || (lossy && !place_in(s, state, p->to)->down)))
             add(a, p->to, (struct input){.kind = INPUT_LOSS, .what = state[i]});
     }
 }
 
 /* Adds a variant of each listed step for each record that it writes: a crash loses that record and the later ones. If
- * nothing has left the node and nothing is durable, the variant equals a crash before the step, and is left out. */
+ * nothing has left the node and nothing is durable, the variant equals a crash before the step, and is left out.
+ *
+ * A user's step has exactly one variant. Its records are one group commit, so they are lost together. And it may have
+ * reported a role or used up a ticket before they are lost. */
 static void list_lost_writes(struct system *s, const uint32_t *state, struct actions *a) {
+    bool user = s->nodes.protocol->user;
     for (size_t i = 0, count = a->count; i < count; i++) {
         struct action torn = a->at[i];
         const struct reaction *r = nodes_step(&s->nodes, state[torn.node - 1], torn.input);
-        for (torn.input.crash = r->early ? 1 : 2; torn.input.crash <= r->written; torn.input.crash++)
+        unsigned last = user ? r->written > 0 : r->written;
+        for (torn.input.crash = r->early || user ? 1 : 2; torn.input.crash <= last; torn.input.crash++)
             add(a, torn.node, torn.input);
     }
 }
 
-/* Adds a variant of each crash between two steps, with a wiped disk, and of each step that writes, with a bad
- * sector. */
-static void list_lost_disks(struct system *s, const uint32_t *state, struct actions *a) {
-    for (size_t i = 0, count = a->count; i < count; i++) {
-        struct action lost = a->at[i];
-        if (lost.input.crash) continue;
-        if (lost.input.kind != INPUT_CRASH && !nodes_step(&s->nodes, state[lost.node - 1], lost.input)->written)
-            continue;
-        lost.input.loses_disk = true;
-        add(a, lost.node, lost.input);
+/* Adds a variant of each of the first `count` steps that writes, with a bad sector. */
+static void list_bad_sectors(struct system *s, const uint32_t *state, size_t count, struct actions *a) {
+    for (size_t i = 0; i < count; i++) {
+        struct action bad = a->at[i];
+        if (!nodes_step(&s->nodes, state[bad.node - 1], bad.input)->written) continue;
+        bad.input.disk = DISK_BAD_SECTOR;
+        add(a, bad.node, bad.input);
     }
+}
+
+static void list_crashes(const struct system *s, const uint32_t *state, enum disk_fault disk, struct actions *a) {
+    for (uint16_t node = 1; node <= s->node_count; node++)
+        if (!place_in(s, state, node)->down) add(a, node, (struct input){.kind = INPUT_CRASH, .disk = (uint8_t)disk});
 }
 
 /* Adds a variant of each step from `first` on for each other outcome of its random draws. */
@@ -148,15 +157,20 @@ void system_actions(struct system *s, const uint32_t *state, size_t count, struc
     for (uint16_t node = 1; node <= nodes; node++) {
         for (uint32_t id = 0, timers = place_in(s, state, node)->timers; fires && timers; id++, timers >>= 1)
             if (timers & 1) add(a, node, (struct input){.kind = INPUT_TIMER, .what = id});
-        if (place_in(s, state, node)->down) add(a, node, (struct input){.kind = INPUT_RESTART});
+        if (place_in(s, state, node)->down && s->nodes.protocol->model->crash_recovers)
+            add(a, node, (struct input){.kind = INPUT_RESTART});
     }
     list_draws(s, state, 0, a);
     size_t whole = a->count;
-    if (crashes) list_lost_writes(s, state, a);
-    for (uint16_t node = 1; crashes && node <= nodes; node++)
-        if (!place_in(s, state, node)->down) add(a, node, (struct input){.kind = INPUT_CRASH});
+    if (!crashes) return;
+    bool loses_disk = s->bounds.disk_loss && !used(s, state, USED_DISK), damages = loses_disk && system_repairs(s);
+    list_lost_writes(s, state, a);
+    list_crashes(s, state, DISK_SOUND, a);
+    if (loses_disk) list_crashes(s, state, DISK_WIPED, a);
+    /* A built-in protocol treats an unreadable disk like a wiped one. */
+    if (damages && s->nodes.protocol->user) list_crashes(s, state, DISK_UNREADABLE, a);
     list_draws(s, state, whole, a); /* a node may draw when it restarts */
-    if (crashes && s->bounds.disk_loss && !used(s, state, USED_DISK)) list_lost_disks(s, state, a);
+    if (damages) list_bad_sectors(s, state, whole, a);
 }
 
 static uint32_t use(const struct system *s, const struct action *a) {
@@ -165,7 +179,7 @@ static uint32_t use(const struct system *s, const struct action *a) {
     if (a->input.kind == INPUT_TIMER && s->bounds.timeouts != BOUND_NONE) more += 1u << USED_TIMEOUTS;
     if (a->input.kind == INPUT_PROPOSE) more += 1u << (USED_PROPOSALS + a->input.what);
     if (a->input.stays && s->bounds.copies) more += 1u << USED_DUPLICATES;
-    if (a->input.loses_disk) more += 1u << USED_DISK;
+    if (a->input.disk) more += 1u << USED_DISK;
     return more;
 }
 

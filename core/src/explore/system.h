@@ -13,7 +13,8 @@
  * it was sent.
  *
  * A synchronous protocol is another exception, as its timers wait until no message is under way. There a message leaves
- * the state when it arrives, unless a copy stays; it is lost only if its sender or its receiver is down.
+ * the state when it arrives, unless a copy stays; it is lost if its sender or its receiver is down, or if the fault
+ * model has loss.
  *
  * Each proposal is made once. With nodes_retry, its client makes it again after a refusal or a failure. The client asks
  * every running honest node before it asks one of them again. `retries` has a byte for each proposal to track this. */
@@ -85,6 +86,12 @@ static inline size_t system_header(const struct system *s) {
  * again. */
 static inline bool system_forgets(const struct system *s) {
     return s->bounds.partial_order && s->nodes.protocol->untimed->ignores && !s->bounds.disk_loss;
+}
+
+/* Whether a node with a damaged disk restarts. Otherwise it stays down (node/opening.c), which needs no step. A
+ * built-in protocol is searched with such restarts anyway: it must be safe with them. */
+static inline bool system_repairs(const struct system *s) {
+    return s->node_count > 1 && (s->nodes.protocol->model->crash_wipes || !s->nodes.protocol->user);
 }
 
 /* Whether the search may begin with pools (pools.h). */

@@ -122,7 +122,7 @@ static const struct verb verbs[] = {
     {FAULT_POSTPONE, 0, 0, "postpone", "postpone",
      "Delays one message that is under way in a simulated cluster. Later ones may overtake it.",
      {NEEDS(MESSAGE), NEEDS(LATER)}},
-    {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {{0}}},
+    {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {NAMED(DRAW, NULL)}},
     {FAULT_DELIVER, 0, 0, "deliver", NULL, "Delivers one message that is under way, now.", {NEEDS(MESSAGE), NAMED(COPY, "false"), NAMED(DRAW, NULL)}},
     {FAULT_EXPIRE, 0, 0, "expire", NULL, "Fires one timer that is set, now.", {NEEDS(NUMBER), NEEDS(TIMER), NAMED(DRAW, NULL)}},
     {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node.", {NEEDS(NUMBER), NEEDS(VALUE), NAMED(REFUSE, NULL), NAMED(DRAW, NULL)}},

@@ -84,7 +84,7 @@ struct protocol_untimed {
     uint32_t state_bytes;
     bool decides_once; /* a node that knows a decision receives no proposal */
     bool symmetric;    /* any node may receive any proposal */
-    /* A node may start with a wiped or damaged disk, and `save` covers what it does then. Not with `synchrony`. */
+    /* A node may start with a wiped or damaged disk, and `save` covers what it does then. */
     bool disk_loss;
     /* Symmetry of nodes. Nodes whose first states give the same number differ in their ids alone, unless one of them
      * has a proposal of its own. The search tests this on every step. */
