@@ -259,8 +259,14 @@ static void await_decisions(struct runner *r) {
     buffer_free(&text);
 }
 
+static void run_until(struct runner *r) {
+    advance(r, r->spec.until);
+    if (now_of(r) >= r->spec.until) r->phase = RUN_CHECK;
+}
+
 static void in_faults(struct runner *r) {
     if (now_of(r) < r->spec.decided_by && r->spec.decided_by < r->end) return await_decisions(r);
+    if (r->spec.until && r->spec.until < r->end) return run_until(r);
     advance(r, now_of(r) < r->end ? r->end : horizon(r));
     if (violated(r)) {
         r->phase = RUN_AFTERMATH;

@@ -93,6 +93,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
     }
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->decided_by);
     if (spec->decided_by) json_object_set_new(root, "decided_by", json_string(hex));
+    snprintf(hex, sizeof hex, "%lldns", (long long)spec->until);
+    if (spec->until) json_object_set_new(root, "until", json_string(hex));
     if (spec->patience != RUN_PATIENCE) json_object_set_new(root, "patience", json_integer(spec->patience));
     if (*spec->code) json_object_set_new(root, "code", text_to_json(spec->code, strlen(spec->code), 0, NULL));
     print_value(root, JSON_INDENT(1), out);
@@ -140,10 +142,11 @@ static qrt_status parse_patience(struct run_spec *spec, const json_t *patience, 
                      PATIENCE_MAX);
 }
 
-static qrt_status parse_deadline(struct run_spec *spec, const json_t *time, struct error *e) {
+static qrt_status parse_time(const json_t *root, const char *name, int64_t *ns, struct error *e) {
+    const json_t *time = json_object_get(root, name);
     const char *text = json_string_value(time);
-    if (!time || (text && !option_parse_duration(text, &spec->decided_by, e) && spec->decided_by > 0)) return QRT_OK;
-    return error_set(e, QRT_ERANGE, "the run file's decided_by is a time above 0, like 150ms");
+    if (!time || (text && !option_parse_duration(text, ns, e) && *ns > 0)) return QRT_OK;
+    return error_set(e, QRT_ERANGE, "the run file's %s is a time above 0, like 150ms", name);
 }
 
 static qrt_status parse_part(json_t *part, const char *what, struct run_spec *spec, struct error *e) {
@@ -194,7 +197,8 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s) s = parse_options(spec, protocol, json_object_get(root, "options"), e);
     if (!s) s = parse_scale(spec, json_object_get(root, "time_scale"), e);
     if (!s) s = parse_patience(spec, json_object_get(root, "patience"), e);
-    if (!s) s = parse_deadline(spec, json_object_get(root, "decided_by"), e);
+    if (!s) s = parse_time(root, "decided_by", &spec->decided_by, e);
+    if (!s) s = parse_time(root, "until", &spec->until, e);
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
     workload_standard(&spec->workload, "kv");
     json_t *workload = json_object_get(root, "workload"), *clients = json_object_get(workload, "clients");

@@ -50,7 +50,8 @@ static void run(const struct wanted *w, struct buffer *report) {
                                   .byzantine = protocol_byzantine(w->protocol).count,
                                   .fixed_members = !protocol_byzantine(w->protocol).count,
                                   .judged_by = protocol_judged_by(w->protocol, w->options)};
-    int64_t since = stopwatch_ns();
+    int64_t left = w->bounds.time_ns - (stopwatch_ns() - w->since);
+    if (w->bounds.time_ns) s.system.bounds.time_ns = left > 0 ? left : 1;
     nodes_init(&s.system.nodes, w->protocol, &config, w->proposals);
     judges_init(&s.system.judges, &checks);
     s.system.nodes.eventually = w->eventually;
@@ -63,7 +64,7 @@ static void run(const struct wanted *w, struct buffer *report) {
         search_run(&s);
     interrupt_leave();
     if (!w->own || !own_refused(w->own)->status)
-        found_print(w, &s, &stall, (double)(stopwatch_ns() - since) / 1e9, report);
+        found_print(w, &s, &stall, (double)(stopwatch_ns() - w->since) / 1e9, report);
     else
         free(stall.path);
     search_free(&s);
@@ -76,8 +77,9 @@ qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *
 /* A user's protocol is searched again if the order of its dicts turns out to matter. */
 qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_json, struct buffer *report,
                        struct error *e) {
+    int64_t since = stopwatch_ns();
     for (bool ordered = false;; ordered = true) {
-        struct wanted w = {.e = e, .caller = caller, .ordered = ordered};
+        struct wanted w = {.e = e, .caller = caller, .ordered = ordered, .since = since};
         qrt_status status = wanted_read(&w, spec_json);
         if (!status) run(&w, report);
         bool again = !status && w.own && own_needs_order(w.own);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/stopwatch.h"
 #include "base/text.h"
 #include "campaign/run.h"
 #include "campaign/save.h"
@@ -253,6 +254,8 @@ static void write_plan(struct follower *f, const struct wanted *w, const json_t 
     wait_for(f, STEP_NS);
     if (f->own && !f->error.status) judge_invariants(f, w, properties);
     if (w->eventually) f->spec.decided_by = cluster_now(f->cluster);
+    /* Without the hold, a user's protocol may send without end, and so outgrow any budget. */
+    if (f->own) f->spec.until = cluster_now(f->cluster) + STEP_NS / 2;
     wait_for(f, STEP_NS);
     const struct trace *t = cluster_trace(f->cluster);
     for (uint64_t i = trace_first(t); i < t->count; i++)
@@ -315,6 +318,10 @@ static struct runner *follow(struct follower *f, const struct wanted *w, unsigne
     return r;
 }
 
+static bool is_late(const struct wanted *w) {
+    return w->bounds.time_ns && stopwatch_ns() - w->since > w->bounds.time_ns;
+}
+
 static void follower_free(struct follower *f, struct runner *r) {
     if (r) runner_free(r);
     spec_free(&f->spec);
@@ -330,7 +337,7 @@ void simulated_report(const struct wanted *w, struct nodes *n, const struct step
         f = (struct follower){
             .own = w->own ? w->caller->own : NULL, .nodes = n, .path = path, .count = count, .draw = -1};
         r = follow(&f, w, seed, json_object_get(report, "properties"));
-        if (!f.error.status || !f.damages || seed == SEEDS_MAX) break;
+        if (!f.error.status || !f.damages || seed == SEEDS_MAX || is_late(w)) break;
         follower_free(&f, r);
     }
     bool fails_at_once = !count && f.error.status == QRT_ESCRIPT;

@@ -11,6 +11,7 @@ struct wanted {
     const struct explore_caller *caller;
     struct own *own; /* own.h; NULL: the protocol is a built-in one */
     bool ordered;    /* the order of its dicts is part of a node's state */
+    int64_t since;   /* stopwatch_ns of the call; a repeated search shares the budget of time */
     json_t *root;
     const struct protocol *protocol;
     void *options;
