@@ -89,23 +89,24 @@ static void add_check(struct input_logs *l, uint32_t log, uint32_t trial) {
     l->checks[l->check_count++] = (struct check){log, trial};
 }
 
-/* Returns the state's log with the same order of dicts, or else adds this log. UINT32_MAX: the state has enough
- * logs. */
-static uint32_t log_of(struct input_logs *l, struct input_log log) {
+/* Adds the log, unless its state has one with the same order of dicts. False: the state has too many orders. */
+static bool add_log(struct input_logs *l, struct input_log log) {
     struct own_state *s = &l->states[log.state];
-    for (uint32_t i = 0; i < s->log_count; i++)
-        if (l->logs[s->logs[i]].order == log.order) return s->logs[i];
-    if (s->log_count == ORDERS_MAX) return UINT32_MAX;
+    uint32_t last = s->log;
+    for (uint32_t i = 0, at = s->log; i < s->log_count; i++, at = l->logs[last = at].other)
+        if (l->logs[at].order == log.order) return true;
+    if (s->log_count == ORDERS_MAX) return false;
     l->logs = mem_grow(l->logs, &l->log_capacity, l->log_count + 1, sizeof *l->logs);
     l->logs[l->log_count] = log;
-    s->logs[s->log_count++] = (uint32_t)l->log_count;
+    *(s->log_count++ ? &l->logs[last].other : &s->log) = (uint32_t)l->log_count;
     for (uint32_t t = s->last_trial; t; t = l->trials[t - 1].earlier) add_check(l, (uint32_t)l->log_count, t - 1);
-    return (uint32_t)l->log_count++;
+    l->log_count++;
+    return true;
 }
 
 uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct bytes *stored) {
     uint32_t state = state_of(l, node, stored ? OWN_STORED : OWN_NEW, stored ? *stored : bytes_text(""));
-    log_of(l, (struct input_log){.state = state});
+    add_log(l, (struct input_log){.state = state});
     return state;
 }
 
@@ -211,7 +212,7 @@ static bool agrees(const struct trial *t, struct outcome o) {
 
 static void extend_log(struct input_logs *l, uint32_t log, uint32_t trial, struct outcome o) {
     uint32_t length = l->logs[log].length + 1;
-    if (length <= LOG_LENGTH_MAX) log_of(l, (struct input_log){o.state, length, log, trial, o.order});
+    if (length <= LOG_LENGTH_MAX) add_log(l, (struct input_log){o.state, length, log, trial, .order = o.order});
     if (!l->states[o.state].log_count)
         refuse(l, &l->trials[trial],
                "reaches yet another new state, after 100 of them in a row, so the search would never end. Let a "
@@ -240,7 +241,7 @@ static void keep_effects(struct input_logs *l, struct trial *t) {
 
 /* Returns the next outcome of the draws; 0: this was the last. */
 static uint32_t add_trial(struct input_logs *l, struct trial t) {
-    uint32_t log = l->states[t.from].logs[0], number = (uint32_t)l->trial_count;
+    uint32_t log = l->states[t.from].log, number = (uint32_t)l->trial_count;
     struct outcome o = run(l, log, &t, 0);
     if (l->refused.status) return 0;
     const struct script_search did = l->search;
@@ -256,7 +257,7 @@ static uint32_t add_trial(struct input_logs *l, struct trial t) {
     s->last_trial = number + 1;
     l->trials = mem_grow(l->trials, &l->trial_capacity, l->trial_count + 1, sizeof *l->trials);
     l->trials[l->trial_count++] = t;
-    for (uint32_t i = 1; i < s->log_count; i++) add_check(l, s->logs[i], number);
+    for (uint32_t at = l->logs[log].other; at; at = l->logs[at].other) add_check(l, at, number);
     extend_log(l, log, number, o);
     return did.draws.next;
 }
@@ -308,6 +309,6 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
 
 uint64_t input_logs_node(struct input_logs *l, uint32_t state) {
     struct own_state *s = &l->states[state];
-    if (!s->shown && !l->refused.status) s->shown = rebuild(l, s->logs[0]);
+    if (!s->shown && !l->refused.status) s->shown = rebuild(l, s->log);
     return l->refused.status ? 0 : script_own(s->shown);
 }

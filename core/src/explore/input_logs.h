@@ -21,17 +21,17 @@
 #include "explore/nodes.h"
 #include "protocol/script/script.h"
 
-#define ORDERS_MAX 8
+#define ORDERS_MAX 24
 
 struct span { /* in input_logs.bytes */
     uint32_t at, size;
 };
 
 struct own_state {
-    struct span saved; /* before the start: what is stored */
-    uint32_t logs[ORDERS_MAX], log_count;
-    uint32_t last_trial; /* its number + 1; 0: it has none */
-    void *shown;         /* a node in this state, which takes no more steps; NULL: not needed yet */
+    struct span saved;       /* before the start: what is stored */
+    uint32_t log, log_count; /* its first log; `other` links the rest */
+    uint32_t last_trial;     /* its number + 1; 0: it has none */
+    void *shown;             /* a node in this state, which takes no more steps; NULL: not needed yet */
     uint16_t node;
     enum own_phase { OWN_NEW, OWN_STORED, OWN_RUNS, OWN_RAISED } phase; /* raised: `saved` is the error */
 };
@@ -39,6 +39,7 @@ struct own_state {
 struct input_log {
     uint32_t state, length;
     uint32_t before, trial; /* the log that it extends, and the trial that extends it; unused if length is 0 */
+    uint32_t other;         /* the next log of the same state; 0: there is no other */
     uint64_t order;         /* a hash of its description */
 };
 

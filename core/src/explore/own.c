@@ -282,7 +282,6 @@ qrt_status own_read(struct wanted *w) {
     struct own *o = w->own = mem_zero(1, sizeof *o);
     o->caller = caller;
     o->logs.protocol = caller->own;
-    o->logs.ordered = w->ordered;
     o->user = (struct protocol_user){.class = o, .byzantine = protocol_byzantine(caller->own)};
     o->protocol = *caller->own;
     o->protocol.create = own_create;
@@ -295,6 +294,7 @@ qrt_status own_read(struct wanted *w) {
     o->protocol.untimed = &untimed;
     o->protocol.user = &o->user;
     o->invariants = json_object_get(w->root, "invariants");
+    o->logs.ordered = w->ordered;
     if (json_array_size(o->invariants)) o->judged = mem_zero(JUDGED_MAX, sizeof *o->judged);
     w->protocol = &o->protocol;
     return check_invariants(w, o->invariants);
