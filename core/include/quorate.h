@@ -1036,9 +1036,12 @@ QRT_API const char *qrt_compare(const char *spec_json);
  *   {"protocol": "paxos", "proposals": ["a", "b"], "nodes": 3, "crashes": 0, "timeouts": 0, "bug": name,
  *    "memory": bytes (1 GiB), "seconds": 0 (no limit), "jobs": 0, "early_timeouts": false, option: value, ..}
  * See docs/guides/explore.md. Thread-local. The first violation ends the search. The report has:
- *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, or SIGINT came
+ *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, SIGINT came, or a
+ *     checker could not judge some run
  *   complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds,
  *     properties: {name: verdict}
+ *   evidence: {name: text}, judged: {name: count}: what each property has judged; bug: its name, or null
+ *   never: texts that say what never happened in a complete search, and which bound would allow it
  *   repeats_after: with "eventually": "decided" (docs/guides/progress.md), the number of steps after which the
  *     remaining steps repeat forever; else null
  *   steps: the shortest run to the violation, [{"says", "then": [texts]}]; text: all of this in words

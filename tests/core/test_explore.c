@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "explore/explore.h"
 #include "explore/search.h"
+#include "explore/verdicts.h"
 
 static json_t *found(const char *spec) {
     struct buffer report = {0};
@@ -158,6 +159,26 @@ static void test_a_spent_budget_is_no_verdict(void **state) {
     assert_true(json_is_false(json_object_get(root, "complete")));
     assert_true(number(root, "depth") > 3);
     json_decref(root);
+}
+
+/* A checker that gives up in any run makes its properties unknown, whichever state is the last. */
+static void test_a_run_that_cannot_be_judged_is_no_verdict(void **state) {
+    (void)state;
+    const qrt_event proposal = {.node = 1, .kind = QRT_KIND_PROPOSE, .value = 7};
+    struct judges j;
+    struct verdicts v;
+    judges_init(&j, &(struct check_config){
+                        .members = (uint16_t[]){1}, .member_count = 1, .memory = 1, .judged_by = "consensus"});
+    judges_enter(&j, 0, &proposal, 0);
+    verdicts_init(&v, true);
+    verdicts_add_checkers(&v, &j, 0);
+    assert_true(v.unknown);
+    assert_string_equal(text(v.properties, "agreement"), "unknown");
+    assert_non_null(strstr(text(v.evidence, "agreement"), "memory"));
+    json_decref(v.properties);
+    json_decref(v.evidence);
+    json_decref(v.judged);
+    judges_free(&j);
 }
 
 /* ---- what the search takes for the same ---- */
@@ -403,6 +424,7 @@ int main(void) {
         cmocka_unit_test(test_pools_miss_no_state_of_the_nodes),
         cmocka_unit_test(test_a_wrong_declaration_changes_no_answer),
         cmocka_unit_test(test_a_spent_budget_is_no_verdict),
+        cmocka_unit_test(test_a_run_that_cannot_be_judged_is_no_verdict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

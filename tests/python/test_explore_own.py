@@ -268,8 +268,9 @@ def test_eventually_each_proposal_is_answered():
 
 def test_a_search_that_judged_nothing_says_so():
     silent = handlers(judged_by="consensus", on_propose=lambda *_: None)
-    assert "for these properties to judge: agreement, validity" in str(q.explore(silent, proposals=["a"]))
-    assert "to judge" not in str(q.explore(Vote, proposals=["a"]))
+    result = q.explore(silent, proposals=["a"])
+    assert result.ok and result.judged["agreement"] == 0 and "agreement      nothing to judge" in str(result)
+    assert "agreement      ok  3 different decisions" in str(q.explore(Vote, proposals=["a"]))
 
 
 def test_handlers_run_on_the_calling_thread():

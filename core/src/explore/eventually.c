@@ -77,10 +77,7 @@ static void say_nodes(uint32_t nodes, const char *one, const char *several, stru
     buffer_printf(out, "%s", verb);
 }
 
-json_t *eventually_properties(const struct search *s, const struct stall *stall, struct buffer *violated) {
-    if (s->end != SEARCH_VIOLATED)
-        return json_pack("{s:s}", "eventually-decided", s->end == SEARCH_COMPLETE ? "ok" : "unknown");
-    buffer_printf(violated, "eventually-decided is violated: ");
+static void say_stall(const struct search *s, const struct stall *stall, struct buffer *violated) {
     if (stall->refused) {
         struct bytes value = s->system.nodes.proposals[__builtin_ctz(stall->refused)];
         buffer_printf(violated, "the proposal \"%.*s\" is refused or fails whenever it is made", (int)value.size,
@@ -90,7 +87,17 @@ json_t *eventually_properties(const struct search *s, const struct stall *stall,
     }
     buffer_printf(violated, "%s", stall->down ? ", while " : ", although no node is down");
     if (stall->down) say_nodes(stall->down, "stays down", "stay down", violated);
-    return json_pack("{s:s}", "eventually-decided", "violated");
+}
+
+void eventually_verdict(const struct search *s, const struct stall *stall, struct verdicts *v) {
+    struct buffer why = {0};
+    struct finding f = {"eventually-decided", .judged = s->waiting, .unit = "waiting state"};
+    if (s->end == SEARCH_VIOLATED) {
+        say_stall(s, stall, &why);
+        f.violated = buffer_text(&why);
+    }
+    verdicts_add(v, f);
+    buffer_free(&why);
 }
 
 void eventually_say_rest(const struct stall *stall, struct buffer *out) {

@@ -2,11 +2,12 @@
 #pragma once
 
 #include "explore/progress.h"
+#include "explore/verdicts.h"
 #include "explore/wanted.h"
 
 /* After all other bounds are read: it lifts those on timeouts and rounds, and switches the reductions off. */
 qrt_status eventually_read(struct wanted *w);
-/* The only property and its verdict. With a violation, `violated` names the waiting nodes. */
-json_t *eventually_properties(const struct search *s, const struct stall *stall, struct buffer *violated);
+/* Adds the only property. */
+void eventually_verdict(const struct search *s, const struct stall *stall, struct verdicts *v);
 /* What follows the last step: "steps 5 to 8 repeat for ever". */
 void eventually_say_rest(const struct stall *stall, struct buffer *out);

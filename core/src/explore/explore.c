@@ -7,6 +7,7 @@
 #include "base/stopwatch.h"
 #include "explore/found.h"
 #include "explore/own.h"
+#include "protocol/acts.h"
 
 #define TELL_EVERY_NS (20 * QRT_MILLISECOND)
 
@@ -40,10 +41,12 @@ static void run(const struct wanted *w, struct buffer *report) {
     s.goes_on = goes_on;
     s.violates = w->own ? violates : NULL;
     s.context = &watch;
+    struct acts acts = {0};
     struct protocol_config config = {.members = w->members,
                                      .member_count = s.system.node_count,
                                      .options = w->options,
                                      .bugs = w->bugs,
+                                     .acts = &acts,
                                      .context = protocol_class(w->protocol)};
     struct check_config checks = {.members = w->members,
                                   .member_count = s.system.node_count,
@@ -68,6 +71,7 @@ static void run(const struct wanted *w, struct buffer *report) {
     else
         free(stall.path);
     search_free(&s);
+    acts_free(&acts);
 }
 
 qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *e) {

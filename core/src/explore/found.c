@@ -11,25 +11,10 @@
 #include "explore/eventually.h"
 #include "explore/own.h"
 #include "explore/simulated.h"
+#include "explore/untried.h"
+#include "explore/verdicts.h"
 
 #define TOLD (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT))
-
-/* A property holds only where every order was tried. */
-static json_t *properties_of(const struct search *s, struct buffer *violated) {
-    struct checkers *c = judges_checkers(&s->system.judges, s->last_account);
-    size_t count;
-    const struct property *all = checkers_properties(c, &count);
-    json_t *out = json_object();
-    for (size_t i = 0; i < count; i++) {
-        enum verdict v = all[i].verdict;
-        if (v == VERDICT_OK && s->end != SEARCH_COMPLETE) v = VERDICT_UNKNOWN;
-        if (v == VERDICT_VIOLATED)
-            buffer_printf(violated, "%s%s is violated: %s", violated->size ? "; " : "", all[i].name, all[i].text);
-        json_object_set_new(out, all[i].name, json_string(verdict_name(v)));
-    }
-    checkers_free(c);
-    return out;
-}
 
 /* The proposal with that hash; NULL if there is no such proposal. */
 static const struct bytes *proposal_of(const struct search *s, uint64_t hash) {
@@ -101,7 +86,7 @@ static void say_reductions(const struct search *s, struct buffer *text) {
 }
 
 /* What was tried, and how far it got. */
-static void say_end(const struct wanted *w, const struct search *s, const char *violated, struct buffer *text) {
+static void say_end(const struct wanted *w, const struct search *s, struct verdicts *v, struct buffer *text) {
     static const char *const spent[] = {[SEARCH_MEMORY] = "the memory was used up",
                                         [SEARCH_TIME] = "the time was up",
                                         [SEARCH_INTERRUPTED] = "interrupted"};
@@ -121,12 +106,15 @@ static void say_end(const struct wanted *w, const struct search *s, const char *
     if (nodes_synchronous(&s->system.nodes))
         buffer_printf(text, "; timers fire %s",
                       s->system.bounds.early_timeouts ? "at any time" : "only when no message is under way");
+    if (*w->bug) buffer_printf(text, "; bug=%s", w->bug);
     buffer_printf(text, "\n");
-    if (s->end == SEARCH_COMPLETE)
+    if (s->end == SEARCH_COMPLETE && v->unknown)
+        buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
+    else if (s->end == SEARCH_COMPLETE)
         buffer_printf(text, "complete: %s",
                       w->eventually ? "every fair run decides" : "no order of events violates a property");
     else if (s->end == SEARCH_VIOLATED)
-        buffer_printf(text, "%s", violated);
+        buffer_printf(text, "%s", buffer_text(&v->violated));
     else if (w->eventually)
         buffer_printf(text, "not complete: %s; a fair run that never decides may still exist", spent[s->end]);
     else
@@ -135,17 +123,22 @@ static void say_end(const struct wanted *w, const struct search *s, const char *
                   s->depth);
     buffer_printf(text, "; probability of a collision: %.0e", seen_collision(s->count));
     say_reductions(s, text);
-    if (s->end == SEARCH_VIOLATED)
-        buffer_printf(text, "\n%s run that does this:", w->eventually ? "a fair" : "the shortest");
 }
 
 void found_print(const struct wanted *w, struct search *s, const struct stall *stall, double seconds,
                  struct buffer *report) {
-    struct buffer violated = {0}, text = {0};
-    json_t *properties = w->eventually ? eventually_properties(s, stall, &violated) : properties_of(s, &violated);
-    if (w->own && !w->eventually) own_properties(w->own, s->end == SEARCH_COMPLETE, properties, &violated);
-    const char *verdict = s->end == SEARCH_COMPLETE ? "ok" : s->end == SEARCH_VIOLATED ? "violated" : "unknown";
-    say_end(w, s, buffer_text(&violated), &text);
+    struct buffer text = {0};
+    struct verdicts v;
+    verdicts_init(&v, s->end == SEARCH_COMPLETE);
+    if (w->eventually) eventually_verdict(s, stall, &v);
+    if (!w->eventually) verdicts_add_checkers(&v, &s->system.judges, s->last_account);
+    if (!w->eventually && w->own) own_verdicts(w->own, &v);
+    const char *verdict = s->end == SEARCH_VIOLATED ? "violated" : v.unknown || !v.complete ? "unknown" : "ok";
+    say_end(w, s, &v, &text);
+    verdicts_say(&v, &text);
+    json_t *never = v.complete ? untried_list(&s->system, &text) : json_array();
+    if (s->end == SEARCH_VIOLATED)
+        buffer_printf(&text, "\n%s run that does this:", w->eventually ? "a fair" : "the shortest");
     size_t count = stall->count;
     struct step *path = s->end == SEARCH_VIOLATED && !stall->path ? search_path(s, s->last, &count) : stall->path;
     json_t *steps = steps_of(s, path, count, &text);
@@ -155,15 +148,18 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
                   w->protocol->name, "verdict", verdict, "complete", s->end == SEARCH_COMPLETE, "states",
                   (json_int_t)s->steps + 1, "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth, "memory",
                   (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision", seen_collision(s->count), "seconds",
-                  seconds, "properties", properties, "steps", steps, "repeats_after",
+                  seconds, "properties", v.properties, "steps", steps, "repeats_after",
                   stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "violations", "confirmed");
-    if (w->own && s->end == SEARCH_COMPLETE) own_say_idle(w->own, properties, &text);
+    json_object_set_new(root, "evidence", v.evidence);
+    json_object_set_new(root, "judged", v.judged);
+    json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());
+    json_object_set_new(root, "never", never);
     if (w->own) own_say(w->own, &text);
     if (s->end == SEARCH_VIOLATED)
         simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, root, &text);
     json_object_set_new(root, "text", words_value(buffer_text(&text)));
     print_value(root, JSON_INDENT(1), report);
     free(path);
-    buffer_free(&violated);
+    buffer_free(&v.violated);
     buffer_free(&text);
 }

@@ -26,6 +26,9 @@ void judges_init(struct judges *j, const struct check_config *config) {
     struct checkers *c = checkers_new(config);
     *j = (struct judges){.config = *config};
     j->saves = checkers_save(c, &j->saved);
+    size_t count;
+    checkers_properties(c, &count);
+    j->unknown = mem_zero(count + 1, sizeof *j->unknown);
     checkers_free(c);
     j->accounts = mem_grow(NULL, &j->account_capacity, 1, sizeof *j->accounts);
     j->accounts[j->account_count++] = (struct account){.print = fingerprint_of("", 0)};
@@ -38,6 +41,7 @@ void judges_free(struct judges *j) {
     free(j->lists);
     free(j->accounts);
     free(j->made);
+    free(j->unknown);
     buffer_free(&j->saved);
     lookup_free(&j->events_by);
     lookup_free(&j->accounts_by);
@@ -103,6 +107,15 @@ static size_t arrange(const struct judges *j, uint32_t *list, size_t count) {
     return count;
 }
 
+static void note_unknown(struct judges *j, const struct checkers *c) {
+    size_t count;
+    const struct property *all = checkers_properties(c, &count);
+    for (size_t i = 0; i < count; i++)
+        if (all[i].verdict == VERDICT_UNKNOWN && !*j->unknown[i])
+            text_format(j->unknown[i], sizeof j->unknown[i], "%s",
+                        *all[i].text ? all[i].text : "a run could not be judged");
+}
+
 /* A sorted list is stored whole. Otherwise only the last event is stored, with a link to the account before it. */
 static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
     uint32_t copied = j->saves ? 0 : j->accounts[from].count;
@@ -113,6 +126,7 @@ static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
     list[copied] = event;
     struct checkers *c = judge(j, &a);
     a.violated = checkers_violated(c);
+    note_unknown(j, c);
     buffer_clear(&j->saved);
     if (a.violated) {
         buffer_printf(&j->saved, "violated by %u after %u", event, from);

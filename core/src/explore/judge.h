@@ -38,6 +38,8 @@ struct judges {
     struct lookup events_by, accounts_by, made_by;
     bool saves; /* the checkers can save their state */
     struct buffer saved;
+    /* By property, in the checkers' order: why it could not be judged in some account; "": it always could. */
+    char (*unknown)[PROPERTY_TEXT_MAX];
     bool frozen, missed; /* a frozen copy makes no account: it sets `missed`, and answers with the old one */
 };
 

@@ -25,6 +25,7 @@ struct own {
     const struct explore_caller *caller;
     const json_t *invariants; /* their names */
     struct cluster_states *judged, last;
+    uint64_t shown; /* states in which the invariants were judged */
     bool eventually;
     size_t violated;   /* which invariant, or NO_EXCEPTION */
     struct buffer why; /* empty: nothing is violated */
@@ -338,6 +339,8 @@ uint64_t own_memory(const struct own *o) {
 static bool breaks_invariant(struct own *o) {
     uint64_t nodes[EXPLORE_NODES_MAX] = {0};
     struct cluster_states *known = &o->judged[hash_bytes(&o->last, sizeof o->last, 0) % JUDGED_MAX];
+    if (!memcmp(&(struct cluster_states){0}, &o->last, sizeof o->last)) return false; /* no honest node runs */
+    o->shown++;
     if (!memcmp(known, &o->last, sizeof o->last)) return false;
     for (size_t i = 0; i < o->logs.member_count; i++)
         if (o->last.of[i]) nodes[i] = input_logs_node(&o->logs, o->last.of[i] - 1);
@@ -366,34 +369,16 @@ bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) 
     return l->refused.status || (o->judged && breaks_invariant(o));
 }
 
-static void add_verdict(const struct own *o, size_t property, bool complete, json_t *verdicts, struct buffer *text) {
-    const char *name =
-        property == NO_EXCEPTION ? "no-exception" : json_string_value(json_array_get(o->invariants, property));
-    bool violated = o->why.size && o->violated == property;
-    if (violated || !json_object_get(verdicts, name))
-        json_object_set_new(verdicts, name, json_string(violated ? "violated" : complete ? "ok" : "unknown"));
-    if (!violated) return;
-    buffer_printf(text, "%s%s is violated: ", text->size ? "; " : "", name);
-    unicode_show_lines(text, bytes_of(o->why.data, o->why.size));
-}
-
-void own_properties(const struct own *o, bool complete, json_t *verdicts, struct buffer *violated) {
-    add_verdict(o, NO_EXCEPTION, complete, verdicts, violated);
-    for (size_t i = 0; i < json_array_size(o->invariants); i++) add_verdict(o, i, complete, verdicts, violated);
-}
-
-void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text) {
-    const struct outbox *done = &o->logs.done;
-    const char *name, *before = "\nno node ever records an event for these properties to judge: ";
-    uint64_t kinds = 0;
-    json_t *verdict;
-    for (size_t i = 0; i < done->count; i++)
-        if (done->effects[i].kind == FX_NOTE) kinds |= UINT64_C(1) << done->effects[i].a;
-    json_object_foreach(verdicts, name, verdict) {
-        if (!checkers_acts(name) || checkers_acts(name) & kinds) continue;
-        buffer_printf(text, "%s%s", before, name);
-        before = ", ";
-    }
+void own_verdicts(const struct own *o, struct verdicts *v) {
+    struct buffer why = {0};
+    unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
+    const char *violated = o->why.size ? buffer_text(&why) : NULL;
+    verdicts_add(v, (struct finding){"no-exception", .judged = o->logs.trial_count, .unit = "different step",
+                                     .violated = o->violated == NO_EXCEPTION ? violated : NULL});
+    for (size_t i = 0; i < json_array_size(o->invariants); i++)
+        verdicts_add(v, (struct finding){json_string_value(json_array_get(o->invariants, i)), .judged = o->shown,
+                                         .unit = "state", .violated = o->violated == i ? violated : NULL});
+    buffer_free(&why);
 }
 
 bool own_say(struct own *o, struct buffer *text) {

@@ -3,6 +3,7 @@
  * invariants over the states of all nodes. */
 #pragma once
 
+#include "explore/verdicts.h"
 #include "explore/wanted.h"
 
 /* Creates w->own from the caller's protocol, and sets w->protocol to the proxy. */
@@ -18,9 +19,7 @@ bool own_needs_order(const struct own *o);
 uint64_t own_memory(const struct own *o); /* bytes, roughly */
 /* See search.violates. */
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places);
-/* Adds the verdicts of the properties that are judged here, and the words of a violated one. */
-void own_properties(const struct own *o, bool complete, json_t *verdicts, struct buffer *violated);
-/* Appends a warning if one of the properties had nothing to judge in any run. */
-void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text);
+/* Adds the properties that are judged here. */
+void own_verdicts(const struct own *o, struct verdicts *v);
 /* Appends the states of the nodes that violate an invariant; false: all invariants hold. */
 bool own_say(struct own *o, struct buffer *text);

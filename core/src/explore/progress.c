@@ -229,6 +229,7 @@ static void expand(struct progress *p, uint32_t number) {
         if (next_base > base) add_overtaken(p, base);
     }
     p->search->steps += p->actions.count;
+    p->search->waiting += waits;
     g->vertices[number] = (struct vertex){first, (uint32_t)g->edge_count - first, waits};
 }
 

@@ -37,6 +37,7 @@ struct search {
     const struct space *space; /* not NULL: this is searched, and only the system's bounds are used */
     struct seen seen;
     size_t count;                /* distinct states */
+    uint64_t waiting;            /* with `eventually`: states in which a node or a proposal waits */
     uint64_t steps;              /* that were tried: each leads to a state, known or new */
     uint32_t depth;              /* most steps from the beginning that were tried in all orders */
     uint32_t last, last_account; /* the state that violates something */

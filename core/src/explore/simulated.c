@@ -189,7 +189,6 @@ static void take(struct follower *f, const struct step *step) {
 /* ---- the run ---- */
 
 static void describe(const struct wanted *w, unsigned seed, struct run_spec *spec) {
-    const char *bug = json_string_value(json_object_get(w->root, "bug"));
     *spec = (struct run_spec){.seed = seed,
                               .patience = RUN_PATIENCE_ELECTING,
                               .nodes = (uint16_t)w->nodes,
@@ -199,7 +198,7 @@ static void describe(const struct wanted *w, unsigned seed, struct run_spec *spe
     spec->workload.clients = 0;
     spec_set(spec, "nodes", "%u", spec->nodes);
     spec_set(spec, "seed", "%u", seed);
-    if (bug && *bug) spec_set(spec, "bug", "%s", bug);
+    if (*w->bug) spec_set(spec, "bug", "%s", w->bug);
 }
 
 /* Adds the protocol's options that are not at their defaults and have an effect. */
@@ -284,14 +283,14 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
     struct buffer file = {0};
     struct save save;
     struct error e = {0};
-    const char *folder = json_string_value(json_object_get(w->root, "save")), *bug = spec_get(&r->spec, "bug");
+    const char *folder = json_string_value(json_object_get(w->root, "save"));
     spec_print(&r->spec, r->result.hash, &r->result, &file);
     json_t *run = text_to_json(file.data, file.size, 0, NULL);
     json_t *violation = json_pack("{s:i, s:O, s:f, s:o, s:o}", "seed", (int)r->spec.seed, "properties",
                                   json_object_get(run, "violated"), "time", (double)r->result.violated_at / 1e9, "text",
                                   words_value(r->result.text), "run", run);
     char *name = mem_format("explored-%s", r->spec.protocol);
-    if (folder && *folder && !save_begin(&save, folder, name, bug ? bug : "", &e) &&
+    if (folder && *folder && !save_begin(&save, folder, name, w->bug, &e) &&
         save_write(&save, r->spec.seed, buffer_text(&file))) {
         char *path = save_path(&save, r->spec.seed);
         json_object_set_new(violation, "file", words_value(path));

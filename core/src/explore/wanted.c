@@ -9,6 +9,7 @@
 #include "cluster/json/values.h"
 #include "explore/eventually.h"
 #include "explore/own.h"
+#include "protocol/shard_bugs.h"
 
 #define OPTIONS_MAX 16
 #define VALUE_MAX 64
@@ -37,6 +38,16 @@ static qrt_status refuse_protocol(struct wanted *w) {
     return w->e->status;
 }
 
+/* What the bug needs that no search has; NULL: a search may reach it. */
+static const char *bug_needs(const struct wanted *w) {
+    if (shard_bug_find(w->bug)) return "shards";
+    const struct bug *b = protocol_bugs(w->protocol);
+    while (strcmp(b->name, w->bug) != 0) b++;
+    if (b->caches) return "clients with caches";
+    if (!checkers_acts(b->property)) return "clients that read";
+    return b->changes ? "changes of membership" : NULL;
+}
+
 static qrt_status read_protocol(struct wanted *w) {
     const json_t *bug = json_object_get(w->root, "bug");
     const char *name = json_string_value(json_object_get(w->root, "protocol"));
@@ -47,7 +58,13 @@ static qrt_status read_protocol(struct wanted *w) {
     if (!w->protocol->untimed) return refuse_protocol(w);
     if (bug && !json_is_null(bug) && !json_is_string(bug))
         return error_set(w->e, QRT_ETYPE, "`bug` is the name of a bug; `quorate bugs` lists them");
-    return protocol_bug(w->protocol, json_is_string(bug) ? json_string_value(bug) : "", &w->bugs, w->e);
+    w->bug = json_is_string(bug) ? json_string_value(bug) : "";
+    if (protocol_bug(w->protocol, w->bug, &w->bugs, w->e)) return w->e->status;
+    if (!w->bugs || !bug_needs(w)) return QRT_OK;
+    return error_set(w->e, QRT_EUNSUPPORTED,
+                     "no search can reach the bug %s: it needs %s, which a search does not have; run `quorate campaign "
+                     "--protocol %s --bug %s`",
+                     w->bug, bug_needs(w), w->protocol->name, w->bug);
 }
 
 static qrt_status read_proposals(struct wanted *w) {

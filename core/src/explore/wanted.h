@@ -15,6 +15,7 @@ struct wanted {
     json_t *root;
     const struct protocol *protocol;
     void *options;
+    const char *bug; /* "": no bug is on */
     uint64_t nodes, bugs;
     struct bytes proposals[EXPLORE_PROPOSALS_MAX];
     struct bounds bounds;

@@ -175,9 +175,10 @@ void raft_advance_commit(struct raft *r) {
     uint64_t index = raft_reached(r, counted);
     /* The bug commits with one less than half of an even cluster. Exactly half would still overlap every majority of
      * votes (flexible quorums). */
-    if (raft_errs(r, RAFT_EVEN_QUORUM)) {
+    if (r->bugs) {
         size_t voters = set_count(&r->config.voters);
-        if (voters % 2 == 0 && voters > 2) index = quorum_reached(counted, members, voters / 2 - 1);
+        if (voters % 2 == 0 && voters > 2 && raft_errs(r, RAFT_EVEN_QUORUM))
+            index = quorum_reached(counted, members, voters / 2 - 1);
     }
     if (index <= r->commit || index > r->log.last || r->barred) return;
     if (index < r->term_start && !raft_errs(r, RAFT_COMMIT_OLDER_TERM)) return;
