@@ -34,12 +34,15 @@ from quorate.errors import UnsupportedError, WrongTypeError
 class Exploration(Report, kind="exploration"):
     """What :func:`explore` found. ``print`` shows it in words.
 
-    `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up.
+    `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up,
+    or a checker could not judge some run.
     No run of up to `depth` steps violates a property. `steps`: the shortest run that does, each step with
     ``says`` and ``then``. `collision`: the probability that the search took two different states for one.
     With ``eventually``, ``steps[repeats_after:]`` repeat for ever. If that list is empty, the run ends.
     `violations` has that run as a campaign would have it, for :func:`replay`.
     `confirmed`: whether the simulator has repeated it with the same violation; if not, there is no run.
+    `evidence` and `judged`: what each property had to judge, in words and as a count. `bug`: the one that
+    was on. `never`: what never happened in a complete search, and which bound would allow it.
     `traceback`: of the exception that violates ``no-exception``.
     """
 
@@ -57,6 +60,10 @@ class Exploration(Report, kind="exploration"):
     violations: tuple[Violation, ...] = field(default=(), repr=False)
     confirmed: bool | None = None
     traceback: str = ""
+    evidence: dict[str, str] = field(default_factory=dict, repr=False)
+    judged: dict[str, int] = field(default_factory=dict, repr=False)
+    bug: str | None = None
+    never: list[str] = field(default_factory=list, repr=False)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Exploration:
@@ -74,6 +81,7 @@ def explore(
     protocol: str | type[Node],
     *,
     proposals: Iterable[str] = (),
+    anywhere: bool | None = None,
     nodes: int = 3,
     crashes: int = 0,
     timeouts: int = 0,
@@ -98,11 +106,12 @@ def explore(
     code: paxos, benor, 2pc, 3pc or raft. Any message may be late, lost or repeated. In 3pc, a timer fires
     only when no message is under way, unless `early_timeouts` is set.
 
-    The first proposal is made at n1, the second at n2, and so on; in raft, at any leader. At most `crashes`
+    With `anywhere`, any node may receive any proposal; that is the default for raft and for your own class.
+    Otherwise the first proposal is made at n1, the second at n2, and so on. At most `crashes`
     nodes crash and restart, and at most `timeouts` timers fire. `memory` (bytes) and `seconds` (0: no limit)
     are budgets. `save`: a folder for the run file of a violation.
     `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
-    protocol that cannot be explored, OptionError, RangeError.
+    protocol that cannot be explored or a bug that no search can reach, OptionError, RangeError.
 
     benor: every outcome of every coin is tried, in up to `rounds` rounds (default: 2).
     ``eventually="decided"`` checks progress instead of safety: no fair run leaves a running node waiting for
@@ -120,6 +129,7 @@ def explore(
     spec = {
         "protocol": protocol,
         "proposals": several("explore takes a list of proposals", proposals),
+        "anywhere": anywhere,
         "nodes": nodes,
         "crashes": crashes,
         "timeouts": timeouts,

@@ -130,6 +130,11 @@ def explore_arguments(sub: Parser) -> None:
     sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--timeouts", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--duplicates", metavar="K", type=int, help="at most (default: no limit)")
+    sub.add_argument(
+        "--anywhere",
+        action=argparse.BooleanOptionalAction,
+        help="any node may get any proposal (default: only for raft and your class)",
+    )
     sub.add_argument("--disk-loss", action="store_true", help="one crash may wipe or damage a disk")
     sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
     for name in ("symmetry", "partial-order"):
@@ -163,6 +168,7 @@ def explore(arguments: argparse.Namespace) -> int:
         "crashes",
         "timeouts",
         "duplicates",
+        "anywhere",
         "disk_loss",
         "early_timeouts",
         "symmetry",
