@@ -6,8 +6,10 @@ local node = require "quorate.node"
 local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
 local results = require "quorate.results"
+local watch = require "quorate.shared"
 
-local LOOKS <const> = 100 -- the shared variables are compared every LOOKS steps, and at the end
+local LARGE <const> = 5000 -- more shared variables than this are not compared after every step,
+local LOOKS <const> = 100 -- but after each of the first steps, and then after every such step
 
 --- Any value as text. how.known: what counts by its identity. how.as_it_is: for people, in the order of `pairs`;
 --- otherwise sorted. how.hidden is set where the value hides its state. seen: numbers what was met; nil: a key.
@@ -46,29 +48,8 @@ local function form(value, how, seen)
    return "{" .. table.concat(parts, ", ") .. "}" .. (meta and form(meta, how, seen) or "")
 end
 
---- The forms of the globals, of the protocols' fields and of the upvalues of their functions, by name.
-local function shared(classes, known)
-   local forms = {}
-   local function add(name, value)
-      forms[name] = (forms[name] or "") .. form(value, { known = known }, { 0 })
-   end
-   for name, value in pairs(_G) do
-      add("the global " .. tostring(name), value)
-   end
-   for _, class in ipairs(classes) do
-      add("the protocol's metatable", getmetatable(class))
-      for name, value in pairs(class) do
-         for i = 1, type(value) == "function" and debug.getinfo(value, "u").nups or 0 do
-            local upvalue, held = debug.getupvalue(value, i)
-            add("the variable " .. upvalue .. " of " .. tostring(name), held)
-         end
-         add("the field " .. tostring(name), type(value) == "function" or value)
-      end
-   end
-   return forms
-end
-
 --- The driver of a protocol, fit for a search. Its `look` raises an error if a shared variable has changed.
+--- Its `aside` calls code that is not a handler, and so may change them.
 local function searched(class)
    local driver, classes, known, steps = node.driver(class), { class }, { [core.Node] = true }, 0
    for _, liar in pairs(class.byzantine or {}) do
@@ -79,19 +60,20 @@ local function searched(class)
          known[one] = true
       end
    end
-   local first = shared(classes, known)
+   local changed, size = watch(classes)
+   local name
    function driver.look()
-      local now = shared(classes, known)
-      local names = arguments.names(now)
-      for name in pairs(first) do
-         names[#names + 1] = not now[name] and name or nil
+      name = name or changed()
+      if name then
+         error("a handler changes " .. name .. ", which all nodes share and a search cannot undo; "
+            .. "keep what a node knows in the node itself", 0)
       end
-      for _, name in ipairs(names) do
-         if now[name] ~= first[name] then
-            error("a handler changes " .. name .. ", which all nodes share and a search cannot undo; "
-               .. "keep what a node knows in the node itself", 0)
-         end
-      end
+   end
+   function driver.aside(...)
+      name = name or changed()
+      local done, answer = pcall(...)
+      changed, size = watch(classes)
+      return done, answer
    end
    function driver.save(number)
       local how = { known = known }
@@ -100,7 +82,7 @@ local function searched(class)
       if how.hidden then
          error(("n%d holds a %s, whose state cannot be compared; keep data there"):format(driver[number].id,
             how.hidden), 0)
-      elseif steps < LOOKS then
+      elseif size < LARGE or steps < LOOKS or steps % LOOKS == 0 then
          driver.look()
       end
       return text
@@ -130,7 +112,7 @@ return function(given, progress)
    spec.properties = spec.properties and true
    function watcher.progress(...)
       if progress then
-         told, answer = pcall(progress, ...)
+         told, answer = (driver and driver.aside or pcall)(progress, ...)
       end
       return told and answer ~= false and 1 or 0
    end

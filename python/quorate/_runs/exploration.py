@@ -26,7 +26,7 @@ from quorate._user.canonical import Form, attributes
 from quorate._user.locate import code_of
 from quorate._user.node import Node
 from quorate._user.scripts import Scripts, node_of
-from quorate._user.shared_state import ABSENT, Place, places_of
+from quorate._user.shared_watch import SharedWatch
 from quorate.errors import UnsupportedError, WrongTypeError
 
 
@@ -223,21 +223,17 @@ def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: A
         lib.qrt_reply_put(reply, data, len(data))
 
 
-# Shared variables are compared after each of the first 500 steps, and then after every 500th.
+# Large shared data is compared after each of the first 500 steps, and then after every 500th.
 _COMPARE_EVERY = 500
-# The library sets these attributes, and they are the same in every state.
-_NODE_ATTRIBUTES = {"_scripts", "_x", "id", "random", "stored"}
+_LARGE = 5000  # characters of its form
+_NODE_ATTRIBUTES = {"_scripts", "_x"}  # the library's own, which are not part of a node's state
 
 
-def _form_of(place: Place) -> str:
-    """The canonical form of a variable. A value without a form, such as a lock or a file, counts by its
-    identity.
-    """
-    value = place.get()
-    try:
-        return "" if value is ABSENT else Form().of(value)
-    except (TypeError, RecursionError):
-        return str(id(value))
+def _is_usual(name: str, value: object) -> bool:
+    """Whether an attribute is as Node has made it, so that a description leaves it out."""
+    if name in ("state", "stored"):
+        return value is None
+    return name in Node.__slots__ and not isinstance(value, dict | set)
 
 
 class Searched(Scripts):
@@ -246,8 +242,7 @@ class Searched(Scripts):
     def __init__(self, kind: type[Node]) -> None:
         super().__init__(kind)
         self.quiet = True  # each step runs many times
-        places = [place for one in (kind, *self.byzantine.values()) for place in places_of(one)]
-        self._shared = {place: _form_of(place) for place in places}
+        self._shared = SharedWatch([kind, *self.byzantine.values()])
         self._steps = 0
         self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 
@@ -258,7 +253,7 @@ class Searched(Scripts):
 
     def changed(self) -> str:
         """A message that names a shared variable that a handler has changed, or ""."""
-        name = next((place.name for place, first in self._shared.items() if _form_of(place) != first), "")
+        name = self._shared.changed()
         return name and (
             f"a handler changes {name}, which all nodes share and a search cannot undo; "
             "keep what a node knows in the node itself"
@@ -266,7 +261,8 @@ class Searched(Scripts):
 
     def save(self, node: Node) -> bytes:
         self._steps += 1
-        if (self._steps < _COMPARE_EVERY or self._steps % _COMPARE_EVERY == 0) and (why := self.changed()):
+        due = self._shared.size < _LARGE or self._steps < _COMPARE_EVERY or self._steps % _COMPARE_EVERY == 0
+        if due and (why := self.changed()):
             raise TypeError(why)
         form, parts = Form([node]), []
         for name, value in sorted(attributes(node).items()):
@@ -280,8 +276,8 @@ class Searched(Scripts):
 
     def describe(self, node: Node) -> bytes:
         form = Form([node], for_people=True)
-        named = [(name, value) for name, value in attributes(node).items() if name not in Node.__slots__]
-        parts = [f"{name}={form.of(value)}" for name, value in named if name != "state" or value is not None]
+        named = [(name, value) for name, value in attributes(node).items() if not _is_usual(name, value)]
+        parts = [f"{name}={form.of(value)}" for name, value in named]
         return encode(", ".join(parts))
 
 

@@ -15,7 +15,7 @@ from typing import Any
 
 from quorate._user.randomness import NodeRandom
 
-_SCALARS = {type(None), bool, int, float, complex, str, bytes, range}
+SCALARS = {type(None), bool, int, float, complex, str, bytes, range}
 _HEAP_TYPE = 1 << 9  # Py_TPFLAGS_HEAPTYPE: set for classes that a class statement makes
 # Written by name: their contents are not a node's state.
 _OPAQUE = (type, ModuleType, enum.Enum, logging.Logger, NodeRandom)
@@ -29,6 +29,12 @@ def attributes(value: object) -> dict[str, Any]:
             if isinstance(slot, MemberDescriptorType) and hasattr(value, name):
                 found[name] = slot.__get__(value)
     return found
+
+
+def _hashes_by_address(value: object) -> bool:
+    if isinstance(value, tuple | frozenset):
+        return any(map(_hashes_by_address, value))
+    return type(value) not in SCALARS and type(value).__hash__ is object.__hash__
 
 
 class Form:
@@ -46,7 +52,7 @@ class Form:
     def of(self, value: Any) -> str:
         """The form of a value."""
         kind = type(value)
-        if kind in _SCALARS:
+        if kind in SCALARS:
             return repr(value)
         if kind is tuple:
             return f"({self._joined(value)},)"
@@ -64,25 +70,31 @@ class Form:
         elif kind is set:
             text = "{" + self._joined(self._sorted(value)) + "}" if value else "set()"
         else:
-            text = f"{kind.__qualname__}({self._joined(_parts(value))})"
+            text = f"{kind.__qualname__}({self._joined(self._parts(value))})"
         if self._for_people:  # for people, a shared part is written twice; only a cycle is cut
             del self._seen[id(value)]
         return text
 
     def _joined(self, values: Iterable[Any]) -> str:
-        return ", ".join([repr(one) if type(one) in _SCALARS else self.of(one) for one in values])
+        return ", ".join([repr(one) if type(one) in SCALARS else self.of(one) for one in values])
 
     def _sorted(self, values: Iterable[Any]) -> Iterable[Any]:
-        return values if self._for_people else sorted(values, key=self._sort_key)
+        """A set of objects that hash by their address has no order that a second run would repeat."""
+        if self._for_people and (isinstance(values, dict) or not any(map(_hashes_by_address, values))):
+            return values
+        return sorted(values, key=self._sort_key)
+
+    def _parts(self, value: Any) -> list[Any]:
+        return parts_of(value)
 
     def _sort_key(self, value: Any) -> str:
         """The form of a value, independent of the order in which its neighbours are written."""
         return (
-            repr(value) if type(value) in _SCALARS else Form(one for _, one in self._seen.values()).of(value)
+            repr(value) if type(value) in SCALARS else Form(one for _, one in self._seen.values()).of(value)
         )
 
 
-def _parts(value: Any) -> list[Any]:
+def parts_of(value: Any) -> list[Any]:
     """Everything that an object holds."""
     parts: list[Any]
     kind: Any = type(value)
