@@ -93,10 +93,32 @@ local function searched(class)
    return driver
 end
 
---- If `progress(distinct, depth)` returns false, the search ends early.
-return function(given, progress)
-   arguments.is(given, "table", "explore takes its arguments by name, { protocol = \"paxos\" }, not a")
-   arguments.is(progress, "function nil", "explore's progress is a function, not a")
+--- Why the nodes violate an invariant, or nil. `a and b` is nil where b is, so nil is a violation if the invariant
+--- returns true for other states. One that only asserts never does. returns: what it has returned so far.
+local function violation(invariant, nodes, returns)
+   return ownruns.judge(function()
+      local answer = invariant(nodes)
+      returns.affirmed = returns.affirmed or answer == true
+      if answer == nil and returns.affirmed then
+         return "it returns nil, and true for other states"
+      end
+      returns.passed_nil = returns.passed_nil or answer == nil
+      return answer
+   end)
+end
+
+--- Whether a nil has passed before its invariant first returned true.
+local function passed_too_early(returned)
+   for _, returns in pairs(returned) do
+      if returns.affirmed and returns.passed_nil then
+         return true
+      end
+   end
+   return false
+end
+
+--- One search. returned: by invariant, as for `violation`. spent: the seconds of earlier searches of the same call.
+local function search(given, progress, returned, spent)
    local spec, watcher, told, answer, driver = arguments.copy(given), {}, true, nil, nil
    local class, names = node.mixed(spec.protocol, spec.byzantine), ownruns.names(given.invariants)
    if type(class) == "table" then
@@ -110,18 +132,22 @@ return function(given, progress)
       spec.invariants = true -- the core says why not
    end
    spec.properties = spec.properties and true
+   if spent > 0 and spec.seconds and spec.seconds > 0 then
+      spec.seconds = math.max(spec.seconds - spent, 1e-6)
+   end
    function watcher.progress(...)
       if progress then
          told, answer = (driver and driver.aside or pcall)(progress, ...)
       end
-      return told and answer ~= false and 1 or 0
+      return told and answer ~= false and not passed_too_early(returned) and 1 or 0
    end
    function watcher.judge(invariant, numbers)
       local nodes = {}
       for id, number in ipairs(numbers) do
          nodes[id] = driver[number]
       end
-      return ownruns.judge(given.invariants[names[invariant + 1]], nodes)
+      returned[invariant] = returned[invariant] or {}
+      return violation(given.invariants[names[invariant + 1]], nodes, returned[invariant])
    end
    local report, message, name = core.explore_script(driver, spec, watcher)
    if not told then
@@ -135,5 +161,18 @@ return function(given, progress)
          end
       end
    end
+   if report and passed_too_early(returned) then
+      for _, returns in pairs(returned) do
+         returns.passed_nil = false
+      end
+      return search(given, progress, returned, spent + report.seconds)
+   end
    return results.as("text", report, message, name)
+end
+
+--- If `progress(distinct, depth)` returns false, the search ends early.
+return function(given, progress)
+   arguments.is(given, "table", "explore takes its arguments by name, { protocol = \"paxos\" }, not a")
+   arguments.is(progress, "function nil", "explore's progress is a function, not a")
+   return search(given, progress, {}, 0)
 end
