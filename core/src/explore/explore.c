@@ -15,7 +15,9 @@ struct watcher {
     const struct explore_caller *caller;
     struct own *own;
     uint64_t budget, *memory; /* bytes for the whole search; what a user's protocol leaves of them */
-    int64_t due;              /* stopwatch_ns of the next call of `progress` */
+    struct search *search;
+    int64_t deadline; /* stopwatch_ns */
+    int64_t due;      /* stopwatch_ns of the next call of `progress` */
 };
 
 static bool goes_on(void *context, uint64_t distinct, uint32_t depth) {
@@ -33,11 +35,22 @@ static bool violates(void *context, const struct nodes *n, const uint32_t *place
     return own_violates(w->own, n, places);
 }
 
+/* The same between two calls of an invariant, after the search has ended. A violation that was found stays. */
+static bool shows_more(void *context) {
+    struct watcher *w = context;
+    struct search *s = w->search;
+    bool late = stopwatch_ns() > w->deadline, more = !late && !interrupt_seen() && goes_on(w, s->count, s->depth);
+    if (!more && s->end == SEARCH_COMPLETE) s->end = late ? SEARCH_TIME : SEARCH_INTERRUPTED;
+    return more;
+}
+
 static void run(const struct wanted *w, struct buffer *report) {
     struct watcher watch = {.caller = w->caller, .own = w->own};
     struct search s = {.system = {.bounds = w->bounds, .node_count = (uint16_t)w->nodes}};
     watch.budget = w->bounds.memory;
     watch.memory = &s.system.bounds.memory;
+    watch.search = &s;
+    watch.deadline = w->bounds.time_ns ? w->since + w->bounds.time_ns : INT64_MAX;
     s.goes_on = goes_on;
     s.violates = w->own ? violates : NULL;
     s.context = &watch;
@@ -53,7 +66,7 @@ static void run(const struct wanted *w, struct buffer *report) {
                                   .byzantine = protocol_byzantine(w->protocol).count,
                                   .fixed_members = !protocol_byzantine(w->protocol).count,
                                   .judged_by = protocol_judged_by(w->protocol, w->options)};
-    int64_t left = w->bounds.time_ns - (stopwatch_ns() - w->since);
+    int64_t left = watch.deadline - stopwatch_ns();
     if (w->bounds.time_ns) s.system.bounds.time_ns = left > 0 ? left : 1;
     nodes_init(&s.system.nodes, w->protocol, &config, w->proposals);
     judges_init(&s.system.judges, &checks);
@@ -65,8 +78,9 @@ static void run(const struct wanted *w, struct buffer *report) {
         progress_run(&s, &stall);
     else
         search_run(&s);
+    if (w->own && (s.end == SEARCH_COMPLETE || s.end == SEARCH_VIOLATED)) own_show_orders(w->own, shows_more, &watch);
     interrupt_leave();
-    if (!w->own || !own_refused(w->own)->status)
+    if (!w->own || !(own_refused(w->own)->status || own_needs_order(w->own)))
         found_print(w, &s, &stall, (double)(stopwatch_ns() - w->since) / 1e9, report);
     else
         free(stall.path);

@@ -136,7 +136,7 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
     const char *verdict = s->end == SEARCH_VIOLATED ? "violated" : v.unknown || !v.complete ? "unknown" : "ok";
     say_end(w, s, &v, &text);
     verdicts_say(&v, &text);
-    json_t *never = v.complete ? untried_list(&s->system, &text) : json_array();
+    json_t *never = v.complete ? untried_list(w, &s->system, &text) : json_array();
     if (s->end == SEARCH_VIOLATED)
         buffer_printf(&text, "\n%s run that does this:", w->eventually ? "a fair" : "the shortest");
     size_t count = stall->count;

@@ -24,8 +24,8 @@ struct outcome { /* of one run of a step; the effects are in input_logs.out */
 };
 
 void input_logs_free(struct input_logs *l) {
-    for (size_t i = 0; i < l->state_count; i++)
-        if (l->states[i].shown) l->protocol->destroy(l->states[i].shown);
+    for (size_t i = 0; i < l->log_count; i++)
+        if (l->logs[i].shown) l->protocol->destroy(l->logs[i].shown);
     for (size_t i = 0; i < EXPLORE_NODES_MAX; i++)
         if (l->kept[i].node) l->protocol->destroy(l->kept[i].node);
     free(l->states);
@@ -212,7 +212,8 @@ static bool agrees(const struct trial *t, struct outcome o) {
 
 static void extend_log(struct input_logs *l, uint32_t log, uint32_t trial, struct outcome o) {
     uint32_t length = l->logs[log].length + 1;
-    if (length <= LOG_LENGTH_MAX) add_log(l, (struct input_log){o.state, length, log, trial, .order = o.order});
+    if (length <= LOG_LENGTH_MAX && !add_log(l, (struct input_log){o.state, length, log, trial, .order = o.order}))
+        l->sampled = true;
     if (!l->states[o.state].log_count)
         refuse(l, &l->trials[trial],
                "reaches yet another new state, after 100 of them in a row, so the search would never end. Let a "
@@ -307,8 +308,9 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
     return first;
 }
 
-uint64_t input_logs_node(struct input_logs *l, uint32_t state) {
-    struct own_state *s = &l->states[state];
-    if (!s->shown && !l->refused.status) s->shown = rebuild(l, s->log);
-    return l->refused.status ? 0 : script_own(s->shown);
+uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order) {
+    uint32_t at = l->states[state].log;
+    while (order--) at = l->logs[at].other;
+    if (!l->logs[at].shown && !l->refused.status) l->logs[at].shown = rebuild(l, at);
+    return l->refused.status ? 0 : script_own(l->logs[at].shown);
 }

@@ -21,7 +21,7 @@
 #include "explore/nodes.h"
 #include "protocol/script/script.h"
 
-#define ORDERS_MAX 24
+#define ORDERS_MAX 24 /* those of four keys */
 
 struct span { /* in input_logs.bytes */
     uint32_t at, size;
@@ -31,7 +31,6 @@ struct own_state {
     struct span saved;       /* before the start: what is stored */
     uint32_t log, log_count; /* its first log; `other` links the rest */
     uint32_t last_trial;     /* its number + 1; 0: it has none */
-    void *shown;             /* a node in this state, which takes no more steps; NULL: not needed yet */
     uint16_t node;
     enum own_phase { OWN_NEW, OWN_STORED, OWN_RUNS, OWN_RAISED } phase; /* raised: `saved` is the error */
 };
@@ -40,6 +39,7 @@ struct input_log {
     uint32_t state, length;
     uint32_t before, trial; /* the log that it extends, and the trial that extends it; unused if length is 0 */
     uint32_t other;         /* the next log of the same state; 0: there is no other */
+    void *shown;            /* a node after this log, which takes no more steps; NULL: not needed yet */
     uint64_t order;         /* a hash of its description */
 };
 
@@ -82,6 +82,7 @@ struct input_logs {
     struct outbox out, done;
     struct buffer bytes, scratch;
     bool ordered; /* a node's description is part of its state */
+    bool sampled; /* a state has more than ORDERS_MAX orders */
     bool unseen;  /* invariant 2 is what has failed */
     struct error refused;
 };
@@ -91,8 +92,8 @@ void input_logs_free(struct input_logs *l);
 uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct bytes *stored);
 /* The number of the first trial of that event in that state. Not valid if l->refused is set afterwards. */
 uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct event *event);
-/* The binding's handle of a node in that state; 0: l->refused is set. */
-uint64_t input_logs_node(struct input_logs *l, uint32_t state);
+/* The binding's handle of a node in that state, with its order of that number; 0: l->refused is set. */
+uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order);
 
 static inline struct bytes input_logs_bytes(const struct input_logs *l, struct span s) {
     return bytes_of(s.size ? l->bytes.data + s.at : NULL, s.size);

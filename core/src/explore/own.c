@@ -5,30 +5,20 @@
 #include <string.h>
 
 #include "base/cbor.h"
-#include "base/hash.h"
 #include "base/unicode.h"
-#include "explore/input_logs.h"
+#include "explore/invariants.h"
 #include "explore/tickets.h"
 
-#define JUDGED_MAX (1u << 17) /* clusters whose invariants are remembered to hold */
-#define NO_EXCEPTION SIZE_MAX
 #define SHOWN_MAX 400 /* characters of a node's state */
-
-struct cluster_states {
-    uint32_t of[EXPLORE_NODES_MAX]; /* by id - 1: the number of the state + 1; 0: it is down, or Byzantine */
-};
 
 struct own {
     struct protocol protocol;
     struct protocol_user user;
     struct input_logs logs;
-    const struct explore_caller *caller;
-    const json_t *invariants; /* their names */
-    struct cluster_states *judged, last;
-    uint64_t shown; /* states in which the invariants were judged */
+    struct invariants invariants;
+    struct combination last; /* the states that were judged last */
     bool eventually;
-    size_t violated;   /* which invariant, or NO_EXCEPTION */
-    struct buffer why; /* empty: nothing is violated */
+    struct buffer why; /* of an invariant, or else of no-exception; empty: nothing is violated */
 };
 
 /* ---- the proxy protocol ---- */
@@ -223,7 +213,7 @@ static qrt_status check_class(const struct wanted *w) {
                          "disk_loss changes nothing for %s: its fault_model says that a crashed node stays down; leave "
                          "the option out",
                          p->name);
-    if (w->eventually && json_array_size(w->own->invariants))
+    if (w->eventually && json_array_size(w->own->invariants.names))
         return error_set(w->e, QRT_EOPTION,
                          "eventually checks progress instead of safety; judge invariants in a search of their own");
     if (w->eventually && !w->bounds.proposals)
@@ -274,14 +264,16 @@ static qrt_status check_beginning(const struct wanted *w) {
 static qrt_status check_invariants(const struct wanted *w, const json_t *names) {
     bool texts = json_is_array(names) || !names;
     for (size_t i = 0; i < json_array_size(names); i++) texts = texts && json_is_string(json_array_get(names, i));
-    if (texts && (!json_array_size(names) || w->own->caller->judge)) return QRT_OK;
+    if (texts && (!json_array_size(names) || w->caller->judge)) return QRT_OK;
     return error_set(w->e, QRT_ETYPE, "invariants are a list of names, which the watcher's `judge` judges");
 }
 
 qrt_status own_read(struct wanted *w) {
     const struct explore_caller *caller = w->caller;
+    const json_t *ordered = json_object_get(w->root, "ordered");
+    if (ordered && !json_is_boolean(ordered))
+        return error_set(w->e, QRT_ETYPE, "ordered of an exploration must be true or false");
     struct own *o = w->own = mem_zero(1, sizeof *o);
-    o->caller = caller;
     o->logs.protocol = caller->own;
     o->user = (struct protocol_user){.class = o, .byzantine = protocol_byzantine(caller->own)};
     o->protocol = *caller->own;
@@ -294,11 +286,11 @@ qrt_status own_read(struct wanted *w) {
     o->protocol.inspect = NULL;
     o->protocol.untimed = &untimed;
     o->protocol.user = &o->user;
-    o->invariants = json_object_get(w->root, "invariants");
-    o->logs.ordered = w->ordered;
-    if (json_array_size(o->invariants)) o->judged = mem_zero(JUDGED_MAX, sizeof *o->judged);
+    o->logs.ordered = w->ordered || json_is_true(ordered);
+    o->invariants =
+        (struct invariants){caller, json_object_get(w->root, "invariants"), &o->logs, .violated = INVARIANTS_HOLD};
     w->protocol = &o->protocol;
-    return check_invariants(w, o->invariants);
+    return check_invariants(w, o->invariants.names);
 }
 
 qrt_status own_fits(struct wanted *w) {
@@ -315,7 +307,7 @@ void own_free(struct own *o) {
     if (!o) return;
     input_logs_free(&o->logs);
     buffer_free(&o->why);
-    free(o->judged);
+    invariants_free(&o->invariants);
     free(o);
 }
 
@@ -327,35 +319,27 @@ bool own_needs_order(const struct own *o) {
     return o->logs.unseen && !o->logs.ordered;
 }
 
+void own_show_orders(struct own *o, bool (*goes_on)(void *context), void *context) {
+    if (invariants_need_order(&o->invariants, goes_on, context)) o->logs.unseen = true;
+}
+
+bool own_sampled_orders(const struct own *o) {
+    return o->logs.sampled || o->invariants.sampled;
+}
+
 uint64_t own_memory(const struct own *o) {
     const struct input_logs *l = &o->logs;
-    return l->bytes.capacity + l->state_capacity * sizeof *l->states + l->log_capacity * sizeof *l->logs +
-           l->trial_capacity * sizeof *l->trials + l->done.capacity * sizeof *l->done.effects +
+    return invariants_memory(&o->invariants) + l->bytes.capacity + l->state_capacity * sizeof *l->states +
+           l->log_capacity * sizeof *l->logs + l->trial_capacity * sizeof *l->trials +
+           l->done.capacity * sizeof *l->done.effects +
            (l->states_by.size + l->trials_by.size) * sizeof *l->trials_by.slots;
 }
 
 /* ---- properties ---- */
 
-static bool breaks_invariant(struct own *o) {
-    uint64_t nodes[EXPLORE_NODES_MAX] = {0};
-    struct cluster_states *known = &o->judged[hash_bytes(&o->last, sizeof o->last, 0) % JUDGED_MAX];
-    if (!memcmp(&(struct cluster_states){0}, &o->last, sizeof o->last)) return false; /* no honest node runs */
-    o->shown++;
-    if (!memcmp(known, &o->last, sizeof o->last)) return false;
-    for (size_t i = 0; i < o->logs.member_count; i++)
-        if (o->last.of[i]) nodes[i] = input_logs_node(&o->logs, o->last.of[i] - 1);
-    for (size_t i = 0; i < json_array_size(o->invariants) && !o->logs.refused.status; i++) {
-        o->caller->judge(o->caller->context, (uint32_t)i, nodes, o->logs.member_count, &o->why);
-        o->violated = i;
-        if (o->why.size) return true;
-    }
-    *known = o->last;
-    return false;
-}
-
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) {
     struct input_logs *l = &o->logs;
-    o->last = (struct cluster_states){0};
+    o->last = (struct combination){0};
     for (uint16_t i = 0; i < l->member_count; i++) {
         uint32_t state = ((const struct proxy *)n->places[places[i]].live)->state;
         if (l->states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, i + 1u)) o->last.of[i] = state + 1;
@@ -363,10 +347,9 @@ bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) 
         struct bytes error = input_logs_bytes(l, l->states[state].saved);
         buffer_printf(&o->why, "n%u: %.*s", i + 1u, (int)error.size, (const char *)error.data);
         o->why.size = strcspn(buffer_text(&o->why), "\n");
-        o->violated = NO_EXCEPTION;
         return true;
     }
-    return l->refused.status || (o->judged && breaks_invariant(o));
+    return l->refused.status || invariants_violated(&o->invariants, &o->last, &o->why);
 }
 
 void own_verdicts(const struct own *o, struct verdicts *v) {
@@ -374,22 +357,23 @@ void own_verdicts(const struct own *o, struct verdicts *v) {
     unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
     const char *violated = o->why.size ? buffer_text(&why) : NULL;
     verdicts_add(v, (struct finding){"no-exception", .judged = o->logs.trial_count, .unit = "different step",
-                                     .violated = o->violated == NO_EXCEPTION ? violated : NULL});
-    for (size_t i = 0; i < json_array_size(o->invariants); i++)
-        verdicts_add(v, (struct finding){json_string_value(json_array_get(o->invariants, i)), .judged = o->shown,
-                                         .unit = "state", .violated = o->violated == i ? violated : NULL});
+                                     .violated = o->invariants.violated == INVARIANTS_HOLD ? violated : NULL});
+    for (size_t i = 0; i < json_array_size(o->invariants.names); i++)
+        verdicts_add(v, (struct finding){json_string_value(json_array_get(o->invariants.names, i)),
+                                         .judged = o->invariants.count, .unit = "different state",
+                                         .violated = o->invariants.violated == i ? violated : NULL});
     buffer_free(&why);
 }
 
 bool own_say(struct own *o, struct buffer *text) {
     const struct script_class *class = protocol_class(o->logs.protocol);
     struct buffer state = {0};
-    if (!o->why.size || o->violated == NO_EXCEPTION) return false;
+    if (o->invariants.violated == INVARIANTS_HOLD) return false;
     buffer_printf(text, "\nthen the nodes have:");
     for (uint16_t i = 0; i < o->logs.member_count; i++) {
         if (!o->last.of[i]) continue;
         buffer_clear(&state);
-        class->describe(class->context, input_logs_node(&o->logs, o->last.of[i] - 1), &state);
+        class->describe(class->context, input_logs_node(&o->logs, o->last.of[i] - 1, 0), &state);
         buffer_printf(text, "\n  n%u: ", i + 1u);
         if (unicode_show(text, bytes_of(state.data, state.size), SHOWN_MAX, 0) < state.size) buffer_printf(text, "...");
     }

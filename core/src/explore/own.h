@@ -14,8 +14,12 @@ void own_free(struct own *o); /* NULL is allowed */
 
 /* Why the search must end without an answer; status QRT_OK: it need not. */
 const struct error *own_refused(const struct own *o);
-/* Whether the reason is only that the order of a dict matters. A search with wanted.ordered tells such states apart. */
+/* Whether the search must begin again with wanted.ordered, because the order of a dict matters. */
 bool own_needs_order(const struct own *o);
+/* After a search: shows the other orders of dicts to the invariants (invariants.h). This may set own_needs_order. */
+void own_show_orders(struct own *o, bool (*goes_on)(void *context), void *context);
+/* Whether handlers or invariants were tested on only some of the orders of dicts. */
+bool own_sampled_orders(const struct own *o);
 uint64_t own_memory(const struct own *o); /* bytes, roughly */
 /* See search.violates. */
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places);

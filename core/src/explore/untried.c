@@ -2,6 +2,7 @@
 #include "explore/untried.h"
 
 #include "cluster/json/values.h"
+#include "explore/own.h"
 #include "protocol/acts.h"
 
 static void add(json_t *list, const char *text) {
@@ -51,13 +52,15 @@ static void list_faults(const struct system *s, json_t *list) {
     if (n->parcel_count && s->bounds.copies == 1) add(list, "no message arrived twice; raise `duplicates`");
 }
 
-json_t *untried_list(const struct system *s, struct buffer *text) {
+json_t *untried_list(const struct wanted *w, const struct system *s, struct buffer *text) {
     const struct protocol_config *config = &s->nodes.config;
     json_t *list = json_array();
     if (config->bugs && !config->acts->count) add(list, "the bug never took effect; it needs other bounds");
     list_timers(s, list);
     list_proposals(s, list);
     list_faults(s, list);
+    if (w->own && own_sampled_orders(w->own))
+        add(list, "dicts have so many orders that only some were tried; set `ordered`");
     for (size_t i = 0; i < json_array_size(list); i++)
         buffer_printf(text, "%s\n- %s", i ? "" : "\nwithin these bounds:", json_string_value(json_array_get(list, i)));
     return list;

@@ -3,7 +3,7 @@
 
 #include <jansson.h>
 
-#include "explore/system.h"
+#include "explore/wanted.h"
 
 /* Returns a list of texts such as "no timer fired; set `timeouts`", and appends them to `text`. */
-json_t *untried_list(const struct system *s, struct buffer *text);
+json_t *untried_list(const struct wanted *w, const struct system *s, struct buffer *text);

@@ -209,6 +209,7 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
                   "files and clocks; leave it out"},
                  {"properties", "a property judges a finished run, and a search has only states; for a protocol of "
                                 "your own, pass invariants, which must hold in every state"},
+                 {"ordered", "it is about the dicts in a protocol of your own; leave it out"},
                  {"invariants",
                   "they judge the nodes of a protocol of your own; a built-in protocol is judged by its checkers"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
@@ -227,7 +228,7 @@ static qrt_status read_options(struct wanted *w) {
     size_t count = 0;
     for (const qrt_option *fixed = w->protocol->untimed->fixed; fixed && fixed->name; fixed++) given[count++] = *fixed;
     json_object_foreach(w->root, name, value) {
-        if (is_field(name) || (w->own && text_lists("invariants code", name))) continue;
+        if (is_field(name) || (w->own && text_lists("invariants code ordered", name))) continue;
         if (refuse_known(w, name)) return w->e->status;
         if (!text_lists(taken, name) || count == OPTIONS_MAX)
             return error_set(

@@ -99,6 +99,7 @@ def explore(
     jobs: int | None = None,
     save: str | Path | None = None,
     invariants: Iterable[Callable[[dict[int, Any]], object]] = (),
+    ordered: bool = False,
     byzantine: Mapping[int, type[Node]] | None = None,
     **options: Any,
 ) -> Exploration:
@@ -124,6 +125,7 @@ def explore(
     `protocol` may be a class derived from Node, with `byzantine` as in a cluster;
     see docs/guides/explore-own.md.
     `invariants` are functions of its nodes, by id, that must hold in every state.
+    `ordered`: the order of a dict is part of a state, even if no test has shown that it matters.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """
     spec = {
@@ -146,6 +148,7 @@ def explore(
         "seconds": seconds,
         "jobs": jobs,
         "save": save and str(save),
+        **({"ordered": ordered} if ordered else {}),
         **options,
     }
     return _search(with_byzantine(protocol, byzantine), invariants, spec)

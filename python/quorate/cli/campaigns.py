@@ -151,6 +151,7 @@ def explore_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--invariant", metavar="F", action="append", default=[], help="of your class: [FILE.py:]FUNCTION"
     )
+    sub.add_argument("--ordered", action="store_true", help="of your class: try every order of its dicts")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
     sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")
@@ -169,6 +170,7 @@ def explore(arguments: argparse.Namespace) -> int:
         "timeouts",
         "duplicates",
         "anywhere",
+        "ordered",
         "disk_loss",
         "early_timeouts",
         "symmetry",
