@@ -89,3 +89,43 @@ for says, spec in pairs {
    local done, made, why = pcall(q.explore, spec)
    has(done and why or made, says)
 end
+
+-- Shared variables, wherever they are kept.
+local helper = { kept = {} }
+package.loaded["a.helper"] = { count = 0 }
+local numbers = coroutine.wrap(function()
+   for n = 1, math.huge do
+      coroutine.yield(n)
+   end
+end)
+local key = {}
+local keyed = { [key] = true }
+for says, handler in pairs {
+   ["the variable helper of on_propose"] = function(_, value) rawset(helper.kept, 1, value) end,
+   ["a.helper.count"] = function() require("a.helper").count = 1 end,
+   ["string.mine"] = function() rawset(string, "mine", true) end,
+   ["quorate.Node.mine"] = function() require("quorate.core").Node.mine = true end,
+   ["the variable numbers of on_propose"] = function() numbers() end,
+   ["the variable keyed of on_propose"] = function() next(keyed).mark = true end,
+   ["the field state"] = function(self) getmetatable(self).__index.state = 1 end,
+} do
+   local done, why = pcall(q.explore, { protocol = proposes(handler), proposals = { "a" } })
+   assert(not done, says)
+   has(why, "a handler changes " .. says)
+end
+
+-- The function for progress is no handler.
+assert(q.explore({ protocol = voting(true), proposals = { "a" } }, function() rawset(_G, "TOLD", {}) end).complete)
+
+-- nil is a violation if the invariant also returns true, whichever comes first.
+local function judged_with(invariant)
+   local protocol = proposes(function(self) self.asked = true end)
+   return assert(q.explore { protocol = protocol, proposals = { "a" }, invariants = { mine = invariant } })
+end
+local late = judged_with(function(nodes) return not nodes[1].asked or nodes[2].asked end)
+assert(late.verdict == "violated" and #late.steps == 1 and late.confirmed)
+has(late, "it returns nil, and true for other states")
+local early = judged_with(function(nodes) return nodes[3].asked end)
+assert(early.verdict == "violated" and #early.steps == 0 and early.confirmed)
+local asserting = judged_with(function(nodes) assert(#nodes == 3) end)
+assert(asserting.verdict == "ok" and asserting.judged.mine == 4 and asserting.evidence.mine == "4 different states")
