@@ -231,7 +231,20 @@ static void judge(struct runner *r, const char *name, enum verdict v, int64_t ti
     result->verdict = RUN_VIOLATED;
 }
 
-/* Without protocol_untimed.waits, a node waits while it owes an answer to a proposal. */
+/* Whether the plan proposes the value of that ticket again. A search's plan makes all proposals of its run. */
+static bool is_retried(const struct plan *p, uint64_t ticket) {
+    const char *value = NULL;
+    for (size_t i = 0; i < p->count; i++) {
+        const struct directive *d = &p->directives[i];
+        if (d->verb != FAULT_PROPOSE) continue;
+        if (value && !strcmp(value, d->value)) return true;
+        if (--ticket == 0) value = d->value;
+    }
+    return false;
+}
+
+/* Without protocol_untimed.waits, a node waits while it owes an answer to a proposal. A refusal or a failure is not a
+ * decision: the proposal waits until it is made again. A crash ends a proposal with QRT_EUNKNOWN. */
 static bool waits(const struct runner *r, uint16_t node) {
     const struct cluster *c = r->cluster;
     const struct protocol_untimed *untimed = c->config.protocol->untimed;
@@ -239,8 +252,10 @@ static bool waits(const struct runner *r, uint16_t node) {
     struct ticket t;
     struct bytes answer;
     if (untimed && untimed->waits) return state && untimed->waits(state);
-    for (uint64_t number = 1; c->class->ticket(c->runtime, number, &t, &answer); number++)
-        if (t.node == node && !t.done) return true;
+    for (uint64_t number = 1; c->class->ticket(c->runtime, number, &t, &answer); number++) {
+        bool refused = t.done && t.status != QRT_OK && t.status != QRT_EUNKNOWN;
+        if (t.node == node && (!t.done || (refused && !is_retried(&r->spec.plan, number)))) return true;
+    }
     return false;
 }
 
@@ -257,8 +272,14 @@ static void await_decisions(struct runner *r) {
     buffer_free(&text);
 }
 
+static void run_until(struct runner *r) {
+    advance(r, r->spec.until);
+    if (now_of(r) >= r->spec.until) r->phase = RUN_CHECK;
+}
+
 static void in_faults(struct runner *r) {
     if (now_of(r) < r->spec.decided_by && r->spec.decided_by < r->end) return await_decisions(r);
+    if (r->spec.until && r->spec.until < r->end) return run_until(r);
     advance(r, now_of(r) < r->end ? r->end : horizon(r));
     if (violated(r)) {
         r->phase = RUN_AFTERMATH;

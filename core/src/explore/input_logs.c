@@ -24,8 +24,8 @@ struct outcome { /* of one run of a step; the effects are in input_logs.out */
 };
 
 void input_logs_free(struct input_logs *l) {
-    for (size_t i = 0; i < l->state_count; i++)
-        if (l->states[i].shown) l->protocol->destroy(l->states[i].shown);
+    for (size_t i = 0; i < l->log_count; i++)
+        if (l->logs[i].shown) l->protocol->destroy(l->logs[i].shown);
     for (size_t i = 0; i < EXPLORE_NODES_MAX; i++)
         if (l->kept[i].node) l->protocol->destroy(l->kept[i].node);
     free(l->states);
@@ -89,23 +89,24 @@ static void add_check(struct input_logs *l, uint32_t log, uint32_t trial) {
     l->checks[l->check_count++] = (struct check){log, trial};
 }
 
-/* Returns the state's log with the same order of dicts, or else adds this log. UINT32_MAX: the state has enough
- * logs. */
-static uint32_t log_of(struct input_logs *l, struct input_log log) {
+/* Adds the log, unless its state has one with the same order of dicts. False: the state has too many orders. */
+static bool add_log(struct input_logs *l, struct input_log log) {
     struct own_state *s = &l->states[log.state];
-    for (uint32_t i = 0; i < s->log_count; i++)
-        if (l->logs[s->logs[i]].order == log.order) return s->logs[i];
-    if (s->log_count == ORDERS_MAX) return UINT32_MAX;
+    uint32_t last = s->log;
+    for (uint32_t i = 0, at = s->log; i < s->log_count; i++, at = l->logs[last = at].other)
+        if (l->logs[at].order == log.order) return true;
+    if (s->log_count == ORDERS_MAX) return false;
     l->logs = mem_grow(l->logs, &l->log_capacity, l->log_count + 1, sizeof *l->logs);
     l->logs[l->log_count] = log;
-    s->logs[s->log_count++] = (uint32_t)l->log_count;
+    *(s->log_count++ ? &l->logs[last].other : &s->log) = (uint32_t)l->log_count;
     for (uint32_t t = s->last_trial; t; t = l->trials[t - 1].earlier) add_check(l, (uint32_t)l->log_count, t - 1);
-    return (uint32_t)l->log_count++;
+    l->log_count++;
+    return true;
 }
 
 uint32_t input_logs_begin(struct input_logs *l, uint16_t node, const struct bytes *stored) {
     uint32_t state = state_of(l, node, stored ? OWN_STORED : OWN_NEW, stored ? *stored : bytes_text(""));
-    log_of(l, (struct input_log){.state = state});
+    add_log(l, (struct input_log){.state = state});
     return state;
 }
 
@@ -138,7 +139,8 @@ static uint64_t give(struct input_logs *l, void *node, const struct trial *t, ui
     if (e.kind == EVENT_MESSAGE) e.as.message = &m;
     if (e.kind == EVENT_TIMER) e.as.timer.id = t->input.what;
     if (e.kind == EVENT_PROPOSE) {
-        e.as.propose.token = t->input.what;
+        e.as.propose.token = t->input.ticket;
+        e.as.propose.asker = (struct asker){.number = t->input.what};
         e.as.propose.kind = ENTRY_OPAQUE;
         e.as.propose.data = data;
     }
@@ -210,7 +212,8 @@ static bool agrees(const struct trial *t, struct outcome o) {
 
 static void extend_log(struct input_logs *l, uint32_t log, uint32_t trial, struct outcome o) {
     uint32_t length = l->logs[log].length + 1;
-    if (length <= LOG_LENGTH_MAX) log_of(l, (struct input_log){o.state, length, log, trial, o.order});
+    if (length <= LOG_LENGTH_MAX && !add_log(l, (struct input_log){o.state, length, log, trial, .order = o.order}))
+        l->sampled = true;
     if (!l->states[o.state].log_count)
         refuse(l, &l->trials[trial],
                "reaches yet another new state, after 100 of them in a row, so the search would never end. Let a "
@@ -239,7 +242,7 @@ static void keep_effects(struct input_logs *l, struct trial *t) {
 
 /* Returns the next outcome of the draws; 0: this was the last. */
 static uint32_t add_trial(struct input_logs *l, struct trial t) {
-    uint32_t log = l->states[t.from].logs[0], number = (uint32_t)l->trial_count;
+    uint32_t log = l->states[t.from].log, number = (uint32_t)l->trial_count;
     struct outcome o = run(l, log, &t, 0);
     if (l->refused.status) return 0;
     const struct script_search did = l->search;
@@ -255,7 +258,7 @@ static uint32_t add_trial(struct input_logs *l, struct trial t) {
     s->last_trial = number + 1;
     l->trials = mem_grow(l->trials, &l->trial_capacity, l->trial_count + 1, sizeof *l->trials);
     l->trials[l->trial_count++] = t;
-    for (uint32_t i = 1; i < s->log_count; i++) add_check(l, s->logs[i], number);
+    for (uint32_t at = l->logs[log].other; at; at = l->logs[at].other) add_check(l, at, number);
     extend_log(l, log, number, o);
     return did.draws.next;
 }
@@ -288,12 +291,14 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
     if (e->kind == EVENT_START) input.what = e->as.start.how;
     if (e->kind == EVENT_TIMER) input.what = e->as.timer.id;
     if (e->kind == EVENT_MESSAGE) input.what = e->as.message->from, data = e->as.message->as.script.data;
-    if (e->kind == EVENT_PROPOSE) input.what = (uint32_t)e->as.propose.token, data = e->as.propose.data;
-    uint64_t hash = hash_bytes(data.data, data.size, hash_fold(hash_fold(state, input.kind), input.what));
+    if (e->kind == EVENT_PROPOSE) input.what = (uint32_t)e->as.propose.asker.number, data = e->as.propose.data;
+    if (e->kind == EVENT_PROPOSE) input.ticket = e->as.propose.token;
+    uint64_t hash =
+        hash_bytes(data.data, data.size, hash_fold(hash_fold(state, input.kind), input.what + input.ticket));
     for (struct probe p = lookup_probe(&l->trials_by, hash); lookup_next(&p);) {
         const struct trial *t = &l->trials[p.place];
         if (t->from == state && t->input.kind == input.kind && t->input.what == input.what &&
-            is_kept(l, t->input.data, data))
+            t->input.ticket == input.ticket && is_kept(l, t->input.data, data))
             return p.place;
     }
     uint32_t first = (uint32_t)l->trial_count;
@@ -303,8 +308,9 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
     return first;
 }
 
-uint64_t input_logs_node(struct input_logs *l, uint32_t state) {
-    struct own_state *s = &l->states[state];
-    if (!s->shown && !l->refused.status) s->shown = rebuild(l, s->logs[0]);
-    return l->refused.status ? 0 : script_own(s->shown);
+uint64_t input_logs_node(struct input_logs *l, uint32_t state, uint32_t order) {
+    uint32_t at = l->states[state].log;
+    while (order--) at = l->logs[at].other;
+    if (!l->logs[at].shown && !l->refused.status) l->logs[at].shown = rebuild(l, at);
+    return l->refused.status ? 0 : script_own(l->logs[at].shown);
 }

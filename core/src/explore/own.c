@@ -5,28 +5,20 @@
 #include <string.h>
 
 #include "base/cbor.h"
-#include "base/hash.h"
 #include "base/unicode.h"
-#include "explore/input_logs.h"
+#include "explore/invariants.h"
+#include "explore/tickets.h"
 
-#define JUDGED_MAX (1u << 17) /* clusters whose invariants are remembered to hold */
-#define NO_EXCEPTION SIZE_MAX
 #define SHOWN_MAX 400 /* characters of a node's state */
-
-struct cluster_states {
-    uint32_t of[EXPLORE_NODES_MAX]; /* by id - 1: the number of the state + 1; 0: it is down, or Byzantine */
-};
 
 struct own {
     struct protocol protocol;
     struct protocol_user user;
     struct input_logs logs;
-    const struct explore_caller *caller;
-    const json_t *invariants; /* their names */
-    struct cluster_states *judged, last;
+    struct invariants invariants;
+    struct combination last; /* the states that were judged last */
     bool eventually;
-    size_t violated;   /* which invariant, or NO_EXCEPTION */
-    struct buffer why; /* empty: nothing is violated */
+    struct buffer why; /* of an invariant, or else of no-exception; empty: nothing is violated */
 };
 
 /* ---- the proxy protocol ---- */
@@ -35,12 +27,14 @@ struct proxy {
     struct own *own;
     struct draws *draws;
     uint32_t state;
-    uint32_t open; /* with `eventually`; bit i: the proposal with ticket i has no answer yet */
+    struct ticket_table tickets;
 };
 
 static void *own_create(const struct protocol_config *c) {
     struct own *o = (struct own *)(uintptr_t)c->context;
-    return mem_copy(&(struct proxy){o, c->draws, input_logs_begin(&o->logs, c->node, NULL), 0}, sizeof(struct proxy));
+    struct proxy s = {.own = o, .draws = c->draws, .state = input_logs_begin(&o->logs, c->node, NULL)};
+    ticket_table_init(&s.tickets);
+    return mem_copy(&s, sizeof s);
 }
 
 static void *own_clone(const void *state) {
@@ -50,15 +44,29 @@ static void *own_clone(const void *state) {
 static void own_save(const void *state, struct buffer *out) {
     const struct proxy *s = state;
     buffer_append(out, &s->state, sizeof s->state);
-    buffer_append(out, &s->open, sizeof s->open);
+    buffer_append(out, &s->tickets, sizeof s->tickets);
 }
 
-/* The search treats an error reply as a refused proposal, which changes nothing. So a reply is left out if the step has
- * changed something. */
-static void copy_effects(const struct input_logs *l, const struct trial *t, struct outbox *out) {
+static void own_survives(void *next, const void *crashed) {
+    struct proxy *s = next;
+    s->tickets = ((const struct proxy *)crashed)->tickets;
+    ticket_table_crash(&s->tickets);
+}
+
+/* The search knows a proposal by its number + 1, and the user's node by its ticket. With `eventually`, a proposal may
+ * be refused for ever. Its ticket is then used again, or there would be no end of states. False: no proposal waits for
+ * this reply. */
+static bool translate_reply(struct proxy *s, struct effect *reply) {
+    uint32_t proposal = ticket_table_close(&s->tickets, reply->a, s->own->eventually && reply->b != QRT_OK);
+    reply->a = proposal + 1u;
+    return proposal != TICKETS_NONE;
+}
+
+static void copy_effects(struct proxy *s, const struct trial *t, struct outbox *out) {
+    const struct input_logs *l = &s->own->logs;
     for (uint32_t i = 0; i < t->effect_count; i++) {
         struct effect e = l->done.effects[t->effect + i];
-        if (e.kind == FX_RAISE || (e.kind == FX_REPLY && (t->effect_count > 1 || t->to != t->from))) continue;
+        if (e.kind == FX_RAISE || (e.kind == FX_REPLY && !translate_reply(s, &e))) continue;
         struct effect *copy = outbox_add(out, e.kind);
         *copy = e;
         copy->offset = (uint32_t)out->arena.size;
@@ -85,14 +93,8 @@ static const struct trial *draw(struct proxy *s, const struct trial *t) {
 
 /* A search of progress judges nothing else, so an exception would pass for a node that waits, or for one that does
  * not. */
-static void follow_answers(struct proxy *s, const struct trial *t) {
-    struct input_logs *l = &s->own->logs;
+static void refuse_exception(struct input_logs *l, const struct trial *t) {
     struct bytes error = input_logs_bytes(l, l->states[t->to].saved);
-    if (t->input.kind == EVENT_PROPOSE) s->open |= 1u << t->input.what;
-    for (uint32_t i = 0; i < t->effect_count; i++) {
-        const struct effect *e = &l->done.effects[t->effect + i];
-        if (e->kind == FX_REPLY && e->a <= EXPLORE_PROPOSALS_MAX) s->open &= ~(1u << e->a);
-    }
     if (l->states[t->to].phase == OWN_RAISED)
         error_set(&l->refused, QRT_EUNSUPPORTED,
                   "eventually cannot be checked for %s: a handler fails; search with timeouts instead of eventually to "
@@ -101,7 +103,39 @@ static void follow_answers(struct proxy *s, const struct trial *t) {
 }
 
 static bool own_waits(const void *state) {
-    return ((const struct proxy *)state)->open;
+    return ((const struct proxy *)state)->tickets.open;
+}
+
+/* Whether two trials have the same kinds of effects, and the same outcomes of proposals. */
+static bool answer_alike(const struct input_logs *l, const struct trial *a, const struct trial *b) {
+    bool alike = a->effect_count == b->effect_count;
+    for (uint32_t i = 0; alike && i < a->effect_count; i++) {
+        const struct effect *x = &l->done.effects[a->effect + i], *y = &l->done.effects[b->effect + i];
+        alike = x->kind == y->kind && (x->kind != FX_REPLY || x->b == y->b);
+    }
+    return alike;
+}
+
+/* A retry has the ticket and the sequence number of an earlier attempt, but in a cluster it has new ones. */
+static void check_retry(struct input_logs *l, uint32_t state, struct event proposal, uint32_t trial) {
+    proposal.as.propose.token += UINT64_C(1) << 48;
+    proposal.as.propose.asker.number += 1u << 16;
+    uint32_t fresh = input_logs_step(l, state, &proposal);
+    if (l->refused.status || answer_alike(l, &l->trials[trial], &l->trials[fresh])) return;
+    error_set(
+        &l->refused, QRT_EUNSUPPORTED,
+        "eventually cannot be checked for %s: n%u remembers the ticket or the sequence number of a proposal that it "
+        "has refused, so retries would have no end of states; forget them with the refusal",
+        l->protocol->name, l->states[state].node);
+}
+
+/* Returns the first trial. Only retries need to know which proposal has a ticket. */
+static uint32_t propose(struct proxy *s, struct event e) {
+    struct input_logs *l = &s->own->logs;
+    e.as.propose.token = ticket_table_open(&s->tickets, s->own->eventually ? (uint32_t)e.as.propose.token - 1 : 0);
+    uint32_t first = input_logs_step(l, s->state, &e);
+    if (!l->refused.status && e.as.propose.asker.number > EXPLORE_PROPOSALS_MAX) check_retry(l, s->state, e, first);
+    return first;
 }
 
 static void own_step(void *state, const struct event *e, struct outbox *out) {
@@ -110,11 +144,11 @@ static void own_step(void *state, const struct event *e, struct outbox *out) {
     if (e->kind == EVENT_RECORD) s->state = input_logs_begin(l, l->states[s->state].node, &e->as.record.data);
     if (e->kind == EVENT_RECORD || e->kind == EVENT_STORED) return;
     if (l->refused.status || l->states[s->state].phase == OWN_RAISED) return;
-    uint32_t first = input_logs_step(l, s->state, e);
+    uint32_t first = e->kind == EVENT_PROPOSE ? propose(s, *e) : input_logs_step(l, s->state, e);
     if (l->refused.status) return;
     const struct trial *t = draw(s, &l->trials[first]);
-    copy_effects(l, t, out);
-    if (s->own->eventually) follow_answers(s, t);
+    copy_effects(s, t, out);
+    if (s->own->eventually) refuse_exception(l, t);
     s->state = t->to;
 }
 
@@ -139,6 +173,7 @@ static const struct protocol_untimed untimed = {.save = own_save,
                                                 .timer_name = own_timer_name,
                                                 .draws = true,
                                                 .disk_loss = true,
+                                                .survives = own_survives,
                                                 .say_message = own_say_message,
                                                 .waits = own_waits};
 
@@ -173,11 +208,12 @@ static qrt_status check_class(const struct wanted *w) {
     if (!p->model->tolerates_reorder)
         return refuse(w, "its fault_model rules out reordered messages, but a search tries every order; take that out "
                          "of the fault_model to see what happens then");
-    if (w->bounds.crashes && !p->model->crash_recovers)
-        return refuse(w,
-                      "its fault_model says that a crashed node stays down, but in a search it restarts; set crashes "
-                      "to 0, which still tries every run in which nodes fall silent");
-    if (w->eventually && json_array_size(w->own->invariants))
+    if (w->bounds.disk_loss && !p->model->crash_recovers)
+        return error_set(w->e, QRT_EOPTION,
+                         "disk_loss changes nothing for %s: its fault_model says that a crashed node stays down; leave "
+                         "the option out",
+                         p->name);
+    if (w->eventually && json_array_size(w->own->invariants.names))
         return error_set(w->e, QRT_EOPTION,
                          "eventually checks progress instead of safety; judge invariants in a search of their own");
     if (w->eventually && !w->bounds.proposals)
@@ -209,7 +245,8 @@ static qrt_status check_beginning(const struct wanted *w) {
             acts = acts || kind == FX_SEND || (kind == FX_TIMER && w->bounds.timeouts);
         }
         if (!w->bounds.proposals) continue;
-        e = (struct event){.kind = EVENT_PROPOSE, .as.propose = {.token = 1, .data = w->proposals[0]}};
+        e = (struct event){.kind = EVENT_PROPOSE,
+                           .as.propose = {.token = 1, .data = w->proposals[0], .asker.number = 1}};
         first = input_logs_step(l, t->to, &e);
         if (l->refused.status) break;
         const struct effect *answer = l->trials[first].effect_count ? &l->done.effects[l->trials[first].effect] : NULL;
@@ -227,16 +264,17 @@ static qrt_status check_beginning(const struct wanted *w) {
 static qrt_status check_invariants(const struct wanted *w, const json_t *names) {
     bool texts = json_is_array(names) || !names;
     for (size_t i = 0; i < json_array_size(names); i++) texts = texts && json_is_string(json_array_get(names, i));
-    if (texts && (!json_array_size(names) || w->own->caller->judge)) return QRT_OK;
+    if (texts && (!json_array_size(names) || w->caller->judge)) return QRT_OK;
     return error_set(w->e, QRT_ETYPE, "invariants are a list of names, which the watcher's `judge` judges");
 }
 
 qrt_status own_read(struct wanted *w) {
     const struct explore_caller *caller = w->caller;
+    const json_t *ordered = json_object_get(w->root, "ordered");
+    if (ordered && !json_is_boolean(ordered))
+        return error_set(w->e, QRT_ETYPE, "ordered of an exploration must be true or false");
     struct own *o = w->own = mem_zero(1, sizeof *o);
-    o->caller = caller;
     o->logs.protocol = caller->own;
-    o->logs.ordered = w->ordered;
     o->user = (struct protocol_user){.class = o, .byzantine = protocol_byzantine(caller->own)};
     o->protocol = *caller->own;
     o->protocol.create = own_create;
@@ -248,10 +286,11 @@ qrt_status own_read(struct wanted *w) {
     o->protocol.inspect = NULL;
     o->protocol.untimed = &untimed;
     o->protocol.user = &o->user;
-    o->invariants = json_object_get(w->root, "invariants");
-    if (json_array_size(o->invariants)) o->judged = mem_zero(JUDGED_MAX, sizeof *o->judged);
+    o->logs.ordered = w->ordered || json_is_true(ordered);
+    o->invariants =
+        (struct invariants){caller, json_object_get(w->root, "invariants"), &o->logs, .violated = INVARIANTS_HOLD};
     w->protocol = &o->protocol;
-    return check_invariants(w, o->invariants);
+    return check_invariants(w, o->invariants.names);
 }
 
 qrt_status own_fits(struct wanted *w) {
@@ -268,7 +307,7 @@ void own_free(struct own *o) {
     if (!o) return;
     input_logs_free(&o->logs);
     buffer_free(&o->why);
-    free(o->judged);
+    invariants_free(&o->invariants);
     free(o);
 }
 
@@ -280,33 +319,27 @@ bool own_needs_order(const struct own *o) {
     return o->logs.unseen && !o->logs.ordered;
 }
 
+void own_show_orders(struct own *o, bool (*goes_on)(void *context), void *context) {
+    if (invariants_need_order(&o->invariants, goes_on, context)) o->logs.unseen = true;
+}
+
+bool own_sampled_orders(const struct own *o) {
+    return o->logs.sampled || o->invariants.sampled;
+}
+
 uint64_t own_memory(const struct own *o) {
     const struct input_logs *l = &o->logs;
-    return l->bytes.capacity + l->state_capacity * sizeof *l->states + l->log_capacity * sizeof *l->logs +
-           l->trial_capacity * sizeof *l->trials + l->done.capacity * sizeof *l->done.effects +
+    return invariants_memory(&o->invariants) + l->bytes.capacity + l->state_capacity * sizeof *l->states +
+           l->log_capacity * sizeof *l->logs + l->trial_capacity * sizeof *l->trials +
+           l->done.capacity * sizeof *l->done.effects +
            (l->states_by.size + l->trials_by.size) * sizeof *l->trials_by.slots;
 }
 
 /* ---- properties ---- */
 
-static bool breaks_invariant(struct own *o) {
-    uint64_t nodes[EXPLORE_NODES_MAX] = {0};
-    struct cluster_states *known = &o->judged[hash_bytes(&o->last, sizeof o->last, 0) % JUDGED_MAX];
-    if (!memcmp(known, &o->last, sizeof o->last)) return false;
-    for (size_t i = 0; i < o->logs.member_count; i++)
-        if (o->last.of[i]) nodes[i] = input_logs_node(&o->logs, o->last.of[i] - 1);
-    for (size_t i = 0; i < json_array_size(o->invariants) && !o->logs.refused.status; i++) {
-        o->caller->judge(o->caller->context, (uint32_t)i, nodes, o->logs.member_count, &o->why);
-        o->violated = i;
-        if (o->why.size) return true;
-    }
-    *known = o->last;
-    return false;
-}
-
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) {
     struct input_logs *l = &o->logs;
-    o->last = (struct cluster_states){0};
+    o->last = (struct combination){0};
     for (uint16_t i = 0; i < l->member_count; i++) {
         uint32_t state = ((const struct proxy *)n->places[places[i]].live)->state;
         if (l->states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, i + 1u)) o->last.of[i] = state + 1;
@@ -314,51 +347,33 @@ bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) 
         struct bytes error = input_logs_bytes(l, l->states[state].saved);
         buffer_printf(&o->why, "n%u: %.*s", i + 1u, (int)error.size, (const char *)error.data);
         o->why.size = strcspn(buffer_text(&o->why), "\n");
-        o->violated = NO_EXCEPTION;
         return true;
     }
-    return l->refused.status || (o->judged && breaks_invariant(o));
+    return l->refused.status || invariants_violated(&o->invariants, &o->last, &o->why);
 }
 
-static void add_verdict(const struct own *o, size_t property, bool complete, json_t *verdicts, struct buffer *text) {
-    const char *name =
-        property == NO_EXCEPTION ? "no-exception" : json_string_value(json_array_get(o->invariants, property));
-    bool violated = o->why.size && o->violated == property;
-    if (violated || !json_object_get(verdicts, name))
-        json_object_set_new(verdicts, name, json_string(violated ? "violated" : complete ? "ok" : "unknown"));
-    if (!violated) return;
-    buffer_printf(text, "%s%s is violated: ", text->size ? "; " : "", name);
-    unicode_show_lines(text, bytes_of(o->why.data, o->why.size));
-}
-
-void own_properties(const struct own *o, bool complete, json_t *verdicts, struct buffer *violated) {
-    add_verdict(o, NO_EXCEPTION, complete, verdicts, violated);
-    for (size_t i = 0; i < json_array_size(o->invariants); i++) add_verdict(o, i, complete, verdicts, violated);
-}
-
-void own_say_idle(const struct own *o, json_t *verdicts, struct buffer *text) {
-    const struct outbox *done = &o->logs.done;
-    const char *name, *before = "\nno node ever records an event for these properties to judge: ";
-    uint64_t kinds = 0;
-    json_t *verdict;
-    for (size_t i = 0; i < done->count; i++)
-        if (done->effects[i].kind == FX_NOTE) kinds |= UINT64_C(1) << done->effects[i].a;
-    json_object_foreach(verdicts, name, verdict) {
-        if (!checkers_acts(name) || checkers_acts(name) & kinds) continue;
-        buffer_printf(text, "%s%s", before, name);
-        before = ", ";
-    }
+void own_verdicts(const struct own *o, struct verdicts *v) {
+    struct buffer why = {0};
+    unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
+    const char *violated = o->why.size ? buffer_text(&why) : NULL;
+    verdicts_add(v, (struct finding){"no-exception", .judged = o->logs.trial_count, .unit = "different step",
+                                     .violated = o->invariants.violated == INVARIANTS_HOLD ? violated : NULL});
+    for (size_t i = 0; i < json_array_size(o->invariants.names); i++)
+        verdicts_add(v, (struct finding){json_string_value(json_array_get(o->invariants.names, i)),
+                                         .judged = o->invariants.count, .unit = "different state",
+                                         .violated = o->invariants.violated == i ? violated : NULL});
+    buffer_free(&why);
 }
 
 bool own_say(struct own *o, struct buffer *text) {
     const struct script_class *class = protocol_class(o->logs.protocol);
     struct buffer state = {0};
-    if (!o->why.size || o->violated == NO_EXCEPTION) return false;
+    if (o->invariants.violated == INVARIANTS_HOLD) return false;
     buffer_printf(text, "\nthen the nodes have:");
     for (uint16_t i = 0; i < o->logs.member_count; i++) {
         if (!o->last.of[i]) continue;
         buffer_clear(&state);
-        class->describe(class->context, input_logs_node(&o->logs, o->last.of[i] - 1), &state);
+        class->describe(class->context, input_logs_node(&o->logs, o->last.of[i] - 1, 0), &state);
         buffer_printf(text, "\n  n%u: ", i + 1u);
         if (unicode_show(text, bytes_of(state.data, state.size), SHOWN_MAX, 0) < state.size) buffer_printf(text, "...");
     }

@@ -9,6 +9,7 @@
 #include "cluster/json/values.h"
 #include "explore/eventually.h"
 #include "explore/own.h"
+#include "protocol/shard_bugs.h"
 
 #define OPTIONS_MAX 16
 #define VALUE_MAX 64
@@ -37,6 +38,16 @@ static qrt_status refuse_protocol(struct wanted *w) {
     return w->e->status;
 }
 
+/* What the bug needs that no search has; NULL: a search may reach it. */
+static const char *bug_needs(const struct wanted *w) {
+    if (shard_bug_find(w->bug)) return "shards";
+    const struct bug *b = protocol_bugs(w->protocol);
+    while (strcmp(b->name, w->bug) != 0) b++;
+    if (b->caches) return "clients with caches";
+    if (!checkers_acts(b->property)) return "clients that read";
+    return b->changes ? "changes of membership" : NULL;
+}
+
 static qrt_status read_protocol(struct wanted *w) {
     const json_t *bug = json_object_get(w->root, "bug");
     const char *name = json_string_value(json_object_get(w->root, "protocol"));
@@ -47,7 +58,13 @@ static qrt_status read_protocol(struct wanted *w) {
     if (!w->protocol->untimed) return refuse_protocol(w);
     if (bug && !json_is_null(bug) && !json_is_string(bug))
         return error_set(w->e, QRT_ETYPE, "`bug` is the name of a bug; `quorate bugs` lists them");
-    return protocol_bug(w->protocol, json_is_string(bug) ? json_string_value(bug) : "", &w->bugs, w->e);
+    w->bug = json_is_string(bug) ? json_string_value(bug) : "";
+    if (protocol_bug(w->protocol, w->bug, &w->bugs, w->e)) return w->e->status;
+    if (!w->bugs || !bug_needs(w)) return QRT_OK;
+    return error_set(w->e, QRT_EUNSUPPORTED,
+                     "no search can reach the bug %s: it needs %s, which a search does not have; run `quorate campaign "
+                     "--protocol %s --bug %s`",
+                     w->bug, bug_needs(w), w->protocol->name, w->bug);
 }
 
 static qrt_status read_proposals(struct wanted *w) {
@@ -140,6 +157,20 @@ static qrt_status read_reduction(struct wanted *w, const char *name, bool *on) {
     return QRT_OK;
 }
 
+static qrt_status read_anywhere(struct wanted *w) {
+    const json_t *given = json_object_get(w->root, "anywhere");
+    bool always = w->protocol->untimed->symmetric;
+    if (given && !json_is_null(given) && !json_is_boolean(given))
+        return error_set(w->e, QRT_ETYPE, "anywhere of an exploration must be true or false");
+    if (always && json_is_false(given))
+        return error_set(w->e, QRT_EOPTION,
+                         "anywhere cannot be false for %s: any node may become the leader that takes proposals; leave "
+                         "the option out",
+                         w->protocol->name);
+    w->bounds.anywhere = json_is_boolean(given) ? json_is_true(given) : always || w->own;
+    return QRT_OK;
+}
+
 static qrt_status read_faults(struct wanted *w) {
     const json_t *given = json_object_get(w->root, "disk_loss");
     if (given && !json_is_boolean(given))
@@ -163,7 +194,8 @@ static bool is_field(const char *name) {
     for (size_t i = 0; i < NUMBERS; i++)
         if (!strcmp(name, numbers[i].name)) return true;
     return text_lists(
-        "protocol proposals bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss", name);
+        "protocol proposals anywhere bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss",
+        name);
 }
 
 /* Options that people try, and that no search can have. */
@@ -177,6 +209,7 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
                   "files and clocks; leave it out"},
                  {"properties", "a property judges a finished run, and a search has only states; for a protocol of "
                                 "your own, pass invariants, which must hold in every state"},
+                 {"ordered", "it is about the dicts in a protocol of your own; leave it out"},
                  {"invariants",
                   "they judge the nodes of a protocol of your own; a built-in protocol is judged by its checkers"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
@@ -195,16 +228,17 @@ static qrt_status read_options(struct wanted *w) {
     size_t count = 0;
     for (const qrt_option *fixed = w->protocol->untimed->fixed; fixed && fixed->name; fixed++) given[count++] = *fixed;
     json_object_foreach(w->root, name, value) {
-        if (is_field(name) || (w->own && text_lists("invariants code", name))) continue;
+        if (is_field(name) || (w->own && text_lists("invariants code ordered", name))) continue;
         if (refuse_known(w, name)) return w->e->status;
         if (!text_lists(taken, name) || count == OPTIONS_MAX)
-            return error_set(w->e, QRT_EOPTION,
-                             "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
-                             "threads; it takes protocol, nodes, proposals, crashes, disk_loss, timeouts, duplicates, "
-                             "rounds, early_timeouts, bug, "
-                             "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
-                             "of %s's options: %s",
-                             name, w->protocol->name, *taken ? taken : "none");
+            return error_set(
+                w->e, QRT_EOPTION,
+                "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
+                "threads; it takes protocol, nodes, proposals, anywhere, crashes, disk_loss, timeouts, duplicates, "
+                "rounds, early_timeouts, bug, "
+                "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
+                "of %s's options: %s",
+                name, w->protocol->name, *taken ? taken : "none");
         if (!json_is_string(value) && !json_is_integer(value) && !json_is_boolean(value))
             return error_set(w->e, QRT_ETYPE, "%s of an exploration must be a whole number, a text, true or false",
                              name);
@@ -228,7 +262,7 @@ qrt_status wanted_read(struct wanted *w, struct bytes text) {
     if ((s = read_reduction(w, "symmetry", &w->bounds.symmetry))) return s;
     if ((s = read_reduction(w, "partial_order", &w->bounds.partial_order))) return s;
     if ((s = eventually_read(w)) || (s = read_timeouts(w))) return s;
-    if ((s = read_faults(w))) return s;
+    if ((s = read_anywhere(w)) || (s = read_faults(w))) return s;
     w->options = mem_zero(1, w->protocol->options_size);
     if ((s = read_options(w))) return s;
     return w->own ? own_fits(w) : QRT_OK;

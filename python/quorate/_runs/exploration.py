@@ -26,7 +26,7 @@ from quorate._user.canonical import Form, attributes
 from quorate._user.locate import code_of
 from quorate._user.node import Node
 from quorate._user.scripts import Scripts, node_of
-from quorate._user.shared_state import ABSENT, Place, places_of
+from quorate._user.shared_watch import SharedWatch
 from quorate.errors import UnsupportedError, WrongTypeError
 
 
@@ -34,12 +34,15 @@ from quorate.errors import UnsupportedError, WrongTypeError
 class Exploration(Report, kind="exploration"):
     """What :func:`explore` found. ``print`` shows it in words.
 
-    `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up.
+    `verdict`: "ok" if every order was tried, "violated", or "unknown" if the memory or the time was used up,
+    or a checker could not judge some run.
     No run of up to `depth` steps violates a property. `steps`: the shortest run that does, each step with
     ``says`` and ``then``. `collision`: the probability that the search took two different states for one.
     With ``eventually``, ``steps[repeats_after:]`` repeat for ever. If that list is empty, the run ends.
     `violations` has that run as a campaign would have it, for :func:`replay`.
     `confirmed`: whether the simulator has repeated it with the same violation; if not, there is no run.
+    `evidence` and `judged`: what each property had to judge, in words and as a count. `bug`: the one that
+    was on. `never`: what never happened in a complete search, and which bound would allow it.
     `traceback`: of the exception that violates ``no-exception``.
     """
 
@@ -57,6 +60,10 @@ class Exploration(Report, kind="exploration"):
     violations: tuple[Violation, ...] = field(default=(), repr=False)
     confirmed: bool | None = None
     traceback: str = ""
+    evidence: dict[str, str] = field(default_factory=dict, repr=False)
+    judged: dict[str, int] = field(default_factory=dict, repr=False)
+    bug: str | None = None
+    never: list[str] = field(default_factory=list, repr=False)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Exploration:
@@ -74,6 +81,7 @@ def explore(
     protocol: str | type[Node],
     *,
     proposals: Iterable[str] = (),
+    anywhere: bool | None = None,
     nodes: int = 3,
     crashes: int = 0,
     timeouts: int = 0,
@@ -91,6 +99,7 @@ def explore(
     jobs: int | None = None,
     save: str | Path | None = None,
     invariants: Iterable[Callable[[dict[int, Any]], object]] = (),
+    ordered: bool = False,
     byzantine: Mapping[int, type[Node]] | None = None,
     **options: Any,
 ) -> Exploration:
@@ -98,11 +107,12 @@ def explore(
     code: paxos, benor, 2pc, 3pc or raft. Any message may be late, lost or repeated. In 3pc, a timer fires
     only when no message is under way, unless `early_timeouts` is set.
 
-    The first proposal is made at n1, the second at n2, and so on; in raft, at any leader. At most `crashes`
+    With `anywhere`, any node may receive any proposal; that is the default for raft and for your own class.
+    Otherwise the first proposal is made at n1, the second at n2, and so on. At most `crashes`
     nodes crash and restart, and at most `timeouts` timers fire. `memory` (bytes) and `seconds` (0: no limit)
     are budgets. `save`: a folder for the run file of a violation.
     `options`: those of the protocol that decide an outcome. Raises UnsupportedError for a
-    protocol that cannot be explored, OptionError, RangeError.
+    protocol that cannot be explored or a bug that no search can reach, OptionError, RangeError.
 
     benor: every outcome of every coin is tried, in up to `rounds` rounds (default: 2).
     ``eventually="decided"`` checks progress instead of safety: no fair run leaves a running node waiting for
@@ -115,11 +125,13 @@ def explore(
     `protocol` may be a class derived from Node, with `byzantine` as in a cluster;
     see docs/guides/explore-own.md.
     `invariants` are functions of its nodes, by id, that must hold in every state.
+    `ordered`: the order of a dict is part of a state, even if no test has shown that it matters.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """
     spec = {
         "protocol": protocol,
         "proposals": several("explore takes a list of proposals", proposals),
+        "anywhere": anywhere,
         "nodes": nodes,
         "crashes": crashes,
         "timeouts": timeouts,
@@ -136,6 +148,7 @@ def explore(
         "seconds": seconds,
         "jobs": jobs,
         "save": save and str(save),
+        **({"ordered": ordered} if ordered else {}),
         **options,
     }
     return _search(with_byzantine(protocol, byzantine), invariants, spec)
@@ -213,21 +226,17 @@ def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: A
         lib.qrt_reply_put(reply, data, len(data))
 
 
-# Shared variables are compared after each of the first 500 steps, and then after every 500th.
+# Large shared data is compared after each of the first 500 steps, and then after every 500th.
 _COMPARE_EVERY = 500
-# The library sets these attributes, and they are the same in every state.
-_NODE_ATTRIBUTES = {"_scripts", "_x", "id", "random", "stored"}
+_LARGE = 5000  # characters of its form
+_NODE_ATTRIBUTES = {"_scripts", "_x"}  # the library's own, which are not part of a node's state
 
 
-def _form_of(place: Place) -> str:
-    """The canonical form of a variable. A value without a form, such as a lock or a file, counts by its
-    identity.
-    """
-    value = place.get()
-    try:
-        return "" if value is ABSENT else Form().of(value)
-    except (TypeError, RecursionError):
-        return str(id(value))
+def _is_usual(name: str, value: object) -> bool:
+    """Whether an attribute is as Node has made it, so that a description leaves it out."""
+    if name in ("state", "stored"):
+        return value is None
+    return name in Node.__slots__ and not isinstance(value, dict | set)
 
 
 class Searched(Scripts):
@@ -236,8 +245,7 @@ class Searched(Scripts):
     def __init__(self, kind: type[Node]) -> None:
         super().__init__(kind)
         self.quiet = True  # each step runs many times
-        places = [place for one in (kind, *self.byzantine.values()) for place in places_of(one)]
-        self._shared = {place: _form_of(place) for place in places}
+        self._shared = SharedWatch([kind, *self.byzantine.values()])
         self._steps = 0
         self.errors: dict[str, BaseException] = {}  # by the beginning of the core's text for each
 
@@ -248,7 +256,7 @@ class Searched(Scripts):
 
     def changed(self) -> str:
         """A message that names a shared variable that a handler has changed, or ""."""
-        name = next((place.name for place, first in self._shared.items() if _form_of(place) != first), "")
+        name = self._shared.changed()
         return name and (
             f"a handler changes {name}, which all nodes share and a search cannot undo; "
             "keep what a node knows in the node itself"
@@ -256,7 +264,8 @@ class Searched(Scripts):
 
     def save(self, node: Node) -> bytes:
         self._steps += 1
-        if (self._steps < _COMPARE_EVERY or self._steps % _COMPARE_EVERY == 0) and (why := self.changed()):
+        due = self._shared.size < _LARGE or self._steps < _COMPARE_EVERY or self._steps % _COMPARE_EVERY == 0
+        if due and (why := self.changed()):
             raise TypeError(why)
         form, parts = Form([node]), []
         for name, value in sorted(attributes(node).items()):
@@ -270,8 +279,8 @@ class Searched(Scripts):
 
     def describe(self, node: Node) -> bytes:
         form = Form([node], for_people=True)
-        named = [(name, value) for name, value in attributes(node).items() if name not in Node.__slots__]
-        parts = [f"{name}={form.of(value)}" for name, value in named if name != "state" or value is not None]
+        named = [(name, value) for name, value in attributes(node).items() if not _is_usual(name, value)]
+        parts = [f"{name}={form.of(value)}" for name, value in named]
         return encode(", ".join(parts))
 
 

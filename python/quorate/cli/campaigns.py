@@ -130,6 +130,11 @@ def explore_arguments(sub: Parser) -> None:
     sub.add_argument("--crashes", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--timeouts", metavar="K", type=int, default=0, help="at most (default: 0)")
     sub.add_argument("--duplicates", metavar="K", type=int, help="at most (default: no limit)")
+    sub.add_argument(
+        "--anywhere",
+        action=argparse.BooleanOptionalAction,
+        help="any node may get any proposal (default: only for raft and your class)",
+    )
     sub.add_argument("--disk-loss", action="store_true", help="one crash may wipe or damage a disk")
     sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
     for name in ("symmetry", "partial-order"):
@@ -146,6 +151,7 @@ def explore_arguments(sub: Parser) -> None:
     sub.add_argument(
         "--invariant", metavar="F", action="append", default=[], help="of your class: [FILE.py:]FUNCTION"
     )
+    sub.add_argument("--ordered", action="store_true", help="of your class: try every order of its dicts")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
     sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")
@@ -163,6 +169,8 @@ def explore(arguments: argparse.Namespace) -> int:
         "crashes",
         "timeouts",
         "duplicates",
+        "anywhere",
+        "ordered",
         "disk_loss",
         "early_timeouts",
         "symmetry",
