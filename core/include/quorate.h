@@ -278,7 +278,8 @@ QRT_API qrt_status qrt_client_transact(qrt_cluster *c, uint16_t client, const qr
  * means that they are done. */
 QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *workload_json);
 QRT_API qrt_status qrt_cluster_load_stop(qrt_cluster *c);
-/* {"clients","operations","ok","failed","unknown","latency":{"p50","p99","p999","max"},"by_operation":{..}} */
+/* {"clients","operations","ok","failed","unknown","pending","latency":{"p50","p99","p999","max"},
+ *  "by_operation":{..}} */
 QRT_API const char *qrt_cluster_load_report(qrt_cluster *c);
 
 /* --- Transactions: protocols of atomic commit ------------------------------------------------- */
@@ -373,7 +374,8 @@ QRT_API const char *qrt_report_html(const char *kind, const char *report_json);
  *   leaderless: time without any leader; first_leader: time until there was one
  *   elections: how often a node became leader
  *   messages between nodes, bytes, writes (records), syncs, events
- *   operations of clients, ok, failed, unknown; availability: the share that is ok; p50, p99, p999, max: their latency;
+ *   operations of clients, ok, failed, unknown, pending (under way)
+ *   availability: the share of the ended operations that is ok; p50, p99, p999, max: their latency
  *   unavailable: the longest time without a success, after the first success */
 QRT_API const char *qrt_cluster_measures(qrt_cluster *c);
 
@@ -1022,7 +1024,7 @@ QRT_API qrt_status qrt_replay_trace(qrt_replay *r, qrt_trace **out);
  *     "uncompared", "unfinished", "unrecovered", "differs"}]}]
  *   hash: of the replay's merged trace
  *   history: the answers that clients got, from their own capture or the nodes', checked for linearizability: {"of":
- *     "clients"|"nodes", "operations", "ok", "failed", "unknown", "whole"}, or null
+ *     "clients"|"nodes", "operations", "ok", "failed", "unknown", "pending", "whole"}, or null
  *   text: the whole report in words */
 QRT_API const char *qrt_replay_report(qrt_replay *r);
 
@@ -1030,8 +1032,8 @@ QRT_API const char *qrt_replay_report(qrt_replay *r);
 
 /* What a protocol costs. spec: {"protocol", "nodes": 5, "seed": 1, "clients": 4, "operations": 400, "plan": {..},
  * "options": {name: text}}; only protocol is required. Thread-local. One run of that load under that plan gives:
- *   operations, ok, failed, unknown, p50, p99, unavailable (seconds: the longest time without a success), messages
- *   between nodes, bytes, writes (records), syncs, verdict, hash
+ *   operations, ok, failed, unknown, pending, p50, p99, unavailable (seconds: the longest time without a success),
+ *   messages between nodes, bytes, writes (records), syncs, verdict, hash
  *   ratios "x/(x+y)" to "x/(x+v)". x: messages with the coordinator (the leader, else the node that was proposed to
  *   last); y: messages among the others; z, w: steps of the coordinator, of the others; u, v: their writes
  * A second run of single proposals, without faults, with equal message delays and disks that take no time, gives:

@@ -171,7 +171,8 @@ static void add_history(json_t *root, struct cluster *c) {
     json_object_set_new(root, "operations", json_integer((json_int_t)s.operations));
     json_object_set_new(root, "ok", json_integer((json_int_t)s.ok));
     json_object_set_new(root, "failed", json_integer((json_int_t)s.failed));
-    json_object_set_new(root, "unknown", json_integer((json_int_t)(s.operations - s.ok - s.failed)));
+    json_object_set_new(root, "unknown", json_integer((json_int_t)s.unknown));
+    json_object_set_new(root, "pending", json_integer((json_int_t)s.pending));
     json_object_set_new(root, "p50", seconds_of(s.latencies, s.ok, 0.5));
     json_object_set_new(root, "p99", seconds_of(s.latencies, s.ok, 0.99));
     json_object_set_new(root, "unavailable", json_real((double)s.gap / 1e9));

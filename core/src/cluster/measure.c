@@ -8,10 +8,10 @@
 
 #define NONE __builtin_nan("")
 
-const char *const measure_names[MEASURES] = {"leaderless", "first_leader", "elections",    "messages",   "bytes",
-                                             "writes",     "syncs",        "events",       "operations", "ok",
-                                             "failed",     "unknown",      "availability", "p50",        "p99",
-                                             "p999",       "max",          "unavailable",  "goodput"};
+const char *const measure_names[MEASURES] = {"leaderless", "first_leader", "elections", "messages",     "bytes",
+                                             "writes",     "syncs",        "events",    "operations",   "ok",
+                                             "failed",     "unknown",      "pending",   "availability", "p50",
+                                             "p99",        "p999",         "max",       "unavailable",  "goodput"};
 
 /* ---- events ---- */
 
@@ -82,6 +82,8 @@ void serve_measure(const struct history *h, int64_t from, int64_t now, uint8_t f
         if (end < from || (function && op->function != function)) continue;
         s->operations++;
         s->failed += op->outcome == HISTORY_FAILED;
+        s->unknown += op->outcome == HISTORY_UNKNOWN;
+        s->pending += op->outcome == HISTORY_PENDING;
         if (op->outcome != HISTORY_OK) continue;
         s->latencies[s->ok] = history_latency(op);
         ends[s->ok++] = end;
@@ -104,8 +106,10 @@ static void measure_clients(struct cluster *c, int64_t from, uint8_t function, d
     values[MEASURE_OPERATIONS] = (double)s.operations;
     values[MEASURE_OK] = (double)s.ok;
     values[MEASURE_FAILED] = (double)s.failed;
-    values[MEASURE_UNKNOWN] = (double)(s.operations - s.ok - s.failed);
-    values[MEASURE_AVAILABILITY] = s.operations ? (double)s.ok / (double)s.operations : NONE;
+    values[MEASURE_UNKNOWN] = (double)s.unknown;
+    values[MEASURE_PENDING] = (double)s.pending;
+    size_t ended = s.operations - s.pending;
+    values[MEASURE_AVAILABILITY] = ended ? (double)s.ok / (double)ended : NONE;
     for (size_t i = 0; i < 4; i++)
         values[MEASURE_P50 + i] = s.ok ? (double)times_percentile(s.latencies, s.ok, shares[i]) / 1e9 : NONE;
     values[MEASURE_UNAVAILABLE] = s.ok ? (double)s.gap / 1e9 : NONE;

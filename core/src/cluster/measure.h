@@ -19,6 +19,7 @@ enum measure {
     MEASURE_OK,
     MEASURE_FAILED,
     MEASURE_UNKNOWN,
+    MEASURE_PENDING,
     MEASURE_AVAILABILITY,
     MEASURE_P50,
     MEASURE_P99,
@@ -59,7 +60,7 @@ void measure_columns(struct cluster *c, const struct census *t, int64_t from, co
 const char *report_measures(struct cluster *c, struct error *e);
 
 struct served { /* what clients saw */
-    size_t operations, ok, failed;
+    size_t operations, ok, failed, unknown, pending;
     int64_t *latencies; /* of those that are ok, sorted; counted from when they were to begin. free it */
     int64_t time;       /* from when they began to when the last operation ended */
     int64_t gap;        /* the longest time without a success after the first one */

@@ -157,7 +157,6 @@ void history_return(struct history *h, size_t number, enum history_outcome outco
 void history_outcomes(const struct history *h, size_t of[4]) {
     memset(of, 0, 4 * sizeof *of);
     for (size_t i = 0; i < h->count; i++) of[h->operations[i].outcome]++;
-    of[HISTORY_UNKNOWN] += of[HISTORY_PENDING];
 }
 
 const char *history_function_name(uint8_t function) {

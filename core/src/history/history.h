@@ -148,7 +148,7 @@ void history_print_transaction(const struct history_operation *op, struct buffer
  * freed in any case. */
 qrt_status history_as_transactions(const struct history *h, struct history *to, struct error *e);
 
-/* How many operations ended so, by enum history_outcome; those that are pending are counted as unknown, too. */
+/* Counts the operations by enum history_outcome. */
 void history_outcomes(const struct history *h, size_t of[4]);
 /* A client's name as text for people: its number, or what the file calls it. */
 void history_print_client(const struct history *h, uint32_t process, struct buffer *out);

@@ -335,9 +335,11 @@ static void say_properties(struct buffer *out, const struct capture_replay *r) {
     if (history_of(r)->count) {
         size_t of[4];
         history_outcomes(history_of(r), of);
-        buffer_printf(out, "%zu client operations%s: %zu ok, %zu failed, %zu unknown\n", history_of(r)->count,
+        buffer_printf(out, "%zu client operations%s: %zu ok, %zu failed, %zu unknown", history_of(r)->count,
                       r->of_nodes ? ", as the nodes received and answered them" : "", of[HISTORY_OK],
                       of[HISTORY_FAILED], of[HISTORY_UNKNOWN]);
+        if (of[HISTORY_PENDING]) buffer_printf(out, ", %zu pending", of[HISTORY_PENDING]);
+        buffer_printf(out, "\n");
     }
     if (r->replay->blind_from == INT64_MIN)
         buffer_printf(out, "checked as far as the nodes could be replayed: one of them could not be replayed at all\n");
@@ -372,10 +374,10 @@ static json_t *history_value(const struct capture_replay *r) {
     size_t of[4];
     if (!r->of_nodes && !captured_history_there(&r->clients)) return json_null();
     history_outcomes(history_of(r), of);
-    return json_pack("{s:s, s:I, s:I, s:I, s:I, s:b}", "of", r->of_nodes ? "nodes" : "clients", "operations",
+    return json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:b}", "of", r->of_nodes ? "nodes" : "clients", "operations",
                      (json_int_t)history_of(r)->count, "ok", (json_int_t)of[HISTORY_OK], "failed",
-                     (json_int_t)of[HISTORY_FAILED], "unknown", (json_int_t)of[HISTORY_UNKNOWN], "whole",
-                     !history_end(r));
+                     (json_int_t)of[HISTORY_FAILED], "unknown", (json_int_t)of[HISTORY_UNKNOWN], "pending",
+                     (json_int_t)of[HISTORY_PENDING], "whole", !history_end(r));
 }
 
 const char *capture_replay_report(struct capture_replay *r) {

@@ -82,6 +82,7 @@ static const struct {
     {"ok", NULL, "ok"},
     {"failed", NULL, "failed"},
     {"unknown", NULL, "unknown"},
+    {"pending", NULL, "pending"},
     {"median latency", NULL, "p50"},
     {"p99 latency", NULL, "p99"},
     {"longest time without an ok", NULL, "unavailable"},
@@ -98,6 +99,13 @@ static const struct {
     {"x/(x+v)", "ratios", "x/(x+v)"},
 };
 
+static bool any_has(const json_t *reports, const char *name) {
+    size_t i;
+    json_t *one;
+    json_array_foreach(reports, i, one) if (has(one, name)) return true;
+    return false;
+}
+
 /* Takes an array of reports, one for each protocol, and writes a column for each. */
 void write_comparison(struct sheet *s, const json_t *r) {
     size_t i, k;
@@ -108,6 +116,7 @@ void write_comparison(struct sheet *s, const json_t *r) {
     for (i = 0; i < sizeof figures / sizeof *figures; i++) {
         bool sharded = figures[i].of && !strcmp(figures[i].of, "transaction");
         if (sharded && !has(json_array_get(r, 0), "transaction")) continue;
+        if (!strcmp(figures[i].name, "pending") && !any_has(r, "pending")) continue;
         sheet_cell(s, "%s", figures[i].says);
         json_array_foreach(r, k, one) {
             const char *of = figures[i].of, *name = figures[i].name;

@@ -97,8 +97,9 @@ void write_load(struct sheet *s, const json_t *r) {
     const json_t *latency = json_object_get(r, "latency");
     struct buffer text = {0};
     char *mix = counts_words(json_object_get(r, "by_operation"));
-    sheet_line(s, "%lld operations by %lld clients (%s): %lld ok, %lld failed, %lld unknown", whole_at(r, "operations"),
-               whole_at(r, "clients"), mix, whole_at(r, "ok"), whole_at(r, "failed"), whole_at(r, "unknown"));
+    sheet_line(s, "%lld operations by %lld clients (%s): %lld ok, %lld failed, %lld unknown%s",
+               whole_at(r, "operations"), whole_at(r, "clients"), mix, whole_at(r, "ok"), whole_at(r, "failed"),
+               whole_at(r, "unknown"), pending_words(r).text);
     for (size_t i = 0; i < sizeof points / sizeof *points; i++)
         if (json_is_number(json_object_get(latency, points[i])))
             buffer_printf(&text, "%s %s %s", text.size ? "," : "latency:", points[i],

@@ -81,6 +81,12 @@ struct words node_words(long long node) {
     return w;
 }
 
+struct words pending_words(const json_t *counts) {
+    struct words w = {""};
+    if (has(counts, "pending")) text_format(w.text, sizeof w.text, ", %lld pending", whole_at(counts, "pending"));
+    return w;
+}
+
 struct words figure_words(const char *name, const json_t *value) {
     static const char times[] = "leaderless first_leader p50 p99 p999 max unavailable";
     struct words w = {""};

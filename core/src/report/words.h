@@ -23,5 +23,7 @@ struct words {
 struct words seconds_words(double seconds); /* in the unit that suits it: "1.743 ms" */
 struct words rate_words(double rate);       /* "10681", "0.31" */
 struct words node_words(long long node);    /* "n3", "client 2"; "" for 0 */
+/* ", 3 pending", or "" if no operation is under way. */
+struct words pending_words(const json_t *counts);
 /* A figure by its name in a report: times as above, shares in percent, others as they are; "" for null. */
 struct words figure_words(const char *name, const json_t *value);

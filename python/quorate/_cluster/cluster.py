@@ -476,8 +476,8 @@ class Cluster(Faults):
         return self.load_report()
 
     def stop_load(self) -> LoadReport:
-        """Tells every client of a workload to stop after its current operation. Returns the
-        results so far.
+        """Tells every client of a workload to stop after its current operation. Returns the results so far,
+        in which these operations are `pending`.
         """
         self._call(lib.qrt_cluster_load_stop)
         return self.load_report()
@@ -590,8 +590,9 @@ class Cluster(Faults):
 
         Of leaders: leaderless (time without a leader), first_leader (time until the first leader), elections.
         Of nodes: messages, bytes, writes, syncs, events. Of clients: operations, ok, failed, unknown,
-        availability (the share that is ok), p50, p99, p999 and max of their latency, unavailable (the longest
-        time without a success), goodput (successes a second). Needs the whole trace recorded.
+        pending (still under way), availability (the share of the ended ones that is ok), p50, p99, p999 and
+        max of their latency, unavailable (the longest time without a success), goodput (successes a second).
+        Needs the whole trace recorded.
         """
         return dict(self._handle.json(lib.qrt_cluster_measures))
 

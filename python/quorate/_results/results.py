@@ -134,9 +134,9 @@ class CheckResult(Report, kind="check"):
 class LoadReport(Report, kind="load"):
     """The results of a workload's clients.
 
-    `operations` counts all operations; each ended `ok`, `failed` or `unknown`. `latency` has percentiles in
-    seconds, and `by_operation` the count of each kind. `goodput` is the number of successful operations a
-    second.
+    `operations` counts all operations; each ended `ok`, `failed` or `unknown`, or is `pending`: still under
+    way. `latency` has percentiles in seconds, and `by_operation` the count of each kind. `goodput` is the
+    number of successful operations a second.
     """
 
     clients: int
@@ -152,6 +152,7 @@ class LoadReport(Report, kind="load"):
     resent: int = 0
     busiest: Mapping[str, Any] | None = None
     transactions: Mapping[str, int] | None = None  # begun, committed, first_try, conflicts
+    pending: int = 0
 
 
 @dataclass(frozen=True)

@@ -19,9 +19,11 @@ static json_t *mean_value(int64_t ns) {
     return ns < 0 ? json_null() : seconds_value(ns);
 }
 
+/* The share of the ended operations that are ok. */
 static double operations_share(struct cluster *c) {
     tally_look(&c->tally, cluster_history(c));
-    return c->tally.seen ? (double)c->tally.outcomes[HISTORY_OK] / (double)c->tally.seen : -1;
+    size_t ended = c->tally.seen - c->tally.outcomes[HISTORY_PENDING];
+    return ended ? (double)c->tally.outcomes[HISTORY_OK] / (double)ended : -1;
 }
 
 /* Appends a figure, unless it is negative, which means not known. */

@@ -48,6 +48,7 @@ static json_t *history_value(const struct history *h, const struct linear_result
     json_t *v =
         json_pack("{s:I, s:I, s:I, s:I}", "operations", (json_int_t)h->count, "ok", (json_int_t)outcomes[HISTORY_OK],
                   "failed", (json_int_t)outcomes[HISTORY_FAILED], "unknown", (json_int_t)outcomes[HISTORY_UNKNOWN]);
+    json_object_set_new(v, "pending", json_integer((json_int_t)outcomes[HISTORY_PENDING]));
     if (r) {
         json_object_set_new(v, "prefix", json_integer((json_int_t)r->prefix_count));
         json_object_set_new(v, "states", json_integer((json_int_t)r->states));
@@ -442,11 +443,12 @@ const char *report_load(struct cluster *c) {
             json_object_set_new(each, command_name(f), json_integer((json_int_t)t->functions[f]));
     size_t transactions = t->functions[HISTORY_TRANSACTION];
     if (transactions) json_object_set_new(each, "transaction", json_integer((json_int_t)transactions));
-    json_t *root = json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "clients",
-                             (json_int_t)(c->loaded ? c->workload.clients : 0), "operations", (json_int_t)t->seen, "ok",
-                             (json_int_t)t->outcomes[HISTORY_OK], "failed", (json_int_t)t->outcomes[HISTORY_FAILED],
-                             "unknown", (json_int_t)(t->outcomes[HISTORY_UNKNOWN] + t->outcomes[HISTORY_PENDING]),
-                             "latency", latency_value(&t->latencies), "by_operation", each);
+    json_t *root =
+        json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "clients", (json_int_t)(c->loaded ? c->workload.clients : 0),
+                  "operations", (json_int_t)t->seen, "ok", (json_int_t)t->outcomes[HISTORY_OK], "failed",
+                  (json_int_t)t->outcomes[HISTORY_FAILED], "unknown", (json_int_t)t->outcomes[HISTORY_UNKNOWN],
+                  "latency", latency_value(&t->latencies), "by_operation", each);
+    json_object_set_new(root, "pending", json_integer((json_int_t)t->outcomes[HISTORY_PENDING]));
     if (transactions)
         json_object_set_new(root, "transactions",
                             json_pack("{s:I, s:I, s:I, s:I}", "begun", (json_int_t)transactions, "committed",
