@@ -371,7 +371,7 @@ QRT_API const char *qrt_report_text(const char *kind, const char *report_json);
 QRT_API const char *qrt_report_html(const char *kind, const char *report_json);
 
 /* Figures of the run so far: {name: number or null}. Times are seconds. Needs the whole trace recorded.
- *   leaderless: time without any leader; first_leader: time until there was one
+ *   leaderless: time without a leader (in any shard); first_leader: time until there was one (in every shard)
  *   elections: how often a node became leader
  *   messages between nodes, bytes, writes (records), syncs, events
  *   operations of clients, ok, failed, unknown, pending (under way)

@@ -201,6 +201,16 @@ def test_a_node_by_hand_has_both(tmp_path: Path):
     assert said[0].startswith("info n1 started") and "info n1 is leader of term 1" in said
 
 
+def test_metrics_have_the_leader_of_each_shard():
+    with live("inproc", shards=3, metrics=0, log="error", **STEADY) as c:
+        c.wait_leader()
+        status = c.status()
+        families = text_string_to_metric_families(page(status.nodes[0].metrics_port))
+        (gauge,) = [family.samples for family in families if family.name == "quorate_leader"]
+    leading = {(int(s.labels["shard"]), int(s.labels["node"])) for s in gauge if s.value}
+    assert len(gauge) == 9 and leading == {(shard["shard"], shard["leader"]) for shard in status.shards}
+
+
 def ask(port: int, request: bytes) -> bytes:
     with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE) as s:
         answer = b""

@@ -161,7 +161,12 @@ qrt_status cluster_spread(struct cluster *c, struct error *e);
 /* Whether each shard has a leader; why the first without one has none: "shard 2, on n4, n5 and n6: 1 of 3 nodes are
  * up, 2 are needed". */
 bool cluster_shards_led(struct cluster *c, char *out, size_t size);
-json_t *cluster_shards(struct cluster *c); /* as reports have them */
+struct shard_roles {      /* of one node, over all its shards */
+    bool leads, recovers; /* at least one shard */
+    bool lacks_leader;    /* it knows no leader in at least one shard */
+};
+void cluster_shard_roles(struct cluster *c, struct shard_roles of[FAULT_NODES_MAX + 1]); /* by node */
+json_t *cluster_shards(struct cluster *c);                                               /* as reports have them */
 /* members.c: changes the members (enum change, except CHANGE_LEADER); runs until that is settled. *node: 0 at first;
  * then the added node, or else the leader. */
 qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until, int64_t slice_ns, uint16_t *node,

@@ -15,31 +15,31 @@ const char *const measure_names[MEASURES] = {"leaderless", "first_leader", "elec
 
 /* ---- events ---- */
 
-static void set(uint64_t *bits, uint16_t node, bool value) {
-    bits[node / 64] &= ~(1ull << node % 64);
-    bits[node / 64] |= (uint64_t)value << node % 64;
-}
-
-static bool leads(const struct census *t, uint16_t node) {
-    return (t->led[node / 64] & ~t->gone[node / 64]) >> node % 64 & 1;
-}
+_Static_assert(SHARDS_MAX == 64, "each group has one bit of a word");
 
 /* A node counts as a leader if it leads, is up and is not paused, as in qrt_cluster_leader. */
+static uint64_t led_by(const struct census *t, uint16_t node) {
+    return t->gone[node] ? 0 : t->leads[node];
+}
+
 static void on_change(struct census *t, const qrt_event *e) {
-    bool before = leads(t, e->node);
+    uint64_t before = led_by(t, e->node), group = UINT64_C(1) << e->group % 64;
     if (e->kind == QRT_KIND_ROLE) {
-        set(t->led, e->node, e->detail == QRT_ROLE_LEADER);
+        t->leads[e->node] = e->detail == QRT_ROLE_LEADER ? t->leads[e->node] | group : t->leads[e->node] & ~group;
         t->elections += e->detail == QRT_ROLE_LEADER;
     } else {
-        set(t->gone, e->node, e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_PAUSE);
-        if (e->kind == QRT_KIND_CRASH) set(t->led, e->node, false);
+        t->gone[e->node] = e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_PAUSE;
+        if (e->kind == QRT_KIND_CRASH) t->leads[e->node] = 0;
     }
-    bool now = leads(t, e->node);
-    if (now && !before && !t->leaders++) {
-        t->without += e->time - t->since;
-        if (t->first < 0) t->first = e->time;
+    uint64_t now = led_by(t, e->node);
+    for (uint64_t changed = now ^ before; changed; changed &= changed - 1) {
+        int i = __builtin_ctzll(changed);
+        t->lasted[t->led] += e->time - t->since;
+        t->since = e->time;
+        if (now >> i & 1 && !t->leaders[i]++) t->led++;
+        if (before >> i & 1 && !--t->leaders[i]) t->led--;
+        if (t->first[t->led] < 0) t->first[t->led] = e->time;
     }
-    if (before && !now && !--t->leaders) t->since = e->time;
 }
 
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
@@ -59,7 +59,8 @@ static void on_event(void *context, const qrt_event *e, uint64_t number) {
 }
 
 static void census_init(struct census *t) {
-    *t = (struct census){.first = -1};
+    *t = (struct census){0};
+    for (size_t i = 0; i <= SHARDS_MAX; i++) t->first[i] = -1;
 }
 
 struct trace_sink census_wrap(void *context, struct trace_sink next) {
@@ -118,7 +119,9 @@ static void measure_clients(struct cluster *c, int64_t from, uint8_t function, d
 }
 
 static void measure_nodes(struct cluster *c, const struct census *t, double values[MEASURES]) {
-    int64_t without = t->without + (t->leaders ? 0 : cluster_now(c) - t->since);
+    uint16_t groups = c->config.shards.count ? c->config.shards.count : 1;
+    int64_t without = t->led < groups ? cluster_now(c) - t->since : 0; /* while some group has no leader */
+    for (uint16_t i = 0; i < groups; i++) without += t->lasted[i];
     uint64_t bytes = 0, syncs = 0;
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
         struct node_view v = cluster_view(c, i);
@@ -126,7 +129,7 @@ static void measure_nodes(struct cluster *c, const struct census *t, double valu
         syncs += v.counts.flushes;
     }
     values[MEASURE_LEADERLESS] = cluster_has_leaders(c) || t->elections ? (double)without / 1e9 : NONE;
-    values[MEASURE_FIRST_LEADER] = t->first < 0 ? NONE : (double)t->first / 1e9;
+    values[MEASURE_FIRST_LEADER] = t->first[groups] < 0 ? NONE : (double)t->first[groups] / 1e9;
     values[MEASURE_ELECTIONS] = (double)t->elections;
     values[MEASURE_MESSAGES] = (double)t->messages;
     values[MEASURE_BYTES] = (double)bytes;

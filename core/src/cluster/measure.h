@@ -35,10 +35,13 @@ extern const char *const measure_names[MEASURES];
 
 struct census { /* from the first event on */
     struct trace_sink next;
-    uint64_t led[SIM_NODE_WORDS], gone[SIM_NODE_WORDS]; /* by node; gone: down, or paused */
-    uint16_t leaders;                                   /* that are up and not paused */
-    int64_t since, without; /* when the last leader was lost; the time without a leader before that */
-    int64_t first;          /* when there first was a leader; -1: never */
+    uint64_t leads[SIM_NODES_MAX + 1]; /* by node; bit i % 64: it leads group i */
+    bool gone[SIM_NODES_MAX + 1];      /* down, or paused */
+    uint16_t leaders[SHARDS_MAX];      /* by group % 64: leaders that are up and not paused */
+    uint16_t led;                      /* how many groups have a leader */
+    int64_t since;                     /* when that last changed */
+    int64_t lasted[SHARDS_MAX + 1];    /* by number of groups with a leader: the time until `since` with that many */
+    int64_t first[SHARDS_MAX + 1];     /* and when there first were that many; -1: never */
     uint64_t elections, messages, writes;
 };
 

@@ -133,6 +133,21 @@ bool cluster_shards_led(struct cluster *c, char *out, size_t size) {
     return true;
 }
 
+void cluster_shard_roles(struct cluster *c, struct shard_roles of[FAULT_NODES_MAX + 1]) {
+    struct cluster_seen seen;
+    memset(of, 0, (FAULT_NODES_MAX + 1) * sizeof *of);
+    for (uint16_t g = 1; g <= c->config.shards.count; g++) {
+        c->class->look(c->runtime, g, &seen);
+        for (uint16_t i = 1; i <= seen.nodes; i++) {
+            const struct node_seen *n = &seen.node[i];
+            if (!n->up || n->elsewhere) continue;
+            of[i].leads |= n->status.role == QRT_ROLE_LEADER;
+            of[i].recovers |= n->status.role == QRT_ROLE_RECOVERING;
+            of[i].lacks_leader |= !n->status.leader;
+        }
+    }
+}
+
 json_t *cluster_shards(struct cluster *c) {
     json_t *list = json_array();
     struct cluster_seen seen;

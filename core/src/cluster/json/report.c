@@ -253,14 +253,17 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
 /* ---- status ---- */
 
 /* Whether the node takes requests, or knows the leader. */
-static bool is_ready(const struct cluster *c, const struct node_view *v) {
+static bool is_ready(const struct cluster *c, const struct node_view *v, const struct shard_roles *shards) {
+    if (shards) return v->up && !v->paused && !shards->recovers && !shards->lacks_leader;
     bool votes = v->up && !v->paused && v->status.role != QRT_ROLE_RECOVERING;
     return votes && (v->status.leader || c->config.protocol->leaderless);
 }
 
 /* A protocol without leaders has no followers either. */
-static const char *role_word(const struct cluster *c, const struct node_view *v) {
+static const char *role_word(const struct cluster *c, const struct node_view *v, const struct shard_roles *shards) {
     if (!v->up) return "down";
+    if (shards && shards->leads) return trace_role_name(QRT_ROLE_LEADER);
+    if (shards && shards->recovers) return trace_role_name(QRT_ROLE_RECOVERING);
     if (node_list_has(protocol_byzantine(c->config.protocol), v->node)) return "byzantine";
     if (!cluster_has_leaders(c) && v->status.role == QRT_ROLE_FOLLOWER) return "up";
     return trace_role_name(v->status.role);
@@ -275,14 +278,15 @@ static json_t *sample_value(const struct vitals *s) {
     return o;
 }
 
-static json_t *node_value(struct cluster *c, uint16_t place) {
+/* shards: NULL if the cluster has no shards. */
+static json_t *node_value(struct cluster *c, uint16_t place, const struct shard_roles *shards) {
     uint16_t node = cluster_number(c, place);
     struct node_view v = cluster_view(c, place);
     const struct protocol_status *s = &v.status;
     json_t *o = json_pack("{s:i, s:b, s:b, s:s, s:I, s:i, s:I, s:I, s:I, s:I}", "node", node, "up", v.up, "paused",
-                          v.paused, "role", role_word(c, &v), "term", (json_int_t)s->term, "leader", s->leader, "first",
-                          (json_int_t)s->first, "last", (json_int_t)s->last, "commit", (json_int_t)s->commit, "applied",
-                          (json_int_t)s->applied);
+                          v.paused, "role", role_word(c, &v, shards), "term", (json_int_t)s->term, "leader", s->leader,
+                          "first", (json_int_t)s->first, "last", (json_int_t)s->last, "commit", (json_int_t)s->commit,
+                          "applied", (json_int_t)s->applied);
     json_t *counts = json_pack("{s:I, s:I, s:I, s:I, s:I}", "sent", (json_int_t)v.counts.sent, "received",
                                (json_int_t)v.counts.received, "rejected", (json_int_t)v.counts.rejected, "persisted",
                                (json_int_t)v.counts.persisted, "bytes_sent", (json_int_t)v.counts.bytes_sent);
@@ -294,7 +298,7 @@ static json_t *node_value(struct cluster *c, uint16_t place) {
             json_array_append_new(suspects, json_integer(cluster_number(c, i)));
     json_object_set_new(o, "suspects", suspects);
     if (c->config.watch.health.on) json_object_set_new(o, "sample", sample_value(&v.sample));
-    json_object_set_new(o, "ready", json_boolean(is_ready(c, &v)));
+    json_object_set_new(o, "ready", json_boolean(is_ready(c, &v, shards)));
     add_busy(c, place, o);
     if (c->config.options.transport) {
         json_object_set_new(o, "pid", json_integer(v.pid));
@@ -349,8 +353,11 @@ static json_t *nodes_value(struct cluster *c) {
         places[at] = i;
         count++;
     }
+    struct shard_roles roles[FAULT_NODES_MAX + 1];
     json_t *nodes = json_array();
-    for (uint16_t i = 0; i < count; i++) json_array_append_new(nodes, node_value(c, places[i]));
+    cluster_shard_roles(c, roles);
+    for (uint16_t i = 0; i < count; i++)
+        json_array_append_new(nodes, node_value(c, places[i], c->config.shards.count ? &roles[places[i]] : NULL));
     return nodes;
 }
 

@@ -169,9 +169,17 @@ static void ended(void *runtime, struct host *h) {
 
 const struct life_means live_means = {ended, live_may_forget};
 
+/* With shards, the node must know the leader of each of its shards. */
+static bool knows_leaders(const struct live_node *n, const struct node_view *v) {
+    if (!n->host.config.shards.count) return v->status.leader;
+    for (uint16_t i = 0; i < n->host.instance_count; i++)
+        if (!n->shown->shards[n->host.instances[i].group].leader) return false;
+    return true;
+}
+
 static void meter(struct live_node *n, const struct node_view *v) {
     struct meters *m = &n->shown->meters;
-    bool leaderless = v->up && !v->status.leader;
+    bool leaderless = v->up && !knows_leaders(n, v);
     memcpy(m->drops, n->actor.drops, sizeof m->drops);
     m->drops[QRT_DROP_DISK] = v->counts.disk_dropped;
     m->slow_flushes = n->slow_flushes;

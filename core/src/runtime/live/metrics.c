@@ -39,6 +39,8 @@ struct seen { /* a copy of one node's published state */
     struct node_view view;
     struct runtime_counts counts;
     struct meters meters;
+    uint64_t groups; /* as in struct shown */
+    struct protocol_status shards[SHARDS_MAX + 1];
     int64_t now;
 };
 
@@ -58,12 +60,6 @@ static double number_suspects(const struct seen *s) {
 #define NUMBERS(X)                                                                                                     \
     X(paused, "gauge", "1 while the node is paused.", s->view.paused)                                                  \
     X(damaged, "gauge", "1 while the node fetches lost data from its peers.", *s->view.damage != 0)                    \
-    X(leader, "gauge", "1 while the node is the leader.", s->view.up && s->view.status.role == QRT_ROLE_LEADER)        \
-    X(known_leader, "gauge", "Number of the leader known to this node; 0: none.", s->view.status.leader)               \
-    X(term, "gauge", "Current term, epoch or ballot.", s->view.status.term)                                            \
-    X(last_index, "gauge", "Index of the last log entry.", s->view.status.last)                                        \
-    X(commit_index, "gauge", "Index up to which the log is committed.", s->view.status.commit)                         \
-    X(applied_index, "gauge", "Index up to which the state machine has applied.", s->view.status.applied)              \
     X(messages_sent_total, "counter", "Messages sent to nodes and clients.", s->view.counts.sent)                      \
     X(messages_received_total, "counter", "Messages received.", s->view.counts.received)                               \
     X(messages_rejected_total, "counter", "Messages received and rejected as forged, damaged or not for this node.",   \
@@ -110,6 +106,33 @@ static const struct number {
 #undef NUMBERS
 enum { NUMBER_COUNT = sizeof numbers / sizeof *numbers };
 
+/* Gauges of one replica. In a sharded cluster they have the label `shard`, and a node has one of each for each of its
+ * shards. */
+enum { GAUGES = 6 };
+static const char *const gauges[GAUGES][2] = {
+    {"leader", "1 while the node is the leader."},
+    {"known_leader", "Number of the leader known to this node; 0: none."},
+    {"term", "Current term, epoch or ballot."},
+    {"last_index", "Index of the last log entry."},
+    {"commit_index", "Index up to which the log is committed."},
+    {"applied_index", "Index up to which the state machine has applied."},
+};
+
+static uint64_t gauge_of(const struct protocol_status *s, size_t gauge) {
+    const uint64_t values[GAUGES] = {s->role == QRT_ROLE_LEADER, s->leader, s->term, s->last, s->commit, s->applied};
+    return values[gauge];
+}
+
+static void put_gauge(const struct seen *s, unsigned node, uint16_t shards, size_t gauge, struct buffer *out) {
+    if (!shards)
+        buffer_printf(out, "quorate_%s{node=\"%u\"} %" PRIu64 "\n", gauges[gauge][0], node,
+                      gauge_of(&s->view.status, gauge));
+    for (uint16_t group = 1; group <= shards; group++)
+        if (s->groups & shards_bit(group))
+            buffer_printf(out, "quorate_%s{node=\"%u\",shard=\"%u\"} %" PRIu64 "\n", gauges[gauge][0], node, group,
+                          s->view.up ? gauge_of(&s->shards[group], gauge) : 0);
+}
+
 /* The last node to report, excluding spares. */
 static uint16_t last_of(const struct metrics *m) {
     uint16_t there = live_there(m->live);
@@ -124,6 +147,8 @@ static void see(const struct metrics *m, struct seen *all, size_t count) {
         s->view = shown->view;
         s->counts = shown->counts;
         s->meters = shown->meters;
+        s->groups = shown->groups;
+        memcpy(s->shards, shown->shards, sizeof s->shards);
         pthread_mutex_unlock(&shown->mutex);
         s->view.refused = atomic_load(&m->live->net.refused);
         s->now = live_now(m->live);
@@ -144,6 +169,10 @@ static void put_page(const struct metrics *m, struct buffer *out) {
         for (const char *c = m->live->config.protocol->name; *c; c++)
             buffer_printf(out, *c == '"' || *c == '\\' ? "\\%c" : "%c", *c == '\n' ? ' ' : *c);
         buffer_printf(out, "\",version=\"%s\"} 1\n", version_text());
+    }
+    for (size_t n = 0; n < GAUGES; n++) {
+        buffer_printf(out, "# HELP quorate_%s %s\n# TYPE quorate_%s gauge\n", gauges[n][0], gauges[n][1], gauges[n][0]);
+        for (size_t i = 0; i < count; i++) put_gauge(&all[i], name_of(m, all, i), m->live->config.shards.count, n, out);
     }
     for (size_t n = 0; n < NUMBER_COUNT; n++) {
         buffer_printf(out, "# HELP quorate_%s %s\n# TYPE quorate_%s %s\n", numbers[n].name, numbers[n].help,
