@@ -70,7 +70,35 @@ static void test_appended(void **unused) {
     assert_int_equal(c.bad, 2);
 }
 
+/* A transaction that may have committed explains a stale read of its writes, and of nothing else. */
+static void test_written_by_a_transaction(void **unused) {
+    static const struct {
+        enum history_outcome outcome;
+        const char *read;
+        bool explained;
+    } cases[] = {{HISTORY_OK, "a", true},      {HISTORY_UNKNOWN, "a", true},     {HISTORY_FAILED, "a", false},
+                 {HISTORY_OK, "other", false}, {HISTORY_OK, "only read", false}, {HISTORY_OK, "1 2 ", true},
+                 {HISTORY_OK, "1 3 ", false}};
+    struct bytes actions =
+        bytes_text("[[:r \"x\" \"only read\"] [:w \"y\" \"other\"] [:w \"x\" \"a\"] [:append \"x\" \"2\"]]");
+    struct history_operation read = {.function = HISTORY_GET, .flags = HISTORY_STALE, .key = bytes_text("x")};
+    (void)unused;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct history h;
+        struct committed c;
+        history_init(&h);
+        history_invoke(&h, &(struct history_operation){.function = HISTORY_TRANSACTION, .value = actions});
+        history_return(&h, 0, cases[i].outcome, QRT_OK, actions, 1);
+        history_return(&h, history_invoke(&h, &read), HISTORY_OK, QRT_OK, bytes_text(cases[i].read), 2);
+        committed_judge(&h, &c);
+        assert_int_equal(c.reads, 1);
+        assert_int_equal(c.bad == SIZE_MAX, cases[i].explained);
+        history_free(&h);
+    }
+}
+
 int main(void) {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_once_committed), cmocka_unit_test(test_appended)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_once_committed), cmocka_unit_test(test_appended),
+                                       cmocka_unit_test(test_written_by_a_transaction)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

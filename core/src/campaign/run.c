@@ -408,6 +408,16 @@ static void in_drain(struct runner *r) {
              (unsigned long long)n.undecided);
 }
 
+static void judge_stale_reads(struct runner *r) {
+    const struct history *h = cluster_history(r->cluster);
+    struct committed stale;
+    committed_judge(h, &stale);
+    bool wrong = stale.bad < h->count;
+    if (stale.reads)
+        judge(r, READ_COMMITTED, wrong ? VERDICT_VIOLATED : VERDICT_OK, wrong ? h->operations[stale.bad].return_ns : 0,
+              stale.text, (struct evidence){stale.reads, READ_COMMITTED_UNIT});
+}
+
 static void judge_history(struct runner *r) {
     const struct history *h = cluster_history(r->cluster);
     enum linear_model model =
@@ -418,12 +428,7 @@ static void judge_history(struct runner *r) {
     const struct linear_result *v = linear_result(l);
     int64_t time = v->verdict == VERDICT_VIOLATED && v->bad < h->count ? h->operations[v->bad].return_ns : 0;
     judge(r, "linearizability", v->verdict, time, v->explanation, history_evidence(h, v->verdict));
-    struct committed stale;
-    committed_judge(h, &stale);
-    bool wrong = stale.bad < h->count;
-    if (stale.reads)
-        judge(r, READ_COMMITTED, wrong ? VERDICT_VIOLATED : VERDICT_OK, wrong ? h->operations[stale.bad].return_ns : 0,
-              stale.text, (struct evidence){stale.reads, READ_COMMITTED_UNIT});
+    judge_stale_reads(r);
     for (size_t i = 0; i < h->count; i++)
         if (command_is_read(h->operations[i].function) && h->operations[i].outcome == HISTORY_OK)
             coverage_see(&r->coverage, COVERAGE_READ_SERVED);
@@ -448,6 +453,7 @@ static void judge_transactions(struct runner *r) {
               bad ? cluster_history(r->cluster)->operations[all[i].operation].return_ns : 0, all[i].text,
               all[i].evidence);
     }
+    judge_stale_reads(r);
 }
 
 /* Notes whether a user's protocol did any work, and which kinds of events it had. */

@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "check/linear/linear.h"
+#include "history/edn.h"
 
 #define NONE SIZE_MAX
 
@@ -29,6 +30,32 @@ static bool may_write(const struct history_operation *op) {
     return !refused && op->function != HISTORY_GET && op->function != HISTORY_READ && op->function != HISTORY_SCAN;
 }
 
+/* Adds each write of a transaction to `to`, as an operation that began when the transaction did. */
+static void add_writes(struct history *to, const struct history_operation *transaction) {
+    struct edn_reader r = history_actions(transaction->value);
+    struct edn_form action[3];
+    struct buffer key = {0}, value = {0}, element = {0};
+    while (history_action_next(&r, action)) {
+        struct history_operation op = {.function = edn_is(&action[0], ":w") ? HISTORY_PUT : HISTORY_APPEND};
+        if (op.function != HISTORY_PUT && !edn_is(&action[0], ":append")) continue;
+        buffer_clear(&key);
+        buffer_clear(&value);
+        if (edn_decode(&r, &action[1], &key, &op.key, NULL) || edn_decode(&r, &action[2], &value, &op.value, NULL))
+            continue;
+        if (op.function == HISTORY_APPEND) { /* a list is stored with a space after each element */
+            buffer_clear(&element);
+            buffer_append(&element, op.value.data, op.value.size);
+            buffer_append(&element, " ", 1);
+            op.value = bytes_of(element.data, element.size);
+        }
+        size_t number = history_invoke(to, &op);
+        to->operations[number].invoke_order = transaction->invoke_order;
+    }
+    buffer_free(&key);
+    buffer_free(&value);
+    buffer_free(&element);
+}
+
 static uint64_t place_of(struct bytes key, struct bytes value) {
     return hash_bytes(value.data, value.size, hash_bytes(key.data, key.size, 0));
 }
@@ -41,12 +68,17 @@ static struct writers index_writers(const struct history *h) {
     memset(w.heads, 0xff, (w.mask + 1) * sizeof *w.heads);
     for (size_t i = h->count; i-- > 0;) { /* the chain's first was invoked first */
         const struct history_operation *op = &h->operations[i];
-        if (!may_write(op)) continue;
+        if (!may_write(op) || op->function == HISTORY_TRANSACTION) continue;
         size_t *head = &w.heads[place_of(op->key, joins(op) ? (struct bytes){0} : op->value) & w.mask];
         w.next[i] = *head;
         *head = i;
     }
     return w;
+}
+
+static void writers_free(struct writers *w) {
+    free(w->heads);
+    free(w->next);
 }
 
 /* A value that is kept as its length and hash has no end that could be compared. */
@@ -84,10 +116,18 @@ void committed_judge(const struct history *h, struct committed *c) {
     *c = (struct committed){.bad = NONE};
     for (size_t i = 0; i < h->count; i++) c->reads += is_stale_answer(&h->operations[i]);
     if (!c->reads) return;
-    struct writers w = index_writers(h);
-    for (size_t i = 0; i < h->count && c->bad == NONE; i++)
-        if (is_stale_answer(&h->operations[i]) && !is_explained(h, &w, &h->operations[i])) c->bad = i;
+    struct history inside; /* the writes of transactions */
+    history_init(&inside);
+    for (size_t i = 0; i < h->count; i++)
+        if (h->operations[i].function == HISTORY_TRANSACTION && may_write(&h->operations[i]))
+            add_writes(&inside, &h->operations[i]);
+    struct writers w = index_writers(h), of_transactions = index_writers(&inside);
+    for (size_t i = 0; i < h->count && c->bad == NONE; i++) {
+        const struct history_operation *op = &h->operations[i];
+        if (is_stale_answer(op) && !is_explained(h, &w, op) && !is_explained(&inside, &of_transactions, op)) c->bad = i;
+    }
     if (c->bad != NONE) say(h, c->bad, c);
-    free(w.heads);
-    free(w.next);
+    writers_free(&w);
+    writers_free(&of_transactions);
+    history_free(&inside);
 }

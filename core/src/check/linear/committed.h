@@ -1,5 +1,5 @@
 /* Checks stale reads. They promise no order, only a value that the key once had. A history refutes that if no client
- * had written the value by then, or if all its writers certainly failed. */
+ * had written the value by then, or if all its writers certainly failed. Transactions count as writers. */
 #pragma once
 
 #include "check/verdict.h"

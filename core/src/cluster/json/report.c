@@ -222,8 +222,10 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     const struct property *p = c->checkers ? checkers_properties(c->checkers, &count) : NULL;
     add_properties(c, list, p, count);
     if (linear && h->count) add_linearizability(c, list, h, linear);
-    if (linear) add_committed(c, list, h);
-    if (!linear && cluster_transacted(c)) add_isolation(c, list, h);
+    bool transacted = !linear && cluster_transacted(c);
+    bool inherited = c->class->inherited && c->class->inherited(c->runtime); /* then values may have no writer */
+    if (transacted) add_isolation(c, list, h);
+    if (linear || (transacted && !inherited)) add_committed(c, list, h);
     add_properties(c, list, c->judged, c->judged_count);
     bool judged = json_array_size(list) > 0;
     if (!judged) c->verdict = VERDICT_UNKNOWN;

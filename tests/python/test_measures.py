@@ -1,0 +1,67 @@
+"""Figures count pending operations as pending, and know every shard."""
+
+from __future__ import annotations
+
+import pytest
+import quorate as q
+
+
+def test_operations_under_way_are_pending_and_cost_no_availability():
+    with q.Cluster("raft") as c:
+        c.wait_leader()
+        c.load(clients=8, operations=0, wait=False)
+        c.run(0.1)
+        load, measures, result = c.stop_load(), c.measures(), c.check()
+        assert (load.pending, load.unknown, load.ok) == (8, 0, load.operations - 8)
+        assert (measures["pending"], measures["unknown"], measures["availability"]) == (8, 0, 1)
+        assert (result.history["pending"], result.history["unknown"]) == (8, 0)
+        assert result.availability["operations"] == 1
+        assert "0 unknown, 8 pending" in str(load) and "0 unknown, 8 pending" in str(result)
+        c.run_until("idle")
+        assert c.load_report().ok == load.operations and "pending" not in str(c.load_report())
+
+
+def test_operations_that_time_out_still_cost_availability():
+    with q.Cluster("raft") as c:
+        c.load(clients=1, operations=30)
+        c.crash("all")
+        c.load(clients=1, operations=10, timeout=0.1)
+        assert (c.measures()["availability"], c.measures()["pending"]) == (0.75, 0)
+
+
+def test_a_sweep_without_faults_is_always_available():
+    rows = q.sweep("raft", seeds=1, time=0.5, workload={"clients": 4}, measure=["availability", "pending"])
+    assert (rows["availability"][0], rows["pending"][0]) == (1, 4)
+
+
+@pytest.mark.parametrize("shard", [1, 2])
+def test_leaderless_is_the_time_in_which_any_shard_has_no_leader(shard):
+    with q.Cluster("raft", nodes=6, shards=2) as c:
+        c.wait_leader()
+        begun = c.now
+        assert c.measures()["leaderless"] == c.measures()["first_leader"] == pytest.approx(begun)
+        for node in c.status().shards[shard - 1]["nodes"]:
+            c.crash(node)
+        c.run(2)
+        assert c.measures()["leaderless"] == pytest.approx(begun + 2)
+
+
+def test_a_node_that_follows_in_one_shard_still_leads_another():
+    with q.Cluster("raft", nodes=3, shards=3) as c:
+        c.wait_leader()
+        begun = c.now
+        c.run(2)
+        status = c.status()
+        assert {shard["leader"] for shard in status.shards} == {1, 2, 3}
+        assert [(node.role, node.ready) for node in status.nodes] == [("leader", True)] * 3
+        assert c.measures()["leaderless"] == pytest.approx(begun)
+
+
+def test_stale_reads_are_judged_beside_transactions_and_may_see_their_writes():
+    with q.Cluster("raft", nodes=6, shards=2) as c:
+        client = c.client()
+        client.transact(lambda t: t.__setitem__("a", 'one "1"'))
+        c.run(1)
+        assert client.get("a", read="stale") == 'one "1"'
+        verdicts = c.check().verdicts
+        assert verdicts["read-committed"] == verdicts["strict-serializability"] == "ok"
