@@ -427,6 +427,63 @@ bool versioned_counts_of(const struct checkers *checkers, struct versioned_count
     return true;
 }
 
+/* ---- deleted values that return ---- */
+
+struct deleted { /* a request, one of whose writes was deleted */
+    uint64_t name;
+    uint32_t by; /* the first such deletion */
+    bool returned;
+};
+
+/* By write: the acknowledged deletion that removed it, or removed a write that had replaced it; 0: no such deletion. */
+static uint32_t *find_deletions(const struct versioned *c) {
+    uint32_t *by = mem_zero(c->writes.count + 1, sizeof *by);
+    for (uint32_t i = (uint32_t)c->writes.count; i; i--) {
+        const struct write *w = item_at(&c->writes, i), *next = item_at(&c->writes, w->replacer);
+        if (next && !w->deletes) by[i] = next->deletes && next->acknowledged ? w->replacer : by[w->replacer];
+    }
+    return by;
+}
+
+static bool has_outlived(const struct versioned *c, const struct write *w, uint32_t deletion) {
+    if (w->discarded) return w->made > ((const struct write *)item_at(&c->writes, deletion))->made;
+    return !w->replacer || w->replacer > deletion;
+}
+
+/* All replicas of its key agree, and hold the write. */
+static bool has_prevailed(const struct versioned *c, const struct write *w) {
+    const struct key *k = item_at(&c->keys, table_find(&c->keys, hash_fold(0, w->key)));
+    return (w->holders.words[0] | w->holders.words[1]) && !k->differs;
+}
+
+uint64_t versioned_returned(const struct checkers *checkers, const struct versioned_write *stored, size_t count) {
+    const struct versioned *c = checkers_state(checkers, &versioned_checker);
+    if (!c) return 0;
+    struct table requests = {.size = sizeof(struct deleted)};
+    uint32_t *by = find_deletions(c);
+    uint64_t *request = mem_zero(c->writes.count + 1, sizeof *request), returned = 0;
+    for (size_t i = 0; i < count; i++)
+        request[table_find(&c->writes, hash_fold(stored[i].key, stored[i].id))] = stored[i].request;
+    for (uint32_t i = 1; i <= c->writes.count; i++) {
+        const struct write *w = item_at(&c->writes, i);
+        if (w->acknowledged) request[i] = w->request;
+        if (!by[i] || !request[i]) continue;
+        struct deleted *d = item_of(&requests, request[i]);
+        if (!d->by || by[i] < d->by) d->by = by[i];
+    }
+    for (uint32_t i = 1; i <= c->writes.count; i++) {
+        const struct write *w = item_at(&c->writes, i);
+        struct deleted *d = item_at(&requests, table_find(&requests, request[i]));
+        if (!d || d->returned) continue;
+        d->returned = has_outlived(c, w, d->by) || (by[i] && has_prevailed(c, w));
+        returned += d->returned;
+    }
+    table_free(&requests);
+    free(request);
+    free(by);
+    return returned;
+}
+
 const struct checker versioned_checker = {
     .name = "versioned",
     .kinds = KIND(START) | KIND(VERSION),

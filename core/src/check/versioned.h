@@ -16,5 +16,14 @@ struct versioned_counts {
     uint64_t hints, tombstones; /* copies, over all nodes */
 };
 
+struct versioned_write { /* a write that a node stores now, named as in events */
+    uint64_t key, id, request;
+};
+
+/* Counts the requests whose value outlived an acknowledged deletion in a way that the store allows: the request was
+ * written twice and the deletion knew only one write, or the deletion was lost with its disks. Events name the request
+ * of acknowledged writes only; `stored` names the requests of others. */
+uint64_t versioned_returned(const struct checkers *c, const struct versioned_write *stored, size_t count);
+
 /* False when the checker of a versioned store is not active. */
 bool versioned_counts_of(const struct checkers *c, struct versioned_counts *counts);

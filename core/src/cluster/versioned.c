@@ -3,6 +3,7 @@
 #include "check/versioned.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
+#include "node/holdings.h"
 #include "protocol/version_request.h"
 #include "protocol/version_set.h"
 
@@ -60,6 +61,27 @@ qrt_status versioned_load(const struct cluster *c, struct workload *w, struct er
     return QRT_OK;
 }
 
+static uint64_t count_returned(const struct cluster *c) {
+    struct versioned_write *all = NULL;
+    size_t count = 0, capacity = 0;
+    for (uint16_t node = 1; node <= c->config.options.nodes; node++) {
+        struct buffer answer = {0};
+        struct stored_write w;
+        struct node_view v = cluster_view(c, node);
+        if (!v.up || (v.paused && c->config.options.transport)) continue; /* a stopped process cannot answer */
+        (void)!c->class->holds(c->runtime, node, bytes_of(&(uint8_t){HOLD_WRITES}, 1), &answer);
+        for (size_t at = 0; at + sizeof w <= answer.size; at += sizeof w) {
+            memcpy(&w, answer.data + at, sizeof w);
+            all = mem_grow(all, &capacity, count + 1, sizeof *all);
+            all[count++] = (struct versioned_write){w.key, w.id, w.request};
+        }
+        buffer_free(&answer);
+    }
+    uint64_t returned = versioned_returned(c->checkers, all, count);
+    free(all);
+    return returned;
+}
+
 /* Replicas that differ now may agree later, which is no verdict. */
 void versioned_report(const struct cluster *c, json_t *report) {
     struct versioned_counts n;
@@ -69,6 +91,7 @@ void versioned_report(const struct cluster *c, json_t *report) {
                                   "discarded", (json_int_t)n.discarded, "lost", (json_int_t)n.lost, "differing",
                                   (json_int_t)n.differing, "hints", (json_int_t)n.hints, "tombstones",
                                   (json_int_t)n.tombstones));
+    json_object_set_new(json_object_get(report, "writes"), "returned", json_integer((json_int_t)count_returned(c)));
     if (n.differing) return;
     json_t *convergence =
         json_pack("{s:s, s:s, s:s, s:s, s:n, s:n, s:i}", "name", CONVERGENCE, "says", CONVERGENCE_SAYS, "verdict",

@@ -105,6 +105,10 @@ qrt_status host_holds(const struct host *h, struct bytes question, struct buffer
     case HOLD_VALUE: return tell_value(i, rest, answer);
     case HOLD_SHARD: return tell_shard(h, rest, answer);
     case HOLD_SLOT: return tell_slot(h, rest);
+    case HOLD_WRITES:
+        if (!i->protocol->store) return QRT_EUNSUPPORTED;
+        i->protocol->store->writes(i->state, answer);
+        return QRT_OK;
     case HOLD_STATE:
         if (!i->protocol->user) return QRT_EUNSUPPORTED;
         return i->protocol->user->save(i->state, answer) ? QRT_OK : QRT_ESCRIPT;

@@ -450,6 +450,24 @@ struct protocol_user {
     struct node_list byzantine; /* Byzantine nodes, which checkers do not judge */
 };
 
+#define KEY_REPLICAS_MAX 16
+struct key_quorums { /* which nodes a request to a versioned store needs */
+    uint16_t replicas[KEY_REPLICAS_MAX], copies;
+    uint16_t needed; /* its read or write quorum */
+    bool sloppy;     /* other nodes may take the place of replicas */
+    bool hints;      /* other nodes may hold writes of the key */
+};
+
+struct stored_write { /* a sibling that a node stores, named as in base/version_events.h */
+    uint64_t key, id, request;
+};
+
+/* Needed for a versioned store: explains requests that fail, and values that return. */
+struct protocol_store {
+    void (*quorums)(const void *options, uint16_t nodes, struct bytes request, struct key_quorums *out);
+    void (*writes)(const void *state, struct buffer *out); /* appends a struct stored_write for each sibling */
+};
+
 struct protocol {
     const char *name, *summary;
     /* The checkers whose properties it always promises, by name, separated by spaces. NULL: all checkers run. */
@@ -483,6 +501,7 @@ struct protocol {
     const struct protocol_pictures *pictures;
     const struct protocol_untimed *untimed;
     const struct protocol_user *user;
+    const struct protocol_store *store;
 };
 
 static inline const struct bug *protocol_bugs(const struct protocol *p) {

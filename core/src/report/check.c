@@ -78,6 +78,11 @@ static void write_figures(struct sheet *s, const json_t *r) {
     if (json_object_size(w))
         sheet_line(s, "%lld acknowledged writes: %lld discarded by merge=last, %lld lost with all their disks",
                    whole_at(w, "acknowledged"), whole_at(w, "discarded"), whole_at(w, "lost"));
+    if (whole_at(w, "returned"))
+        sheet_line(s,
+                   "a deleted value returned (writes: %lld); the store allows that if a resent write is stored twice, "
+                   "or a deletion is lost with its disks",
+                   whole_at(w, "returned"));
     if (whole_at(w, "differing"))
         sheet_line(s, "not converged yet; keys whose replicas differ: %lld; hints: %lld", whole_at(w, "differing"),
                    whole_at(w, "hints"));

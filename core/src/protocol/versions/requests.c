@@ -16,8 +16,7 @@
 
 #define PROPOSAL_KEY "proposal"
 
-/* Parses a request. Any other proposal replaces the values of the key PROPOSAL_KEY. */
-static struct version_request asked_of(struct bytes data, bool *proposed) {
+struct version_request asked_of(struct bytes data, bool *proposed) {
     struct version_request q;
     bool other = !version_request_read(data, &q);
     if (proposed) *proposed = other;

@@ -294,6 +294,36 @@ static bool versions_grows(const struct message *m) {
     return m->kind == WIRE_VERSIONS_COPY || m->kind == WIRE_VERSIONS_FORWARD;
 }
 
+static void versions_quorums(const void *options, uint16_t nodes, struct bytes request, struct key_quorums *out) {
+    struct versions *v = mem_zero(1, sizeof *v);
+    const struct versions_options *o = options;
+    struct version_request q = asked_of(request, NULL);
+    v->options = *o;
+    for (; v->members.count < nodes; v->members.count++) v->members.ids[v->members.count] = v->members.count + 1;
+    make_ring(v);
+    struct place p = place_of(v, q.key);
+    *out = (struct key_quorums){.copies = (uint16_t)o->copies,
+                                .needed = (uint16_t)(q.operation == VERSION_GET ? o->read_quorum : o->write_quorum),
+                                .sloppy = o->sloppy,
+                                .hints = o->sloppy || !o->forward};
+    for (uint16_t i = 0; i < out->copies; i++) out->replicas[i] = v->members.ids[p.replicas[i]];
+    ring_free(&v->ring);
+    free(v);
+}
+
+static void versions_writes(const void *state, struct buffer *out) {
+    const struct versions *v = state;
+    struct tree_cursor cursor;
+    struct bytes name, value;
+    struct sibling s;
+    tree_seek(&v->copies, (struct bytes){0}, &cursor);
+    while (tree_next(&cursor, &name, &value)) {
+        uint64_t key = ring_hash_text(&v->ring, key_of_name(name)) >> 16;
+        for (struct reader r = version_siblings(copy_in(value).set); version_next_sibling(&r, &s);)
+            buffer_append(out, &(struct stored_write){key, write_id(&s), s.origin}, sizeof(struct stored_write));
+    }
+}
+
 /* clang-format off */
 #define OPTION(name, type, low, high, standard, choices, help) \
     {#name, type, offsetof(struct versions_options, name), low, high, standard, choices, help}
@@ -387,4 +417,5 @@ const struct protocol protocol_versions = {
     .deployment = &(const struct protocol_deployment){.agreed = "copies merge sloppy forward", .grows = versions_grows},
     .campaign = &campaign,
     .pictures = &(const struct protocol_pictures){.words = words},
+    .store = &(const struct protocol_store){versions_quorums, versions_writes},
 };

@@ -23,7 +23,7 @@
 #include "protocol/version_request.h"
 #include "protocol/version_set.h"
 
-#define COPIES_MAX 16
+#define COPIES_MAX KEY_REPLICAS_MAX
 #define SIBLINGS_MAX 256             /* a write that would make more is refused */
 #define SET_WRITE_MAX (128u * 1024u) /* bytes; a write that would exceed this is refused */
 #define SET_MAX (960u * 1024u)       /* what writes at several nodes may add up to: it fits a frame */
@@ -195,7 +195,9 @@ void requests_stored(struct versions *v, uint64_t request, uint32_t slot);
 void requests_durable(struct versions *v);
 void requests_tick(struct versions *v);
 void requests_resend(struct versions *v, uint32_t slot); /* the writes that this node has not answered */
-void requests_reread(struct versions *v);                /* restarts the pending reads */
+/* Parses a request. Any other proposal replaces the values of one fixed key; *proposed says so, and may be NULL. */
+struct version_request asked_of(struct bytes data, bool *proposed);
+void requests_reread(struct versions *v); /* restarts the pending reads */
 bool requests_write(const struct versions *v, struct bytes key);
 
 /* answer.c: into v->text. */
