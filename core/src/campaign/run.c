@@ -322,6 +322,24 @@ static bool only_learners_lag(struct runner *r) {
     return r->cluster->config.shards.change;
 }
 
+/* The run has healed the network and has stopped some nodes itself, so neither is the cause. */
+static void say_stuck(struct runner *r) {
+    struct cluster *c = r->cluster;
+    char *out = r->result.text;
+    size_t size = sizeof r->result.text;
+    unsigned running = 0;
+    if (cluster_hindered(c, out, size)) return;
+    for (uint16_t i = 1; i <= r->result.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        running += v.up && !v.paused;
+    }
+    const char *what = c->config.shards.count ? "a shard's leader committed nothing"
+                       : r->reader            ? "no node answered a read"
+                                              : "no node answered a proposal";
+    text_format(out, size, "%s within %.4g s, although all faults were healed and %u of %u nodes ran", what,
+                (double)(r->spec.patience * r->spec.election_timeout) / 1e9, running, r->result.nodes);
+}
+
 static void in_progress(struct runner *r) {
     qrt_result result;
     struct error e;
@@ -339,7 +357,7 @@ static void in_progress(struct runner *r) {
     if (now_of(r) >= r->probe_deadline) {
         if (!only_learners_lag(r)) {
             r->result.verdict = RUN_STUCK;
-            cluster_no_leader(r->cluster, r->result.text, sizeof r->result.text);
+            say_stuck(r);
         }
         begin_drain(r);
     } else if (s == QRT_OK && result.status != QRT_ENOLEADER && !probe_is_pending(r, &result)) { /* propose again */

@@ -276,25 +276,48 @@ static void say_leader_missing(struct cluster *c, char *out, size_t size) {
         snprintf(out, size, "no leader: %s needs none; %s", c->config.protocol->name, why);
 }
 
+/* Of a cluster without shards: the first node that is up and has not applied that much, if another node has. */
+static bool say_lagging(struct cluster *c, uint64_t applied, char *out, size_t size) {
+    uint16_t lags = 0;
+    bool reached = false;
+    for (uint16_t i = 1; i <= c->config.options.nodes - protocol_overseers(c->config.protocol); i++) {
+        struct node_view v = cluster_view(c, i);
+        if (v.up && v.status.applied >= applied) reached = true;
+        if (v.up && v.status.applied < applied && !lags) lags = i;
+    }
+    if (c->config.shards.count || !lags || !reached) return false;
+    struct node_view v = cluster_view(c, lags);
+    return text_format(out, size, "n%u%s has applied only %llu", v.node, v.paused ? " is paused, and" : "",
+                       (unsigned long long)v.status.applied);
+}
+
 static void describe_timeout(struct cluster *c, const struct condition *condition, const char *text, struct error *e) {
     char why[ERROR_TEXT_MAX - 128];
+    bool led = cluster_is_led(c, why, sizeof why);
     if (condition->kind == CONDITION_VIOLATED) {
         size_t all;
         checkers_properties(c->checkers, &all);
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: %zu of %zu properties are violated", text,
                   checkers_violations(c->checkers), all);
-    } else if (condition->kind == CONDITION_LEADER) {
+    } else if (condition->kind == CONDITION_LEADER && led && condition->except) {
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: n%u still leads", text,
+                  cluster_number(c, condition->except));
+    } else if (condition->kind == CONDITION_LEADER && !led) {
         say_leader_missing(c, why, sizeof why);
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s", text, why);
-    } else if (condition->kind == CONDITION_REPLICATED && cluster_is_led(c, why, sizeof why)) {
+    } else if (condition->kind == CONDITION_REPLICATED && led) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: a voter is down, or a replica is still being built",
                   text);
-    } else if (condition->kind == CONDITION_REPLICATED || !c->class->leader(c->runtime)) {
-        cluster_no_leader(c, why, sizeof why);
+    } else if (!led) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s%s", text, cluster_missing(c), why);
-    } else if (condition->kind == CONDITION_SETTLED) {
-        error_set(e, QRT_ETIMEOUT, "the change was not committed in time, although n%u leads; it may still happen",
-                  cluster_leading(c));
+    } else if (condition->kind == CONDITION_SETTLED && !c->config.shards.count) {
+        error_set(e, QRT_ETIMEOUT, "the change was not committed in time, although n%u leads; it may still happen%s",
+                  cluster_leading(c), cluster_cause(c, 0, (struct bytes){0}, why, sizeof why));
+    } else if (cluster_hindered(c, why, sizeof why) ||
+               (condition->kind == CONDITION_APPLIED && say_lagging(c, condition->value, why, sizeof why))) {
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s", text, why);
+    } else if (c->config.shards.count) {
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time, although every shard has a leader", text);
     } else {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time, although n%u leads", text, cluster_leading(c));
     }

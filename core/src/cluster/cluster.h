@@ -25,7 +25,7 @@ struct proposal {      /* a ticket of the cluster: a proposal on its way to a le
     uint64_t inner;    /* the runtime's ticket; 0: not yet at any node */
     uint16_t node;     /* the requested node; 0: the leader */
     size_t told;       /* 1 + bytes of the proposal and its answer, once its result was returned; 0: not yet */
-    struct blob *data; /* operations have none */
+    struct blob *data; /* of operations: only for a versioned store, without the value */
     int64_t made;
     int64_t tried; /* when it was last handed to a node; a node that refuses at once is not asked twice at one time */
     int64_t pause; /* not retried before this time: it met a full disk */
@@ -133,6 +133,12 @@ const char *cluster_missing(const struct cluster *c);
 bool cluster_no_leader(struct cluster *c, char *out, size_t size);
 /* Whether every group has a leader. If not, `why` has the reason. */
 bool cluster_is_led(struct cluster *c, char *why, size_t size);
+/* Says what is known to keep writes from committing: a group has no leader, or its leader no quorum. False: nothing. */
+bool cluster_hindered(struct cluster *c, char *out, size_t size);
+/* The same for one request, as the end of a message: "; no leader: ...", or "". client: its id, or a node's for a
+ * proposal. request: needed only for a versioned store. */
+const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes request, char *out, size_t size);
+size_t nodes_text(const uint16_t *nodes, uint16_t count, char *out, size_t size); /* "n1, n2 and n4" */
 /* Says which disks are full; false: no disk is full. */
 bool cluster_full(struct cluster *c, char *out, size_t size);
 /* Whether the leader and a quorum have room for a write, even if some disks are full. */
@@ -158,9 +164,8 @@ qrt_status cluster_transfer(struct cluster *c, uint16_t to, int64_t until, int64
 qrt_status cluster_checkpoint(struct cluster *c, int64_t until, int64_t slice_ns, uint64_t *index, struct error *e);
 /* shards.c: spreads the data as the options want it. */
 qrt_status cluster_spread(struct cluster *c, struct error *e);
-/* Whether each shard has a leader; why the first without one has none: "shard 2, on n4, n5 and n6: 1 of 3 nodes are
- * up, 2 are needed". */
-bool cluster_shards_led(struct cluster *c, char *out, size_t size);
+/* Writes the current voters of a shard, or of group 0 in a cluster with spares, and returns their number. */
+uint16_t cluster_voters(const struct cluster *c, uint16_t group, const struct cluster_seen *seen, uint16_t *nodes);
 struct shard_roles {      /* of one node, over all its shards */
     bool leads, recovers; /* at least one shard */
     bool lacks_leader;    /* it knows no leader in at least one shard */

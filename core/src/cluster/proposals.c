@@ -215,13 +215,11 @@ static void say_unsent(struct cluster *c, const struct ticket *t, struct error *
 }
 
 /* Explains an operation that no node took, a read without an answer, or an operation that a node declined. */
-static void say_not_executed(struct cluster *c, const struct ticket *t, struct error *e) {
-    char why[ERROR_TEXT_MAX - 256] = "";
-    char full[ERROR_TEXT_MAX / 2];
-    bool headless = !c->config.protocol->leaderless && !cluster_is_led(c, why, sizeof why);
-    error_set(e, t->status, "the operation of client %u was not executed%s%s%s", t->node - QRT_CLIENT,
-              headless ? "; no leader: " : ": no node answered in time, or a node refused", headless ? why : "",
-              cluster_full_too(c, full, sizeof full));
+static void say_not_executed(struct cluster *c, const struct proposal *p, const struct ticket *t, struct error *e) {
+    char why[ERROR_TEXT_MAX - 128], full[ERROR_TEXT_MAX / 2];
+    const char *cause = cluster_cause(c, t->node, blob_bytes(p->data), why, sizeof why);
+    error_set(e, t->status, "the operation of client %u was not executed%s%s", t->node - QRT_CLIENT,
+              *cause ? cause : ": no node answered in time, or a node refused", cluster_full_too(c, full, sizeof full));
 }
 
 static void say_full(struct cluster *c, const struct ticket *t, struct error *e) {
@@ -229,13 +227,13 @@ static void say_full(struct cluster *c, const struct ticket *t, struct error *e)
     if (cluster_full(c, full, sizeof full)) error_set(e, t->status, "n%u refused: %s", t->node, full);
 }
 
-/* Appends to the error of an unanswered operation: a shard without a leader, and full disks. */
-static void say_full_too(struct cluster *c, struct error *e) {
-    char full[ERROR_TEXT_MAX / 2];
+/* Appends to the error of an unknown outcome what is known of its cause, and full disks. */
+static void say_cause(struct cluster *c, const struct proposal *p, const struct ticket *t, struct error *e) {
+    char why[ERROR_TEXT_MAX - 128], full[ERROR_TEXT_MAX / 2];
     size_t length = strlen(e->text);
-    if (c->config.shards.count && !cluster_shards_led(c, full, sizeof full))
-        length += text_format(e->text + length, sizeof e->text - length, "; no leader: %s", full);
-    snprintf(e->text + length, sizeof e->text - length, "%s", cluster_full_too(c, full, sizeof full));
+    text_format(e->text + length, sizeof e->text - length, "%s%s",
+                t->expired ? "" : cluster_cause(c, t->node, blob_bytes(p->data), why, sizeof why),
+                cluster_full_too(c, full, sizeof full));
 }
 
 /* Appends why the node that took the proposal is down, such as an error in the user's code. */
@@ -282,9 +280,9 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     *result = (qrt_result){t.status, who, t.leader, t.term, t.index, latency, data.data, data.size};
     say_result(&t, c->config.protocol, e);
     if (t.status == QRT_EFULL && !t.leader) say_full(c, &t, e);
-    if (t.status == QRT_EUNKNOWN && t.node > QRT_CLIENT && e) say_full_too(c, e);
+    if (t.status == QRT_EUNKNOWN && (t.node > QRT_CLIENT || c->config.protocol->versioned) && e) say_cause(c, p, &t, e);
     if (t.status == QRT_EUNKNOWN && t.node < QRT_CLIENT && e) say_why_down(c, &t, e);
-    if (t.status == QRT_EFAILED && t.node > QRT_CLIENT) say_not_executed(c, &t, e);
+    if (t.status == QRT_EFAILED && t.node > QRT_CLIENT) say_not_executed(c, p, &t, e);
     if (t.status == QRT_EINVAL && t.node > QRT_CLIENT)
         error_set(e, t.status, "machine=%s refuses this: it has no such operation, or does not accept this value",
                   c->config.machine->name);
@@ -313,21 +311,25 @@ static void end_unproposed(struct cluster *c, const struct proposal *p, qrt_resu
 static void end_unanswered(struct cluster *c, const struct proposal *p, qrt_result *result, struct error *e) {
     struct ticket t = {0};
     struct bytes data;
-    char why[ERROR_TEXT_MAX / 2] = "", full[ERROR_TEXT_MAX / 2 - 64];
-    uint16_t leader = c->class->leader(c->runtime);
+    char why[ERROR_TEXT_MAX - 128] = "", full[ERROR_TEXT_MAX / 2 - 64];
     c->class->ticket(c->runtime, p->inner, &t, &data);
     *result = (qrt_result){.status = QRT_EUNKNOWN, .node = t.node, .latency_ns = cluster_now(c) - p->made};
-    if (!leader) cluster_no_leader(c, why, sizeof why);
-    const char *and = leader ? "" : "; ", *none = leader ? "" : cluster_missing(c),
-               *room = cluster_full_too(c, full, sizeof full);
+    const char *cause = cluster_cause(c, t.node, blob_bytes(p->data), why, sizeof why);
+    const char *room = cluster_full_too(c, full, sizeof full);
+    if (!*cause && !c->config.shards.count &&
+        !c->class->leader(c->runtime)) { /* it needs no leader: says which nodes run */
+        size_t at = text_format(why, sizeof why, "; %s", cluster_missing(c));
+        cluster_no_leader(c, why + at, sizeof why - at);
+        cause = why;
+    }
     const char *when = c->closing ? "before the cluster was closed" : "in time";
     if (t.node > QRT_CLIENT)
-        error_set(e, QRT_EUNKNOWN, "client %u was not answered %s; the operation may still be executed%s%s%s%s",
-                  t.node - QRT_CLIENT, when, and, none, why, room);
+        error_set(e, QRT_EUNKNOWN, "client %u was not answered %s; the operation may still be executed%s%s",
+                  t.node - QRT_CLIENT, when, cause, room);
     else
-        error_set(e, QRT_EUNKNOWN, "n%u has %s %s; it still may%s%s%s%s", t.node,
-                  c->config.protocol->elects ? "not elected a leader" : "not committed the proposal", when, and, none,
-                  why, room);
+        error_set(e, QRT_EUNKNOWN, "n%u has %s %s; it still may%s%s", t.node,
+                  c->config.protocol->elects ? "not elected a leader" : "not committed the proposal", when, cause,
+                  room);
 }
 
 static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, qrt_result *result,

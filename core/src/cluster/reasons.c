@@ -1,8 +1,12 @@
-/* Why a cluster makes no progress, in the user's terms: it has no leader, or disks are full or slow. */
+/* Why a cluster makes no progress, in the user's terms: nodes are missing, their messages do not arrive, or disks
+ * are full or slow. */
 #include "cluster/cluster.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#include "cluster/reach.h"
+#include "cluster/versioned.h"
 
 bool cluster_has_leaders(const struct cluster *c) {
     return !c->config.protocol->leaderless || c->config.protocol->elects;
@@ -12,114 +16,249 @@ const char *cluster_missing(const struct cluster *c) {
     return cluster_has_leaders(c) ? "no leader: " : "";
 }
 
-/* The largest set of up, voting nodes that all reach each other through no partition, by greedy growth from each. */
-static uint16_t largest_group(struct cluster *c, const bool *usable, uint16_t n) {
-    uint16_t largest = 0, all = 0;
-    for (uint16_t i = 1; i <= n; i++) all = (uint16_t)(all + usable[i]);
-    for (uint16_t centre = 1; centre <= n && largest < all; centre++) {
-        if (!usable[centre]) continue;
-        uint16_t reached = 1;
-        for (uint16_t i = 1; i <= n; i++) {
-            if (i == centre || !usable[i]) continue;
-            if (!c->class->cut(c->runtime, centre, i) && !c->class->cut(c->runtime, i, centre)) reached++;
-        }
-        if (reached > largest) largest = reached;
-    }
-    return largest;
-}
+/* ---- the voters of one group ---- */
 
-static bool holds_quorum_to_elect(const struct cluster *c, const bool *usable, uint16_t n) {
-    uint64_t set[QUORUM_WORDS] = {0};
-    if (n > QUORUM_NODES_MAX) return true; /* a majority, which the caller has counted */
-    for (uint16_t i = 0; i < n; i++) set[i / 64] |= (uint64_t)usable[i + 1] << i % 64;
-    return quorum_rule_met(&c->config.quorum, QUORUM_READ, set);
-}
-
-struct presence { /* the state of the nodes, to explain a missing leader */
+struct presence {
+    uint16_t members, needed; /* needed: for an election */
     uint16_t up, paused, recovering;
-    bool usable[SIM_NODES_MAX + 1];
+    uint16_t usable[SIM_NODES_MAX], count; /* the places that are up, run and vote */
+    uint16_t leader;
     uint64_t term;
     uint16_t followed; /* by hand: the leader that the answering nodes follow, if it does not answer itself; else 0 */
-    /* "; n2: its disk failed": of the first node that is down or damaged; "": not known */
-    char why[ERROR_TEXT_MAX / 2];
+    uint64_t voters[SIM_NODE_WORDS]; /* of the usable nodes, as the group's quorum rule numbers them */
+    char
+        why[ERROR_TEXT_MAX / 2]; /* "; n2: its disk failed": of the first node that is down or damaged; "": not known */
 };
 
-static void presence_take(struct cluster *c, struct presence *s) {
-    struct node_view v;
+static void presence_add(struct cluster *c, struct presence *s, uint16_t place, uint16_t voter, bool votes) {
+    struct node_view v = cluster_view(c, place);
+    if (!v.up && *v.why_down && !*s->why && (!c->remote || *cluster_part(c, place)))
+        snprintf(s->why, sizeof s->why, "; n%u: %.200s", v.node, v.why_down);
+    if (!v.up) return;
+    s->up++;
+    if (v.paused) s->paused++;
+    if (!v.paused && !votes) s->recovering++;
+    if (*v.damage && !*s->why) snprintf(s->why, sizeof s->why, "; n%u is damaged: %.180s", v.node, v.damage);
+    if (v.paused || !votes) return;
+    s->usable[s->count++] = place;
+    s->voters[voter / 64] |= UINT64_C(1) << voter % 64;
+}
+
+/* group 0: a cluster without shards. */
+static void presence_take(struct cluster *c, uint16_t group, struct presence *s) {
+    struct cluster_seen seen;
+    uint16_t voters[SIM_NODES_MAX], count = 0;
     *s = (struct presence){0};
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
-        v = cluster_view(c, i);
-        if (!v.up && *v.why_down && !*s->why && (!c->remote || *cluster_part(c, i)))
-            snprintf(s->why, sizeof s->why, "; n%u: %.200s", v.node, v.why_down);
-        if (!v.up) continue;
-        s->up++;
-        if (v.paused) s->paused++;
-        bool votes = v.status.role != QRT_ROLE_RECOVERING;
-        if (!votes) s->recovering++;
-        if (*v.damage && !*s->why) snprintf(s->why, sizeof s->why, "; n%u is damaged: %.180s", v.node, v.damage);
-        s->usable[i] = votes && !v.paused;
-        if (v.status.term >= s->term) s->followed = v.status.leader;
-        if (v.status.term > s->term) s->term = v.status.term;
+    cluster_look(c);
+    c->class->look(c->runtime, group, &seen);
+    s->leader = seen_leader(&seen);
+    if (!c->remote && (group || c->config.founders)) {
+        s->members = count = cluster_voters(c, group, &seen, voters);
+        bool changes = c->config.shards.change || c->config.founders;
+        s->needed = changes ? count / 2 + 1 : quorum_rule_report(&c->config.quorum).read;
+    } else {
+        s->members = cluster_members(c, &s->needed);
+        for (; count < c->config.options.nodes; count++) voters[count] = count + 1;
     }
-    struct error ignored;
-    uint16_t place = c->remote && s->followed ? cluster_place(c, s->followed, &ignored) : 0;
-    if (!place) s->followed = 0;
-    if (!place) return;
-    v = cluster_view(c, place);
-    if (v.up) s->followed = 0;
+    for (uint16_t i = 0; i < count; i++) {
+        if (voters[i] > seen.nodes) continue;
+        const struct node_seen *n = &seen.node[voters[i]];
+        presence_add(c, s, voters[i], i, !n->elsewhere && n->status.role != QRT_ROLE_RECOVERING);
+        if (!n->up || n->status.term < s->term) continue;
+        s->followed = n->status.leader;
+        s->term = n->status.term;
+    }
+    uint16_t place = c->remote && s->followed ? cluster_place(c, s->followed, &(struct error){0}) : 0;
+    if (!place || cluster_view(c, place).up) s->followed = 0;
+}
+
+static bool holds_quorum_to_elect(const struct cluster *c, const struct presence *s) {
+    if (c->config.quorum.kind == QUORUM_MAJORITY || protocol_overseers(c->config.protocol)) return true; /* counted */
+    return quorum_rule_met(&c->config.quorum, QUORUM_READ, s->voters);
+}
+
+/* "2 of 5 nodes are up" */
+static size_t say_up(const struct cluster *c, const struct presence *s, char *out, size_t size) {
+    return text_format(out, size, "%u of %u nodes %s", s->up, s->members, c->remote ? "answer" : "are up");
+}
+
+/* False: enough nodes are up, run and vote. */
+static bool say_too_few(const struct cluster *c, const struct presence *s, char *out, size_t size) {
+    size_t at = say_up(c, s, out, size);
+    if (s->up < s->needed)
+        text_format(out + at, size - at, ", %u are needed%s", s->needed, s->why);
+    else if (s->up - s->paused < s->needed)
+        text_format(out + at, size - at, " but %u of them %s paused, %u are needed", s->paused,
+                    s->paused == 1 ? "is" : "are", s->needed);
+    else if (s->count < s->needed)
+        text_format(out + at, size - at, " but %u of them lost %s data and may not vote yet, %u are needed%s%s",
+                    s->recovering, s->recovering == 1 ? "its" : "their", s->needed, s->why,
+                    c->remote && s->up == s->members
+                        ? "; if they do not vote soon, `quorate rebuild` makes a new cluster with the data that is left"
+                        : "");
+    return s->count < s->needed;
+}
+
+/* Says what keeps the usable nodes, or their leader if that is not 0, from a quorum. */
+static enum obstacle say_apart(struct cluster *c, const struct presence *s, uint16_t leader, char *out, size_t size) {
+    char why[ERROR_TEXT_MAX / 4];
+    struct reach r = {leader ? &leader : s->usable, leader ? 1 : s->count, s->usable, s->count, s->needed};
+    enum obstacle found = reach_obstacle(c, &r, why, sizeof why);
+    size_t at = say_up(c, s, out, size);
+    if (found == OBSTACLE_PARTITION || found == OBSTACLE_ALL_LOST)
+        text_format(out + at, size - at, ", but %s %u of them %s%s, %u are needed",
+                    leader ? "it reaches only" : "no node reaches more than", reach_most(c, &r),
+                    found == OBSTACLE_PARTITION ? "through the partition" : "because ",
+                    found == OBSTACLE_PARTITION ? "" : why, s->needed);
+    else if (found)
+        text_format(out + at, size - at, ", but %s", why);
+    return found;
+}
+
+/* "5 of 5 nodes are up and 3 of them reach each other". A client of nodes by hand cannot tell that. */
+static size_t say_together(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    uint16_t most = reach_most(c, &(struct reach){s->usable, s->count, s->usable, s->count, 0});
+    size_t at = say_up(c, s, out, size);
+    if (s->paused) at += text_format(out + at, size - at, " (%u paused)", s->paused);
+    if (s->recovering) at += text_format(out + at, size - at, " (%u without data)", s->recovering);
+    if (c->remote || !s->count) return at;
+    if (most == 1 && s->count > 1) return at + text_format(out + at, size - at, ", but no node reaches another");
+    if (most < s->up) return at + text_format(out + at, size - at, " and %u of them reach each other", most);
+    return at + text_format(out + at, size - at, " and reach each other");
+}
+
+/* No number of nodes is enough for all keys, or needed for one. True if any node takes requests. */
+static bool say_store(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    char why[ERROR_TEXT_MAX / 4];
+    size_t at = say_together(c, s, out, size);
+    struct reach r = {s->usable, s->count, s->usable, s->count, 2};
+    if (s->count > 1 && reach_obstacle(c, &r, why, sizeof why) > OBSTACLE_PARTITION)
+        at += text_format(out + at, size - at, "; %s", why);
+    text_format(out + at, size - at, "; each key needs a quorum of its own%s", s->why);
+    return s->count;
+}
+
+/* As cluster_no_leader, for one group. */
+static bool say_unled(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    const struct protocol *p = c->config.protocol;
+    if (p->versioned) return say_store(c, s, out, size);
+    if (say_too_few(c, s, out, size)) return false;
+    enum obstacle found = say_apart(c, s, 0, out, size);
+    if (found == OBSTACLE_PARTITION || found == OBSTACLE_ALL_LOST) return false;
+    if (!holds_quorum_to_elect(c, s)) {
+        text_format(out, size, "the %u of %u nodes that %s hold no quorum of quorum=%s", s->up, s->members,
+                    c->remote ? "answer" : "are up", c->config.options.quorum);
+        return false;
+    }
+    if (found) return p->leaderless;
+    size_t at = s->followed ? say_up(c, s, out, size) : say_together(c, s, out, size);
+    if (s->followed)
+        text_format(out + at, size - at, " and follow n%u, which this client does not reach%s", s->followed, s->why);
+    else if (p->elects)
+        text_format(out + at, size - at, "; one leads once it is asked to elect");
+    else if (!p->leaderless)
+        text_format(out + at, size - at, "; an election is under way in term %llu", (unsigned long long)s->term);
+    return p->leaderless;
+}
+
+/* "n1 leads, but 1 of 3 nodes are up, 2 are needed". False: nothing is known that keeps the leader from a quorum. */
+static bool say_stranded(struct cluster *c, struct presence *s, char *out, size_t size) {
+    if (c->remote || !protocol_votes(c->config.protocol)) return false;
+    if (c->config.quorum.kind != QUORUM_MAJORITY) s->needed = quorum_rule_report(&c->config.quorum).write;
+    size_t at = text_format(out, size, "n%u leads; ", s->leader);
+    return say_too_few(c, s, out + at, size - at) || say_apart(c, s, s->leader, out + at, size - at);
+}
+
+/* ---- the cluster ---- */
+
+/* "shard 2, on n4, n5 and n6: " */
+static size_t say_shard(struct cluster *c, uint16_t group, char *out, size_t size) {
+    struct cluster_seen seen;
+    uint16_t nodes[SIM_NODES_MAX];
+    c->class->look(c->runtime, group, &seen);
+    size_t at = text_format(out, size, "shard %u, on ", group);
+    at += nodes_text(nodes, cluster_voters(c, group, &seen, nodes), out + at, size - at);
+    return at + text_format(out + at, size - at, ": ");
+}
+
+size_t nodes_text(const uint16_t *nodes, uint16_t count, char *out, size_t size) {
+    size_t at = text_format(out, size, "%s", "");
+    for (uint16_t i = 0; i < count; i++)
+        at += text_format(out + at, size - at, "%sn%u", !i ? "" : i + 1 < count ? ", " : " and ", nodes[i]);
+    return at;
+}
+
+/* Explains each shard without a leader, or with `stranded` each shard whose leader has no quorum, as far as there is
+ * room. False: there is no such shard. */
+static bool say_shards(struct cluster *c, bool stranded, char *out, size_t size) {
+    static const char more[] = "; %u more shards fail too";
+    unsigned left_out = 0;
+    size_t at = 0;
+    for (uint16_t g = 1; g <= c->config.shards.count; g++) {
+        char one[ERROR_TEXT_MAX];
+        struct presence s;
+        presence_take(c, g, &s);
+        if (stranded != (s.leader != 0)) continue;
+        size_t begun = say_shard(c, g, one, sizeof one);
+        if (stranded && !say_stranded(c, &s, one + begun, sizeof one - begun)) continue;
+        if (!stranded) say_unled(c, &s, one + begun, sizeof one - begun);
+        if (at && at + 2 + strlen(one) + sizeof more > size)
+            left_out++;
+        else
+            at += text_format(out + at, size - at, "%s%s", at ? "; " : "", one);
+    }
+    if (left_out) text_format(out + at, size - at, left_out > 1 ? more : "; %u more shard fails too", left_out);
+    return at;
+}
+
+bool cluster_no_leader(struct cluster *c, char *out, size_t size) {
+    struct presence s;
+    if (c->config.shards.count) {
+        if (say_shards(c, false, out, size)) return false;
+        text_format(out, size, "every shard has a leader");
+        return true;
+    }
+    presence_take(c, 0, &s);
+    return say_unled(c, &s, out, size);
 }
 
 bool cluster_is_led(struct cluster *c, char *why, size_t size) {
-    if (c->config.shards.count) return cluster_shards_led(c, why, size);
+    if (c->config.shards.count) return cluster_no_leader(c, why, size);
     if (c->class->leader(c->runtime)) return true;
     cluster_no_leader(c, why, size);
     return false;
 }
 
-bool cluster_no_leader(struct cluster *c, char *out, size_t size) {
-    const char *there = c->remote ? "answer" : "are up";
-    char together[40] = "reach each other";
-    uint16_t needed, n = cluster_members(c, &needed), overseers = protocol_overseers(c->config.protocol);
+bool cluster_hindered(struct cluster *c, char *out, size_t size) {
     struct presence s;
-    if (c->config.shards.count) return cluster_shards_led(c, out, size);
-    presence_take(c, &s);
-    uint16_t group = largest_group(c, s.usable, (uint16_t)c->config.options.nodes);
-    if (group < s.up) snprintf(together, sizeof together, "%u of them reach each other", group);
-    if (c->config.protocol->versioned) { /* no number of nodes is enough for all keys, or needed for one */
-        snprintf(out, size, "%u of %u nodes %s and %s; each key needs a quorum of its own%s", s.up, n, there, together,
-                 s.why);
-        return group > 0;
+    if (c->config.shards.count) {
+        size_t at = text_format(out, size, "no leader: ");
+        return say_shards(c, false, out + at, size - at) || say_shards(c, true, out, size);
     }
-    if (s.up < needed)
-        snprintf(out, size, "%u of %u nodes %s, %u are needed%s", s.up, n, there, needed, s.why);
-    else if (s.up - s.paused < needed)
-        snprintf(out, size, "%u of %u nodes %s but %u of them %s paused, %u are needed", s.up, n, there, s.paused,
-                 s.paused == 1 ? "is" : "are", needed);
-    else if (s.up - s.paused - s.recovering < needed)
-        snprintf(out, size, "%u of %u nodes %s but %u of them lost %s data and may not vote yet, %u are needed%s%s",
-                 s.up, n, there, s.recovering, s.recovering == 1 ? "its" : "their", needed, s.why,
-                 c->remote && s.up == n
-                     ? "; if they do not vote soon, `quorate rebuild` makes a new cluster with the data that is left"
-                     : "");
-    else if (group < needed)
-        snprintf(out, size,
-                 "%u of %u nodes %s, but no node reaches more than %u of them through the partition, %u are needed",
-                 s.up, n, there, group, needed);
-    else if (!overseers && c->config.quorum.kind != QUORUM_MAJORITY && !holds_quorum_to_elect(c, s.usable, n))
-        snprintf(out, size, "the %u of %u nodes that %s hold no quorum of quorum=%s", s.up, n, there,
-                 c->config.options.quorum);
-    else if (s.followed)
-        snprintf(out, size, "%u of %u nodes %s and follow n%u, which this client does not reach%s", s.up, n, there,
-                 s.followed, s.why);
-    else if (c->config.protocol->elects)
-        snprintf(out, size, "%u of %u nodes %s and %s; one leads once it is asked to elect", s.up, n, there, together);
-    else if (c->config.protocol->leaderless)
-        snprintf(out, size, "%u of %u nodes %s and %s", s.up, n, there, together);
-    else
-        snprintf(out, size, "%u of %u nodes %s and %s; an election is under way in term %llu", s.up, n, there, together,
-                 (unsigned long long)s.term);
-    return c->config.protocol->leaderless && group >= needed && holds_quorum_to_elect(c, s.usable, n);
+    presence_take(c, 0, &s);
+    if (s.leader) return say_stranded(c, &s, out, size);
+    size_t at = text_format(out, size, "%s", cluster_missing(c));
+    if (!say_unled(c, &s, out + at, size - at)) return true;
+    return !c->config.protocol->versioned && say_apart(c, &s, 0, out, size);
 }
+
+/* The client needs the leader, or any node if there is no single leader. */
+static bool say_client_apart(struct cluster *c, uint16_t client, char *out, size_t size) {
+    uint16_t nodes[SIM_NODES_MAX], count = 0, leader = c->config.shards.count ? 0 : c->class->leader(c->runtime);
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++)
+        if (!leader || i == leader) nodes[count++] = i;
+    size_t at = text_format(out, size, "between the client and the %s, ", leader ? "leader" : "nodes");
+    return reach_obstacle(c, &(struct reach){&client, 1, nodes, count, 1}, out + at, size - at);
+}
+
+const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes request, char *out, size_t size) {
+    size_t at = text_format(out, size, "; ");
+    bool found = c->config.protocol->store ? versioned_hindered(c, request, out + at, size - at)
+                                           : cluster_hindered(c, out + at, size - at);
+    return found || (client > QRT_CLIENT && say_client_apart(c, client, out + at, size - at)) ? out : "";
+}
+
+/* ---- disks ---- */
 
 bool cluster_full(struct cluster *c, char *out, size_t size) {
     uint16_t count = 0;
@@ -139,35 +278,65 @@ bool cluster_full(struct cluster *c, char *out, size_t size) {
     return count != 0;
 }
 
-bool cluster_has_room(struct cluster *c) {
-    uint64_t roomy[SIM_NODE_WORDS] = {0};
-    uint16_t needed, count = 0, leader = c->class->leader(c->runtime);
+/* Whether those voters of a group that are up, and pass the test, hold a write quorum. */
+static bool write_quorum_of(struct cluster *c, uint16_t group, bool (*test)(const struct node_view *v)) {
+    struct cluster_seen seen;
+    uint16_t nodes[SIM_NODES_MAX], count = 0, passed = 0, needed;
+    uint64_t set[SIM_NODE_WORDS] = {0};
+    c->class->look(c->runtime, group, &seen);
     cluster_members(c, &needed);
-    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
-        struct node_view v = cluster_view(c, i);
-        if (i == leader && v.full) return false;
-        if (!v.up || v.full || strcmp(cluster_part(c, i), "voter") != 0) continue;
-        roomy[(i - 1) / 64] |= UINT64_C(1) << (i - 1) % 64;
-        count++;
+    if (!c->remote && (group || c->config.founders)) {
+        count = cluster_voters(c, group, &seen, nodes);
+        needed = count / 2 + 1;
+    } else {
+        for (; count < c->config.options.nodes; count++) nodes[count] = count + 1;
     }
-    if (c->config.quorum.kind == QUORUM_MAJORITY) return count >= needed;
-    return quorum_rule_met(&c->config.quorum, QUORUM_WRITE, roomy);
+    for (uint16_t i = 0; i < count; i++) {
+        if (nodes[i] > seen.nodes || (c->remote && strcmp(cluster_part(c, nodes[i]), "voter") != 0)) continue;
+        struct node_view v = cluster_view(c, nodes[i]);
+        if (!v.up || !test(&v)) continue;
+        set[i / 64] |= UINT64_C(1) << i % 64;
+        passed++;
+    }
+    if (c->config.quorum.kind == QUORUM_MAJORITY) return passed >= needed;
+    return quorum_rule_met(&c->config.quorum, QUORUM_WRITE, set);
+}
+
+static bool is_up(const struct node_view *v) {
+    return v->up;
+}
+
+static bool has_room(const struct node_view *v) {
+    return !v->full;
+}
+
+static bool is_quick(const struct node_view *v) {
+    return v->sync < VIEW_SLOW_NS;
+}
+
+bool cluster_has_room(struct cluster *c) {
+    struct cluster_seen seen;
+    for (uint16_t g = shards_first(&c->config.shards); g <= c->config.shards.count; g++) {
+        c->class->look(c->runtime, g, &seen);
+        uint16_t leader = seen_leader(&seen);
+        if ((leader && cluster_view(c, leader).full) || !write_quorum_of(c, g, has_room)) return false;
+    }
+    return true;
 }
 
 bool cluster_slow(struct cluster *c, char *out, size_t size) {
-    uint64_t up[SIM_NODE_WORDS] = {0}, quick[SIM_NODE_WORDS] = {0};
+    const char *begins =
+        c->config.shards.count ? "slow disks delay every write of a shard: " : "slow disks delay every write: ";
     size_t length = 0;
     for (uint16_t i = 1; i <= c->config.options.nodes && length < size; i++) {
         struct node_view v = cluster_view(c, i);
-        uint64_t bit = UINT64_C(1) << (i - 1) % 64;
-        if (v.up) up[(i - 1) / 64] |= bit;
-        if (v.up && v.sync < VIEW_SLOW_NS) quick[(i - 1) / 64] |= bit;
-        if (!v.up || v.sync < VIEW_SLOW_NS) continue;
-        length += text_format(out + length, size - length, "%sn%u (a sync takes %.2f s)",
-                              length ? ", " : "slow disks delay every write: ", v.node, (double)v.sync / 1e9);
+        if (!v.up || is_quick(&v)) continue;
+        length += text_format(out + length, size - length, "%sn%u (a sync takes %.2f s)", length ? ", " : begins,
+                              v.node, (double)v.sync / 1e9);
     }
-    const struct quorum_rule *rule = &c->config.quorum;
-    return length && quorum_rule_met(rule, QUORUM_WRITE, up) && !quorum_rule_met(rule, QUORUM_WRITE, quick);
+    for (uint16_t g = shards_first(&c->config.shards); length && g <= c->config.shards.count; g++)
+        if (write_quorum_of(c, g, is_up) && !write_quorum_of(c, g, is_quick)) return true;
+    return false;
 }
 
 const char *cluster_full_too(struct cluster *c, char *out, size_t size) {

@@ -98,39 +98,20 @@ static const struct protocol_status *changed_members(const struct cluster_seen *
     return best && seen->node[best].status.voters ? &seen->node[best].status : NULL;
 }
 
-static uint16_t voters_of(const struct cluster *c, uint16_t group, const struct cluster_seen *seen, uint16_t *nodes) {
+uint16_t cluster_voters(const struct cluster *c, uint16_t group, const struct cluster_seen *seen, uint16_t *nodes) {
     const struct protocol_status *s = changed_members(seen);
     if (!seen_leader(seen) && seen->announced.version > (s ? s->last : 0))
         return shards_list(seen->announced.nodes, nodes);
-    return s ? shards_list(s->voting, nodes) : shards_members(&c->config.shards, group, nodes);
+    if (s) return shards_list(s->voting, nodes);
+    if (group) return shards_members(&c->config.shards, group, nodes);
+    for (uint16_t i = 0; i < c->config.founders; i++) nodes[i] = i + 1;
+    return c->config.founders;
 }
 
 static json_t *nodes_value(const uint16_t *nodes, uint16_t count) {
     json_t *list = json_array();
     for (uint16_t i = 0; i < count; i++) json_array_append_new(list, json_integer(nodes[i]));
     return list;
-}
-
-bool cluster_shards_led(struct cluster *c, char *out, size_t size) {
-    struct cluster_seen seen;
-    for (uint16_t g = 1; g <= c->config.shards.count; g++) {
-        c->class->look(c->runtime, g, &seen);
-        if (seen_leader(&seen)) continue;
-        uint16_t nodes[SHARD_NODES_MAX], count = voters_of(c, g, &seen, nodes), up = 0;
-        unsigned needed = c->config.shards.change ? count / 2u + 1 : quorum_rule_report(&c->config.quorum).read;
-        for (uint16_t i = 0; i < count; i++)
-            if (nodes[i] <= seen.nodes && seen.node[nodes[i]].up && !seen.node[nodes[i]].paused) up++;
-        size_t at = text_format(out, size, "shard %u, on ", g);
-        for (uint16_t i = 0; i < count; i++)
-            at += text_format(out + at, size - at, "%sn%u", !i ? "" : i + 1 < count ? ", " : " and ", nodes[i]);
-        if (up < needed)
-            text_format(out + at, size - at, ": %u of %u nodes are up, %u are needed", up, count, needed);
-        else
-            text_format(out + at, size - at, ": an election is under way, or its nodes do not reach each other");
-        return false;
-    }
-    text_format(out, size, "every shard has a leader");
-    return true;
 }
 
 void cluster_shard_roles(struct cluster *c, struct shard_roles of[FAULT_NODES_MAX + 1]) {
@@ -155,7 +136,7 @@ json_t *cluster_shards(struct cluster *c) {
         uint16_t nodes[SHARD_NODES_MAX];
         c->class->look(c->runtime, g, &seen);
         const struct protocol_status *changed = changed_members(&seen);
-        json_t *on = nodes_value(nodes, voters_of(c, g, &seen, nodes));
+        json_t *on = nodes_value(nodes, cluster_voters(c, g, &seen, nodes));
         uint16_t leader = seen_leader(&seen);
         const struct protocol_status *s = &seen.node[leader].status;
         json_t *one = json_pack("{s:i, s:o, s:i}", "shard", g, "nodes", on, "leader", leader);

@@ -39,17 +39,32 @@ static int64_t one_way(const struct trace *t) {
     return median;
 }
 
-static int64_t election_timeout(const struct cluster *c) {
+/* 0: the protocol has no such option. */
+static int64_t duration_named(const struct cluster *c, const char *name) {
     const struct option_spec *spec = c->config.protocol->options.specs;
-    while (spec && spec->name && strcmp(spec->name, "election_timeout") != 0) spec++;
+    while (spec && spec->name && (spec->type != OPTION_DURATION || strcmp(spec->name, name) != 0)) spec++;
     return spec && spec->name ? *(const int64_t *)(const void *)((const char *)c->protocol_options + spec->offset) : 0;
 }
 
+const char *timeout_between_nodes(const struct cluster *c, int64_t *ns) {
+    static const char *const names[] = {"election_timeout", "peer_timeout", "failure_timeout",
+                                        "reply_timeout",    "vote_timeout", "phase_timeout"};
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        int64_t value = duration_named(c, names[i]);
+        if (!value) continue;
+        *ns = value;
+        return names[i];
+    }
+    return NULL;
+}
+
 bool timeout_advice_note(const struct cluster *c, const struct trace *t, char *text, size_t size) {
-    int64_t timeout = election_timeout(c), round_trip = timeout ? 2 * one_way(t) : 0;
-    if (round_trip * FIT <= timeout) return false;
-    text_format(text, size,
-                "the election timeout is too short: %.4g ms, and a round trip takes %.3g ms; use at least %.4g ms",
-                (double)timeout / 1e6, (double)round_trip / 1e6, (double)(round_trip * ADVISED) / 1e6);
+    int64_t election = duration_named(c, "election_timeout");
+    int64_t timeout = election ? election : c->config.protocol->versioned ? duration_named(c, "peer_timeout") : 0;
+    int64_t round_trip = timeout ? 2 * one_way(t) : 0;
+    if (round_trip * (election ? FIT : 1) <= timeout) return false;
+    text_format(text, size, "%s is too short: %.4g ms, and a round trip takes %.3g ms; use at least %.4g ms",
+                election ? "the election timeout" : "peer_timeout", (double)timeout / 1e6, (double)round_trip / 1e6,
+                (double)(round_trip * (election ? ADVISED : 2)) / 1e6);
     return true;
 }

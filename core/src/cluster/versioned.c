@@ -3,6 +3,7 @@
 #include "check/versioned.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
+#include "cluster/reach.h"
 #include "node/holdings.h"
 #include "protocol/version_request.h"
 #include "protocol/version_set.h"
@@ -39,8 +40,62 @@ qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct com
     version_request_write(&r, &bytes);
     uint8_t kind = r.operation == VERSION_GET ? CLIENT_READ : CLIENT_RAW;
     if (!s) s = cluster_submit(c, client, kind, bytes_of(bytes.data, bytes.size), ticket, e);
+    buffer_clear(&bytes);
+    r.value = (struct bytes){0};
+    version_request_write(&r, &bytes);
+    if (!s) cluster_proposal(c, *ticket, e)->data = blob_new(bytes_of(bytes.data, bytes.size));
     buffer_free(&bytes);
     return s;
+}
+
+struct roll_call { /* of some nodes */
+    uint16_t running[FAULT_NODES_MAX], absent[FAULT_NODES_MAX], running_count, absent_count;
+};
+
+/* Of the key's replicas, or with `all` of all nodes. */
+static struct roll_call call_roll(struct cluster *c, const struct key_quorums *k, bool all) {
+    struct roll_call r = {0};
+    for (uint16_t i = 0; i < (all ? c->config.options.nodes : k->copies); i++) {
+        uint16_t node = all ? i + 1 : k->replicas[i];
+        struct node_view v = cluster_view(c, node);
+        if (v.up && !v.paused)
+            r.running[r.running_count++] = node;
+        else
+            r.absent[r.absent_count++] = node;
+    }
+    return r;
+}
+
+/* Says why no node gets `needed` answers from the nodes of `asked`. */
+static bool say_unreached(struct cluster *c, const struct key_quorums *k, const struct roll_call *asked,
+                          uint16_t needed, char *out, size_t size) {
+    struct roll_call all = call_roll(c, k, true);
+    if (asked->running_count >= needed)
+        return reach_obstacle(
+            c, &(struct reach){all.running, all.running_count, asked->running, asked->running_count, needed}, out,
+            size);
+    size_t at = nodes_text(asked->absent, asked->absent_count, out, size);
+    text_format(out + at, size - at, " %s down or paused", asked->absent_count == 1 ? "is" : "are");
+    return true;
+}
+
+bool versioned_hindered(struct cluster *c, struct bytes request, char *out, size_t size) {
+    struct key_quorums k;
+    struct version_request q;
+    char replicas[128], why[ERROR_TEXT_MAX / 4];
+    bool reads = version_request_read(request, &q) && q.operation == VERSION_GET;
+    c->config.protocol->store->quorums(c->protocol_options, (uint16_t)c->config.options.nodes, request, &k);
+    nodes_text(k.replicas, k.copies, replicas, sizeof replicas);
+    struct roll_call asked = call_roll(c, &k, k.sloppy);
+    if (say_unreached(c, &k, &asked, k.needed, why, sizeof why))
+        return text_format(out, size, "a %s needs %u of %s%s, but %s", reads ? "read" : "write", k.needed,
+                           k.sloppy ? "the nodes" : "the key's replicas ", k.sloppy ? "" : replicas, why);
+    asked = call_roll(c, &k, k.hints);
+    if (!reads || !q.context.size ||
+        !say_unreached(c, &k, &asked, asked.running_count + asked.absent_count, why, sizeof why))
+        return false;
+    return text_format(out, size, "a read with a context may need all %s%s, but %s; a read without one needs only %u",
+                       k.hints ? "nodes" : "replicas of the key, ", k.hints ? "" : replicas, why, k.needed);
 }
 
 qrt_status versioned_load(const struct cluster *c, struct workload *w, struct error *e) {

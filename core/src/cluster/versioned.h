@@ -15,5 +15,7 @@ qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct com
                             struct error *e);
 /* The standard mix of operations loses those that the store does not have; any other mix with them is refused. */
 qrt_status versioned_load(const struct cluster *c, struct workload *w, struct error *e);
+/* Says what is known to keep that request from its quorum; false: nothing. */
+bool versioned_hindered(struct cluster *c, struct bytes request, char *out, size_t size);
 /* Adds convergence and the counts of writes to the report of a check. */
 void versioned_report(const struct cluster *c, json_t *report);

@@ -743,6 +743,19 @@ void faults_message(const struct faults *f, uint16_t from, uint16_t to, uint64_t
         if (link_matches(&f->links[i], from, to)) link_judge(f, &f->links[i], way, sequence, frame_size, fate);
 }
 
+struct link_state faults_link(const struct faults *f, uint16_t from, uint16_t to, int64_t now) {
+    enum { SMALL_FRAME = 64 };
+    struct link_state s = {.cut = faults_cut(f, from, to), .delay_ns = faults_slowness(f, to, now)};
+    for (size_t i = 0; i < f->link_count; i++) {
+        const struct link *l = &f->links[i];
+        if (!link_matches(l, from, to)) continue;
+        if (l->verb == FAULT_LOSS || l->verb == FAULT_CORRUPT) s.loss = 1 - (1 - s.loss) * (1 - l->probability);
+        if (l->verb == FAULT_DELAY) s.delay_ns = time_add(s.delay_ns, distribution_draw(&l->delay, MEDIAN_BITS));
+        if (l->verb == FAULT_BANDWIDTH) s.delay_ns = time_add(s.delay_ns, wire_time(SMALL_FRAME, l->rate));
+    }
+    return s;
+}
+
 int64_t faults_offset(const struct faults *f, uint16_t node) {
     return node <= f->nodes ? f->of[node].offset : 0;
 }

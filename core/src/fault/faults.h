@@ -66,6 +66,15 @@ void faults_hit(struct faults *f, const struct fault_action *action, uint16_t no
  * faults_slowness need be asked. */
 bool faults_calm(const struct faults *f);
 bool faults_cut(const struct faults *f, uint16_t from, uint16_t to);
+/* With these bits, every distribution draws about its median. */
+#define MEDIAN_BITS UINT64_C(0x8000000040000000)
+struct link_state { /* what a link does now to a typical small message */
+    bool cut;
+    double loss; /* the share of messages that are lost or corrupted */
+    int64_t delay_ns;
+};
+/* What the active faults do to a link, for explanations. It changes nothing. */
+struct link_state faults_link(const struct faults *f, uint16_t from, uint16_t to, int64_t now);
 /* from and to are node ids; clients (ids from QRT_CLIENT on) are hit by link verbs that name them or say "any", but not
  * by partitions. */
 void faults_message(const struct faults *f, uint16_t from, uint16_t to, uint64_t sequence, uint32_t frame_size,

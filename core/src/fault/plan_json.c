@@ -129,6 +129,10 @@ static qrt_status name_given(const struct reading *r, json_t *object, const stru
             return refuse(r, QRT_EINVAL, "'%s' is given twice: by its place, and by its name", t->field->name);
         json_object_set(object, t->field->name, value);
     }
+    const struct takes *first = verb->takes;
+    bool dropped = given && !json_array_size(given); /* Lua cannot keep a nil in a list */
+    if (dropped && first->required && !strcmp(first->field->name, "node") && !json_object_get(object, "node"))
+        json_object_set_new(object, "node", json_null());
     json_object_del(object, "given");
     return QRT_OK;
 }
@@ -163,9 +167,11 @@ static qrt_status check_names(const struct reading *r, json_t *object, const str
 }
 
 static qrt_status refuse_missing(const struct reading *r, const struct verb *verb, const char *name) {
-    bool node = !strcmp(name, "node");
-    return refuse(r, QRT_EINVAL, "'%s' needs '%s'%s", verb->word, name,
-                  node ? "; `leader` has no value while there is no leader" : "");
+    return refuse(r, QRT_EINVAL, "'%s' needs '%s'", verb->word, name);
+}
+
+static qrt_status refuse_null_node(const struct reading *r, const struct verb *verb) {
+    return refuse(r, QRT_EINVAL, "'%s' needs 'node'; `leader` has no value while there is no leader", verb->word);
 }
 
 /* A null field counts as not given. But a null node, such as the leader while there is no leader, is an error: it must
@@ -173,7 +179,7 @@ static qrt_status refuse_missing(const struct reading *r, const struct verb *ver
 static qrt_status drop_nulls(const struct reading *r, json_t *object, const struct verb *verb) {
     for (const struct takes *t = verb->takes; t < verb->takes + VERB_TAKES_MAX && t->field; t++)
         if (!t->by_name && !strcmp(t->field->name, "node") && json_is_null(json_object_get(object, "node")))
-            return refuse_missing(r, verb, "node");
+            return refuse_null_node(r, verb);
     const char *name;
     json_t *value;
     void *next;

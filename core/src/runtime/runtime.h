@@ -73,7 +73,7 @@ struct runtime_counts {
     uint64_t faults;
     uint64_t raisers[SIM_NODE_WORDS]; /* bit i - 1: node i has died of an exception */
     char why_raised[256];             /* the first time */
-    /* Live: directives that were carried out more than 0.1 s after their time, and crashes and pauses that were left out. */
+    /* Live: directives that were carried out more than 0.1 s late, and crashes and pauses that were left out. */
     uint64_t late, left_out;
     int64_t late_most; /* the longest delay in ns, with its verb and node (0: more than one) */
     uint8_t late_verb;
@@ -190,7 +190,7 @@ struct runtime_class {
     void (*look)(void *runtime, uint16_t group, struct cluster_seen *out);
     uint16_t (*size)(void *runtime); /* the current number of nodes; NULL: it never changes */
     void (*view)(void *runtime, uint16_t node, struct node_view *view);
-    bool (*cut)(void *runtime, uint16_t from, uint16_t to); /* whether a partition or a cut blocks that link */
+    struct link_state (*link)(void *runtime, uint16_t from, uint16_t to);            /* what faults do to it now */
     bool (*inspect)(void *runtime, uint16_t node, inspect_fn *field, void *context); /* false: the node is down */
     /* What a node holds: node/holdings.h. */
     qrt_status (*holds)(void *runtime, uint16_t node, struct bytes question, struct buffer *answer);

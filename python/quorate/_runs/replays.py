@@ -64,8 +64,8 @@ def replay(
     mistake `bug` switched on if given, and returns a :class:`CaptureReplay`, which says what differs. Its
     `trace` has the last `record` events (default: 20,000).
 
-    Raises ParseError, NewerError, CorruptError if the trace hash differs from the file's, or NotFoundError if
-    your code is gone.
+    Raises ParseError, NewerError, FailedError if the trace hash differs from the file's, CorruptError for a
+    damaged capture, or NotFoundError if your code is gone.
     """
     if is_capture(run):
         return replay_capture(cast("str | Path", run), bug, record)

@@ -93,8 +93,13 @@ static void view(void *runtime, uint16_t node, struct node_view *v) {
     v->memory_budget = live_budget(l);
 }
 
-static bool cut(void *runtime, uint16_t from, uint16_t to) {
-    return live_cut(runtime, from, to);
+static struct link_state link_now(void *runtime, uint16_t from, uint16_t to) {
+    struct live *l = runtime;
+    int64_t time = live_now(l);
+    pthread_mutex_lock(&l->fault_mutex);
+    struct link_state s = faults_link(l->faults, from, to, time);
+    pthread_mutex_unlock(&l->fault_mutex);
+    return s;
 }
 
 /* The node's thread copies the fields into a buffer. The callback runs on the caller's thread. */
@@ -368,7 +373,7 @@ const struct runtime_class live_class = {
     .look = live_look,
     .size = size,
     .view = view,
-    .cut = cut,
+    .link = link_now,
     .inspect = inspect,
     .holds = holds,
     .propose = propose,

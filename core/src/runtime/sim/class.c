@@ -49,8 +49,9 @@ static void view(void *runtime, uint16_t node, struct node_view *v) {
     v->busy = sim_busy(runtime, node);
 }
 
-static bool cut(void *runtime, uint16_t from, uint16_t to) {
-    return faults_cut(((struct sim *)runtime)->faults, from, to);
+static struct link_state link_now(void *runtime, uint16_t from, uint16_t to) {
+    const struct sim *s = runtime;
+    return faults_link(s->faults, from, to, s->now);
 }
 
 static bool inspect(void *runtime, uint16_t node, inspect_fn *field, void *context) {
@@ -180,7 +181,7 @@ const struct runtime_class sim_class = {
     .look = sim_look,
     .size = size,
     .view = view,
-    .cut = cut,
+    .link = link_now,
     .inspect = inspect,
     .holds = holds,
     .propose = propose,
