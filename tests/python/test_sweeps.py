@@ -287,7 +287,7 @@ def test_campaigns_take_options():
     assert {run["election_timeout"] for run in runs} == {"50ms", "100ms"}
     assert {run["snapshot_threshold"] for run in runs} == {"20"}
     with pytest.raises(q.RangeError, match=r"seed [0-9]+: heartbeat_interval must be below"):
-        q.campaign("raft", 30, heartbeat_interval="100ms")  # which does not fit some of the drawn timeouts
+        q.campaign("raft", 30, heartbeat_interval="100ms", election_timeout=["50ms", "1s"])
     with pytest.raises(q.OptionError, match="did you mean 'election_timeout'"):
         q.campaign("raft", 2, election_timout="50ms")
 

@@ -104,7 +104,9 @@ static qrt_status parse_workload(struct campaign *c, const json_t *given, struct
     struct workload w;
     if (!given || json_is_null(given)) return QRT_OK;
     c->request.workload = c->workload = text_of_json(given, JSON_ENCODE_ANY);
-    workload_standard_for(&w, "kv", c->request.protocol ? protocol_operations(c->request.protocol) : 0);
+    const char *machine = json_string_value(json_object_get(c->options, "machine"));
+    workload_standard_for(&w, machine ? machine : "kv",
+                          c->request.protocol ? protocol_operations(c->request.protocol) : 0);
     if (workload_parse(&w, bytes_text(c->workload), e)) return e->status;
     workload_warning(&w);
     return QRT_OK;
@@ -186,6 +188,12 @@ static qrt_status judge_options(struct campaign *c, struct error *e) {
 static void warn_of_fields(const struct draw_request *r) {
     const char *faults = r->outside ? "outside" : r->damage ? "damage" : NULL;
     if (r->plan && faults) warning_set("'%s' has no effect beside a plan: it changes which faults are drawn", faults);
+    const char *disk = json_string_value(json_object_get(r->options, "disk"));
+    const struct fault_model *m = r->protocol->model;
+    if (disk && !strcmp(disk, "memory") && !r->plan && !r->outside && m->crash_recovers && !m->crash_wipes)
+        warning_set("no crashes are drawn: with disk=memory a crash loses all data, which %s does not tolerate; use "
+                    "disk=sim, or outside=true",
+                    r->protocol->name);
     if (r->changes && r->protocol->values && !protocol_changes(r->protocol))
         warning_set("'changes' has no effect: %s cannot change its members, and has no read modes", r->protocol->name);
 }

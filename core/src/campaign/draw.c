@@ -2,7 +2,11 @@
  * testing: Groce et al. 2012).
  *
  * Each draw is a statement of its own, because C leaves the order of arguments and initialisers to the compiler. Many
- * features draw from a random stream of their own, so that they do not change what a seed draws otherwise. */
+ * features draw from a random stream of their own, so that they do not change what a seed draws otherwise.
+ *
+ * What is drawn must fit the options that the campaign was given. The unit of time grows or shrinks with given times
+ * (unit_wanted), clients use the given machine, crashes respect the given disk, and a configuration that the cluster
+ * would refuse is drawn again (spec_draw). None of this changes a seed that fits anyway. */
 #include <stdio.h>
 #include <string.h>
 
@@ -15,6 +19,10 @@
 
 #define MS DRAW_MS
 #define NETWORK_DELAY_MAX_NS (10000 * MS) /* with longer delays, timeouts would leave the range of their options */
+#define UNIT_MIN_NS MS
+#define UNIT_MAX_NS (3000000 * MS)
+#define USUAL_DRAWS 16 /* for one seed; later draws try each number of nodes */
+#define NODES_DRAWN_MAX 64
 
 /* Delays stay well below the election timeout (the timing requirement); otherwise no election could be won in time.
  * bounded: the protocol needs a bound on delays. ranged: the request gives a range of delays. */
@@ -133,6 +141,24 @@ static void draw_workload(struct run_spec *spec, const struct protocol *protocol
     w->retry = random_chance(r, 0.8);
     /* About 500 operations a run, whatever the number of clients: some 12,000 events beside the heartbeats. */
     w->think_ns = duration * (int64_t)w->clients / 500;
+}
+
+static bool spec_is(const struct run_spec *spec, const char *name, const char *value) {
+    return spec_get(spec, name) && !strcmp(spec_get(spec, name), value);
+}
+
+/* Gives the clients the operations of another machine than kv. */
+static void fit_machine(struct run_spec *spec, const struct protocol *p) {
+    struct workload *w = &spec->workload, standard;
+    const char *machine = spec_get(spec, "machine");
+    if (!machine || spec_is(spec, "machine", "kv") || !machine_find(machine) || strcmp(w->machine, "kv") ||
+        p->versioned)
+        return;
+    workload_standard(&standard, machine);
+    memcpy(w->machine, standard.machine, sizeof w->machine);
+    memcpy(w->mix, standard.mix, sizeof w->mix);
+    w->mix_count = standard.mix_count;
+    if (!machine_find(machine)->pairs) w->clients /= 2; /* all have one key */
 }
 
 /* With `outside`, faults that the model does not tolerate are the most likely. */
@@ -310,13 +336,18 @@ static void draw_quorum(struct run_spec *spec) {
     spec_set(spec, "quorum", "flexible:%lld,%lld", (long long)elect, (long long)(n + 1 - elect));
 }
 
+static int64_t number_of(const struct run_spec *spec, const char *name, int64_t standard) {
+    return spec_get(spec, name) ? strtoll(spec_get(spec, name), NULL, 10) : standard;
+}
+
 /* Draws membership changes and leadership transfers. Uses a stream of its own. */
 static void draw_changes(struct run_spec *spec, int64_t duration) {
     struct random r = random_stream(spec->seed, 4, RANDOM_CONFIG);
-    uint16_t spares = (uint16_t)random_between(&r, 1, 4), all = (uint16_t)(spec->nodes + spares);
+    uint16_t spares = (uint16_t)number_of(spec, "spares", random_between(&r, 1, 4)),
+             all = (uint16_t)(spec->nodes + spares);
     int64_t count = random_between(&r, 10, 60), begin = 3 * spec->election_timeout;
     spec->spares = spares;
-    spec_set(spec, "spares", "%u", spares);
+    if (!spec_get(spec, "spares")) spec_set(spec, "spares", "%u", spares);
     for (int64_t i = 0; i < count; i++) {
         static const uint8_t verbs[] = {FAULT_TRANSFER, FAULT_ADD,     FAULT_ADD,
                                         FAULT_PROMOTE,  FAULT_PROMOTE, FAULT_REMOVE};
@@ -380,10 +411,6 @@ static void draw_moves(struct run_spec *spec, int64_t duration) {
         d.shard = random_between(&r, 1, shards);
         plan_add(&spec->plan, &d);
     }
-}
-
-static int64_t number_of(const struct run_spec *spec, const char *name, int64_t standard) {
-    return spec_get(spec, name) ? strtoll(spec_get(spec, name), NULL, 10) : standard;
 }
 
 /* In half of the seeds that allow it, shards replace nodes, and so soon that most faults trigger a replacement. Some
@@ -514,7 +541,7 @@ static void draw_lease(struct run_spec *spec, struct random *r, int64_t end) {
     add_cuts(spec, r, learning ? 0.9 : 0.1, end);
     if (!suspects || spec_get(spec, "detector")) return;
     spec_set(spec, "detector", "timeout");
-    spec_set(spec, "detector_interval", "%lldns", (long long)(t / 20));
+    if (!spec_get(spec, "detector_interval")) spec_set(spec, "detector_interval", "%lldns", (long long)(t / 20));
 }
 
 static void draw_read_modes(struct run_spec *spec, const struct protocol *protocol, int64_t end) {
@@ -593,9 +620,9 @@ static const char *option_wanted(const struct draw_request *request, const char 
 
 /* Sets the number of nodes if the given network has regions. Returns the least unit of time that leaves room for its
  * delays, in the ratios of draw_network. A malformed network changes nothing here: the cluster refuses it. */
-static int64_t fit_network(struct run_spec *spec, const struct draw_request *request) {
-    const char *text = option_wanted(request, "network", spec->seed);
-    const char *spares = option_wanted(request, "spares", spec->seed);
+static int64_t fit_network(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
+    const char *text = option_wanted(request, "network", seed);
+    const char *spares = option_wanted(request, "spares", seed);
     struct network *n = text && *text ? network_new(text, &(struct error){0}) : NULL;
     if (!n) return 0;
     long nodes = n->nodes - (spares ? atol(spares) : 0);
@@ -605,12 +632,62 @@ static int64_t fit_network(struct run_spec *spec, const struct draw_request *req
     return longest * (request->protocol->model->synchrony ? 100 : 20);
 }
 
-/* If the election timeout is given, or must be at least `least`, scales all drawn times with it. */
-static void scale_times(struct run_spec *spec, const struct draw_request *request, int64_t least) {
-    const char *wanted = option_wanted(request, "election_timeout", spec->seed);
-    int64_t to = least, from = spec->election_timeout, ns;
-    if (wanted ? !spec_get(spec, "election_timeout") || option_parse_least(wanted, &to, NULL) || to < 1 : to <= from)
-        return;
+/* 0: the option is not given, or is not a time. */
+static int64_t time_wanted(const struct draw_request *request, const char *name, uint64_t seed) {
+    const char *wanted = option_wanted(request, name, seed);
+    int64_t ns;
+    return wanted && !option_parse_least(wanted, &ns, NULL) && ns > 0 ? ns : 0;
+}
+
+/* Given times that need a longer unit: if the unit is below `least` times such a time, it becomes `then` times it. The
+ * second pair is for protocols that need a bound on delays. */
+static const struct {
+    const char *option;
+    struct {
+        double least, then;
+    } units[2];
+} SLOW_TIMES[] = {
+    {"lease", {{1, 1}, {1, 1}}},          {"heartbeat_interval", {{1.25, 4}, {2, 10}}},
+    {"delay", {{8, 20}, {100, 200}}},     {"jitter", {{8, 20}, {100, 200}}},
+    {"write", {{6, 12}, {50, 100}}},      {"sync", {{6, 12}, {10, 20}}},
+    {"disk_jitter", {{6, 12}, {20, 40}}}, {"message_time", {{100, 200}, {500, 1000}}},
+};
+
+/* Timeouts that protocols draw as a share of the unit. The first ones bound delays. */
+static const char *const TIMEOUTS[] = {"bound",        "failure_timeout", "reply_timeout", "phase_timeout",
+                                       "vote_timeout", "retry_interval",  "retry",         "backoff",
+                                       "repeat",       "peer_timeout",    "backup_timeout"};
+enum { DELAY_BOUNDS = 4 };
+
+/* The unit of time that fits the given options, and is at least `least`. It is the drawn unit if that fits. */
+static int64_t unit_wanted(const struct run_spec *spec, const struct draw_request *request, uint64_t seed,
+                           int64_t least) {
+    int64_t drawn = spec->election_timeout, given, own;
+    double unit = (double)(least > drawn ? least : drawn);
+    if (spec_get(spec, "election_timeout") && (given = time_wanted(request, "election_timeout", seed))) return given;
+    if (request->protocol->user) return (int64_t)unit; /* its timeouts are in its code */
+    for (size_t i = 0; i < sizeof SLOW_TIMES / sizeof *SLOW_TIMES; i++) {
+        double time = (double)time_wanted(request, SLOW_TIMES[i].option, seed);
+        bool bounded = request->protocol->model->synchrony;
+        if (unit < SLOW_TIMES[i].units[bounded].least * time) unit = SLOW_TIMES[i].units[bounded].then * time;
+    }
+    for (size_t i = 0; i < sizeof TIMEOUTS / sizeof *TIMEOUTS; i++) {
+        const char *text = spec_get(spec, TIMEOUTS[i]);
+        if (!text || option_parse_duration(text, &own, NULL) || !own ||
+            !(given = time_wanted(request, TIMEOUTS[i], seed)))
+            continue;
+        double scaled = (double)drawn * (double)given / (double)own;
+        if (given / 2 > own && given > drawn / 4 && scaled > unit)
+            unit = scaled;                                                /* progress would take too many units */
+        if (i < DELAY_BOUNDS && given < own / 2 && !least) unit = scaled; /* drawn delays would exceed it */
+    }
+    return unit < (double)UNIT_MIN_NS ? UNIT_MIN_NS : unit > (double)UNIT_MAX_NS ? UNIT_MAX_NS : (int64_t)unit;
+}
+
+/* Scales all drawn times to another unit. */
+static void scale_times(struct run_spec *spec, int64_t to) {
+    int64_t from = spec->election_timeout, ns;
+    if (to == from) return;
     for (size_t i = 0; i < spec->settings; i++) {
         size_t length = strlen(spec->values[i]);
         if (length < 3 || strcmp(spec->values[i] + length - 2, "ns")) continue;
@@ -621,12 +698,40 @@ static void scale_times(struct run_spec *spec, const struct draw_request *reques
     spec->election_timeout = to;
 }
 
-void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
-    *spec = (struct run_spec){.seed = seed,
+/* How many different nodes may crash in a run, if a crash loses all data; -1: any number. */
+static int forgetful_nodes(const struct run_spec *spec, const struct protocol *p) {
+    const struct fault_model *m = p->model;
+    if (m->synchrony && spec_is(spec, m->crashes, "0")) return 0;
+    if (!spec_is(spec, "disk", "memory") || !m->crash_recovers || (m->crash_wipes && p->versioned)) return -1;
+    if (!m->crash_wipes || spec_get(spec, "quorum") || spec_get(spec, "spares") || spec_get(spec, "replace_after"))
+        return 0;
+    return (int)((number_of(spec, "shards", 0) ? number_of(spec, "replicas", 3) : spec->nodes) - 1) / 2;
+}
+
+/* With disk=memory each crash loses the node's data, and nothing guards against losing a majority's. So all crashes hit
+ * the same minority, or are left out. They are also left out if an option says that no node crashes. */
+static void fit_crashes(struct run_spec *spec, const struct protocol *p) {
+    int most = forgetful_nodes(spec, p);
+    size_t kept = 0;
+    for (size_t i = 0; i < spec->plan.count; i++) {
+        struct directive d = spec->plan.directives[i];
+        if (most >= 0 && (d.verb == FAULT_CRASH || d.verb == FAULT_LEAK || d.verb == FAULT_WEAR)) {
+            if (!most) continue;
+            d.target = FAULT_NODE;
+            d.node = (uint16_t)(1 + i % (size_t)most);
+        }
+        spec->plan.directives[kept++] = d;
+    }
+    spec->plan.count = kept;
+}
+
+/* seed: chooses among the values of a given list, and seeds the run. source: seeds all that is drawn. */
+static void draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed, uint64_t source) {
+    *spec = (struct run_spec){.seed = source,
                               .events_min = request->events_min,
                               .patience = RUN_PATIENCE,
                               .election_timeout = RUN_TIME_SCALE_NS};
-    struct random r = random_stream(seed, 0, RANDOM_CONFIG);
+    struct random r = random_stream(source, 0, RANDOM_CONFIG);
     const char *name;
     if (request->code) snprintf(spec->code, sizeof spec->code, "%s", request->code);
     json_t *given;
@@ -637,12 +742,12 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     if (drawn < node_list_last(byzantine)) drawn = node_list_last(byzantine);
     if (drawn == byzantine.count) drawn++;
     spec->nodes = request->nodes ? request->nodes : drawn;
-    int64_t least_unit = fit_network(spec, request);
+    int64_t least_unit = fit_network(spec, request, seed);
     spec_set(spec, "nodes", "%u", spec->nodes);
     spec_set(spec, "seed", "%llu", (unsigned long long)seed);
     draw_protocol(spec, request->protocol, &r, temper);
     if (spec_get(spec, "election_timeout")) spec->patience = RUN_PATIENCE_ELECTING;
-    scale_times(spec, request, least_unit);
+    scale_times(spec, unit_wanted(spec, request, seed, least_unit));
     draw_detector(spec);
     if (shard_bug_find(request->bug)) spec_set(spec, "shards", "%u", (spec->nodes + 8u) / 3u);
     if (protocol_votes(request->protocol) && !option_wanted(request, "spares", seed) && !spec_get(spec, "shards") &&
@@ -654,8 +759,9 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     json_object_foreach(request->options, name, given) spec_replace(spec, name, option_wanted(request, name, seed));
     int64_t duration = 30 * spec->election_timeout;
     draw_workload(spec, request->protocol, &r, duration, temper);
+    fit_machine(spec, request->protocol);
     bool caches = draw_cache_load(spec, bug_wanted(request).caches, duration);
-    if (number_of(spec, "shards", 0) > 0) draw_transactions(spec, request);
+    if (number_of(spec, "shards", 0) > 0 && !strcmp(spec->workload.machine, "kv")) draw_transactions(spec, request);
     struct error ignored; /* the campaign has validated the workload */
     if (request->workload) workload_parse(&spec->workload, bytes_text(request->workload), &ignored);
     if (request->plan) {
@@ -670,15 +776,45 @@ void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64
     bool reads_given = spec->workload.read_count;
     finish_protocol(spec, request->protocol, &r, temper, duration, !request->plan);
     if (!request->plan && watches_health(spec)) draw_degradation(spec, duration);
-    if (!request->plan && spec_get(spec, "shards")) draw_moves(spec, duration);
+    if (!request->plan && number_of(spec, "shards", 0) > 0) draw_moves(spec, duration);
     if (!request->plan && number_of(spec, "shards", 0)) draw_replica_replacement(spec, request->protocol, duration);
     bool changes = request->changes || bug_wanted(request).changes;
-    if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum") &&
-        !number_of(spec, "shards", 0)) {
+    int64_t spares = number_of(spec, "spares", 1);
+    if (changes && !request->plan && protocol_changes(request->protocol) && !spec_get(spec, "quorum") && spares > 0 &&
+        spares <= FAULT_NODES_MAX - spec->nodes && !number_of(spec, "shards", 0)) {
         draw_changes(spec, duration);
         if (request->protocol->campaign->laggards_lead) draw_laggard(spec);
     }
     if (changes && !request->protocol->values && !request->protocol->versioned)
         draw_read_modes(spec, request->protocol, duration);
     if (caches && !reads_given) draw_cache_reads(&spec->workload);
+    if (!request->plan && !request->outside) fit_crashes(spec, request->protocol);
+    spec->seed = seed;
+}
+
+static bool is_accepted(const struct run_spec *spec, const struct protocol *p) {
+    qrt_option settings[RUN_SETTINGS_MAX + 1];
+    size_t count = spec_settings(spec, settings);
+    settings[count++] = (qrt_option){"check", "false"};
+    struct cluster *c = cluster_configured(spec->protocol, settings, count, NULL,
+                                           &(struct cluster_extras){.protocol = p}, &(struct error){0});
+    cluster_free(c);
+    return c != NULL;
+}
+
+/* If no draw is accepted, the given options are at fault: the first draw stays, and its run says why. */
+void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed) {
+    draw_once(spec, request, seed, seed);
+    if (!json_object_size(request->options) || is_accepted(spec, request->protocol)) return;
+    for (unsigned attempt = 1; attempt < USUAL_DRAWS + 2 * (NODES_DRAWN_MAX - 2); attempt++) {
+        struct draw_request wider = *request;
+        struct run_spec other;
+        if (!wider.nodes && attempt >= USUAL_DRAWS) wider.nodes = (uint16_t)(3 + (attempt - USUAL_DRAWS) / 2);
+        draw_once(&other, &wider, seed, hash_fold(seed, attempt));
+        bool accepted = is_accepted(&other, request->protocol);
+        spec_free(accepted ? spec : &other);
+        if (!accepted) continue;
+        *spec = other;
+        return;
+    }
 }

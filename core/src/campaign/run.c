@@ -112,6 +112,25 @@ static uint8_t stopping_verb(const struct runner *r) {
     return r->cluster->config.protocol->model->tolerates_pause ? FAULT_PAUSE : FAULT_CRASH;
 }
 
+/* Whether the nodes outside `others` hold the protocol's quorums, and have a node that takes proposals. With weights,
+ * grids, or nodes that only accept, their number does not tell. */
+static bool core_suffices(struct runner *r, const uint16_t *others, uint16_t n) {
+    const struct runtime_config *config = &r->cluster->config;
+    uint64_t voters[QUORUM_WORDS] = {0};
+    bool proposes = false;
+    if (!protocol_votes(config->protocol) || n > QUORUM_NODES_MAX) return true;
+    if (config->quorum.nodes != n) return false; /* only some nodes vote: all run */
+    for (uint16_t node = 1; node <= n; node++) {
+        uint16_t at = 0;
+        while (at < n && others[at] != node) at++;
+        if (at < n) continue;
+        voters[(node - 1) / 64] |= UINT64_C(1) << (node - 1) % 64;
+        proposes = proposes || cluster_view(r->cluster, node).status.role != QRT_ROLE_NONE;
+    }
+    return proposes && quorum_rule_met(&config->quorum, QUORUM_READ, voters) &&
+           quorum_rule_met(&config->quorum, QUORUM_WRITE, voters);
+}
+
 /* Heals all faults, and stops all nodes except the core. The core is a quorum that the seed chooses, if possible from
  * nodes that restart with their data and so may vote. Progress must not need any other node. */
 static void heal_core(struct runner *r) {
@@ -155,6 +174,8 @@ static void heal_core(struct runner *r) {
                 order[i] = 0;
             }
         }
+    for (uint16_t i = 0; i < n; i++)
+        if (order[i] && !core_suffices(r, order, n)) order[i] = 0;
     for (uint16_t i = 0; i < n; i++)
         if (order[i]) do_now(r, stopping_verb(r), order[i]);
 }
@@ -438,8 +459,7 @@ static void judge_stale_reads(struct runner *r) {
 
 static void judge_history(struct runner *r) {
     const struct history *h = cluster_history(r->cluster);
-    enum linear_model model =
-        protocol_operations(r->cluster->config.protocol) ? cluster_linear_model(r->cluster) : LINEAR_KV;
+    enum linear_model model = cluster_linear_model(r->cluster);
     struct linear_options options = {.model = model, .seconds = CHECK_SECONDS, .memory = CHECK_MEMORY};
     struct linear *l = linear_new(h, &options);
     while (!linear_step(l, INT64_MAX)) continue;
