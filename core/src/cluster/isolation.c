@@ -64,9 +64,11 @@ static void judge_order(struct cluster *c, struct isolated *p) {
     struct transactions_result r;
     struct buffer told = {0};
     *p =
-        (struct isolated){STRICT_SERIALIZABILITY, ISOLATION_SAYS, VERDICT_UNKNOWN, .text = "the check was interrupted"};
+        (struct isolated){STRICT_SERIALIZABILITY, ISOLATION_SAYS, VERDICT_UNKNOWN, .text = "the check was interrupted", .evidence = {.unit = "operation(s)"}};
     if (store_check(h, inherited, &r) != QRT_OK) return;
     p->verdict = r.verdict;
+    p->evidence = history_evidence(h, r.verdict);
+    if (r.verdict == VERDICT_OK && !r.exact) p->evidence.unit = "operation(s), by cycles alone";
     if (r.count) p->operation = operation_last(h, r.cases);
     if (r.count && r.cases->anomaly == ANOMALY_NO_ORDER && r.cases->count == 1) {
         buffer_printf(&told, "%s: ", r.cases->reasons[0]);
@@ -85,7 +87,6 @@ size_t cluster_isolated(struct cluster *c, struct isolated out[2]) {
     struct audits a = txn_workload_audits(cluster_history(c));
     struct buffer name = {0};
     judge_order(c, &out[0]);
-    out[0].evidence = history_evidence(cluster_history(c), out[0].verdict);
     if (!a.count) return 1;
     out[1] = (struct isolated){BANK_TOTAL, BANK_SAYS, a.wrong == SIZE_MAX ? VERDICT_OK : VERDICT_VIOLATED, a.wrong, ""};
     out[1].evidence = (struct evidence){a.count, "read(s) of all accounts"};
