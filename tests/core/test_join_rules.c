@@ -79,15 +79,15 @@ static void test_join_rules_founders_are_known_by_their_number(void **state) {
     expect(true, JOIN_WAITS, JOIN_ASKS, 3);
     expect(false, JOIN_NEW, JOIN_FINE, 0);
     j.own.number = 99;
-    expect(false, JOIN_BEHIND, JOIN_STRANGER, 2);
+    expect(false, JOIN_STALE, JOIN_STRANGER, 2);
     j.answers[2].incarnation = 1 << 16; /* of the folder that was lost */
-    expect(false, JOIN_BEHIND, JOIN_STRANGER, 2);
+    expect(false, JOIN_STALE, JOIN_STRANGER, 2);
     join_founders(&j, &j.own);
     assert_true(j.own.founded && j.own.founders[1] == 11);
     /* Members that lived under a version without numbers know of no founders. */
     begin(3);
     hears(2)->standing.begun = true;
-    expect(false, JOIN_BEHIND, JOIN_STRANGER, 2);
+    expect(false, JOIN_STALE, JOIN_STRANGER, 2);
 }
 
 /* Two nodes have confirmed, and then one is reformatted: others may already have begun with its old folder. */
@@ -122,9 +122,9 @@ static void test_join_rules_restart_asks(void **state) {
     expect(true, JOIN_WAITS, JOIN_ASKS, 3);
     expect(false, JOIN_SOUND, JOIN_FINE, 0);
     j.answers[2].misses = true;
-    expect(false, JOIN_BEHIND, JOIN_LESS, 2);
+    expect(false, JOIN_STALE, JOIN_LESS, 2);
     hears(3)->incarnation = (5 << 16) + 1;
-    expect(false, JOIN_BEHIND, JOIN_OLDER, 3);
+    expect(false, JOIN_STALE, JOIN_OLDER, 3);
     assert_int_equal(join_incarnation(&j, 7), (6 << 16) + 7);
     begin(1);
     j.own.begun = true;
@@ -155,7 +155,7 @@ static void test_join_rules_lost_data(void **state) {
     hears(3);
     expect(true, JOIN_WAITS, JOIN_NOBODY, 0);
     found(&j.answers[3].standing, true);
-    expect(true, JOIN_BEHIND, JOIN_LOST, 0);
+    expect(true, JOIN_STALE, JOIN_LOST, 0);
 }
 
 /* An answer with different fixed options does not count, and a new cluster cannot begin with such a node. */
@@ -244,15 +244,15 @@ static void take_part(struct world *w, uint16_t i, enum join_step step, uint64_t
     struct standing *own = &m->folder.standing;
     w->began_new += step == JOIN_NEW;
     w->began_sound += step == JOIN_SOUND;
-    w->began_behind += step == JOIN_BEHIND;
-    for (uint16_t k = 1; k <= w->members && step != JOIN_BEHIND; k++)
+    w->began_behind += step == JOIN_STALE;
+    for (uint16_t k = 1; k <= w->members && step != JOIN_STALE; k++)
         if (forgot(w, i, k) && (!m->rolled_back || m->asks.state[k] == JOIN_HEARD))
             fail_msg("seed %llu: n%u takes part and has forgotten what it told n%u", (unsigned long long)seed, i, k);
     m->asks.own = *own;
     join_founders(&m->asks, own);
     own->incarnation = join_incarnation(&m->asks, (uint16_t)random_below(&w->random, 65536));
     own->begun = true;
-    if (step == JOIN_BEHIND) { /* and catches up at once */
+    if (step == JOIN_STALE) { /* and catches up at once */
         m->folder.promises = w->promises[i];
         m->folder.behind = own->incarnation;
     }
@@ -402,9 +402,9 @@ static void test_join_rules_members_that_came_later(void **state) {
     expect(false, JOIN_WAITS, JOIN_NOBODY, 0);
     found(&j.answers[2].standing, true);
     j.answers[2].standing.founders[4] = 0;
-    expect(false, JOIN_BEHIND, JOIN_ADDED, 2);
+    expect(false, JOIN_STALE, JOIN_ADDED, 2);
     j.answers[3].incarnation = 5;
-    expect(false, JOIN_BEHIND, JOIN_STRANGER, 3);
+    expect(false, JOIN_STALE, JOIN_STRANGER, 3);
     j.own.begun = true;
     j.own.incarnation = 5;
     expect(false, JOIN_SOUND, JOIN_FINE, 0);

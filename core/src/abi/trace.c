@@ -35,9 +35,9 @@ struct qrt_trace {
     struct history history;       /* of the clients, if it is not linearizable */
     struct view_history unfit;
     const struct runtime_class *class;
-    struct sim_rerun *retelling; /* to repeat the run; NULL: it cannot be repeated */
-    bool callable;               /* a rerun is safe: there is no user code, or it lives as long as the trace */
-    char *folder, *bug;          /* of a capture, whose replay serves as the rerun */
+    struct sim_rerun *rerun; /* to repeat the run; NULL: it cannot be repeated */
+    bool callable;           /* a rerun is safe: there is no user code, or it lives as long as the trace */
+    char *folder, *bug;      /* of a capture, whose replay serves as the rerun */
     struct own_machine *machine;
     struct own_script *script;
 };
@@ -100,7 +100,7 @@ static void trace_end(struct handle *h) {
     free(t->properties);
     if (t->run.history) history_free(&t->history);
     free((void *)t->unfit.order);
-    if (t->retelling) t->class->forget_rerun(t->retelling);
+    if (t->rerun) t->class->forget_rerun(t->rerun);
     free(t->folder);
     free(t->bug);
     own_machine_unref(t->machine);
@@ -142,7 +142,7 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     }
     t->class = c->class;
     t->callable = is_built_in(c);
-    if (c->runtime && c->class->retelling) t->retelling = c->class->retelling(c->runtime);
+    if (c->runtime && c->class->rerun) t->rerun = c->class->rerun(c->runtime);
 }
 
 qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uint64_t bad) {
@@ -282,7 +282,7 @@ static void say_below(const qrt_trace *t, const uint64_t *numbers, size_t count,
  * NULL if the run cannot be repeated; then only the events are available. */
 static struct rerun *tell_part(const qrt_trace *t, const struct trace *events, uint64_t from, uint64_t to,
                                struct acts *acts) {
-    if (!t->folder && (!t->retelling || !t->callable)) return NULL;
+    if (!t->folder && (!t->rerun || !t->callable)) return NULL;
     struct rerun *rerun = mem_zero(1, sizeof *rerun);
     struct onlooker o = {.context = rerun,
                          .from = from,
@@ -292,7 +292,7 @@ static struct rerun *tell_part(const qrt_trace *t, const struct trace *events, u
                          .state = rerun_state,
                          .acts = acts};
     rerun->trace = events;
-    if (t->folder ? capture_rerun(t->folder, t->bug, &o) : t->class->retell(t->retelling, &o)) return rerun;
+    if (t->folder ? capture_rerun(t->folder, t->bug, &o) : t->class->run_again(t->rerun, &o)) return rerun;
     rerun_free(rerun);
     return NULL;
 }
@@ -491,7 +491,7 @@ static void compare_rerun(const qrt_trace *t, const struct telling *main, struct
     struct onlooker o = {
         .context = again, .from = UINT64_MAX, .to = UINT64_MAX, .event = view_rerun_event, .acts = &acts};
     view_rerun_init(again, &t->trace);
-    t->class->retell(t->retelling, &o);
+    t->class->run_again(t->rerun, &o);
     acts_free(&acts);
     const char *name = !t->act.property                  ? "the same run without the bug"
                        : t->act.until == t->act.from + 1 ? "the same run without (*)"
@@ -520,10 +520,10 @@ static qrt_status prepare_play(qrt_trace *t, struct view_play *play) {
         error_set(&why, QRT_EUNSUPPORTED, "its nodes run code of your own");
     else if (t->folder || !t->class || !t->class->calls)
         error_set(&why, QRT_EUNSUPPORTED, "its cluster was live, and only simulated ones can be repeated there");
-    else if (!t->retelling)
+    else if (!t->rerun)
         error_set(&why, QRT_EUNSUPPORTED, "not all of it was recorded, which needs record=all");
     else
-        cluster_play_url(t->class, t->retelling, &t->touches, &why);
+        cluster_play_url(t->class, t->rerun, &t->touches, &why);
     play->run = buffer_text(&t->touches);
     return why.status ? error_set(&t->handle.error, why.status, "a page cannot take this run over: %s", why.text)
                       : QRT_OK;
@@ -538,7 +538,7 @@ static void write_page(qrt_trace *t, const qrt_trace *given, uint64_t around, ui
     begin_telling(t, around, &main);
     if (given)
         compare_given(t, given, &there, &other);
-    else if (t->mistaken && t->retelling && t->callable)
+    else if (t->mistaken && t->rerun && t->callable)
         compare_rerun(t, &main, &again, &there, &other);
     if (there.run.title || again.was) main.run.other = &other;
     main.run.rerun = tell_again(t, &t->trace, &main.run, events, NULL);

@@ -63,8 +63,8 @@ static void judge_order(struct cluster *c, struct isolated *p) {
     const struct history *h = cluster_history(c);
     struct transactions_result r;
     struct buffer told = {0};
-    *p =
-        (struct isolated){STRICT_SERIALIZABILITY, ISOLATION_SAYS, VERDICT_UNKNOWN, .text = "the check was interrupted", .evidence = {.unit = "operation(s)"}};
+    *p = (struct isolated){STRICT_SERIALIZABILITY, ISOLATION_SAYS, VERDICT_UNKNOWN, .text = "the check was interrupted",
+                           .evidence = {.unit = "operation(s)"}};
     if (store_check(h, inherited, &r) != QRT_OK) return;
     p->verdict = r.verdict;
     p->evidence = history_evidence(h, r.verdict);

@@ -31,7 +31,7 @@ enum deploy_begin {
 #define DEPLOY_PLACES 64
 
 enum deploy_part {
-    DEPLOY_NOBODY = 0,
+    DEPLOY_UNKNOWN = 0,
     DEPLOY_VOTER = 1,
     DEPLOY_LEARNER = 2, /* it gets all data, and does not vote yet */
     DEPLOY_REMOVED = 3, /* permanently */

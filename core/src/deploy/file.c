@@ -184,7 +184,7 @@ static qrt_status on_node(struct deploy_file *f, const struct toml_item *item, s
     if (added)
         n->added = yes;
     else
-        n->part = yes ? DEPLOY_REMOVED : DEPLOY_NOBODY;
+        n->part = yes ? DEPLOY_REMOVED : DEPLOY_UNKNOWN;
     if (n->part == DEPLOY_REMOVED) f->removed[n->node / 64] |= UINT64_C(1) << n->node % 64;
     return wants(item, TOML_BOOLEAN, "true or false", e);
 }

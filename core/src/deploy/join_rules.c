@@ -11,7 +11,7 @@
  *  2. Incarnations. Each start takes a number higher than any that a member has heard of, stores it, and announces it
  *     to the reachable peers. Only then does the node take part.
  *  3. Asking. Once the cluster has begun, a starting member asks all others. It waits until an election quorum, itself
- *     included, has answered, and also for every other peer that may still answer. It is stale (JOIN_BEHIND) if a peer
+ *     included, has answered, and also for every other peer that may still answer. It is stale (JOIN_STALE) if a peer
  *     has heard of a later incarnation than the folder has, if a peer was promised more than the folder holds
  *     (memory.h), or if the folder's number is not among the founders.
  *  4. A stale node starts as if its disk were damaged: its protocol makes it catch up before it counts.
@@ -103,9 +103,9 @@ static struct join_verdict too_few(const struct join_facts *j) {
 static struct join_verdict witness(const struct join_facts *j) {
     for (uint16_t i = 1; i <= j->members; i++)
         if (heard(j, i) && j->answers[i].incarnation > j->own.incarnation)
-            return verdict(JOIN_BEHIND, j->own.begun ? JOIN_OLDER : JOIN_STRANGER, i);
+            return verdict(JOIN_STALE, j->own.begun ? JOIN_OLDER : JOIN_STRANGER, i);
     for (uint16_t i = 1; i <= j->members; i++)
-        if (heard(j, i) && j->answers[i].misses) return verdict(JOIN_BEHIND, JOIN_LESS, i);
+        if (heard(j, i) && j->answers[i].misses) return verdict(JOIN_STALE, JOIN_LESS, i);
     return verdict(JOIN_SOUND, JOIN_FINE, 0);
 }
 
@@ -118,7 +118,7 @@ static struct join_verdict belongs(const struct join_facts *j) {
         if (s->founded && s->founders[j->self] == j->own.number) return verdict(JOIN_NEW, JOIN_FINE, 0);
         stranger = i;
     }
-    return verdict(JOIN_BEHIND, joins(j) ? JOIN_ADDED : JOIN_STRANGER, stranger);
+    return verdict(JOIN_STALE, joins(j) ? JOIN_ADDED : JOIN_STRANGER, stranger);
 }
 
 static bool any_peer_began(const struct join_facts *j) {
@@ -134,7 +134,7 @@ static struct join_verdict judge_old(const struct join_facts *j, bool patient) {
     bool added = joins(j), empty = j->lost || (added && !j->own.begun);
     if (empty && !any_peer_began(j) && !first_in(j, JOIN_SILENT)) return verdict(JOIN_WAITS, JOIN_NOBODY, 0);
     struct join_verdict v = witness(j);
-    if (j->lost) return verdict(JOIN_BEHIND, added && v.step == JOIN_SOUND ? JOIN_ADDED : JOIN_LOST, 0);
+    if (j->lost) return verdict(JOIN_STALE, added && v.step == JOIN_SOUND ? JOIN_ADDED : JOIN_LOST, 0);
     return v.step == JOIN_SOUND && !j->own.begun ? belongs(j) : v;
 }
 
@@ -170,7 +170,7 @@ static struct join_verdict judge_new(const struct join_facts *j, bool patient) {
 struct join_verdict join_judge(const struct join_facts *j, bool patient) {
     for (uint16_t i = 1; i <= j->members; i++)
         if (heard(j, i) && j->answers[i].doubled) return verdict(JOIN_WAITS, JOIN_DOUBLED, i);
-    bool old = joins(j) || j->own.begun || j->lost || any_peer_began(j) || witness(j).step == JOIN_BEHIND;
+    bool old = joins(j) || j->own.begun || j->lost || any_peer_began(j) || witness(j).step == JOIN_STALE;
     return old ? judge_old(j, patient) : judge_new(j, patient);
 }
 

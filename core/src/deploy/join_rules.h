@@ -40,7 +40,7 @@ enum join_step {
     JOIN_CONFIRMS = 1, /* stores and announces the founders; then it is judged again */
     JOIN_NEW = 2,      /* takes part; it has made no promises yet */
     JOIN_SOUND = 3,    /* takes part, with all that it ever promised */
-    JOIN_BEHIND = 4,   /* stale, as `who` knows: it catches up before it counts */
+    JOIN_STALE = 4,    /* stale, as `who` knows: it catches up before it counts */
 };
 
 enum join_why {

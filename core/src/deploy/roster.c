@@ -24,7 +24,7 @@ const char *roster_part(uint8_t part) {
 static uint8_t part_of(const char *text) {
     for (uint8_t i = DEPLOY_VOTER; text && i <= DEPLOY_REMOVED; i++)
         if (!strcmp(text, parts[i])) return i;
-    return DEPLOY_NOBODY;
+    return DEPLOY_UNKNOWN;
 }
 
 /* ---- numbers ---- */
@@ -72,7 +72,7 @@ static bool merge_part(struct deploy_config *c, uint16_t place, const struct dep
     else if (later && !own)
         *to = (struct deploy_node){.node = from->node, .part = from->part};
     else
-        to->part = later ? DEPLOY_REMOVED : DEPLOY_NOBODY;
+        to->part = later ? DEPLOY_REMOVED : DEPLOY_UNKNOWN;
     return to->part && from->node == to->node;
 }
 

@@ -232,9 +232,9 @@ struct runtime_class {
     void (*under_way)(void *runtime, passing_fn *each, void *context);
     /* Returns all that is needed to repeat the run; its protocol and machine must outlive the result. NULL: the run
      * cannot be repeated, or not all its events are recorded. */
-    struct sim_rerun *(*retelling)(const void *runtime);
-    bool (*retell)(struct sim_rerun *r,
-                   const struct onlooker *onlooker); /* false: the rerun diverged, and ended there */
+    struct sim_rerun *(*rerun)(const void *runtime);
+    bool (*run_again)(struct sim_rerun *r,
+                      const struct onlooker *onlooker); /* false: the rerun diverged, and ended there */
     void (*forget_rerun)(struct sim_rerun *r);
     /* The run's initial configuration, and the user's calls. */
     const struct runtime_config *(*setup)(const struct sim_rerun *r);

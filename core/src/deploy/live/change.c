@@ -95,7 +95,7 @@ static qrt_status carry_out(struct member_change *c, json_t *question, uint16_t 
     int64_t shown_at = 0; /* by then the leader shows another admin's new node, which made it refuse ours */
     while (!look(c, e)) {
         const struct deploy_node *there = &c->known->nodes[deploy_place(c->known, node)];
-        uint8_t part = there->node == node ? there->part : there->node > node ? DEPLOY_REMOVED : DEPLOY_NOBODY;
+        uint8_t part = there->node == node ? there->part : there->node > node ? DEPLOY_REMOVED : DEPLOY_UNKNOWN;
         done = adds ? part == DEPLOY_LEARNER || part == DEPLOY_VOTER : part == DEPLOY_REMOVED;
         if (done || late(c)) break;
         struct error why = {0};

@@ -545,14 +545,14 @@ static qrt_status decide(struct live *l, struct join_verdict v, struct error *e)
     join_text(named(l, v), why, sizeof why);
     /* If the store has found damage, it has already reported that. */
     bool damaged = start_forgot(l->nodes[deploy_of(l)->self].start);
-    if (v.step == JOIN_BEHIND && !damaged && mark_stale(l, why, e)) return e->status;
+    if (v.step == JOIN_STALE && !damaged && mark_stale(l, why, e)) return e->status;
     if (getrandom(&random, sizeof random, 0) != sizeof random) random = (uint16_t)live_now(l);
     join_founders(&j->joining, &m->standing);
     uint64_t next = join_incarnation(&j->joining, random);
     if (!j->claimed || next >> 16 > m->standing.incarnation >> 16) m->standing.incarnation = next;
     j->claimed = true;
     m->standing.begun = true;
-    if (v.step == JOIN_BEHIND || damaged) m->caught_up = m->standing.incarnation;
+    if (v.step == JOIN_STALE || damaged) m->caught_up = m->standing.incarnation;
     text_format(m->cluster, sizeof m->cluster, "%s", c->cluster);
     text_format(m->endpoint, sizeof m->endpoint, "%s", c->nodes[c->self].endpoint);
     text_format(m->public_key, sizeof m->public_key, "%s", c->public_key);

@@ -144,7 +144,7 @@ static void append_config(struct raft *r, const struct configuration *c) {
     raft_replicate_all(r);
 }
 
-void raft_config_anew(struct raft *r) {
+void raft_config_reset(struct raft *r) {
     struct configuration c = configuration_first(&r->members, r->quorum.nodes);
     append_only(r, &c);
 }
@@ -209,7 +209,7 @@ void raft_settle(struct raft *r) {
         raft_heartbeat_all(r); /* this tells the removed nodes */
     }
     bool leaves = raft_leads(r) && !set_has(&r->config.voters, r->member_index);
-    if (leaves && !r->yields) raft_hand_on(r, 0);
+    if (leaves && !r->yields) raft_transfer_leadership(r, 0);
     if (leaves || (raft_leads(r) && r->now - r->settled_mono < FAREWELL_TIMEOUTS * r->options.election_timeout)) return;
     r->settling = false;
     choose_heard(r);

@@ -33,7 +33,7 @@ qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e
     return QRT_OK;
 }
 
-void raft_hand_on(struct raft *r, uint16_t node) {
+void raft_transfer_leadership(struct raft *r, uint16_t node) {
     r->yields = true;
     r->successor = node;
     outbox_timer(r->out, RAFT_TIMER_HAND_OVER, r->options.election_timeout);

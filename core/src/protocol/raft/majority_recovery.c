@@ -135,7 +135,7 @@ static void answer(struct raft *r, const struct message *m) {
     outbox_send(r->out, m->from, &a, 0, r->term, r->log.last);
 }
 
-void raft_on_log_end_request(struct raft *r, const struct message *m, int member_index) {
+void raft_on_majority_recovery(struct raft *r, const struct message *m, int member_index) {
     const struct wire_muster *a = &m->as.muster;
     bool corrupt = a->term > RAFT_NUMBER_MAX || a->last_index > RAFT_NUMBER_MAX || a->last_term > a->term ||
                    a->config > a->last_index || a->answer > 1;

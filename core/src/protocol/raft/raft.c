@@ -155,7 +155,7 @@ static bool raft_pardon(void *state, struct outbox *out) {
     r->out = out;
     r->recovering = false;
     if (r->config.index)
-        raft_config_anew(r);
+        raft_config_reset(r);
     else
         raft_persist(r, r->log.last + 1);
     return true;
@@ -278,7 +278,7 @@ HOT static void on_message(struct raft *r, const struct message *m) {
     case WIRE_SNAPSHOT_REPLY: raft_on_snapshot_reply(r, m, member_index); break;
     case WIRE_RECOVER_REQUEST: raft_on_recover_request(r, m, member_index); break;
     case WIRE_RECOVER_REPLY: raft_on_recover_reply(r, m, member_index); break;
-    case WIRE_MUSTER: raft_on_log_end_request(r, m, member_index); break;
+    case WIRE_MUSTER: raft_on_majority_recovery(r, m, member_index); break;
     case WIRE_HAND_OVER: raft_on_hand_over(r, m); break;
     case WIRE_READ_POINT: raft_on_read_point(r, m, member_index); break;
     default: outbox_reject(r->out, m, QRT_DROP_FOREIGN); break;
@@ -287,7 +287,7 @@ HOT static void on_message(struct raft *r, const struct message *m) {
 
 static void on_change(struct raft *r, const struct wish *w) {
     if (w->what == CHANGE_LEADER)
-        raft_hand_on(r, w->count ? w->nodes[0] : 0);
+        raft_transfer_leadership(r, w->count ? w->nodes[0] : 0);
     else if (w->what == CHANGE_CHECKPOINT)
         raft_want_checkpoint(r);
     else

@@ -338,7 +338,7 @@ bool raft_grows(const struct message *m);
 
 /* majority_recovery.c */
 void raft_majority_recovery_ask(struct raft *r);
-void raft_on_log_end_request(struct raft *r, const struct message *m, int member_index);
+void raft_on_majority_recovery(struct raft *r, const struct message *m, int member_index);
 /* Whether this member is not recovering, or its floor allows this vote. The candidate's log is compared with its own
  * separately. */
 bool raft_may_vote(const struct raft *r, const struct wire_vote_request *q);
@@ -347,7 +347,7 @@ bool raft_has_floor(const struct raft *r);
 
 /* hand_over.c */
 qrt_status raft_refuses(const void *state, const struct wish *w, struct error *e);
-void raft_hand_on(struct raft *r, uint16_t successor);
+void raft_transfer_leadership(struct raft *r, uint16_t successor);
 void raft_maybe_hand_over(struct raft *r, uint16_t member_index); /* call when this member has answered */
 void raft_on_hand_over(struct raft *r, const struct message *m);
 
@@ -356,7 +356,7 @@ enum quorum_result raft_vote(const struct raft *r, const struct member_set *yes,
 bool raft_met(const struct raft *r, enum quorum_phase phase, const struct member_set *who);
 uint64_t raft_reached(const struct raft *r, const uint64_t *values); /* by a write quorum */
 void raft_config_begin(struct raft *r);
-void raft_config_anew(struct raft *r); /* appends an entry that restores the initial configuration */
+void raft_config_reset(struct raft *r); /* appends an entry that restores the initial configuration */
 void raft_config_appended(struct raft *r, uint64_t index, struct bytes data);
 void raft_config_truncated(struct raft *r); /* call after the log was truncated */
 void raft_config_restored(struct raft *r, const struct configuration *c);

@@ -144,8 +144,8 @@ void sim_rerun_calls(const struct sim_rerun *r, call_fn *each, void *context) {
 
 /* ---- the rerun ---- */
 
-static void on_event(void *retelling, const qrt_event *e, uint64_t number) {
-    struct sim_rerun *r = retelling;
+static void on_event(void *rerun, const qrt_event *e, uint64_t number) {
+    struct sim_rerun *r = rerun;
     if (e->node && e->node <= r->config.options.nodes + r->config.options.spares && !r->first[e->node])
         r->first[e->node] = number + 1;
     if (!r->parted) r->parted = !r->onlooker->event(r->onlooker->context, e, number);
@@ -157,7 +157,7 @@ static bool listens(const struct sim_rerun *r, const struct sim *s) {
 
 static void told_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
     struct sim *s = runtime;
-    struct sim_rerun *r = s->retelling;
+    struct sim_rerun *r = s->rerun;
     if (listens(r, s)) r->onlooker->frame(r->onlooker->context, bytes_of(frame, size));
     sim_port_send(runtime, h, to, frame, size);
 }
@@ -228,7 +228,7 @@ bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
     r->first = mem_zero((size_t)(r->config.options.nodes + r->config.options.spares) + 1, sizeof *r->first);
     struct sim *s = sim_new(&r->config, (struct trace_sink){UINT64_MAX, on_event, r}, &e);
     CHECK(s); /* it succeeded the first time */
-    s->retelling = r;
+    s->rerun = r;
     r->port = sim_port;
     r->port.send = told_send;
     for (uint16_t i = 1; i <= r->config.options.nodes; i++) s->nodes[i].host.port = &r->port;

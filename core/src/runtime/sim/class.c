@@ -111,7 +111,7 @@ static void stop_clients(void *runtime) {
 /* An immediate directive must name a message that is in flight. For a later directive there is no caller to receive the
  * error. */
 static qrt_status check_messages(const struct sim *s, const struct plan *plan, struct error *e) {
-    for (size_t i = 0; i < plan->count && !s->retelling; i++) {
+    for (size_t i = 0; i < plan->count && !s->rerun; i++) {
         const struct directive *d = &plan->directives[i];
         if (fault_moves(d->verb) && d->timing == FAULT_AT && !d->at && !sim_carries(s, d->message))
             return error_set(e, QRT_ENOTFOUND,
@@ -165,7 +165,7 @@ static uint64_t fingerprint(void *runtime) {
     return sim_fingerprint(runtime);
 }
 
-static struct sim_rerun *retelling(const void *runtime) {
+static struct sim_rerun *rerun(const void *runtime) {
     return sim_rerun_new(runtime);
 }
 
@@ -200,8 +200,8 @@ const struct runtime_class sim_class = {
     .fingerprint = fingerprint,
     .overhear = sim_overhear,
     .under_way = sim_under_way,
-    .retelling = retelling,
-    .retell = sim_rerun_run,
+    .rerun = rerun,
+    .run_again = sim_rerun_run,
     .forget_rerun = sim_rerun_free,
     .setup = sim_rerun_setup,
     .calls = sim_rerun_calls,

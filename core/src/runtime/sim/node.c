@@ -135,7 +135,7 @@ qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {
         qrt_status status = store_open(&store, fresh_disk(s, node), identity_of(s, node), true, &(bool){false}, e);
         if (status) return status;
     }
-    const struct host_port *port = s->retelling ? &s->retelling->port : s->heard ? &sim_heard_port : &sim_port;
+    const struct host_port *port = s->rerun ? &s->rerun->port : s->heard ? &sim_heard_port : &sim_port;
     host_init(&n->host, &config, store, port, s, &s->trace);
     n->host.capture = sim_capture_of(s, node);
     sim_clock(s, n);

@@ -129,7 +129,7 @@ struct sim {
     struct sim_capture *capture; /* NULL: not captured, as in every clone */
     struct heard *heard;         /* NULL: not requested */
     struct call_log *calls;      /* call_log.h; NULL: calls are not recorded */
-    struct sim_rerun *retelling; /* the rerun that this simulation is; NULL: an original run */
+    struct sim_rerun *rerun;     /* the rerun that this simulation is; NULL: an original run */
     uint64_t events, earlier;    /* earlier: the events before the instant of the last one */
     struct error *refusal;       /* receives the refusal of a change that is requested at once; else NULL */
 };
