@@ -131,7 +131,7 @@ site: $(STAMPS)/site-tools
 # --- Tests ----------------------------------------------------------------------------------------------------
 
 # $(call run_c,OPTIONS), $(call run_python,OPTIONS), $(call run_lua,FILES)
-run_c = $(CTEST) --test-dir $(DEV) --output-on-failure --no-tests=error -j $(JOBS) $(1)
+run_c = $(CTEST) --test-dir $(DEV) --output-on-failure --no-tests=error -j $(WORKERS) $(1)
 run_python = QUORATE_BUILD=$(abspath $(DEV)) $(BIN)/python -m pytest -q --dist worksteal $(1)
 # The Lua files from the source, the module from the build, LuaUnit from Debian.
 run_lua = printf '%s\n' $(1) | LUA_PATH='lua/?.lua;lua/?/init.lua;tests/lua/?.lua;;' LUA_CPATH='$(DEV)/lua/?.so;;' \
