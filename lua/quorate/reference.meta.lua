@@ -282,7 +282,7 @@
 ---@field ok integer
 ---@field failed integer
 ---@field unknown integer
----@field pending integer operations that are still under way
+---@field pending integer
 ---@field latency table
 ---@field by_operation table
 ---@field availability table

@@ -121,8 +121,8 @@ static size_t say_together(struct cluster *c, const struct presence *s, char *ou
     size_t at = say_up(c, s, out, size);
     if (s->paused) at += text_format(out + at, size - at, " (%u paused)", s->paused);
     if (s->recovering) at += text_format(out + at, size - at, " (%u without data)", s->recovering);
-    if (c->remote || !s->count) return at;
-    if (most == 1 && s->count > 1) return at + text_format(out + at, size - at, ", but no node reaches another");
+    if (c->remote || s->count < 2) return at;
+    if (most == 1) return at + text_format(out + at, size - at, ", but no node reaches another");
     if (most < s->up) return at + text_format(out + at, size - at, " and %u of them reach each other", most);
     return at + text_format(out + at, size - at, " and reach each other");
 }
