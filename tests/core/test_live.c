@@ -174,10 +174,10 @@ static void test_live_targets_by_number_and_role(void **state) {
     }
     uint16_t other = candidate % 3 + 1;
     fault(c, "{\"do\": \"partition\", \"shape\": \"candidate\"}");
-    assert_true(c->class->cut(c->runtime, candidate, other) && c->class->cut(c->runtime, other, candidate));
-    assert_false(c->class->cut(c->runtime, other, other % 3 + 1)); /* the other two have each other */
+    assert_true(c->class->link(c->runtime, candidate, other).cut && c->class->link(c->runtime, other, candidate).cut);
+    assert_false(c->class->link(c->runtime, other, other % 3 + 1).cut); /* the other two have each other */
     fault(c, "{\"do\": \"heal\"}");
-    assert_false(c->class->cut(c->runtime, candidate, other));
+    assert_false(c->class->link(c->runtime, candidate, other).cut);
     fault(c, "{\"do\": \"restart\", \"node\": \"all\"}");
     wait_leader(c);
     assert_int_equal(propose(c, "x = 1"), QRT_OK);
@@ -199,11 +199,11 @@ static void test_live_partition_and_heal(void **state) {
     char other[32];
     snprintf(other, sizeof other, "leader != %u", old);
     wait_for(c, other);
-    assert_true(c->class->cut(c->runtime, old, old % 3 + 1));
+    assert_true(c->class->link(c->runtime, old, old % 3 + 1).cut);
     assert_int_equal(cluster_result(c, ticket, &result, &e), QRT_MORE);
     assert_int_equal(propose(c, "with the majority"), QRT_OK);
     fault(c, "{\"do\": \"heal\"}");
-    assert_false(c->class->cut(c->runtime, old, old % 3 + 1));
+    assert_false(c->class->link(c->runtime, old, old % 3 + 1).cut);
     wait_for(c, "applied >= 4");
     check_is_ok(c);
     struct runtime_counts counts;

@@ -91,8 +91,8 @@ static void test_sim_a_partition_lets_nothing_through(void **unused) {
 }
 
 static bool are_cut(struct cluster *c, uint16_t a, uint16_t b) {
-    bool there = c->class->cut(c->runtime, a, b);
-    assert_int_equal(there, c->class->cut(c->runtime, b, a));
+    bool there = c->class->link(c->runtime, a, b).cut;
+    assert_int_equal(there, c->class->link(c->runtime, b, a).cut);
     return there;
 }
 
@@ -111,7 +111,7 @@ static void test_sim_links_are_cut_and_reconnected(void **unused) {
     scenario_fault(c, "{\"do\": \"reconnect\", \"link\": [1, \"any\"]}");
     assert_true(!are_cut(c, 1, 2) && !are_cut(c, 1, 4) && are_cut(c, 2, 4) && are_cut(c, 2, 3));
     scenario_fault(c, "{\"do\": \"cut\", \"link\": [4, 5], \"one_way\": true}");
-    assert_true(c->class->cut(c->runtime, 4, 5) && !c->class->cut(c->runtime, 5, 4));
+    assert_true(c->class->link(c->runtime, 4, 5).cut && !c->class->link(c->runtime, 5, 4).cut);
     scenario_fault(c, "{\"do\": \"heal\"}");
     for (uint16_t i = 2; i <= 5; i++) assert_false(are_cut(c, 1, i) || are_cut(c, i, i % 5 + 1));
     assert_true(scenario_fingerprint(c) != calm); /* the five faults have used up ids */
