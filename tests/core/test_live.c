@@ -16,6 +16,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
+#include "fault/faults.h"
 #include "machine/command.h"
 #include "support/patience.h"
 #include "support/symbolizer.h"

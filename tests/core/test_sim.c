@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "fault/faults.h"
 #include "runtime/sim/sim.h"
 #include "support/scenario.h"
 

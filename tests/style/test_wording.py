@@ -38,6 +38,14 @@ def test_programs_use_plain_words() -> None:
     report([fault for path, text, line in texts for fault in wording.judge(path, text, line)])
 
 
+def test_comments_use_plain_words() -> None:
+    """Maintainers read the comments of the C files."""
+    sources = [path for path in FILES if path.endswith((".c", ".h"))]
+    texts = [(path, text, line) for path in sources for line, text in wording.comments(read(path))]
+    assert len(texts) > len(sources)
+    report([fault for path, text, line in texts for fault in wording.judge(path, text, line)])
+
+
 @pytest.mark.parametrize(
     "text",
     [

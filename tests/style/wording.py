@@ -77,6 +77,13 @@ def strings(path: str, code: str) -> Iterator[tuple[int, str]]:
             yield code.count("\n", 0, found.start()) + 1, text
 
 
+def comments(code: str) -> Iterator[tuple[int, str]]:
+    """The comments of a C file, each with its first line."""
+    for found in re.finditer(r"/\*(.*?)\*/|([\"'])(?:\\.|[^\\\n])*?\2", code, re.S):
+        if found[1]:
+            yield code.count("\n", 0, found.start()) + 1, re.sub(r"(?m)^ *\*", "", found[1])
+
+
 def judge(path: str, text: str, first: int = 1) -> list[str]:
     """Every phrase of the table in a text, with its line and what to write."""
     faults = []

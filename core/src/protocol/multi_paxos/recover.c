@@ -24,8 +24,8 @@
  * log that C takes over (members.c). That log holds all that was chosen below s before T, so the next entry to be
  * chosen there needs a quorum that still overlaps V.
  *
- * A damaged member keeps what its log still holds. All of that was true once, so it is an ordinary log that lags
- * behind. */
+ * A damaged member keeps what its log still holds. All of that was true once, so it is an ordinary log that
+ * lags. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 uint64_t multi_draw_nonce(struct multi *p) {
