@@ -424,6 +424,10 @@
 ---@field violations table[]
 ---@field stuck table[]
 ---@field properties table
+---@field judged table<string, integer>
+---@field evidence table<string, string>
+---@field why_unknown table<string, string>
+---@field not_judged table<string, string>
 ---@field sometimes table
 ---@field events integer
 ---@field seconds number
