@@ -203,7 +203,7 @@ static void test_capture_holds_the_history(void **state) {
     buffer_free(&live);
     json_t *report = replay(NULL);
     assert_string_equal(linearizability(report, NULL), "ok");
-    assert_true(json_integer_value(json_object_get(json_object_get(report, "history"), "unknown")) > 0);
+    assert_true(json_integer_value(json_object_get(json_object_get(report, "history"), "pending")) > 0);
     assert_whole(report);
 }
 

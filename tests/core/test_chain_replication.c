@@ -120,8 +120,8 @@ static void test_chain_beside_a_primary_without_a_master(void **unused) {
     }
 }
 
-/* The master changes the membership, so acknowledgements are not counted against a quorum, and the report has no such
- * property. */
+/* The master changes the membership, so acknowledgements are not counted against a quorum, and the report names that
+ * property as not judged. */
 static void test_chain_is_judged_by_what_it_promises(void **unused) {
     (void)unused;
     struct cluster *c = chain(EXACT);
@@ -131,7 +131,12 @@ static void test_chain_is_judged_by_what_it_promises(void **unused) {
     const char *report = (const char *)c->report.data;
     assert_non_null(strstr(report, "\"no-acknowledged-write-lost\""));
     assert_non_null(strstr(report, "\"monotonic\""));
-    assert_null(strstr(report, "\"commit-quorum\""));
+    json_t *root = json_loads(report, 0, NULL), *property;
+    size_t i;
+    json_array_foreach(json_object_get(root, "properties"), i, property)
+        assert_string_not_equal(json_string_value(json_object_get(property, "name")), "commit-quorum");
+    assert_non_null(json_object_get(json_object_get(root, "not_judged"), "commit-quorum"));
+    json_decref(root);
     cluster_free(c);
 }
 
