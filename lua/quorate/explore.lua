@@ -97,7 +97,10 @@ end
 --- returns true for other states. One that only asserts never does. returns: what it has returned so far.
 local function violation(invariant, nodes, returns)
    return ownruns.judge(function()
-      local answer = invariant(nodes)
+      local answer, message = invariant(nodes)
+      if not answer and type(message) == "string" then
+         return message
+      end
       returns.affirmed = returns.affirmed or answer == true
       if answer == nil and returns.affirmed then
          return "it returns nil, and true for other states"
@@ -166,6 +169,9 @@ local function search(given, progress, returned, spent)
          returns.passed_nil = false
       end
       return search(given, progress, returned, spent + report.seconds)
+   end
+   if report then
+      report.ok = report.verdict == "ok"
    end
    return results.as("text", report, message, name)
 end

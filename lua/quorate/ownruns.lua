@@ -50,9 +50,12 @@ function Run:events(kind)
    return found
 end
 
---- The violation that a property reports: by an error, false, or a text. nil: it holds.
+--- The violation that a property reports: by an error, false, a text, or nil with a message. nil: it holds.
 local function judge(property, run)
-   local done, answer = pcall(property, run)
+   local done, answer, message = pcall(property, run)
+   if done and not answer and type(message) == "string" then
+      return message
+   end
    if done and (answer == nil or answer == true) then
       return nil
    end

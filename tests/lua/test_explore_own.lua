@@ -130,3 +130,10 @@ local early = judged_with(function(nodes) return nodes[3].asked end)
 assert(early.verdict == "violated" and #early.steps == 0 and early.confirmed)
 local asserting = judged_with(function(nodes) assert(#nodes == 3) end)
 assert(asserting.verdict == "ok" and asserting.judged.mine == 4 and asserting.evidence.mine == "4 different states")
+
+-- Lua's usual way to fail, nil and a message, is a violation in searches and in campaigns.
+local function fails() return nil, "broken" end
+assert(asserting.ok == true and judged_with(fails).ok == false)
+has(judged_with(fails), "broken")
+local campaign = q.campaign { protocol = voting(true), seeds = 1, events = 100, properties = { mine = fails } }
+assert(campaign.properties.mine == 1)
