@@ -26,5 +26,8 @@ def test_example(script: Path, tmp_path: Path):
         environment["LUA_CPATH"] = f"{build}/lua/?.so;;"
     done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=600)
     assert done.returncode == 0, done.stderr
-    assert "ok" in done.stdout.split()
+    if script.stem == "live_counter":  # a counter decides no values
+        assert "nothing to judge" in done.stdout
+    else:
+        assert "ok" in done.stdout.split()
     assert "violated" not in done.stdout.split()

@@ -56,6 +56,11 @@ def own_things() -> tuple[int, int, set[int]]:
     return len(os.listdir("/proc/self/fd")), len(os.listdir("/proc/self/task")), children()
 
 
+def assert_all_held(printed: str) -> None:
+    """Only a truncation may be missing from the run: it depends on what the crashed leader had written."""
+    assert len(re.findall(r"^[a-z-]+ +ok |^committed-never-truncated +nothing to judge", printed, re.M)) == 11
+
+
 @pytest.mark.parametrize("transport", APART)
 def test_the_first_cluster(transport: str):
     """The manual's script, unchanged except for its runtime: the same lines, and every property ok."""
@@ -67,7 +72,7 @@ def test_the_first_cluster(transport: str):
     assert printed.returncode == 0, printed.stderr
     assert re.search(r"^n\d is down, n\d leads$", printed.stdout, re.M)
     assert "2 of 5 nodes are up, 3 are needed" in printed.stdout
-    assert len(re.findall(r"^[a-z-]+ +ok ", printed.stdout, re.M)) == 11
+    assert_all_held(printed.stdout)
 
 
 @pytest.mark.parametrize("transport", APART)
@@ -83,7 +88,7 @@ def test_the_first_cluster_in_lua(transport: str):
     )
     assert printed.returncode == 0, printed.stderr
     assert re.search(r"^n\d is down, n\d leads$", printed.stdout, re.M)
-    assert len(re.findall(r"^[a-z-]+ +ok ", printed.stdout, re.M)) == 11
+    assert_all_held(printed.stdout)
 
 
 def test_examples():
