@@ -40,13 +40,14 @@ function TestByHand:setUp()
    for i = 1, 3 do
       assert(os.execute(string.format("%s format %s %d >/dev/null", program, self.file, i)))
       -- The timeout ends the nodes, whatever happens to this test.
-      assert(os.execute(string.format("timeout 600 %s run %s %d 2>>%s/err &", program, self.file, i, self.folder)))
+      assert(os.execute(string.format("timeout 600 %s run %s %d >>%s/output 2>&1 & echo $! >>%s/pids",
+         program, self.file, i, self.folder, self.folder)))
    end
 end
 
 function TestByHand:tearDown()
    if self.folder then
-      os.execute("rm -rf " .. self.folder)
+      os.execute(string.format("kill $(cat %s/pids) 2>/dev/null; rm -rf %s", self.folder, self.folder))
    end
 end
 
