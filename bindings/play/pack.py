@@ -17,9 +17,10 @@ PAGE += ["page", "hands", "start"]
 
 
 def script(names: list[str], first: str = "") -> str:
-    """Join `first` and the named files of page/ into one script."""
+    """Join `first` and the named files of page/, without indentation and lines of comments."""
     texts = [Path(__file__).with_name("page").joinpath(f"{name}.js").read_text() for name in names]
-    return "'use strict';\n" + first + "\n".join(text.replace("'use strict';\n", "") for text in texts)
+    joined = first + "\n".join(text.replace("'use strict';\n", "") for text in texts)
+    return "'use strict';\n" + re.sub(r"(?m)^ *(/\*([^*]|\*(?!/))*\*/\n)?", "", joined)
 
 
 def source(text: str) -> str:
