@@ -324,19 +324,29 @@ bool cluster_has_room(struct cluster *c) {
     return true;
 }
 
+static bool any_is_slow(struct cluster *c) {
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) {
+        struct node_view v = cluster_view(c, i);
+        if (v.up && !is_quick(&v)) return true;
+    }
+    return false;
+}
+
 bool cluster_slow(struct cluster *c, char *out, size_t size) {
     const char *begins =
         c->config.shards.count ? "slow disks delay every write of a shard: " : "slow disks delay every write: ";
     size_t length = 0;
-    for (uint16_t i = 1; i <= c->config.options.nodes && length < size; i++) {
+    if (!any_is_slow(c)) return false;
+    bool delayed = false; /* decided first: live views change, and the text must name each disk that was counted */
+    for (uint16_t g = shards_first(&c->config.shards); !delayed && g <= c->config.shards.count; g++)
+        delayed = write_quorum_of(c, g, is_up) && !write_quorum_of(c, g, is_quick);
+    for (uint16_t i = 1; delayed && i <= c->config.options.nodes && length < size; i++) {
         struct node_view v = cluster_view(c, i);
         if (!v.up || is_quick(&v)) continue;
         length += text_format(out + length, size - length, "%sn%u (a sync takes %.2f s)", length ? ", " : begins,
                               v.node, (double)v.sync / 1e9);
     }
-    for (uint16_t g = shards_first(&c->config.shards); length && g <= c->config.shards.count; g++)
-        if (write_quorum_of(c, g, is_up) && !write_quorum_of(c, g, is_quick)) return true;
-    return false;
+    return length > 0;
 }
 
 const char *cluster_full_too(struct cluster *c, char *out, size_t size) {
