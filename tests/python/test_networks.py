@@ -207,3 +207,11 @@ def test_a_wrong_file_is_refused(text, says, tmp_path):
 def test_a_live_cluster_has_the_real_network():
     with pytest.raises(q.UnsupportedError, match="only in simulated clusters"):
         q.Cluster("raft", runtime="live", network=TWO)
+
+
+@pytest.mark.slow
+def test_a_run_with_a_network_can_be_shrunk():
+    network = q.Topology({"east": [1, 2], "west": [3]}, {"east": {"west": "4ms"}})
+    found = q.campaign("raft", 20, jobs=1, bug="vote-before-sync", network=network, events=1000).violations[0]
+    with q.replay(q.shrink(found.run)) as again:
+        assert again.check().verdict == "violated"

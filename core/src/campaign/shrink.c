@@ -108,7 +108,8 @@ static bool next_plan(struct shrinker *s) {
     struct plan plan = {0};
     bool more = shrink_next(s->shrink, &plan);
     if (more) {
-        s->candidate = s->spec;
+        spec_clone(&s->candidate, &s->spec);
+        plan_free(&s->candidate.plan);
         s->candidate.plan = plan;
     } else {
         plan_free(&plan);
