@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import functools
 import multiprocessing.process
+import signal
 import subprocess
 from collections.abc import Generator
 from typing import Any
@@ -28,10 +29,15 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, Any, Any]:
-    with pytest.MonkeyPatch.context() as patch:
-        if item.config.getoption("--quick") and not item.get_closest_marker("quick"):
-            allow_only_simulation(patch)
+    if not item.config.getoption("--quick") or item.get_closest_marker("quick"):
         return (yield)
+    handler = signal.getsignal(signal.SIGINT)
+    try:
+        with pytest.MonkeyPatch.context() as patch:
+            allow_only_simulation(patch)
+            return (yield)
+    finally:  # a library that is stopped half way, such as Jupyter's client, may leave Ctrl-C ignored
+        signal.signal(signal.SIGINT, handler)
 
 
 def allow_only_simulation(patch: pytest.MonkeyPatch) -> None:
