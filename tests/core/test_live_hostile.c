@@ -78,6 +78,8 @@ static void siege_begin(struct siege *s, void (*attack)(struct siege *s)) {
     s->target = s->leader;
     s->thief = (uint16_t)(s->leader % NODES + 1);
     s->term = view_of(s->c, s->leader).status.term;
+    /* A majority elects the leader: the last node may still be starting. */
+    for (uint16_t i = 1; i <= NODES; i++) WAIT_UNTIL(view_of(s->c, i).status.term >= s->term);
 }
 
 static int64_t write_once(struct siege *s) {
