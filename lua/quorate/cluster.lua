@@ -174,11 +174,18 @@ function Cluster:wait_leader(named)
    named = type(named) ~= "table" and named ~= nil and { timeout = named } or named
    named = arguments.named(named, "wait_leader", "other_than", "timeout")
    local condition = named.other_than and string.format("leader != %d", named.other_than) or "leader"
-   local done, message, name = self:_run(self:_deadline(named.timeout), condition)
-   if not done and self.leader then
-      return nil, message, name
+   local deadline = self:_deadline(named.timeout)
+   while true do
+      local done, message, name = self:_run(deadline, condition)
+      local leader = self.leader -- a live leader may have stepped down since
+      if not done and leader then
+         return nil, message, name
+      elseif not done then
+         return self:_leader()
+      elseif leader then
+         return leader
+      end
    end
-   return self:_leader()
 end
 
 function Cluster:transfer(to, named)

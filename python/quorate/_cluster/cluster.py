@@ -311,12 +311,17 @@ class Cluster(Faults):
         Raises NoLeaderError, with the reason, after `timeout`.
         """
         condition = "leader" if other_than is None else f"leader != {int(other_than)}"
-        try:
-            self._run(self._deadline(timeout), c_text(condition))
-        except WaitTimeout:
-            if self.leader is not None:
-                raise
-        return self._require_leader()
+        deadline = self._deadline(timeout)
+        while True:
+            try:
+                self._run(deadline, c_text(condition))
+            except WaitTimeout:
+                if self.leader is not None:
+                    raise
+                return self._require_leader()
+            leader = self.leader  # a live leader may have stepped down since
+            if leader is not None:
+                return leader
 
     def _require_leader(self) -> int:
         """The leader's id. Raises NoLeaderError, with the reason, if there is no leader."""
