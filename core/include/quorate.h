@@ -1046,7 +1046,7 @@ QRT_API const char *qrt_compare(const char *spec_json);
  * See docs/guides/explore.md. Thread-local. The first violation ends the search. The report has:
  *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, SIGINT came, or a
  *     checker could not judge some run
- *   complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds,
+ *   ok, complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds,
  *     properties: {name: verdict}
  *   evidence: {name: text}, judged: {name: count}: what each property has judged; bug: its name, or null
  *   never: texts that say what never happened in a complete search, and which bound would allow it

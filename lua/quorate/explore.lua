@@ -170,9 +170,6 @@ local function search(given, progress, returned, spent)
       end
       return search(given, progress, returned, spent + report.seconds)
    end
-   if report then
-      report.ok = report.verdict == "ok"
-   end
    return results.as("text", report, message, name)
 end
 

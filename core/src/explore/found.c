@@ -150,6 +150,7 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
                   (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision", seen_collision(s->count), "seconds",
                   seconds, "properties", v.properties, "steps", steps, "repeats_after",
                   stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "violations", "confirmed");
+    json_object_set_new(root, "ok", json_boolean(!strcmp(verdict, "ok")));
     json_object_set_new(root, "evidence", v.evidence);
     json_object_set_new(root, "judged", v.judged);
     json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());

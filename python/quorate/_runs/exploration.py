@@ -73,7 +73,7 @@ class Exploration(Report, kind="exploration"):
 
     @property
     def ok(self) -> bool:
-        """Whether every order within the bounds was tried, and no order violates a property."""
+        """Whether every order of events within the bounds was tried, and none violates a property."""
         return self.verdict == "ok"
 
 
