@@ -470,6 +470,19 @@ def test_a_cluster_mixes_single_operations_and_transactions():
         assert judge(stale, model).verdict == "violated"
 
 
+@pytest.mark.parametrize(
+    ("count", "evidence"), [(64, "64 operations"), (65, "65 operations, by cycles alone")]
+)
+def test_a_cluster_says_when_its_verdict_rests_on_cycles_alone(count: int, evidence: str):
+    with q.Cluster("raft", nodes=3, shards=2, seed=2) as c:
+        client = c.client()
+        for i in range(count):
+            with client.transaction() as t:
+                t["a"] = t["b"] = str(i)
+        found = {p.name: p for p in c.check().properties}["strict-serializability"]
+    assert (found.verdict, found.evidence) == ("ok", evidence)
+
+
 def test_a_store_mixes_lists_and_single_values():
     """Each kind has keys of its own. An append need not tell the new length."""
     text = """

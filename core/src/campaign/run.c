@@ -465,7 +465,7 @@ static void judge_history(struct runner *r) {
     while (!linear_step(l, INT64_MAX)) continue;
     const struct linear_result *v = linear_result(l);
     int64_t time = v->verdict == VERDICT_VIOLATED && v->bad < h->count ? h->operations[v->bad].return_ns : 0;
-    judge(r, "linearizability", v->verdict, time, v->explanation, history_evidence(h, v->verdict));
+    judge(r, "linearizability", v->verdict, time, v->explanation, evidence_of_operations(v->judged));
     judge_stale_reads(r);
     for (size_t i = 0; i < h->count; i++)
         if (command_is_read(h->operations[i].function) && h->operations[i].outcome == HISTORY_OK)

@@ -20,6 +20,11 @@ struct evidence_words {
     char text[EVIDENCE_TEXT_MAX];
 };
 
+/* Of a checker of histories. */
+static inline struct evidence evidence_of_operations(uint64_t judged) {
+    return (struct evidence){.judged = judged, .unit = "operation(s)"};
+}
+
 /* "1 decision in 1 instance", "no decisions". */
 struct evidence_words evidence_words(struct evidence e);
 /* A verdict as it is printed: an "ok" that judged nothing, or that only measures, says that instead. */

@@ -8,7 +8,6 @@
 
 #include "check/transactions/store.h"
 #include "client/roles/txn_workload.h"
-#include "cluster/json/evidence.h"
 #include "node/holdings.h"
 
 #define ISOLATION_SAYS "transactions and single operations take effect one after another, in the order of real time"
@@ -64,10 +63,10 @@ static void judge_order(struct cluster *c, struct isolated *p) {
     struct transactions_result r;
     struct buffer told = {0};
     *p = (struct isolated){STRICT_SERIALIZABILITY, ISOLATION_SAYS, VERDICT_UNKNOWN, .text = "the check was interrupted",
-                           .evidence = {.unit = "operation(s)"}};
+                           .evidence = evidence_of_operations(0)};
     if (store_check(h, inherited, &r) != QRT_OK) return;
     p->verdict = r.verdict;
-    p->evidence = history_evidence(h, r.verdict);
+    p->evidence = evidence_of_operations(r.judged);
     if (r.verdict == VERDICT_OK && !r.exact) p->evidence.unit = "operation(s), by cycles alone";
     if (r.count) p->operation = operation_last(h, r.cases);
     if (r.count && r.cases->anomaly == ANOMALY_NO_ORDER && r.cases->count == 1) {

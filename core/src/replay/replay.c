@@ -198,7 +198,7 @@ static void judge_clients(const struct capture_replay *r, const struct linear_re
     const struct history *h = history_of(r);
     const char *end = history_end(r);
     p->verdict = result->verdict;
-    p->evidence = history_evidence(h, result->verdict);
+    p->evidence = evidence_of_operations(result->judged);
     snprintf(p->text, sizeof p->text, "%.*s", PROPERTY_TEXT_MAX - 1, result->explanation);
     if (result->verdict == VERDICT_VIOLATED && result->bad < h->count)
         p->node = (uint16_t)(QRT_CLIENT + h->operations[result->bad].process);

@@ -18,16 +18,6 @@ json_t *left_out_value(const struct checkers *c) {
     return all;
 }
 
-struct evidence history_evidence(const struct history *h, enum verdict verdict) {
-    struct evidence e = {.unit = "operation(s)"};
-    for (size_t i = 0; i < h->count && verdict != VERDICT_UNKNOWN; i++) {
-        const struct history_operation *op = &h->operations[i];
-        bool stale = op->flags & HISTORY_STALE && op->function != HISTORY_TRANSACTION;
-        e.judged += op->outcome == HISTORY_OK && op->function != HISTORY_SCAN && !stale;
-    }
-    return e;
-}
-
 void add_raised(json_t *report, const uint64_t raisers[SIM_NODE_WORDS], const char *why) {
     json_t *nodes = json_array();
     for (int i = 0; i < SIM_NODES_MAX; i++)

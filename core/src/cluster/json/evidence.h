@@ -5,14 +5,11 @@
 
 #include "check/check.h"
 #include "fault/plan.h"
-#include "history/history.h"
 
 /* Adds the fields "judged" and "evidence" to a property. */
 void add_evidence(json_t *property, struct evidence e);
 /* {property: reason} of the properties that these checkers leave out of the verdict. c may be NULL. */
 json_t *left_out_value(const struct checkers *c);
-/* The evidence for a verdict on the order of a history: its answered operations, except scans and stale reads. */
-struct evidence history_evidence(const struct history *h, enum verdict verdict);
 /* Adds "raised", the nodes that have died of an exception, also if they were restarted since; and "why_raised", the
  * first line of one such exception. raisers: bit i - 1 is node i. */
 void add_raised(json_t *report, const uint64_t raisers[SIM_NODE_WORDS], const char *why);

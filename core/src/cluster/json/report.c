@@ -68,7 +68,7 @@ static void add_linearizability(struct cluster *c, json_t *list, const struct hi
                                    .says = LINEARIZABILITY_SAYS,
                                    .verdict = r->verdict,
                                    .event = kept ? x->event.number : EXPLAIN_NONE,
-                                   .evidence = history_evidence(h, r->verdict)};
+                                   .evidence = evidence_of_operations(r->judged)};
     free(c->order);
     c->order = mem_copy(r->prefix, r->prefix_count * sizeof *r->prefix);
     c->order_count = r->prefix_count;
