@@ -296,6 +296,7 @@
 ---@field before number
 ---@field after number
 ---@field unserved integer
+---@field cancelled table[]
 ---@field svg string
 
 ---@class quorate.CheckResult

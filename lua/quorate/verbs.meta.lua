@@ -160,7 +160,7 @@ end
 function Cluster:relieve(node)
 end
 
---- Moves a slot of keys to another shard. Its old shard stops serving it before the new one begins.
+--- Moves a slot of keys to another shard. If that shard stays silent, the slot stays where it is.
 ---@param slot string|integer
 ---@param to integer
 function Cluster:move(slot, to)

@@ -1,6 +1,9 @@
 """What tests of shards share."""
 
+import itertools
+
 import quorate as q
+from quorate._bridge.ffi import lib
 
 
 def place(c, key, shard):
@@ -11,3 +14,10 @@ def place(c, key, shard):
 def unfinished(c):
     """Locked keys and open transactions, in the shards that are up."""
     return sum((shard["locked"] or 0) + (shard["open"] or 0) for shard in c.balance().shards)
+
+
+def keys_of(slot, count):
+    """So many keys of one slot."""
+    names = (f"k{i}".encode() for i in itertools.count())
+    found = (name.decode() for name in names if lib.qrt_hash(name, len(name)) % 1024 == slot)
+    return list(itertools.islice(found, count))

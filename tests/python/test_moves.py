@@ -1,8 +1,10 @@
 """A slot moves with its client sessions, locks and prepared transactions."""
 
+import contextlib
+
 import pytest
 import quorate as q
-from sharded import place, unfinished
+from sharded import keys_of, place, unfinished
 
 
 def cluster(**options):
@@ -54,11 +56,63 @@ def test_the_new_shard_answers_a_retry(bug, value):
     assert c.check().ok == (not bug)
 
 
-def test_sessions_need_no_limit():
-    with pytest.warns(UserWarning, match="remember the sessions of all clients"):
-        c, client = cluster(sessions=1)
-    c.load(clients=4, operations=20)
-    assert client.append("a", "!") == 4 and c.load_report().unknown == 0
+def others_write(c, key, count):
+    for _ in range(count):
+        c.client().put(key, "other")
+
+
+@pytest.mark.parametrize("moves", ["never", "before the expiry", "after the expiry"])
+def test_the_open_write_of_an_expired_session_is_unknown(moves):
+    """Shard 2 knows the session from an earlier write, which must not vouch for the later one."""
+    c, client = cluster(sessions=8, snapshot_threshold=10)
+    c.loss(1, to=client)
+    appending = client.start("append", "a", "!")
+    c.run(0.01)
+    c.loss(1, from_=client)
+    if moves == "before the expiry":
+        c.move("a", to=2), c.run(0.1)
+    others_write(c, keys_of(1 if moves == "before the expiry" else 0, 1)[0], 20)
+    if moves == "after the expiry":
+        c.move("a", to=2), c.run(0.1)
+    c.crash(1), c.restart(1), c.crash(2), c.restart(2), c.heal()
+    with pytest.raises(q.UnknownOutcome, match="session of client 1 has expired"):
+        appending.result()
+    assert client.append("a", "?") == 5 and client.get("a") == "100!?" and c.check().ok
+
+
+def test_an_idle_client_outlives_its_session():
+    c, client = cluster(sessions=1)
+    others_write(c, "a", 5)
+    assert client.append("a", "!") == len("other!")
+
+
+@pytest.mark.parametrize("answers", range(1, 6))  # prepare, prepare, commit, finish, forget
+def test_a_session_expires_amid_a_transaction(answers):
+    c, client = cluster(sessions=2)
+    transfer = start_transfer(client)
+    await_answers(c, client, answers - 1)
+    c.run(0.0001)
+    c.loss(1, from_=client) if answers == 4 else c.loss(1, to=client)  # the finish never arrives
+    c.run(0.01)
+    for slot in (0, 1):
+        others_write(c, keys_of(slot, 1)[0], 4)
+    c.heal()
+    with pytest.raises(q.UnknownOutcome) if answers == 3 else contextlib.nullcontext():
+        transfer.result()
+    c.run(5)
+    assert not unfinished(c) and client.get_many(["a", "b"]) == ["95", "105"] and c.check().ok
+
+
+def test_a_move_carries_no_more_sessions_than_the_limit():
+    def bytes_of_a_move(clients):
+        c, _ = cluster(sessions=16)
+        others_write(c, "a", clients)
+        before = c.measures()["bytes"]
+        c.move("a", to=3)
+        c.run_until("idle")
+        return c.measures()["bytes"] - before
+
+    assert bytes_of_a_move(200) < 1.2 * bytes_of_a_move(20)
 
 
 def test_a_retry_gets_its_first_answer_after_several_moves_and_a_snapshot():

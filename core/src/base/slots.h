@@ -20,6 +20,12 @@ static inline void slot_set_add(struct slot_set *s, uint16_t slot) {
 static inline bool slot_set_has(const struct slot_set *s, uint16_t slot) {
     return s->bits[slot / 64] >> slot % 64 & 1;
 }
+/* Removes the slot. False: it was not there. */
+static inline bool slot_set_take(struct slot_set *s, uint16_t slot) {
+    bool had = slot_set_has(s, slot);
+    s->bits[slot / 64] &= ~(UINT64_C(1) << slot % 64);
+    return had;
+}
 /* Returns KEY_SLOTS if the set is empty. */
 static inline uint16_t slot_set_first(const struct slot_set *s) {
     for (int i = 0; i < KEY_SLOTS / 64; i++)

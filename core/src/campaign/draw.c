@@ -394,7 +394,7 @@ static void draw_laggard(struct run_spec *spec) {
 }
 
 /* Moves the slots of the workload's keys between shards, the same slots repeatedly. Some seeds move them constantly and
- * lose answers, so that retries meet moves. */
+ * lose answers, so that retries meet moves. In some, sessions expire. */
 static void draw_moves(struct run_spec *spec, int64_t duration) {
     struct random r = random_stream(spec->seed, 8, RANDOM_CONFIG);
     int64_t count = random_between(&r, 0, 40), shards = strtoll(spec_get(spec, "shards"), NULL, 10);
@@ -411,6 +411,8 @@ static void draw_moves(struct run_spec *spec, int64_t duration) {
         d.shard = random_between(&r, 1, shards);
         plan_add(&spec->plan, &d);
     }
+    if (!spec_get(spec, "sessions") && random_chance(&r, 0.25))
+        spec_set(spec, "sessions", "%lld", (long long)random_between(&r, 1, 4));
 }
 
 /* In half of the seeds that allow it, shards replace nodes, and so soon that most faults trigger a replacement. Some

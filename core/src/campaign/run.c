@@ -18,7 +18,8 @@
 
 #define CHUNK_EVENTS 512 /* how often a run looks at its verdicts and at the clock */
 #define CHECK_SECONDS 5
-#define SWEEP_ROUNDS 30 /* rounds of the sweeper after which no transaction may be open */
+#define MOVES_NS INT64_C(60000000000) /* a mover that has met silence waits seconds before it resends */
+#define SWEEP_ROUNDS 30               /* rounds of the sweeper after which no transaction may be open */
 #define LAST_TRANSACTIONS 20
 #define CHECK_MEMORY ((size_t)128 << 20)
 
@@ -395,6 +396,18 @@ static void await_replicas(struct runner *r) {
     snprintf(r->result.text, sizeof r->result.text, "a shard lacks a replica, long after all failures were healed");
 }
 
+/* Without faults, every move ends, or is cancelled. */
+static void await_moves(struct runner *r) {
+    struct condition idle = {CONDITION_IDLE, 0, 0};
+    char slots[PROPERTY_TEXT_MAX / 2];
+    if (r->result.verdict == RUN_STUCK || !cluster_unserved(r->cluster, NULL, slots, sizeof slots)) return;
+    r->cluster->class->run(r->cluster->runtime, now_of(r) + MOVES_NS + 10 * r->spec.patience * r->spec.election_timeout,
+                           &idle, 0);
+    if (!cluster_unserved(r->cluster, NULL, slots, sizeof slots)) return;
+    r->result.verdict = RUN_STUCK;
+    text_format(r->result.text, sizeof r->result.text, "%s, long after all failures were healed", slots);
+}
+
 /* One more client reads what all faults have left. */
 static void read_last(struct runner *r) {
     struct workload w = r->spec.workload;
@@ -428,6 +441,7 @@ static void in_drain(struct runner *r) {
     struct versioned_counts copies;
     r->cluster->class->run(r->cluster->runtime, r->deadline, &idle, 0);
     r->phase = RUN_CHECK;
+    await_moves(r);
     if (r->cluster->config.shards.change) await_replicas(r);
     if (r->spec.workload.transactions && r->result.verdict != RUN_STUCK) await_transactions(r);
     if (now_of(r) < r->deadline && versioned_counts_of(r->cluster->checkers, &copies) && copies.differing) {

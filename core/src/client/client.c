@@ -14,7 +14,7 @@
  * Invariants
  *  1. At most one operation is under way, and at most one exchange.
  *  2. A write is sent with the same session and sequence every time, so that it is applied at most once. With shards
- *     that holds for all groups together (shard/sessions.h): there, opening only shows that the group answers.
+ *     that holds for all groups together (shard/sessions.h): there, opening only tells the lowest sequence.
  *  3. A write that was ever sent and was not answered ends unknown: it may take effect at any later time, also after
  *     a refusal, because the network may have duplicated it. The client then gives up its session. It continues in
  *     the history as a new process, because a process with an open operation cannot begin another.
@@ -50,7 +50,8 @@ enum client_timer { TIMER_RESEND = 1, TIMER_DEADLINE = 2, TIMER_THINK = 3 };
 
 enum client_phase { PHASE_REST = 1, PHASE_OPENING = 2, PHASE_WORKING = 3, PHASE_THINKING = 4 };
 
-#define PROCESS_STEP 100000u /* client 7 continues as process 100007, 200007, ...; no client has such a number */
+#define EXTRA (UINT64_C(1) << 63) /* in the numbers of a role's extra requests */
+#define PROCESS_STEP 100000u      /* client 7 continues as process 100007, 200007, ...; no client has such a number */
 
 struct exchange {
     uint64_t number; /* the request counter */
@@ -79,6 +80,7 @@ struct client {
     struct routes routes;
     struct seat seat;           /* of the current group */
     uint64_t session, sequence; /* of its last write */
+    int64_t epoch_us;           /* see client_config */
     uint64_t left;              /* nodes that have left; see client_grow */
     bool once, apart;           /* see client_config */
 
@@ -116,6 +118,15 @@ static bool is_opaque(const struct client *c) {
 
 static bool is_sharded(const struct client *c) {
     return c->routes.group;
+}
+
+static bool needs_sessions(const struct client *c) {
+    return !is_sharded(c) || !c->work.sessionless;
+}
+
+/* With shards, a write's sequence is at least the time, in microseconds. */
+static uint64_t sequence_least(const struct client *c, const struct client_io *io) {
+    return is_sharded(c) ? (uint64_t)(c->epoch_us + io->now / 1000) : 0;
 }
 
 /* ---- exchanges ---- */
@@ -197,7 +208,7 @@ static void exchange_send(struct client *c, struct client_io *io) {
     }
     if (x->operation == CLIENT_WRITE) {
         r->session = c->session;
-        r->sequence = c->sequence;
+        r->sequence = needs_sessions(c) ? c->sequence : 0;
     } else if (reading_how(x->operation)) {
         r->operation = CLIENT_READ;
         r->sequence = reading_how(x->operation);
@@ -238,6 +249,7 @@ static void exchange_pause(struct client *c, struct client_io *io) {
 static void exchange_silent(struct client *c, struct client_io *io) {
     if (!any_node_answers(c->exchange.operation)) *target_of(c, c->exchange.operation) = 0;
     c->seat.silent++;
+    if (c->role->silent) c->role->silent(&c->work);
     c->exchange.target = node_next(c);
     if (io->history && c->exchange.operation != CLIENT_OPEN) io->history->resent++;
 }
@@ -259,6 +271,28 @@ static void exchange_refused(struct client *c, struct client_io *io, const struc
     }
     if (status != QRT_EFULL || r->leader != m->from) x->target = hint ? r->leader : node_next(c);
     exchange_pause(c, io);
+}
+
+static void extras_send(struct client *c, struct client_io *io) {
+    struct buffer request = {0};
+    c->work.now = io->now;
+    for (struct role_extra x; c->role->extra(&c->work, &x, &request); buffer_clear(&request)) {
+        struct message m = {.kind = WIRE_CLIENT_REQUEST};
+        m.as.client_request.number = EXTRA | x.number;
+        m.as.client_request.operation = x.operation;
+        m.as.client_request.session = c->session;
+        m.as.client_request.data = bytes_of(request.data, request.size);
+        io->out->group = x.group;
+        outbox_send(io->out, x.node, &m, 0, 0, 0);
+    }
+    buffer_free(&request);
+}
+
+static void extras_hear(struct client *c, struct client_io *io, const struct wire_client_reply *r) {
+    if (r->status != QRT_OK) return;
+    c->work.now = io->now;
+    c->role->heard(&c->work, r->number & ~EXTRA, r->data);
+    extras_send(c, io);
 }
 
 /* ---- history ---- */
@@ -341,14 +375,10 @@ static void operation_end(struct client *c, struct client_io *io, enum history_o
     outbox_timer(io->out, TIMER_DEADLINE, INT64_MAX);
     history_end(c, io, outcome, status, data);
     operation_count(c, outcome);
-    struct role_result ended = {request_of(c),
-                                outcome,
-                                status,
-                                reply != NULL,
-                                data,
-                                reply ? reply->index : 0,
-                                c->routes.group,
-                                io->now - c->operation.invoked};
+    struct role_result ended = {request_of(c),   outcome,        status,
+                                reply != NULL,   data,           reply ? reply->index : 0,
+                                c->routes.group, c->seat.leader, io->now - c->operation.invoked};
+    c->work.now = io->now;
     if (c->role->ended) c->role->ended(&c->work, &ended);
     answer_keep(c, data);
     c->result.done = true;
@@ -402,13 +432,14 @@ static void operation_send(struct client *c, struct client_io *io) {
     if (c->txn_client && !c->operation.copies) txn_client_next(c->txn_client, &c->routes, request_of(c));
     if (is_sharded(c)) group_enter(c);
     uint8_t kind = runs_txn_client(c) ? CLIENT_WRITE : c->operation.kind;
-    if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies) {
+    if (kind == CLIENT_WRITE && !c->seat.session && !c->operation.copies && needs_sessions(c)) {
         c->phase = PHASE_OPENING;
         exchange_begin(c, io, CLIENT_OPEN);
         return;
     }
     c->phase = PHASE_WORKING;
-    if (kind == CLIENT_WRITE && !c->operation.copies) c->sequence++;
+    if (kind == CLIENT_WRITE && !c->operation.copies && ++c->sequence < sequence_least(c, io))
+        c->sequence = sequence_least(c, io);
     exchange_begin(c, io, kind);
 }
 
@@ -452,6 +483,7 @@ static void work_begin(struct client *c, struct client_io *io) {
     struct workload_draw draw; /* large, and written before it is read */
     draw.command = (struct command){0};
     uint8_t kind = c->role->next(&c->work, &draw, &c->operation.request);
+    if (c->role->extra) extras_send(c, io);
     work_take_time(c, io);
     operation_begin(c, io, kind, &draw.command, io->now + c->work.timeout_ns);
     operation_send(c, io);
@@ -529,6 +561,8 @@ static void on_open_reply(struct client *c, struct client_io *io, const struct w
     if (!is_sharded(c)) {
         c->session = c->seat.session;
         c->sequence = 0;
+    } else if (c->seat.session > sequence_least(c, io)) { /* the real time was set back since an earlier run */
+        c->epoch_us += (int64_t)(c->seat.session - sequence_least(c, io));
     }
     exchange_end(c, io);
     c->phase = PHASE_REST;
@@ -584,6 +618,7 @@ static void on_operation_reply(struct client *c, struct client_io *io, const str
         operation_moves(c, io, where);
         return;
     }
+    if (status == QRT_ESESSION && is_sharded(c)) c->seat.session = 0;
     if (txn_client_goes_on(c, io, &status, r->data)) return;
     struct wire_client_reply whole = *r;
     if (is_manual(c) && c->operation.function == COMMAND_SCAN && status == QRT_OK) {
@@ -637,6 +672,7 @@ struct client *client_new(const struct client_config *config) {
     c->asked = config->asked ? config->asked : config->node_count;
     c->nodes = mem_copy(config->nodes, config->node_count * sizeof *config->nodes);
     c->left = config->left;
+    c->epoch_us = config->epoch_us;
     c->apart = config->apart;
     c->cache = cache_new(&config->cache);
     c->once = config->once;
@@ -685,7 +721,7 @@ static uint64_t answer_hash(const struct client *c) {
 
 void client_retire(struct client *c) {
     CHECK(!is_manual(c) && client_idle(c));
-    if (c->retired) return;
+    if (c->retired || c->operation.busy) return; /* it may work in the background */
     c->seen_hash = tree_fingerprint(&c->work.seen);
     c->answer_hash = answer_hash(c);
     c->retired = true;
@@ -698,6 +734,9 @@ void client_retire(struct client *c) {
 
 void client_renew(struct client *c, const struct client_config *config) {
     CHECK(!is_manual(c) && client_idle(c));
+    c->operation.busy = false; /* work in the background ends here */
+    c->exchange.operation = 0;
+    c->phase = PHASE_REST;
     client_retire(c);
     c->retired = false;
     c->seat.session = 0;
@@ -783,6 +822,10 @@ void client_message(struct client *c, struct client_io *io, const struct message
     }
     if (m->kind != WIRE_CLIENT_REPLY || !node_is_known(c, m->from)) {
         outbox_note(io->out, QRT_KIND_REJECT, QRT_DROP_FOREIGN, m->from, 0, 0, 0, 0);
+        return;
+    }
+    if (c->role->heard && r->number & EXTRA) {
+        extras_hear(c, io, r);
         return;
     }
     if (is_sharded(c) && m->group != c->routes.group) { /* late, or an answer to routes_ask */
@@ -875,5 +918,5 @@ void client_stop(struct client *c) {
 }
 
 bool client_idle(const struct client *c) {
-    return c->role->background || (!c->operation.busy && !c->exchange.operation && !work_is_left(c));
+    return c->work.background || (!c->operation.busy && !c->exchange.operation && !work_is_left(c));
 }

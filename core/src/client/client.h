@@ -22,6 +22,7 @@ struct client_config {
     bool versioned;               /* it asks a versioned store (client/roles/versioned.c) */
     /* The first request number, since other clients may have had its id. With shards it identifies the run. */
     uint64_t first;
+    int64_t epoch_us;     /* with shards: the real time at which the client's clock was 0 (shard/sessions.h) */
     struct shards shards; /* count 0: all keys are in one group, of all nodes */
     struct cache_config cache;
 };
@@ -71,5 +72,6 @@ void client_unsent(struct client *c);
 /* The caller no longer waits. An operation that was never sent fails now; any other continues. */
 void client_withdraw(struct client *c, struct client_io *io);
 const struct client_result *client_result(const struct client *c);
-void client_stop(struct client *c);       /* finishes what is under way, begins nothing new */
-bool client_idle(const struct client *c); /* nothing under way and nothing left to begin; a sweeper is always idle */
+void client_stop(struct client *c); /* finishes what is under way, begins nothing new */
+bool client_idle(
+    const struct client *c); /* nothing under way and nothing left to begin; or it works in the background */

@@ -4,11 +4,13 @@
 #include "client/workload.h"
 
 enum job_kind {
-    JOB_LOAD = 1,  /* its share of a workload */
-    JOB_MOVE = 2,  /* moves one slot to another shard */
-    JOB_SWEEP = 3, /* ends the transactions of clients that are gone; it is never done */
+    JOB_LOAD = 1,   /* its share of a workload */
+    JOB_MOVE = 2,   /* moves one slot to another shard */
+    JOB_SWEEP = 3,  /* ends the transactions of clients that are gone; it is never done */
+    JOB_RESUME = 4, /* ends the moves that an earlier cluster has left: of the slots `slot` + n * RESUMERS */
 };
 
+#define RESUMERS 8
 #define SWEEPER_ROUND 10 /* times retry_ns: the mean time between two visits of the sweeper to a shard */
 
 struct client_job { /* plain data */
@@ -21,5 +23,5 @@ struct client_job { /* plain data */
 
 /* Whether the client can ever be done, so that another client may take its id. Accepts NULL. */
 static inline bool job_ends(const struct client_job *job) {
-    return job && job->kind != JOB_SWEEP;
+    return job && job->kind != JOB_SWEEP && job->kind != JOB_RESUME;
 }

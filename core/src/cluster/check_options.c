@@ -111,11 +111,6 @@ enum option_use cluster_uses(const struct cluster *c, const char *option, struct
                               : "keeps versions");
         return OPTION_IDLE;
     }
-    if (c->config.options.shards && !strcmp(option, "sessions")) {
-        error_set(why, QRT_EOPTION,
-                  "option 'sessions' has no effect here: shards remember the sessions of all clients");
-        return OPTION_IDLE;
-    }
     if (strcmp(option, "profile") || !sets_links(&c->config.options)) return OPTION_USED;
     error_set(why, QRT_EOPTION, "option 'profile' has no effect here: delay and jitter are set, and replace it");
     return OPTION_IDLE;

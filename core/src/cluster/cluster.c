@@ -316,6 +316,8 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
     } else if (cluster_hindered(c, why, sizeof why) ||
                (condition->kind == CONDITION_APPLIED && say_lagging(c, condition->value, why, sizeof why))) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s", text, why);
+    } else if (cluster_unserved(c, NULL, why, sizeof why)) {
+        error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time; %s", text, why);
     } else if (c->config.shards.count) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time, although every shard has a leader", text);
     } else {

@@ -271,6 +271,13 @@ bool cluster_unfinished(struct cluster *c, char *out, size_t size);
 /* json/balance.c: what a shard holds, according to its leader or else the member that has applied most. NULL: no
  * member answers. The caller frees it. */
 struct shard_held *cluster_shard_held(struct cluster *c, uint16_t group);
+/* shards.c: the leader, or else the member that is up and has applied most; 0: there is neither. */
+uint16_t cluster_foremost(const struct cluster_seen *seen);
+/* unserved.c: a shard's table of slots, as that node has it. False: the node does not answer. */
+bool cluster_slots(struct cluster *c, uint16_t group, uint16_t node, struct shard_slot table[KEY_SLOTS]);
+/* Appends the slots that no shard serves to `list`, which may be NULL. True if a missing leader does not explain them
+ * all; then `out` names the others. */
+bool cluster_unserved(struct cluster *c, json_t *list, char *out, size_t size);
 /* Refuses a directive that is to move a slot, now, to the shard that has it. */
 qrt_status cluster_moves(struct cluster *c, const struct directive *d, struct error *e);
 /* by: what the proposed moves even out, "load", "keys" or "bytes". */

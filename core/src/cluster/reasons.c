@@ -255,7 +255,8 @@ const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes reque
     size_t at = text_format(out, size, "; ");
     bool found = c->config.protocol->store ? versioned_hindered(c, request, out + at, size - at)
                                            : cluster_hindered(c, out + at, size - at);
-    return found || (client > QRT_CLIENT && say_client_apart(c, client, out + at, size - at)) ? out : "";
+    found = found || (client > QRT_CLIENT && say_client_apart(c, client, out + at, size - at));
+    return found || cluster_unserved(c, NULL, out + at, size - at) ? out : "";
 }
 
 /* ---- disks ---- */

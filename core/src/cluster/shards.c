@@ -3,7 +3,6 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
-#include "node/holdings.h"
 #include "protocol/shard_bugs.h"
 #include "shard/owners.h"
 
@@ -71,21 +70,28 @@ qrt_status cluster_spread(struct cluster *c, struct error *e) {
     return QRT_OK;
 }
 
+uint16_t cluster_foremost(const struct cluster_seen *seen) {
+    uint16_t leader = seen_leader(seen), best = leader;
+    for (uint16_t i = 1; i <= seen->nodes && !leader; i++) {
+        const struct node_seen *n = &seen->node[i];
+        if (n->up && !n->paused && !n->elsewhere && (!best || n->status.applied > seen->node[best].status.applied))
+            best = i;
+    }
+    return best;
+}
+
+/* A move to the source of a move under way is allowed: it cancels that move. */
 qrt_status cluster_moves(struct cluster *c, const struct directive *d, struct error *e) {
-    uint16_t asked[] = {(uint16_t)d->shard, (uint16_t)d->slot};
-    uint8_t question[1 + sizeof asked] = {HOLD_SLOT};
+    uint16_t shard = (uint16_t)d->shard, slot = (uint16_t)d->slot;
+    struct shard_slot table[KEY_SLOTS];
     struct cluster_seen seen;
-    struct buffer answer = {0};
-    if (d->verb != FAULT_MOVE || d->at || d->shard > c->config.shards.count) return QRT_OK;
-    memcpy(question + 1, asked, sizeof asked);
-    c->class->look(c->runtime, asked[0], &seen);
-    uint16_t leader = seen_leader(&seen);
-    bool there = leader && !c->class->holds(c->runtime, leader, bytes_of(question, sizeof question), &answer);
-    buffer_free(&answer);
-    if (!there) return QRT_OK;
+    if (d->verb != FAULT_MOVE || d->at || d->shard > c->config.shards.count || slot >= KEY_SLOTS) return QRT_OK;
+    c->class->look(c->runtime, shard, &seen);
+    if (!cluster_slots(c, shard, seen_leader(&seen), table)) return QRT_OK;
+    if (table[slot].state != SLOT_HERE || table[slot].group != shard) return QRT_OK;
     return error_set(e, QRT_EINVAL,
-                     "shard %u has slot %u already: name another shard, or wait until an earlier move has ended",
-                     asked[0], asked[1]);
+                     "shard %u has slot %u already: name another shard, or wait until an earlier move has ended", shard,
+                     slot);
 }
 
 /* What the leader says of a shard's members; without a leader, the node that has come furthest. NULL: they have not

@@ -165,7 +165,7 @@ static const struct verb verbs[] = {
      "Ends a node's leak, hog and wear. A node that has died stays down.",
      {TAKES(STEADY, "\"all\"")}},
     {FAULT_MOVE, 0, 0, "move", "move",
-     "Moves a slot of keys to another shard. Its old shard stops serving it before the new one begins.",
+     "Moves a slot of keys to another shard. If that shard stays silent, the slot stays where it is.",
      {NEEDS(SLOT), NEEDS(SHARD)}},
     {FAULT_CHECKPOINT, 0, 0, "checkpoint", NULL,
      "Makes a node save its applied state now.", {NEEDS(NODE)}},

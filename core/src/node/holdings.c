@@ -83,12 +83,13 @@ static qrt_status tell_shard(const struct host *h, struct bytes asked, struct bu
     return QRT_OK;
 }
 
-static qrt_status tell_slot(const struct host *h, struct bytes question) {
-    struct reader in = reader_of(question);
-    uint16_t group = read_u16(&in), slot = read_u16(&in);
-    if (in.failed || slot >= KEY_SLOTS) return QRT_EINVAL;
-    const struct instance *i = host_instance(h, group);
-    return i && shard_state_serves(i->shard, slot) ? QRT_OK : QRT_ENOTFOUND;
+static qrt_status tell_slots(const struct host *h, struct bytes asked, struct buffer *out) {
+    struct reader r = reader_of(asked);
+    const struct instance *i = host_instance(h, read_u16(&r));
+    if (!i || !i->shard) return QRT_EUNSUPPORTED;
+    struct bytes table = shard_state_table(i->shard);
+    put(out, table.data, table.size);
+    return QRT_OK;
 }
 
 qrt_status host_holds(const struct host *h, struct bytes question, struct buffer *answer) {
@@ -104,7 +105,7 @@ qrt_status host_holds(const struct host *h, struct bytes question, struct buffer
         return tell_log(i, range[0], range[1], answer);
     case HOLD_VALUE: return tell_value(i, rest, answer);
     case HOLD_SHARD: return tell_shard(h, rest, answer);
-    case HOLD_SLOT: return tell_slot(h, rest);
+    case HOLD_SLOTS: return tell_slots(h, rest, answer);
     case HOLD_WRITES:
         if (!i->protocol->store) return QRT_EUNSUPPORTED;
         i->protocol->store->writes(i->state, answer);

@@ -239,7 +239,9 @@ void service_request(struct host *h, struct instance *in, const struct message *
     }
     if (in->leases.term && r->operation == CLIENT_WRITE && leases_hold(h, in, m, token)) return;
     switch (r->operation) {
-    case CLIENT_OPEN: service_propose(h, in, ENTRY_OPEN, 0, 0, (struct bytes){0}, token); break;
+    case CLIENT_OPEN: /* with shards, the entry carries the limit on sessions */
+        service_propose(h, in, ENTRY_OPEN, 0, in->shard ? h->config.sessions_limit : 0, (struct bytes){0}, token);
+        break;
     case CLIENT_WRITE: service_propose(h, in, ENTRY_COMMAND, r->session, r->sequence, r->data, token); break;
     case CLIENT_CONFIRM:
     case CLIENT_READ: {
@@ -314,6 +316,13 @@ static bool apply_command(struct host *h, struct instance *in, const struct entr
     return true;
 }
 
+static void open_session(struct instance *in, const struct entry *entry, struct answer *a) {
+    uint64_t number = in->shard ? shard_state_open(in->shard, entry->sequence) : entry->index;
+    if (!in->shard) sessions_open(in->sessions, entry->index);
+    buffer_append(&in->reply, &number, sizeof number);
+    a->data = bytes_of(in->reply.data, in->reply.size);
+}
+
 static void place_member(const struct host *h, struct instance *in, const struct entry *entry) {
     if (!entry->sequence || entry->sequence > UINT16_MAX || entry->data.size > ADDRESSES_TEXT_MAX) return;
     struct blob *old = in->addresses;
@@ -358,11 +367,7 @@ bool service_execute(struct host *h, struct instance *in, const struct entry *en
     case ENTRY_NOOP: shard_state_new_leader(in->shard); break;
     case ENTRY_REPAIR:
     case ENTRY_CONFIG: break;
-    case ENTRY_OPEN:
-        if (!in->shard) sessions_open(in->sessions, entry->index);
-        buffer_append(&in->reply, &entry->index, sizeof entry->index);
-        a->data = bytes_of(in->reply.data, in->reply.size);
-        break;
+    case ENTRY_OPEN: open_session(in, entry, a); break;
     case ENTRY_SESSIONS:
         if (entry->sequence && entry->sequence <= SESSIONS_MAX)
             sessions_set_limit(in->sessions, (uint32_t)entry->sequence);

@@ -150,10 +150,21 @@ static void write_moves(struct sheet *s, const json_t *r) {
     if (count > MOVES_SHOWN) sheet_line(s, "and %zu more", count - MOVES_SHOWN);
 }
 
+static void write_cancelled(struct sheet *s, const json_t *moves) {
+    size_t count = json_array_size(moves);
+    for (size_t i = 0; i < count && i < MOVES_SHOWN; i++) {
+        const json_t *move = json_array_get(moves, i);
+        sheet_line(s, "slot %lld stays in shard %lld: its move to shard %lld was cancelled", whole_at(move, "slot"),
+                   whole_at(move, "from"), whole_at(move, "to"));
+    }
+    if (count > MOVES_SHOWN) sheet_line(s, "%zu more moves were cancelled", count - MOVES_SHOWN);
+}
+
 void write_balance(struct sheet *s, const json_t *r) {
     if (s->html) draw_balance(s, r);
     sheet_line(s, "load: how often keys were used by the last %lld operations of clients", whole_at(r, "operations"));
     write_shards(s, json_object_get(r, "shards"));
     write_nodes(s, json_object_get(r, "nodes"));
+    write_cancelled(s, json_object_get(r, "cancelled"));
     write_moves(s, r);
 }

@@ -40,7 +40,7 @@ static const struct option_spec specs[] = {
     {"disk_jitter", OPTION_DURATION, AT(disk_jitter), 0, HOUR, "100us", NULL, "simulated disk: added to each write and sync, uniform", "runtime=sim disk=sim"},
     {"record",  OPTION_CHOICE,  AT(record),  0, 0, "all", "all|last|none", "events of the trace to keep; the hash covers all events anyway, except with none and check=false in live clusters: their nodes only count events, which is fastest"},
     {"record_last", OPTION_INTEGER, AT(record_last), 64, 1e9, "100000", NULL, "number of events that record=last keeps", "record=last"},
-    {"sessions", OPTION_INTEGER, AT(sessions), 1, 1e6, "1024", NULL, "client sessions that a node remembers; the least recently used one is dropped first"},
+    {"sessions", OPTION_INTEGER, AT(sessions), 1, 1e6, "1024", NULL, "client sessions that a node, or each shard, remembers; the least recently used one is dropped first"},
     {"timeout", OPTION_DURATION, AT(timeout), 1e-6, HOUR, "5", NULL, "how long propose, elect and client operations wait"},
     {"client_retry", OPTION_DURATION, AT(client_retry), 1e-6, HOUR, "100ms", NULL, "time without an answer after which a client resends to the next node"},
     {"cache_lease", OPTION_DURATION, AT(cache_lease), 0, HOUR, "0", NULL, "how long a client may keep the answer to a read with read=cached; a write waits as long for a client that is silent, and after a change of leader; 0: no caches"},

@@ -41,17 +41,38 @@ static inline uint16_t shards_first(const struct shards *s) {
 
 /* Where a slot is, as one group or client knows it. A higher version is newer. */
 struct shard_slot {
-    uint32_t version; /* how often it has moved */
+    uint32_t version; /* rises when a move begins, and when it is cancelled */
     uint16_t group;
-    uint8_t state; /* enum slot_state */
-    uint8_t unused;
+    uint8_t state;     /* enum slot_state */
+    uint8_t cancelled; /* with its owner: the target of its last move, if that was cancelled */
 };
 
-enum slot_state {
-    SLOT_HERE = 0,    /* that group has the slot, and no move is under way */
-    SLOT_LEAVES = 1,  /* given to that group; its data is still here */
-    SLOT_ARRIVES = 2, /* from that group; its data is not complete */
+enum slot_state {                   /* shard/move_commands.h has the transitions */
+                  SLOT_HERE = 0,    /* that group has the slot, and no move is under way */
+                  SLOT_GIVEN = 1,   /* only in data of 0.3.0: like SLOT_HANDED, but that group may lack the data */
+                  SLOT_ARRIVES = 2, /* from that group, which has not handed it over as far as this one knows */
+                  SLOT_OFFERED = 3, /* to that group; still served here */
+                  SLOT_FROZEN = 4,  /* being copied to that group; only reads are served here */
+                  SLOT_HANDED = 5,  /* to that group, which has all its data; the old copy is still here */
 };
+
+/* The group that says so is the source of a move, and may still cancel it. */
+static inline bool slot_stays(struct shard_slot s) {
+    return s.state == SLOT_OFFERED || s.state == SLOT_FROZEN;
+}
+/* The group that says so is the source of a move. */
+static inline bool slot_leaves(struct shard_slot s) {
+    return s.state != SLOT_HERE && s.state != SLOT_ARRIVES;
+}
+/* Whether `group`, which has the slot as `s`, serves its reads and writes. */
+static inline bool slot_is_served(struct shard_slot s, uint16_t group) {
+    return s.state == SLOT_OFFERED || (s.state == SLOT_HERE && s.group == group);
+}
+/* The last owner that `group` knows of, which has the slot as `s`. */
+static inline struct shard_slot slot_owner(struct shard_slot s, uint16_t group) {
+    bool open = slot_stays(s) || s.state == SLOT_ARRIVES;
+    return (struct shard_slot){.version = s.version - open, .group = slot_stays(s) ? group : s.group};
+}
 
 /* The session of a client, in all groups (shard/sessions.h). run: distinguishes the runs of live clusters on one
  * folder. */

@@ -14,7 +14,7 @@ void move_command_write(const struct move_command *o, struct buffer *out) {
 
 bool move_command_read(struct bytes command, struct move_command *o) {
     struct reader r = reader_of(command);
-    if (command.size < HEAD || *command.data < SLOT_GIVE || *command.data > SLOT_FIND) return false;
+    if (command.size < HEAD || *command.data < SLOT_GIVE || *command.data > SLOT_MOVING) return false;
     o->kind = read_u8(&r);
     o->slot = read_u16(&r);
     o->group = read_u16(&r);

@@ -36,7 +36,6 @@ uint16_t routes_find(const struct routes *r, uint16_t slot) {
 bool routes_learn(struct routes *r, uint16_t slot, struct shard_slot where) {
     if (!where.group || where.group > r->shards.count || where.version <= (r->moved ? r->moved[slot].version : 0))
         return false;
-    if (where.state == SLOT_ARRIVES) return false; /* it names where the slot comes from */
     if (!r->moved) r->moved = mem_zero(1, TABLE_BYTES);
     r->moved[slot] = where;
     return true;

@@ -1,6 +1,8 @@
 /* See sessions.h. */
 #include "shard/sessions.h"
 
+#include <stdlib.h>
+
 #include "shard/locks.h"
 #include "shard/slots.h"
 
@@ -27,14 +29,44 @@ static struct last last_of(const struct shard_state *shard, uint64_t session, st
     return last.session == session ? last : (struct last){0};
 }
 
+struct use {
+    uint64_t sequence;
+    uint16_t client;
+};
+
+static int by_sequence(const void *a, const void *b) {
+    const struct use *x = a, *y = b;
+    return x->sequence != y->sequence ? (x->sequence < y->sequence ? -1 : 1) : x->client - y->client;
+}
+
+/* Expires an eighth of the sessions at once, so that the sessions are seldom sorted. */
+static void expire(struct shard_state *shard) {
+    struct session_expiry *x = &shard->expiry;
+    struct use *uses = mem_zero(shard->sessions.count, sizeof *uses);
+    struct bytes client, record, unused;
+    struct tree_cursor c;
+    size_t count = 0;
+    for (tree_seek(&shard->sessions, (struct bytes){0}, &c); tree_next(&c, &client, &record); count++) {
+        uses[count].sequence = last_read(record, &unused).sequence;
+        memcpy(&uses[count].client, client.data, sizeof uses->client);
+    }
+    qsort(uses, count, sizeof *uses, by_sequence);
+    for (size_t i = 0; i < count - (x->limit - x->limit / 8); i++) {
+        tree_delete(&shard->sessions, bytes_of(&uses[i].client, sizeof uses->client));
+        if (uses[i].sequence > x->floor) x->floor = uses[i].sequence;
+    }
+    free(uses);
+}
+
 static void keep(struct shard_state *shard, const struct last *last, struct bytes answer) {
     uint16_t client = session_client(last->session);
     tree_put(&shard->sessions, bytes_of(&client, sizeof client), bytes_of(last, sizeof *last));
     if (answer.size) tree_append(&shard->sessions, bytes_of(&client, sizeof client), answer);
+    if (shard->expiry.limit && shard->sessions.count > shard->expiry.limit) expire(shard);
 }
 
 static qrt_status execute(struct shard_state *shard, const struct entry *entry, struct buffer *reply) {
-    struct move_command o;
+    struct move_command o; /* 0.3.0 moved slots in sessions */
     struct error unused;
     qrt_status status;
     if (move_command_read(entry->data, &o)) return slots_execute(shard, entry, &o, reply);
@@ -47,8 +79,11 @@ qrt_status slot_sessions_apply(struct shard_state *shard, const struct entry *en
     uint16_t slot = slots_wanted(entry->data);
     struct bytes answer = {0};
     struct last last = last_of(shard, entry->session, &answer);
+    struct move_command o;
+    if (!entry->sequence && move_command_read(entry->data, &o)) return slots_execute(shard, entry, &o, reply);
     if (slots_refuse(shard, slot, reply)) return QRT_ENOTLEADER;
     if (entry->sequence > last.sequence) {
+        if (entry->sequence <= shard->expiry.floor) return QRT_ESESSION;
         last = (struct last){entry->session, entry->sequence, execute(shard, entry, reply), slot};
         keep(shard, &last, bytes_of(reply->data, reply->size));
         return last.status;
@@ -74,6 +109,16 @@ bool slot_sessions_take(struct shard_state *shard, struct bytes record, uint16_t
     return true;
 }
 
+/* A group in which no client has opened a session takes the limit too. */
+bool slot_sessions_take_expiry(struct shard_state *shard, struct bytes expiry) {
+    struct session_expiry theirs, *ours = &shard->expiry;
+    if (expiry.size != sizeof theirs) return false;
+    memcpy(&theirs, expiry.data, sizeof theirs);
+    if (theirs.floor > ours->floor) ours->floor = theirs.floor;
+    if (!ours->limit) ours->limit = theirs.limit;
+    return true;
+}
+
 bool slot_sessions_restore(struct shard_state *shard, struct bytes *snapshot) {
     struct tree fresh = {0};
     struct tree_cursor c;
@@ -81,7 +126,7 @@ bool slot_sessions_restore(struct shard_state *shard, struct bytes *snapshot) {
     struct reader r = reader_of(*snapshot);
     bool sound = tree_read(&fresh, &r, sizeof(uint16_t), WIRE_FRAME_MAX);
     for (tree_seek(&fresh, (struct bytes){0}, &c); sound && tree_next(&c, &client, &record);)
-        sound = record.size >= sizeof(struct last);
+        sound = client.size == sizeof(uint16_t) && record.size >= sizeof(struct last);
     tree_free(sound ? &shard->sessions : &fresh);
     if (!sound) return false;
     shard->sessions = fresh;

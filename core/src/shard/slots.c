@@ -8,19 +8,21 @@
 #include "shard/locks.h"
 #include "shard/sessions.h"
 
-#define EXPORT_BYTES 262144 /* the most that one answer holds, unless a single item is larger */
-
 static const struct shard_slot *table_of(const struct shard_state *shard) {
     return (const struct shard_slot *)(const void *)shard->slots->data;
 }
 
 static bool is_here(const struct shard_state *shard, struct shard_slot s) {
-    return s.group == shard->config.group && s.state == SLOT_HERE;
+    return slot_is_served(s, shard->config.group);
+}
+
+struct shard_slot slots_at(const struct shard_state *shard, uint16_t slot) {
+    return table_of(shard)[slot];
 }
 
 bool slots_have(const struct shard_state *shard, uint16_t slot, struct shard_slot *where) {
-    *where = table_of(shard)[slot];
-    return is_here(shard, *where);
+    *where = slot_owner(table_of(shard)[slot], shard->config.group);
+    return is_here(shard, table_of(shard)[slot]);
 }
 
 void slots_begin(struct shard_state *shard, const struct shards *s) {
@@ -69,7 +71,7 @@ static struct tree *tree_of(struct shard_state *shard, uint8_t part) {
 
 /* Every slot takes all sessions along. */
 static bool belongs(uint8_t part, struct bytes key, uint16_t slot) {
-    return part == PART_SESSIONS || slot == (part == PART_DECISIONS ? key_locks_decider(key) : slot_of_key(key));
+    return part >= PART_SESSIONS || slot == (part == PART_DECISIONS ? key_locks_decider(key) : slot_of_key(key));
 }
 
 static bool next_item(struct tree_cursor *c, uint8_t part, uint16_t slot, struct bytes *key, struct bytes *value) {
@@ -94,97 +96,139 @@ static void erase(struct shard_state *shard, uint16_t slot) {
     buffer_free(&key);
 }
 
-static qrt_status give(struct shard_state *shard, const struct move_command *o, struct buffer *reply) {
+/* ---- the source ---- */
+
+static qrt_status give(struct shard_state *shard, const struct move_command *o) {
     struct shard_slot now = table_of(shard)[o->slot];
-    bool here = is_here(shard, now);
-    if (here && o->group != shard->config.group) {
-        now = (struct shard_slot){.version = now.version + 1, .group = o->group, .state = SLOT_LEAVES};
-        change(shard, o->slot, now);
-    }
-    buffer_append(reply, &now, sizeof now);
-    return here || now.state == SLOT_LEAVES ? QRT_OK : QRT_ENOTLEADER;
+    if (is_here(shard, now) && o->group != shard->config.group)
+        change(shard, o->slot, (struct shard_slot){.version = now.version + 1, .group = o->group, .state = SLOT_GIVEN});
+    return QRT_OK;
 }
 
+/* Offer, freeze, hand, cancel and look. */
+static qrt_status lead(struct shard_state *shard, const struct move_command *o, struct buffer *reply) {
+    struct shard_slot now = table_of(shard)[o->slot], next = now;
+    uint16_t self = shard->config.group;
+    if (o->kind == SLOT_OFFER && now.state == SLOT_HERE && now.group == self && o->group != self)
+        next = (struct shard_slot){now.version + 1, o->group, SLOT_OFFERED, 0};
+    if (o->kind == SLOT_FREEZE && now.state == SLOT_OFFERED) next.state = SLOT_FROZEN;
+    if (o->kind == SLOT_HAND && now.state == SLOT_FROZEN) next.state = SLOT_HANDED;
+    if (o->kind == SLOT_CANCEL && slot_stays(now))
+        next = (struct shard_slot){now.version + 1, self, SLOT_HERE, (uint8_t)now.group};
+    if (o->version == now.version && next.state != now.state) change(shard, o->slot, next);
+    buffer_append(reply, &table_of(shard)[o->slot], sizeof now);
+    return QRT_OK;
+}
+
+static void append_item(struct buffer *out, uint8_t part, struct bytes key, struct bytes value) {
+    buffer_append(out, &part, sizeof part);
+    append_string(out, key);
+    append_string(out, value);
+}
+
+static bool is_in_lane(struct bytes key, uint16_t lane) {
+    return !lane || hash_bytes(key.data, key.size, 1) % SLOT_LANES + 1 == lane;
+}
+
+/* Sessions may expire while they are copied. So the floor comes after them, at the end of every lane. */
 static qrt_status export(struct shard_state *shard, const struct move_command *o, struct buffer *reply) {
     struct shard_slot now = table_of(shard)[o->slot];
     uint64_t *counter = counter_of(shard), count = counter ? *counter : 0;
+    uint64_t most = o->counter < SLOT_CHUNK_MAX ? o->counter : SLOT_CHUNK_MAX;
     struct tree_cursor c;
     struct bytes key, value, last = o->data.size ? bytes_of(o->data.data + 1, o->data.size - 1) : (struct bytes){0};
-    if (now.state != SLOT_LEAVES || now.version != o->version) return QRT_ENOTFOUND;
+    if (!slot_leaves(now) || now.state == SLOT_OFFERED || now.version != o->version) return QRT_ENOTFOUND;
     buffer_append(reply, &count, sizeof count);
+    buffer_append(reply, &(uint8_t){1}, 1);
     size_t begin = reply->size;
-    for (uint8_t part = o->data.size ? *o->data.data : PART_PAIRS; part < PART_COUNT; part++, last = (struct bytes){0})
+    for (uint8_t part = o->data.size ? *o->data.data : PART_PAIRS; part < PART_EXPIRY; part++, last = (struct bytes){0})
         for (tree_seek(tree_of(shard, part), last, &c); next_item(&c, part, o->slot, &key, &value);) {
             if (last.data && bytes_equal(key, last)) continue; /* the previous answer ended with this key */
+            if (!is_in_lane(key, o->group)) continue;
             if (part == PART_SESSIONS) value = slot_sessions_export(value, o->slot);
-            if (reply->size > begin && reply->size + value.size > EXPORT_BYTES) return QRT_OK;
-            buffer_append(reply, &part, sizeof part);
-            append_string(reply, key);
-            append_string(reply, value);
+            if (reply->size > begin && reply->size + value.size > most) return QRT_OK;
+            append_item(reply, part, key, value);
         }
-    return QRT_OK;
-}
-
-/* Marks the slot as arriving, unless it already is. False: the command belongs to an older move. */
-static bool arrive(struct shard_state *shard, const struct move_command *o) {
-    struct shard_slot now = table_of(shard)[o->slot];
-    if (o->version < now.version || (o->version == now.version && now.state != SLOT_ARRIVES)) return false;
-    if (o->version == now.version) return true;
-    erase(shard, o->slot);
-    change(shard, o->slot, (struct shard_slot){.version = o->version, .group = o->group, .state = SLOT_ARRIVES});
-    return true;
-}
-
-static qrt_status take(struct shard_state *shard, const struct entry *entry, const struct move_command *o) {
-    struct reader r = reader_of(o->data);
-    if (!arrive(shard, o)) return QRT_OK;
-    while (reader_left(&r)) {
-        uint8_t part = read_u8(&r);
-        struct bytes key = read_bytes(&r), value = read_bytes(&r);
-        if (r.failed || part >= PART_COUNT || !belongs(part, key, o->slot)) return QRT_EINVAL;
-        if (part == PART_PAIRS)
-            tree_put(tree_of(shard, part), key, value);
-        else if (part == PART_SESSIONS ? !slot_sessions_take(shard, value, o->slot, entry->session)
-                                       : !key_locks_take(shard, entry->index, part == PART_DECISIONS, key, value))
-            return QRT_EINVAL;
-    }
-    return QRT_OK;
-}
-
-static qrt_status own(struct shard_state *shard, const struct move_command *o) {
-    uint64_t *counter = counter_of(shard);
-    if (!arrive(shard, o)) return QRT_OK;
-    if (counter && *counter < o->counter) *counter = o->counter;
-    change(shard, o->slot, (struct shard_slot){.version = o->version, .group = shard->config.group});
+    append_item(reply, PART_EXPIRY, bytes_text(""), bytes_of(&shard->expiry, sizeof shard->expiry));
+    reply->data[begin - 1] = 0;
     return QRT_OK;
 }
 
 static qrt_status drop(struct shard_state *shard, const struct move_command *o) {
     struct shard_slot now = table_of(shard)[o->slot];
-    if (now.state != SLOT_LEAVES || now.version != o->version) return QRT_OK;
+    if (!slot_leaves(now) || slot_stays(now) || now.version != o->version) return QRT_OK;
     erase(shard, o->slot);
     now.state = SLOT_HERE; /* with the new group, as far as this one knows */
     change(shard, o->slot, now);
     return QRT_OK;
 }
 
-static qrt_status tell(struct shard_state *shard, const struct move_command *o) {
+/* ---- the target, and the other groups ---- */
+
+/* Marks the slot as arriving, unless it already is. False: the command belongs to an older move. */
+static bool arrive(struct shard_state *shard, const struct move_command *o) {
     struct shard_slot now = table_of(shard)[o->slot];
-    if (o->version > now.version && now.state == SLOT_HERE && !is_here(shard, now))
-        change(shard, o->slot, (struct shard_slot){.version = o->version, .group = o->group});
+    uint64_t *counter = counter_of(shard);
+    if (o->version < now.version || (o->version == now.version && now.state != SLOT_ARRIVES)) return false;
+    if (counter && *counter < o->counter) *counter = o->counter;
+    if (o->version == now.version) return true;
+    if (now.state != SLOT_HERE) erase(shard, o->slot);
+    change(shard, o->slot, (struct shard_slot){.version = o->version, .group = o->group, .state = SLOT_ARRIVES});
+    return true;
+}
+
+/* False: the item is malformed. */
+static bool take_item(struct shard_state *shard, const struct entry *entry, uint16_t slot, struct reader *r) {
+    uint8_t part = read_u8(r);
+    struct bytes key = read_bytes(r), value = read_bytes(r);
+    if (r->failed || part > PART_EXPIRY || !belongs(part, key, slot)) return false;
+    if (part == PART_EXPIRY) return slot_sessions_take_expiry(shard, value);
+    if (part == PART_SESSIONS) return slot_sessions_take(shard, value, slot, entry->session);
+    if (part != PART_PAIRS) return key_locks_take(shard, entry->index, part == PART_DECISIONS, key, value);
+    tree_put(tree_of(shard, part), key, value);
+    return true;
+}
+
+static qrt_status take(struct shard_state *shard, const struct entry *entry, const struct move_command *o) {
+    struct reader r = reader_of(o->data);
+    if (!arrive(shard, o)) return QRT_OK;
+    while (reader_left(&r))
+        if (!take_item(shard, entry, o->slot, &r)) return QRT_EINVAL;
     return QRT_OK;
 }
+
+static qrt_status own(struct shard_state *shard, const struct move_command *o) {
+    if (arrive(shard, o))
+        change(shard, o->slot, (struct shard_slot){.version = o->version, .group = shard->config.group});
+    return QRT_OK;
+}
+
+static qrt_status tell(struct shard_state *shard, const struct move_command *o) {
+    struct shard_slot now = table_of(shard)[o->slot];
+    if (o->version <= now.version || slot_leaves(now) || is_here(shard, now)) return QRT_OK;
+    if (now.state == SLOT_ARRIVES) erase(shard, o->slot);
+    change(shard, o->slot, (struct shard_slot){.version = o->version, .group = o->group});
+    return QRT_OK;
+}
+
+/* ---- commands and reads ---- */
 
 qrt_status slots_execute(struct shard_state *shard, const struct entry *entry, const struct move_command *o,
                          struct buffer *reply) {
     switch ((enum move_command_kind)o->kind) {
-    case SLOT_GIVE: return give(shard, o, reply);
+    case SLOT_GIVE: return give(shard, o);
+    case SLOT_OFFER:
+    case SLOT_FREEZE:
+    case SLOT_HAND:
+    case SLOT_CANCEL: return lead(shard, o, reply);
     case SLOT_TAKE: return take(shard, entry, o);
     case SLOT_OWN: return own(shard, o);
     case SLOT_DROP: return drop(shard, o);
     case SLOT_TELL: return tell(shard, o);
     case SLOT_EXPORT:
-    case SLOT_FIND: break;
+    case SLOT_FIND:
+    case SLOT_LOOK:
+    case SLOT_MOVING: break;
     }
     return QRT_EINVAL;
 }
@@ -195,20 +239,40 @@ uint16_t slots_wanted(struct bytes command) {
 }
 
 bool slots_refuse(struct shard_state *shard, uint16_t slot, struct buffer *reply) {
-    struct shard_slot now;
-    if (slot == KEY_SLOTS || slots_have(shard, slot, &now)) return false;
-    if (now.state == SLOT_LEAVES && shard_errs(shard, SHARD_KEEPS_SERVING)) return false;
-    buffer_append(reply, &now, sizeof now);
+    struct shard_slot where;
+    if (slot == KEY_SLOTS || slots_have(shard, slot, &where)) return false;
+    if (slot_leaves(table_of(shard)[slot]) && shard_errs(shard, SHARD_KEEPS_SERVING)) return false;
+    buffer_append(reply, &where, sizeof where);
     return true;
 }
 
+static qrt_status find(const struct shard_state *shard, uint16_t slot, struct buffer *reply) {
+    struct shard_slot where;
+    slots_have(shard, slot, &where);
+    buffer_append(reply, &where, sizeof where);
+    return QRT_ENOTLEADER;
+}
+
+static qrt_status list_moving(const struct shard_state *shard, struct buffer *reply) {
+    struct slot_set moving = {0};
+    for (uint16_t slot = 0; slot < KEY_SLOTS; slot++)
+        if (table_of(shard)[slot].state != SLOT_HERE) slot_set_add(&moving, slot);
+    buffer_append(reply, &moving, sizeof moving);
+    return QRT_OK;
+}
+
+/* A frozen slot can be read: no group writes to it before this one has handed it over. */
 bool slots_query(struct shard_state *shard, struct bytes command, struct buffer *reply, qrt_status *status) {
     struct move_command o;
-    *status = QRT_ENOTLEADER;
-    if (!move_command_read(command, &o)) return slots_refuse(shard, slots_wanted(command), reply);
-    if (o.kind == SLOT_FIND)
-        buffer_append(reply, &table_of(shard)[o.slot], sizeof(struct shard_slot));
-    else
-        *status = o.kind == SLOT_EXPORT ? export(shard, &o, reply) : QRT_EINVAL;
+    if (!move_command_read(command, &o)) {
+        uint16_t slot = slots_wanted(command);
+        *status = QRT_ENOTLEADER;
+        return slot < KEY_SLOTS && table_of(shard)[slot].state != SLOT_FROZEN && slots_refuse(shard, slot, reply);
+    }
+    *status = o.kind == SLOT_FIND     ? find(shard, o.slot, reply)
+              : o.kind == SLOT_EXPORT ? export(shard, &o, reply)
+              : o.kind == SLOT_LOOK   ? lead(shard, &o, reply)
+              : o.kind == SLOT_MOVING ? list_moving(shard, reply)
+                                      : QRT_EINVAL;
     return true;
 }

@@ -7,10 +7,11 @@
 void slots_begin(struct shard_state *shard, const struct shards *s); /* the table before any move */
 /* Reads the table from the start of a snapshot; false: malformed. */
 bool slots_restore(struct shard_state *shard, struct bytes *snapshot);
-/* whether it serves the slot */
+struct shard_slot slots_at(const struct shard_state *shard, uint16_t slot);
+/* Whether it serves the slot. *where: the last owner that it knows of. */
 bool slots_have(const struct shard_state *shard, uint16_t slot, struct shard_slot *where);
 uint16_t slots_wanted(struct bytes command); /* the command's slot; KEY_SLOTS: it is for the group itself */
-/* Whether another group serves the slot. If so, the reply names that group, for the status QRT_ENOTLEADER. */
+/* Whether this group does not serve the slot now. If so, the reply names its owner, for the status QRT_ENOTLEADER. */
 bool slots_refuse(struct shard_state *shard, uint16_t slot, struct buffer *reply);
 qrt_status slots_execute(struct shard_state *shard, const struct entry *entry, const struct move_command *o,
                          struct buffer *reply);

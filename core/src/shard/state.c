@@ -1,4 +1,5 @@
-/* A shard's state as a whole. In a snapshot it is the table of slots, then the locks, then the sessions. */
+/* A shard's state as a whole. In a snapshot it is FORMAT_2 and the struct session_expiry, the table of slots, the
+ * locks, and the sessions. Snapshots of 0.3.0 begin with the table. */
 #include "shard/state.h"
 
 #include <stdlib.h>
@@ -6,6 +7,8 @@
 #include "shard/locks.h"
 #include "shard/sessions.h"
 #include "shard/slots.h"
+
+static const char FORMAT_2[8] = {'Q', 'R', 'T', 'S', 'H', 'R', 'D', '2'}; /* no table of slots begins like this */
 
 struct shard_state *shard_state_new(const struct shards *layout, const struct shard_state_config *config) {
     if (!layout->count) return NULL;
@@ -36,19 +39,32 @@ void shard_state_free(struct shard_state *s) {
 uint64_t shard_state_fingerprint(const struct shard_state *s, uint64_t hash) {
     if (!s) return hash;
     hash = hash_fold(hash_bytes(s->slots->data, s->slots->size, hash), key_locks_fingerprint(&s->locks));
-    return hash_fold(hash, tree_fingerprint(&s->sessions));
+    return hash_bytes(&s->expiry, sizeof s->expiry, hash_fold(hash, tree_fingerprint(&s->sessions)));
 }
 
 void shard_state_save(const struct shard_state *s, struct buffer *out) {
     if (!s) return;
+    buffer_append(out, FORMAT_2, sizeof FORMAT_2);
+    buffer_append(out, &s->expiry, sizeof s->expiry);
     buffer_append(out, s->slots->data, s->slots->size);
     key_locks_write(&s->locks, out);
     tree_write(&s->sessions, out);
 }
 
 bool shard_state_restore(struct shard_state *s, struct bytes *snapshot) {
+    size_t head = sizeof FORMAT_2 + sizeof s->expiry;
     if (!s) return true;
+    s->expiry = (struct session_expiry){0};
+    if (snapshot->size >= head && !memcmp(snapshot->data, FORMAT_2, sizeof FORMAT_2)) {
+        memcpy(&s->expiry, snapshot->data + sizeof FORMAT_2, sizeof s->expiry);
+        *snapshot = bytes_of(snapshot->data + head, snapshot->size - head);
+    }
     return slots_restore(s, snapshot) && key_locks_restore(&s->locks, snapshot) && slot_sessions_restore(s, snapshot);
+}
+
+uint64_t shard_state_open(struct shard_state *s, uint64_t limit) {
+    if (limit) s->expiry.limit = limit;
+    return s->expiry.floor + 1;
 }
 
 qrt_status shard_state_apply(struct shard_state *s, const struct entry *entry, struct buffer *reply) {
@@ -73,13 +89,23 @@ bool shard_state_serves(const struct shard_state *s, uint16_t slot) {
     return s && slots_have(s, slot, &where);
 }
 
+struct bytes shard_state_table(const struct shard_state *s) {
+    return blob_bytes(s->slots);
+}
+
+/* Locks and decisions of a slot that arrives are only a copy, which a cancelled move may have left. */
 void shard_state_describe(const struct shard_state *s, struct shard_held *held) {
     struct tree_cursor c;
     struct bytes key, value;
     uint64_t *counter;
-    held->locked = s->locks.locked.count;
-    held->begun = s->locks.begun.count;
-    for (uint16_t slot = 0; slot < KEY_SLOTS; slot++) held->slots[slot].served = shard_state_serves(s, slot);
+    for (uint16_t slot = 0; slot < KEY_SLOTS; slot++) {
+        held->slots[slot].where = slots_at(s, slot);
+        held->slots[slot].served = shard_state_serves(s, slot);
+    }
+    for (tree_seek(&s->locks.locked, (struct bytes){0}, &c); tree_next(&c, &key, &value);)
+        held->locked += slots_at(s, slot_of_key(key)).state != SLOT_ARRIVES;
+    for (tree_seek(&s->locks.begun, (struct bytes){0}, &c); tree_next(&c, &key, &value);)
+        held->begun += slots_at(s, key_locks_decider(key)).state != SLOT_ARRIVES;
     for (tree_seek(shard_pairs(s, &counter), (struct bytes){0}, &c); tree_next(&c, &key, &value);) {
         struct slot_held *slot = &held->slots[slot_of_key(key)];
         slot->keys++;

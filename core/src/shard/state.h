@@ -23,6 +23,7 @@ struct shard_held {  /* what a replica holds, for reports */
     uint64_t locked; /* keys that transactions have locked */
     uint64_t begun;  /* transactions that this shard coordinates */
     struct slot_held {
+        struct shard_slot where;
         uint64_t served;      /* 1 or 0 */
         uint64_t keys, bytes; /* bytes of keys and values */
     } slots[KEY_SLOTS];
@@ -41,6 +42,9 @@ void shard_state_save(const struct shard_state *s, struct buffer *out);
 /* Reads the state from the start of a snapshot, and leaves the rest in *snapshot. False: malformed. Accepts NULL. */
 bool shard_state_restore(struct shard_state *s, struct bytes *snapshot);
 
+/* A client opens a session. limit: how many sessions there may be from now on; 0: as before. Returns the lowest number
+ * that a new command may have. */
+uint64_t shard_state_open(struct shard_state *s, uint64_t limit);
 /* Executes a client's command at most once, or names the group that serves its slot. */
 qrt_status shard_state_apply(struct shard_state *s, const struct entry *entry, struct buffer *reply);
 /* Answers a read of a key that is elsewhere or locked, and the reads that moves and transactions need. A stale read
@@ -51,5 +55,6 @@ bool shard_state_query(struct shard_state *s, struct bytes command, bool stale, 
 void shard_state_new_leader(struct shard_state *s);
 
 uint16_t shard_state_served(const struct shard_state *s);            /* the number of its slots; accepts NULL */
-bool shard_state_serves(const struct shard_state *s, uint16_t slot); /* accepts NULL */
+bool shard_state_serves(const struct shard_state *s, uint16_t slot); /* reads and writes; accepts NULL */
+struct bytes shard_state_table(const struct shard_state *s);         /* a struct shard_slot for each slot */
 void shard_state_describe(const struct shard_state *s, struct shard_held *zeroed);

@@ -13,12 +13,18 @@ struct key_locks {
     struct tree begun;
 };
 
+struct session_expiry { /* see sessions.h */
+    uint64_t floor;
+    uint64_t limit; /* of sessions; 0: no entry has set it, and no session expires */
+};
+
 struct shard_state {
     struct shard_state_config config;
     struct blob *slots; /* a struct shard_slot for each slot; copied on write */
     uint16_t served;    /* the number of slots that are here */
     struct key_locks locks;
     struct tree sessions; /* client -> its last command and answer */
+    struct session_expiry expiry;
 };
 
 /* The keys and values of the state machine. *counter: NULL if the machine has no counter. */

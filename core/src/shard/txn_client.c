@@ -219,8 +219,19 @@ static enum txn_client_turn own_told(struct txn_client *e, struct routes *r, qrt
     return finish_next(e);
 }
 
+/* The session has expired, so the step may or may not have been executed. A step that commits is never sent again. A
+ * prepare is undone, and the next try begins. Every other step can be repeated. */
+static enum txn_client_turn expired(struct txn_client *e) {
+    if (txn_client_decides(e)) return TXN_CLIENT_OVER;
+    if (e->frees || e->step != TRANSACTION_PREPARE) return TXN_CLIENT_SENDS;
+    take_steps(e, bytes_text(""));
+    e->step = TRANSACTION_ABORT;
+    return TXN_CLIENT_SENDS;
+}
+
 enum txn_client_turn txn_client_told(struct txn_client *e, struct routes *r, qrt_status *status, struct bytes data) {
     struct transaction_holder holder;
+    if (*status == QRT_ESESSION) return expired(e);
     if (transaction_holds(*status, data, &holder)) return blocked(e, &holder);
     if (e->frees) return freed(e, *status, data);
     if (!txn_client_transacts(e)) return TXN_CLIENT_OVER;

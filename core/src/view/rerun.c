@@ -89,8 +89,9 @@ static void say_script(struct sentence *s, struct bytes data) {
 
 /* The name of a request to a shard. NULL: it is a command of a state machine. */
 static const char *order_word(struct bytes command) {
-    static const char *const moves[] = {"give slot", "export slot",    "take keys", "own slot",
-                                        "drop slot", "slot has moved", "find slot"};
+    static const char *const moves[] = {"give slot",      "export slot",  "take keys",  "own slot",    "drop slot",
+                                        "slot has moved", "find slot",    "offer slot", "freeze slot", "hand slot over",
+                                        "cancel move",    "look at slot", "list moves"};
     static const char *const steps[] = {"transaction", "prepare", "commit", "abort", "finish", "forget", "sweep"};
     struct move_command slot;
     struct txn_command transaction;

@@ -18,7 +18,7 @@ class ShardBalance(Report, kind="balance"):
 
     `before` is the size of the largest shard divided by the mean, measured `by` one of the three. `after` is
     the same after the moves. No moves are proposed while slots are `unserved`: they are moving, or their
-    shard is down.
+    shard is down. `cancelled` lists the slots whose last move was cancelled, with "slot", "from" and "to".
     """
 
     by: str
@@ -29,6 +29,7 @@ class ShardBalance(Report, kind="balance"):
     before: float
     after: float
     unserved: int
+    cancelled: Sequence[Mapping[str, int]] = ()
 
     @property
     def svg(self) -> str:

@@ -5,6 +5,7 @@ const struct role role_manual = {0};
 const struct role *role_for(const struct client_job *job, bool versioned) {
     if (!job) return versioned ? &role_versioned_manual : &role_manual;
     if (job->kind == JOB_MOVE) return &role_mover;
+    if (job->kind == JOB_RESUME) return &role_resumer;
     if (job->kind == JOB_SWEEP) return &role_sweeper;
     if (job->workload.transactions) return &role_txn_workload;
     return versioned ? &role_versioned_load : &role_load;

@@ -6,6 +6,7 @@
  *   txn_workload.c  draws transactions
  *   versioned.c     a client of the versioned store, manual or with a workload
  *   mover.c         moves one slot to another shard
+ *   resumer.c       ends the moves that an earlier cluster has left
  *   sweeper.c       ends the transactions of clients that are gone */
 #pragma once
 
@@ -25,9 +26,11 @@ struct role_state {
     int64_t think_ns;   /* the mean pause between operations */
     int64_t period_ns;  /* between the scheduled starts of two operations; 0: there is no schedule */
     bool resends;       /* false: only after a refusal, never after silence */
-    bool sessionless;   /* the client opens no session before its first operation */
+    bool sessionless;   /* the client opens no session before its first operation; with shards, never */
     bool stopped;       /* it begins no further operation */
+    bool background;    /* the client counts as idle, so that no caller waits for it */
 
+    int64_t now;         /* the client's clock, in `ended`, `extra` and `heard` */
     uint16_t group;      /* where a request without a slot goes; `next` sets it */
     uint64_t begun;      /* operations of this job */
     uint64_t written;    /* values drawn; each value contains this number */
@@ -43,8 +46,14 @@ struct role_result { /* how an operation has ended */
     bool answered; /* by a node; only then are data and index set */
     struct bytes data;
     uint64_t index;
-    uint16_t group;
+    uint16_t group, leader;
     int64_t latency_ns;
+};
+
+struct role_extra {  /* a request beside the operation: it is sent once, without a session, and is in no history */
+    uint64_t number; /* the role chooses it, and never uses it again */
+    uint16_t group, node;
+    uint8_t operation; /* enum client_operation */
 };
 
 struct role { /* any function may be NULL */
@@ -53,6 +62,11 @@ struct role { /* any function may be NULL */
      * draw->command says how. NULL: the client is manual. */
     uint8_t (*next)(struct role_state *s, struct workload_draw *draw, struct buffer *request);
     void (*ended)(struct role_state *s, const struct role_result *r);
+    void (*silent)(struct role_state *s); /* retry_ns has passed without an answer */
+    /* Writes an extra request; false: it has no more now. The client asks before it sends an operation's request, and
+     * after each call of `heard`, which takes a successful answer to such a request. */
+    bool (*extra)(struct role_state *s, struct role_extra *x, struct buffer *request);
+    void (*heard)(struct role_state *s, uint64_t number, struct bytes data);
 
     void *(*clone)(const void *own);
     uint64_t (*fingerprint)(const void *own);
@@ -65,11 +79,10 @@ struct role { /* any function may be NULL */
 
     bool checks_answers; /* an answer that no built-in machine gives is rejected as corrupt */
     bool unstoppable;    /* client_stop has no effect */
-    bool background;     /* the client counts as idle, so that no caller waits for it */
 };
 
 extern const struct role role_manual, role_load, role_txn_workload, role_versioned_manual, role_versioned_load,
-    role_mover, role_sweeper;
+    role_mover, role_resumer, role_sweeper;
 
 /* job NULL: a manual client. versioned: the cluster is a versioned store. */
 const struct role *role_for(const struct client_job *job, bool versioned);

@@ -11,6 +11,7 @@
 #include "shard/txn_commands.h"
 
 static void begin(struct role_state *s) {
+    s->background = true;
     s->retry_ns = s->job.retry_ns;
     s->timeout_ns = SWEEPER_ROUND * s->retry_ns;
     s->think_ns = SWEEPER_ROUND * s->retry_ns / s->shards.count + 1;
@@ -33,5 +34,4 @@ static void ended(struct role_state *s, const struct role_result *r) {
         tree_put(&s->seen, bytes_of(&r->group, sizeof r->group), bytes_of(&r->index, sizeof r->index));
 }
 
-const struct role role_sweeper = {
-    .begin = begin, .next = next, .ended = ended, .checks_answers = true, .background = true};
+const struct role role_sweeper = {.begin = begin, .next = next, .ended = ended, .checks_answers = true};

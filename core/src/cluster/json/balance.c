@@ -22,6 +22,7 @@ struct spread {
     uint64_t slot[KEY_SLOTS][MEASURES], shard[SHARDS_MAX + 1][MEASURES];
     uint64_t slots[SHARDS_MAX + 1], locked[SHARDS_MAX + 1], open[SHARDS_MAX + 1];
     bool answers[SHARDS_MAX + 1];
+    uint8_t cancelled[KEY_SLOTS]; /* the target of its last move, if that was cancelled */
 };
 
 struct shard_held *cluster_shard_held(struct cluster *c, uint16_t group) {
@@ -29,12 +30,7 @@ struct shard_held *cluster_shard_held(struct cluster *c, uint16_t group) {
     struct cluster_seen seen;
     struct buffer answer = {0};
     c->class->look(c->runtime, group, &seen);
-    uint16_t leader = seen_leader(&seen), asked = leader;
-    for (uint16_t i = 1; i <= seen.nodes && !leader; i++) {
-        const struct node_seen *n = &seen.node[i];
-        if (n->up && !n->paused && !n->elsewhere && (!asked || n->status.applied > seen.node[asked].status.applied))
-            asked = i;
-    }
+    uint16_t asked = cluster_foremost(&seen);
     memcpy(question + 1, &group, sizeof group);
     bool told = asked && !c->class->holds(c->runtime, asked, bytes_of(question, sizeof question), &answer);
     if (told && answer.size == sizeof(struct shard_held)) return (struct shard_held *)(void *)answer.data;
@@ -71,6 +67,7 @@ static void count_shard(struct cluster *c, uint16_t group, struct spread *s) {
     for (uint16_t i = 0; i < KEY_SLOTS; i++) {
         if (!held->slots[i].served || s->group[i]) continue;
         s->group[i] = group;
+        s->cancelled[i] = held->slots[i].where.cancelled;
         s->slot[i][KEYS] = held->slots[i].keys;
         s->slot[i][BYTES] = held->slots[i].bytes;
         s->slots[group]++;
@@ -155,6 +152,15 @@ static json_t *next_move(struct spread *s, int by) {
     return with_measures(move, s->slot[best], true);
 }
 
+static json_t *cancelled_value(const struct spread *s) {
+    json_t *list = json_array();
+    for (uint16_t i = 0; i < KEY_SLOTS; i++)
+        if (s->cancelled[i])
+            json_array_append_new(list,
+                                  json_pack("{s:i, s:i, s:i}", "slot", i, "from", s->group[i], "to", s->cancelled[i]));
+    return list;
+}
+
 /* Proposes no moves while a slot is not counted. */
 static void add_moves(json_t *root, struct spread *s, int by) {
     json_t *moves = json_array();
@@ -188,6 +194,7 @@ const char *report_balance(struct cluster *c, const char *name, struct error *e)
     for (uint16_t i = 1; i <= c->config.options.nodes; i++) json_array_append_new(nodes, node_value(c, i, shards, s));
     json_t *root = json_pack("{s:s, s:I, s:o, s:o}", "by", name, "operations", (json_int_t)operations, "shards", shards,
                              "nodes", nodes);
+    json_object_set_new(root, "cancelled", cancelled_value(s));
     add_moves(root, s, by);
     free(s);
     return dump_value(root, &c->text, 15);

@@ -367,11 +367,16 @@ const char *report_status(struct cluster *c) {
     char why[ERROR_TEXT_MAX] = "", headline[2 * ERROR_TEXT_MAX], disks[ERROR_TEXT_MAX / 2];
     uint16_t leader = cluster_number(c, c->class->leader(c->runtime));
     bool sharded = c->config.shards.count, ready = (leader && !sharded) || cluster_no_leader(c, why, sizeof why);
+    char slots[ERROR_TEXT_MAX / 2];
+    json_t *unserved = sharded ? json_array() : NULL;
+    bool moving = cluster_unserved(c, unserved, slots, sizeof slots);
+    if (moving && ready) snprintf(why, sizeof why, "%s", slots);
     if (leader && !sharded)
         snprintf(headline, sizeof headline, "n%u leads", leader);
     else
         snprintf(headline, sizeof headline, "%s%s", cluster_has_leaders(c) && !(sharded && ready) ? "no leader: " : "",
                  why);
+    if (moving && !ready) add_words(headline, sizeof headline, slots);
     bool full = cluster_full(c, disks, sizeof disks);
     if (full) add_words(headline, sizeof headline, disks);
     if (c->remote && any_injected(c)) add_words(headline, sizeof headline, "faults are injected");
@@ -388,6 +393,7 @@ const char *report_status(struct cluster *c) {
         "headline", words_value(headline), "nodes", nodes, "counts", counts_value(&counts), "options", options);
     if (c->config.protocol->versioned) json_object_set_new(root, "versioned", json_true());
     if (sharded) json_object_set_new(root, "shards", cluster_shards(c));
+    if (sharded) json_object_set_new(root, "unserved", unserved);
     add_busiest(c, root);
     return dump_value(root, &c->text, 15);
 }

@@ -58,12 +58,17 @@ void actor_drop(struct actor *a, uint16_t from, uint16_t to, uint8_t why, uint64
     trace_emit(&a->trace, &e);
 }
 
+/* The cluster's own clients have the last ids. Their links come first, so that the table stays small. */
+static size_t client_row(uint16_t id) {
+    return (size_t)(id - QRT_CLIENT - 1 + CLIENTS_OWN_MAX) % CLIENTS_MAX;
+}
+
 static struct link *link_of(struct actor *a, uint16_t from, uint16_t to) {
     size_t n = live_node_count(a->live), at = to;
     if (to > QRT_CLIENT)
-        at = n + (to - QRT_CLIENT);
+        at = n + 1 + client_row(to);
     else if (from > QRT_CLIENT)
-        at = (size_t)(from - QRT_CLIENT - 1) * n + to;
+        at = client_row(from) * n + to;
     a->links = mem_reach(a->links, &a->link_count, &a->link_capacity, at + 1, sizeof *a->links);
     return &a->links[at];
 }

@@ -351,13 +351,6 @@ static uint64_t fingerprint(void *runtime) {
     return 0;
 }
 
-static bool inherited(void *runtime) {
-    struct live *l = runtime;
-    for (uint16_t i = 1; i <= live_node_count(l); i++)
-        if (l->nodes[i].start != QRT_START_FORMAT) return true;
-    return false;
-}
-
 static void tracebacks(void *runtime, void (*each)(void *context, const char *text), void *context) {
     const struct hosting *hosting = ((struct live *)runtime)->hosting;
     if (hosting->tracebacks) hosting->tracebacks(runtime, each, context);
@@ -393,6 +386,6 @@ const struct runtime_class live_class = {
     .history = history_of,
     .counts = counts,
     .fingerprint = fingerprint,
-    .inherited = inherited,
+    .inherited = live_inherited,
     .tracebacks = tracebacks,
 };

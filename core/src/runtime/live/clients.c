@@ -2,6 +2,7 @@
  * orders from the handle. They use the trace's clock, so that a history's intervals agree with the trace. */
 #include <stdlib.h>
 #include <sys/random.h>
+#include <time.h>
 
 #include "capture/history.h"
 #include "runtime/clients.h"
@@ -10,8 +11,14 @@
 
 #define CLIENT_TIMERS 4 /* alarms per client; client.c numbers its timers from 1 to 3 */
 
-static uint16_t id_of(const struct live_clients *all, const struct live_client *c) {
-    return (uint16_t)(QRT_CLIENT + 1 + (c - all->clients));
+static uint16_t id_at(const struct live_clients *all, size_t place) {
+    return (uint16_t)(QRT_CLIENT + 1 + (place + CLIENTS_MAX - all->own) % CLIENTS_MAX);
+}
+
+/* NULL: there is no such client. */
+static struct live_client *client_of(const struct live_clients *all, uint16_t id) {
+    size_t place = ((size_t)(id - QRT_CLIENT - 1) + all->own) % CLIENTS_MAX;
+    return id > QRT_CLIENT && place < all->count ? &all->clients[place] : NULL;
 }
 
 static struct client_place place_of(struct actor *a, uint16_t id) {
@@ -45,7 +52,7 @@ static void client_done(struct live_client *c) {
 
 static void carry_out(struct live_clients *all, struct live_client *c) {
     struct actor *a = &all->actor;
-    struct client_place p = place_of(a, id_of(all, c));
+    struct client_place p = place_of(a, id_at(all, (size_t)(c - all->clients)));
     struct answer answer;
     for (size_t i = 0; i < c->out.count; i++) {
         struct effect *e = &c->out.effects[i];
@@ -89,8 +96,7 @@ static void on_arrival(void *self, const struct arrival *arrival) {
     struct live_clients *all = self;
     struct actor *a = &all->actor;
     struct message m;
-    size_t number = (size_t)(arrival->to - QRT_CLIENT - 1);
-    struct live_client *c = number < all->count ? &all->clients[number] : NULL;
+    struct live_client *c = client_of(all, arrival->to);
     struct client_io io = input_begin(all, c, arrival->sent);
     struct client_place p = place_of(a, arrival->to);
     a->counts.delivered++;
@@ -127,9 +133,10 @@ static void add_client(struct live_clients *all, struct order *o) {
     struct live *l = all->actor.live;
     size_t place = clients_place(all->count, &all->turn, is_done, all);
     if (place == CLIENTS_MAX) return;
-    o->client = (uint16_t)(QRT_CLIENT + 1 + place);
+    o->client = id_at(all, place);
     struct client_config config = clients_config(&l->config, l->members, live_there(l), o->client, o->job);
     config.first = all->first;
+    config.epoch_us = all->epoch_us;
     if (place == all->count) {
         all->clients = mem_grow(all->clients, &all->capacity, all->count + 1, sizeof *all->clients);
         for (uint32_t i = 0; i < CLIENT_TIMERS; i++)
@@ -159,8 +166,7 @@ void clients_hear_more(struct actor *a, struct order *o) {
 
 static void submit(struct live_clients *all, struct order *o) {
     struct live *l = all->actor.live;
-    size_t number = (size_t)(o->client - QRT_CLIENT - 1);
-    struct live_client *c = &all->clients[number];
+    struct live_client *c = client_of(all, o->client);
     struct client_io io = input_begin(all, c, o->time);
     int64_t deadline = io.now + l->config.options.timeout;
     struct answer refusal = {.ticket = o->ticket};
@@ -171,8 +177,7 @@ static void submit(struct live_clients *all, struct order *o) {
 }
 
 static void withdraw(struct live_clients *all, const struct order *o) {
-    size_t number = (size_t)(o->client - QRT_CLIENT - 1);
-    struct live_client *c = number < all->count ? &all->clients[number] : NULL;
+    struct live_client *c = client_of(all, o->client);
     if (!c || c->ticket != o->ticket) return;
     struct client_io io = input_begin(all, c, o->time);
     client_withdraw(c->client, &io);
@@ -222,12 +227,31 @@ void clients_init(struct live_clients *c) {
     history_init(&c->history);
 }
 
+/* Starts the clients that end the moves and transactions of an earlier cluster. They do not take the first ids, which
+ * name the user's clients in plans and as owners of locks. */
+static void add_own(struct actor *a, struct order *o) {
+    struct live_clients *all = &a->live->clients;
+    all->own = CLIENTS_OWN_MAX;
+    for (uint16_t i = 0; i < CLIENTS_OWN_MAX; i++) {
+        struct client_job job = {i < RESUMERS ? JOB_RESUME : JOB_SWEEP, .slot = i,
+                                 .retry_ns = a->live->config.options.client_retry};
+        add_client(all, &(struct order){.job = &job, .time = o->time});
+    }
+}
+
 qrt_status clients_start(struct live_clients *all, struct error *e) {
     const struct cluster_options *o = &all->actor.live->config.options;
-    if (o->shards) /* the data may have the sessions of an earlier run */
+    if (o->shards) { /* the data may have the sessions of an earlier run */
+        struct timespec real;
         while (getrandom(&all->first, 6, 0) != 6) {}
+        clock_gettime(CLOCK_REALTIME, &real);
+        all->epoch_us = (int64_t)real.tv_sec * 1000000 + real.tv_nsec / 1000;
+    }
     if (*o->capture) all->capture = capture_history_open(o->capture, o->capture_size, &all->history);
-    return thread_start(&all->actor.thread, &all->actor.running, clients_main, all, "qrt-clients", e);
+    qrt_status status = thread_start(&all->actor.thread, &all->actor.running, clients_main, all, "qrt-clients", e);
+    if (!status && o->shards > 1 && live_inherited(all->actor.live))
+        order_wait(&all->actor, &(struct order){.kind = ORDER_CALL, .call = add_own});
+    return status;
 }
 
 void clients_free(struct live_clients *all) {

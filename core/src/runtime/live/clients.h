@@ -1,8 +1,11 @@
 /* All clients of a live cluster, on one thread. */
 #pragma once
 
+#include "client/job.h"
 #include "history/history.h"
 #include "runtime/live/actor.h"
+
+#define CLIENTS_OWN_MAX (RESUMERS + 1)
 
 struct live_client {
     struct client *client;
@@ -15,6 +18,8 @@ struct live_clients {
     struct actor actor;
     struct live_client *clients;
     size_t count, capacity, turn;
+    size_t own; /* how many of the clients the cluster has started for itself: they come first, and have the last ids */
+    int64_t epoch_us;      /* see client_config */
     uint64_t first;        /* request numbers start here */
     atomic_size_t busy;    /* clients that are not idle */
     pthread_mutex_t mutex; /* guards history and counts */

@@ -19,14 +19,23 @@
 
 #define SETTINGS_FILE "made-with"
 #define FOUNDERS_FILE "founders"
+/* Follows the number of shards. 0.3.0 would misread the logs of this format; so it sees another value, and refuses. */
+#define SHARDS_FORMAT ", format 2"
 
 struct folder_settings {
     char protocol[OPTION_TEXT_MAX], machine[OPTION_TEXT_MAX]; /* "": not recorded */
     unsigned nodes;
     char shards[16], replicas[16]; /* "0": every node has all data */
     char placement[16];
+    bool marked;   /* with SHARDS_FORMAT */
     bool replaces; /* a shard's members may have changed */
 };
+
+static void read_shards(struct folder_settings *m, const char *text) {
+    const char *format = strchr(text, ',');
+    m->marked = format && !strcmp(format, SHARDS_FORMAT);
+    text_format(m->shards, sizeof m->shards, "%.*s", (int)(m->marked ? (size_t)(format - text) : strlen(text)), text);
+}
 
 static qrt_status on_item(void *context, const struct toml_item *item, struct error *e) {
     struct folder_settings *m = context;
@@ -34,7 +43,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     if (!strcmp(item->key, "protocol")) text_format(m->protocol, sizeof m->protocol, "%s", item->text);
     if (!strcmp(item->key, "machine")) text_format(m->machine, sizeof m->machine, "%s", item->text);
     if (!strcmp(item->key, "nodes")) m->nodes = (unsigned)strtoul(item->text, NULL, 10);
-    if (!strcmp(item->key, "shards")) text_format(m->shards, sizeof m->shards, "%s", item->text);
+    if (!strcmp(item->key, "shards")) read_shards(m, item->text);
     if (!strcmp(item->key, "replicas")) text_format(m->replicas, sizeof m->replicas, "%s", item->text);
     if (!strcmp(item->key, "placement")) text_format(m->placement, sizeof m->placement, "%s", item->text);
     if (!strcmp(item->key, "replaces")) m->replaces = true;
@@ -110,11 +119,12 @@ void folder_settings_save(const struct live *l) {
     struct buffer text = {0};
     char path[OPTION_TEXT_MAX + 16];
     read_settings(l->config.options.data, &was);
-    if (!strcmp(was.protocol, is.protocol) && was.nodes == is.nodes) return;
+    if (!strcmp(was.protocol, is.protocol) && was.nodes == is.nodes && (was.marked || !l->config.shards.count)) return;
     snprintf(path, sizeof path, "%s/" SETTINGS_FILE, l->config.options.data);
     buffer_printf(&text, "protocol = \"%s\"\nmachine = \"%s\"\nnodes = %u\n", is.protocol, is.machine, is.nodes);
     if (l->config.shards.count)
-        buffer_printf(&text, "shards = %s\nreplicas = %s\nplacement = \"%s\"\n", is.shards, is.replicas, is.placement);
+        buffer_printf(&text, "shards = \"%s" SHARDS_FORMAT "\"\nreplicas = %s\nplacement = \"%s\"\n", is.shards,
+                      is.replicas, is.placement);
     if (is.replaces) buffer_printf(&text, "replaces = true\n");
     (void)!file_save(path, text.data, text.size);
     buffer_free(&text);

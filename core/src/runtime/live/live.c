@@ -103,6 +103,13 @@ static struct live *live_empty(const struct runtime_config *config, struct trace
     return l;
 }
 
+bool live_inherited(void *runtime) {
+    struct live *l = runtime;
+    for (uint16_t i = 1; i <= live_node_count(l); i++)
+        if (l->nodes[i].start != QRT_START_FORMAT) return true;
+    return false;
+}
+
 void *live_new(const struct runtime_config *config, struct trace_sink sink, struct error *e) {
     struct error ignored;
     if (!e) e = &ignored;
