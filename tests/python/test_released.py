@@ -194,6 +194,33 @@ def test_an_upgrade_node_by_node_and_back(mixed: Mixed) -> None:
         assert len(r.get("all") or "") >= len(written)
 
 
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos"])
+@pytest.mark.parametrize("old", [{1, 2}, {3}], ids=["from-old", "to-old"])
+def test_a_snapshot_goes_from_one_release_to_another(tmp_path: Path, protocol: str, old: set[int]) -> None:
+    if not Mixed.earlier:
+        pytest.skip("QUORATE_EARLIER_NODE names no quorate-node of an earlier release")
+    options = (f'protocol = "{protocol}"', "[options]", "snapshot_threshold = 8", "snapshot_keep = 0")
+    mixed = Mixed(tmp_path, more=options)
+    try:
+        with mixed.connect() as r:
+            r.wait_leader(PATIENCE)
+            r.put("all", "have started", timeout=PATIENCE)
+            mixed.old = old
+            for node in (1, 2, 3):
+                assert eventually(lambda: all(n.role in ("leader", "follower") for n in r.status().nodes))
+                mixed.kill(node, 15)
+                if node < 3:
+                    mixed.start(node)
+            for i in range(40):
+                r.put(f"k{i}", "x" * 100_000, timeout=PATIENCE)
+            mixed.start(3)
+            assert eventually(lambda: (nodes := r.status().nodes)[2].applied == nodes[0].applied > 40)
+            assert r.status().nodes[2].first > 30
+            assert not any(n.rejected for n in r.status().nodes)
+    finally:
+        mixed.close()
+
+
 def test_members_change_only_if_all_nodes_know_how(mixed: Mixed) -> None:
     """A release that does not know the log entry with a new node's address could not follow the change."""
     help_text = subprocess.run([mixed.earlier, "--help"], capture_output=True, text=True).stdout

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "campaign/catch_up.h"
 #include "campaign/run.h"
 #include "client/roles/txn_workload.h"
 #include "protocol/draw.h"
@@ -727,6 +728,40 @@ static void fit_crashes(struct run_spec *spec, const struct protocol *p) {
     spec->plan.count = kept;
 }
 
+/* Given options with which a member may fail to catch up on any link, or with which members change. */
+static const char *const PACE[] = {
+    "max_in_flight", "max_in_flight_bytes", "max_append_bytes", "chunk_size", "message_time", "disk", "repair"};
+
+static bool allows_slow_link(const struct run_spec *spec, const struct draw_request *request, enum temper temper) {
+    for (size_t i = 0; i < sizeof PACE / sizeof *PACE; i++)
+        if (json_object_get(request->options, PACE[i])) return false;
+    return spec->catch_up && !request->protocol->model->synchrony && !request->plan && !request->workload &&
+           temper != TEMPER_SMALL_BATCH && !number_of(spec, "spares", 0) && !number_of(spec, "shards", 0);
+}
+
+/* The links to one node are slow during the faults, and again after them (campaign/catch_up.h). Clients write so much
+ * that a snapshot takes several units of time on such a link. Uses a stream of its own. */
+static void draw_slow_link(struct run_spec *spec, const struct protocol *p, int64_t duration) {
+    struct random r = random_stream(spec->seed, 35, RANDOM_CONFIG);
+    struct workload *w = &spec->workload;
+    if (!random_chance(&r, 0.1)) return;
+    int64_t t = spec->election_timeout, hold = random_between(&r, 3 * t, 10 * t);
+    struct directive d = directive_at(FAULT_BANDWIDTH, random_between(&r, 3 * t, duration - hold), hold);
+    char size[16];
+    d.to = (uint16_t)random_between(&r, 1, spec->nodes);
+    d.rate = random_between(&r, 10, 40) * CATCH_UP_MESSAGE_BYTES * 1000000000 / t;
+    plan_add(&spec->plan, &d);
+    spec->slow_link = true;
+    text_format(size, sizeof size, "%d", CATCH_UP_MESSAGE_BYTES);
+    spec_replace(spec, "max_append_bytes", size);
+    if (p->log->saves) spec_replace(spec, "chunk_size", size);
+    if (strcmp(w->machine, "kv") || spec_get(spec, "cache_lease")) return;
+    w->keys = (uint32_t)random_between(&r, 50, 200);
+    w->value_size = (uint32_t)random_between(&r, 200, 600);
+    for (uint32_t i = 0; i < w->mix_count; i++)
+        if (w->mix[i].operation == COMMAND_PUT) w->mix[i].weight += 4;
+}
+
 /* seed: chooses among the values of a given list, and seeds the run. source: seeds all that is drawn. */
 static void draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed, uint64_t source) {
     *spec = (struct run_spec){.seed = source,
@@ -790,6 +825,8 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     if (changes && !request->protocol->values && !request->protocol->versioned)
         draw_read_modes(spec, request->protocol, duration);
     if (caches && !reads_given) draw_cache_reads(&spec->workload);
+    spec->catch_up = catch_up_applies(request->protocol);
+    if (allows_slow_link(spec, request, temper)) draw_slow_link(spec, request->protocol, duration);
     if (!request->plan && !request->outside) fit_crashes(spec, request->protocol);
     spec->seed = seed;
 }

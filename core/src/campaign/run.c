@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/stopwatch.h"
+#include "campaign/catch_up.h"
 #include "campaign/culprit.h"
 #include "check/atomic.h"
 #include "check/linear/committed.h"
@@ -204,16 +205,25 @@ static void begin_progress(struct runner *r) {
     probe(r);
 }
 
+static bool violated(struct runner *r) {
+    return r->result.violated || (r->cluster->checkers && checkers_violated(r->cluster->checkers));
+}
+
+/* Beyond its fault model, a protocol does not promise that members catch up. */
+static void demand(struct runner *r, bool catches_up(struct cluster *, const struct run_spec *, char *, size_t)) {
+    if (r->result.verdict == RUN_STUCK || r->result.broken.assumes || violated(r)) return;
+    if (catches_up(r->cluster, &r->spec, r->result.text, sizeof r->result.text)) return;
+    r->result.verdict = RUN_STUCK;
+    r->probe_deadline = now_of(r);
+}
+
 static void begin_drain(struct runner *r) {
     uint8_t back = stopping_verb(r) == FAULT_CRASH ? FAULT_RESTART : FAULT_RESUME;
     for (uint16_t i = 1; i <= r->result.nodes; i++) do_now(r, back, i);
+    if (r->spec.slow_link) demand(r, catch_up_slowly);
     r->cluster->class->stop_clients(r->cluster->runtime);
     r->phase = RUN_DRAIN;
     r->deadline = now_of(r) + r->spec.workload.timeout_ns + 20 * r->spec.election_timeout;
-}
-
-static bool violated(struct runner *r) {
-    return r->result.violated || (r->cluster->checkers && checkers_violated(r->cluster->checkers));
 }
 
 /* Without clients there may be no more events, so the run does not wait for any after its plan. */
@@ -443,6 +453,7 @@ static void in_drain(struct runner *r) {
     r->phase = RUN_CHECK;
     await_moves(r);
     if (r->cluster->config.shards.change) await_replicas(r);
+    if (r->spec.catch_up) demand(r, catch_up_all);
     if (r->spec.workload.transactions && r->result.verdict != RUN_STUCK) await_transactions(r);
     if (now_of(r) < r->deadline && versioned_counts_of(r->cluster->checkers, &copies) && copies.differing) {
         advance(r, r->deadline);

@@ -40,6 +40,8 @@ struct run_spec {
     int64_t election_timeout; /* ns; the unit in which progress is measured */
     int64_t decided_by;       /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
     int64_t until;            /* ns: then the run is judged, without healing and progress; 0: it has all phases */
+    bool catch_up;            /* at the end, every member must catch up (campaign/catch_up.h) */
+    bool slow_link;           /* before that, one member must catch up over a slow link, under load */
     uint64_t hash;            /* of the recorded run; 0 unknown */
     char code[RUN_CODE_MAX];  /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
 };

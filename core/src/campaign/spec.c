@@ -96,6 +96,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->until);
     if (spec->until) json_object_set_new(root, "until", json_string(hex));
     if (spec->patience != RUN_PATIENCE) json_object_set_new(root, "patience", json_integer(spec->patience));
+    if (spec->catch_up) json_object_set_new(root, "catch_up", json_true());
+    if (spec->slow_link) json_object_set_new(root, "slow_link", json_true());
     if (*spec->code) json_object_set_new(root, "code", text_to_json(spec->code, strlen(spec->code), 0, NULL));
     print_value(root, JSON_INDENT(1), out);
     buffer_free(&part);
@@ -210,6 +212,8 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s) {
         snprintf(spec->protocol, sizeof spec->protocol, "%s", protocol);
         spec->events_min = (uint64_t)json_integer_value(events);
+        spec->catch_up = json_is_true(json_object_get(root, "catch_up"));
+        spec->slow_link = json_is_true(json_object_get(root, "slow_link"));
         spec->hash = hash ? strtoull(hash, NULL, 16) : 0;
     }
     json_decref(root);

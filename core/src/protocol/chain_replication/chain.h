@@ -5,6 +5,7 @@
  *   view.c    status, inspect, fingerprint, invariants */
 #pragma once
 
+#include "protocol/shared/flow.h"
 #include "protocol/shared/log.h"
 #include "protocol/shared/members.h"
 
@@ -43,6 +44,8 @@ struct chain_master {
     uint64_t version, epoch, named;
     uint16_t count, order[MEMBERS_MAX]; /* slots, the head first */
     int joiner;                         /* a slot, fed by the tail until it has caught up; -1: none */
+    struct pursuit pursuit;             /* of the tail by the joiner, in this version */
+    bool keeps_pace;                    /* the joiner lags only by the delay of its link */
     struct chain_server servers[MEMBERS_MAX];
 };
 

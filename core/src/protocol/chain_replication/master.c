@@ -98,6 +98,8 @@ void master_on_record(struct chain *c, struct reader *in) {
 static void change(struct chain *c, bool new_head) {
     struct chain_master *r = c->rule;
     r->version++;
+    r->pursuit = (struct pursuit){0};
+    r->keeps_pace = false;
     if (new_head) r->epoch = r->version;
     for (int i = 0; i < c->members.count; i++)
         if (r->servers[i].next != id_of(c, next_of(r, i))) r->servers[i].next = 0;
@@ -137,7 +139,8 @@ static void drop(struct chain *c, int slot, bool back) {
     change(c, at == 0);
 }
 
-/* Adds a server at the end of the chain. The tail feeds it first, and then it becomes the tail. */
+/* Adds a server at the end of the chain. The tail feeds it first, and then it becomes the tail. Under steady load it
+ * never has all that the tail has, so it is enough that it keeps pace. It serves no client before it has the rest. */
 static void extend(struct chain *c) {
     struct chain_master *r = c->rule;
     if (!r->count) return;
@@ -150,7 +153,8 @@ static void extend(struct chain *c) {
         return;
     }
     const struct chain_server *s = &r->servers[r->joiner];
-    if (s->version != r->version || tail->next != id_of(c, r->joiner) || s->last < tail->last) return;
+    if (s->version != r->version || tail->next != id_of(c, r->joiner)) return;
+    if (s->last < tail->last && !r->keeps_pace) return;
     r->order[r->count++] = (uint16_t)r->joiner;
     outbox_note(c->out, QRT_KIND_STATE, QRT_BACKUP_ADDED, id_of(c, r->joiner), r->epoch, r->version + 1, 0, 0);
     r->joiner = -1;
@@ -207,6 +211,9 @@ void master_on_beat(struct chain *c) {
         s->alive = false;
         drop(c, i, false);
     }
+    if (r->joiner >= 0 && r->count)
+        r->keeps_pace = pursuit_is_even(&r->pursuit, r->servers[r->joiner].last,
+                                        r->servers[r->order[r->count - 1]].last, c->now, c->options.heartbeat_interval);
     tell_all(c);
     outbox_timer(c->out, CHAIN_TIMER_BEAT, c->options.heartbeat_interval);
 }

@@ -56,7 +56,7 @@ void chain_inspect(const void *state, inspect_fn *field, void *context) {
 static uint64_t fold_rule(uint64_t f, const struct chain *c) {
     const struct chain_master *r = c->rule;
     f = hash_fold(hash_fold(hash_fold(f, r->version), r->epoch), r->named);
-    f = hash_fold(f, (uint64_t)(r->joiner + 1));
+    f = hash_fold(f, (uint64_t)(r->joiner + 1) | (uint64_t)r->keeps_pace << 16);
     for (uint16_t i = 0; i < r->count; i++) f = hash_fold(f, r->order[i]);
     for (uint16_t i = 0; i < c->members.count; i++) {
         const struct chain_server *s = &r->servers[i];

@@ -5,16 +5,16 @@
  *      | <------ accepted(b, i)  |        2b   durable: everything up to i
  *      | the next accept, or heartbeat, says what is chosen
  *
- * A write costs 2(n-1) messages. What is proposed while entries are under way leaves at once, up to max_in_flight_bytes
- * ahead. An acceptor that finds a gap requests the missing entries (catch_up.c), so the leader does not track lost
- * messages. If inputs come in bursts (protocol_config.bursts), the proposals of one burst go to each acceptor in one
- * message. */
+ * A write costs 2(n-1) messages. What is proposed while entries are under way leaves at once, up to a window ahead
+ * (shared/flow.h). An acceptor that finds a gap requests the missing entries (catch_up.c), so the leader does not track
+ * lost messages. If inputs come in bursts (protocol_config.bursts), the proposals of one burst go to each acceptor in
+ * one message. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 /* ---- the leader ---- */
 
 /* Sends the entries next..to, or no entries if to is next - 1. */
-static void send_accept(struct multi *p, uint16_t slot, uint64_t to) {
+static void send_accept(struct multi *p, uint16_t slot, uint64_t to, uint64_t round) {
     const struct multi_peer *peer = &p->peers[slot];
     uint64_t previous = peer->next - 1 > p->log.base ? peer->next - 1 : p->log.base;
     struct message m = {.kind = WIRE_MULTI_ACCEPT};
@@ -23,7 +23,7 @@ static void send_accept(struct multi *p, uint16_t slot, uint64_t to) {
     q->previous = previous;
     q->previous_ballot = log_term(&p->log, previous);
     q->commit = p->commit;
-    q->round = p->round;
+    q->round = round;
     if (to > previous) {
         q->count = (uint32_t)(to - previous);
         q->entries = log_slice(&p->log, previous + 1, to, &p->scratch);
@@ -34,16 +34,39 @@ static void send_accept(struct multi *p, uint16_t slot, uint64_t to) {
 static bool window_is_open(const struct multi *p, const struct multi_peer *peer) {
     uint64_t from = peer->match > peer->from ? peer->match : peer->from;
     if (from < p->log.base) from = p->log.base;
-    return from >= peer->next || log_bytes(&p->log, from, peer->next - 1) < (uint64_t)p->options.max_in_flight_bytes;
+    return from >= peer->next ||
+           log_bytes(&p->log, from, peer->next - 1) < window_size(&peer->window, p->options.max_in_flight_bytes);
 }
 
 void multi_replicate(struct multi *p, uint16_t slot) {
     struct multi_peer *peer = &p->peers[slot];
     while (peer->next > p->log.base && peer->next <= p->log.last && window_is_open(p, peer)) {
         uint64_t to = log_run(&p->log, peer->next, (uint64_t)p->options.max_append_bytes);
-        send_accept(p, slot, to);
+        send_accept(p, slot, to, p->round);
         peer->next = to + 1;
+        if (!window_is_open(p, peer)) window_filled(&peer->window, to, p->now);
     }
+}
+
+/* An acceptor repeats its request in every heartbeat without news, also while the entries wait on a slow link. */
+void multi_replicate_after(struct multi *p, uint16_t slot, uint64_t place) {
+    struct multi_peer *peer = &p->peers[slot];
+    uint64_t sent = peer->next - 1;
+    if (place < sent && log_bytes(&p->log, place, sent) > FLOW_CHEAP_BYTES) {
+        if (place >= peer->from && !peer->lost) {
+            send_accept(p, slot, sent, FLOW_QUESTION + doubt_raise(&peer->doubt, sent));
+            return;
+        }
+        if (peer->match > place) peer->match = place; /* it has lost its disk */
+    }
+    window_lost(&peer->window);
+    peer->lost = false;
+    peer->doubt.sent = 0;
+    peer->from = place;
+    peer->next = place + 1;
+    /* An acceptor that has restarted with the whole log must still learn that it agrees, or it applies nothing. */
+    if (place == p->log.last) send_accept(p, slot, place, p->round);
+    multi_replicate(p, slot);
 }
 
 static void replicate_all(struct multi *p) {
@@ -67,7 +90,7 @@ void multi_on_gather_timer(struct multi *p) {
 
 void multi_send_round(struct multi *p) {
     for (uint16_t i = 0; i < p->members.count; i++)
-        if (i != p->slot && set_has(&p->present, i)) send_accept(p, i, p->peers[i].next - 1);
+        if (i != p->slot && set_has(&p->present, i)) send_accept(p, i, p->peers[i].next - 1, p->round);
 }
 
 void multi_meet(struct multi *p, uint16_t slot) {
@@ -75,6 +98,9 @@ void multi_meet(struct multi *p, uint16_t slot) {
     peer->match = peer->counted = peer->round = peer->recover_nonce = 0;
     peer->next = p->log.last + 1;
     peer->from = p->log.last;
+    peer->lags = peer->lost = false;
+    peer->window = (struct flow_window){0};
+    peer->doubt.sent = 0;
 }
 
 /* Appends the ballot's first entry. Once it is chosen, so is the whole adopted log. */
@@ -101,6 +127,8 @@ void multi_accepted_up_to(struct multi *p, int slot, uint64_t last, bool counts)
     struct multi_peer *peer = &p->peers[slot];
     if (last > peer->match) peer->match = last;
     if (peer->next <= last) peer->next = last + 1;
+    if (peer->window.timed) window_answered(&peer->window, last, p->now, p->doublings_most);
+    if (peer->lags) peer->lags = peer->next <= p->commit;
     if (counts && last > peer->counted) {
         peer->counted = last;
         if (last > p->commit) multi_choose(p);
@@ -111,10 +139,15 @@ void multi_accepted_up_to(struct multi *p, int slot, uint64_t last, bool counts)
 void multi_on_accepted(struct multi *p, const struct message *m, int slot) {
     const struct wire_multi_accepted *a = &m->as.multi_accepted;
     if (a->ballot != p->promised || !multi_leads(p)) return;
-    bool corrupt = a->last > p->log.last || a->round > p->round || a->counts > 1;
+    struct multi_peer *peer = &p->peers[slot];
+    bool asked = a->round > FLOW_QUESTION && a->round - FLOW_QUESTION <= peer->doubt.number;
+    bool corrupt = a->last > p->log.last || (a->round > p->round && !asked) || a->counts > 1;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, corrupt)) return;
     multi_accepted_up_to(p, slot, a->last, a->counts);
-    if (a->counts) multi_on_round(p, slot, a->round);
+    if (asked)
+        peer->lost |= doubt_settle(&peer->doubt, a->round - FLOW_QUESTION, a->last);
+    else if (a->counts)
+        multi_on_round(p, slot, a->round);
 }
 
 /* ---- the acceptor ---- */
@@ -160,6 +193,7 @@ void multi_on_accept(struct multi *p, const struct message *m) {
     const struct wire_multi_accept *q = &m->as.multi_accept;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, !is_sound(q))) return;
     if (!multi_follow(p, q->ballot, m) || p->restoring) return;
+    multi_heard_data(p, m->from, q->entries.size);
     uint64_t previous = q->previous, agreed = previous + q->count;
     if (previous > p->log.last || (previous >= p->log.base && log_term(&p->log, previous) != q->previous_ballot)) {
         multi_save(p);

@@ -157,6 +157,12 @@ void multi_on_heartbeat(struct multi *p, const struct message *m, int slot) {
         multi_accepted_up_to(p, slot, h->accepted, true); /* a recovering member reports 0 */
 }
 
+void multi_heard_data(struct multi *p, uint16_t from, uint32_t size) {
+    if (size <= FLOW_CHEAP_BYTES) return;
+    p->peers[members_index(&p->members, from)].heard_mono = p->now;
+    if (from == p->leader) p->contact_mono = p->now;
+}
+
 /* ---- higher ballots ---- */
 
 void multi_refuse(struct multi *p, uint16_t to, uint64_t ballot) {

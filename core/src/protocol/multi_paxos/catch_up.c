@@ -3,7 +3,7 @@
  * An acceptor asks the leader when a message leaves a gap, or when the leader's heartbeat reports entries that have not
  * arrived. A candidate asks the acceptor whose log it must adopt. The request says where the requester's log ends. If
  * the receiver holds that entry, it sends what follows. Otherwise it starts after the requester's commit index, up to
- * which all relevant logs agree. The receiver keeps no state except the snapshot that it is sending. */
+ * which all relevant logs agree. Requests are repeated, so the receiver takes care not to fill a slow link with copies. */
 #include "protocol/multi_paxos/multi_paxos.h"
 
 uint16_t multi_source(const struct multi *p) {
@@ -28,7 +28,10 @@ void multi_ask(struct multi *p) {
     outbox_send(p->out, to, &m, 0, p->promised, last);
 }
 
-static void send_log(struct multi *p, uint16_t to, uint64_t previous) {
+/* A large part is sent again only after an election timeout, which is as long as the candidate waits for it. */
+static void send_log(struct multi *p, int slot, uint64_t previous) {
+    struct multi_peer *peer = &p->peers[slot];
+    if (peer->log_from == previous + 1 && p->now - peer->log_mono < p->options.election_timeout) return;
     uint64_t end =
         previous < p->log.last ? log_run(&p->log, previous + 1, (uint64_t)p->options.max_append_bytes) : previous;
     struct message m = {.kind = WIRE_MULTI_LOG,
@@ -37,7 +40,18 @@ static void send_log(struct multi *p, uint16_t to, uint64_t previous) {
                                          .previous_ballot = log_term(&p->log, previous),
                                          .count = (uint32_t)(end - previous),
                                          .entries = log_slice(&p->log, previous + 1, end, &p->scratch)}};
-    outbox_send(p->out, to, &m, 0, p->promised, end);
+    outbox_send(p->out, p->members.ids[slot], &m, 0, p->promised, end);
+    if (m.as.multi_log.entries.size <= FLOW_CHEAP_BYTES) return;
+    peer->log_from = previous + 1;
+    peer->log_mono = p->now;
+}
+
+/* The member can use no entries until it has the snapshot. */
+static void hold_entries(struct multi_peer *peer, uint64_t place) {
+    peer->lags = true;
+    peer->from = place;
+    peer->next = place + 1;
+    if (peer->match > place) peer->match = place;
 }
 
 void multi_on_ask(struct multi *p, const struct message *m, int slot) {
@@ -49,13 +63,12 @@ void multi_on_ask(struct multi *p, const struct message *m, int slot) {
     uint64_t place = holds ? q->last : q->commit;
     if (place > p->log.last) return;
     if (place < p->log.base) {
+        if (multi_leads(p)) hold_entries(&p->peers[slot], place);
         multi_send_snapshot(p, slot, place);
     } else if (multi_leads(p)) {
-        p->peers[slot].from = place;
-        p->peers[slot].next = place + 1;
-        multi_replicate(p, (uint16_t)slot);
+        multi_replicate_after(p, (uint16_t)slot, place);
     } else if (multi_owner(p, q->ballot) == slot) {
-        send_log(p, m->from, place);
+        send_log(p, slot, place);
     }
 }
 

@@ -19,7 +19,7 @@
      * sender loses its disk. */ \
     M(72, multi_promise, MULTI_PROMISE, "promise", \
       F(uint64_t, ballot) F(uint64_t, pass) F(uint64_t, accepted) F(uint64_t, last) F(uint64_t, life)) \
-    /* 2a. round: for reads, echoed by the answer. */ \
+    /* 2a. round: for reads, or a question (shared/flow.h); echoed by the answer. */ \
     M(73, multi_accept, MULTI_ACCEPT, "accept", \
       F(uint64_t, ballot) F(uint64_t, previous) F(uint64_t, previous_ballot) F(uint64_t, commit) F(uint64_t, round) \
       F(uint32_t, count) B(entries)) \
@@ -38,7 +38,7 @@
     /* A chunk of a snapshot up to index, sent if the requested entries are compacted away. hash: the prefix hash at
      * index. checksum: of the whole snapshot. */ \
     M(78, multi_snapshot, MULTI_SNAPSHOT, "snapshot", MULTI_SNAPSHOT_FIELDS) \
-    /* Requests the next chunk of a snapshot. */ \
+    /* Requests the chunk of a snapshot that begins at offset. */ \
     M(79, multi_fetch, MULTI_FETCH, "fetch", \
       F(uint64_t, ballot) F(uint64_t, index) F(uint64_t, checksum) F(uint64_t, offset)) \
     /* A member that has lost its disk asks how far it must catch up; the leader answers with the index of an entry

@@ -276,6 +276,10 @@ static void *multi_create(const struct protocol_config *c) {
     /* Several heartbeats must fit into one timeout, whatever the two options say. */
     if (p->options.heartbeat_interval > p->options.election_timeout / 2)
         p->options.heartbeat_interval = p->options.election_timeout / 2;
+    if (!p->options.max_in_flight_bytes) {
+        p->options.max_in_flight_bytes = FLOW_USUAL_BYTES;
+        p->doublings_most = FLOW_DOUBLINGS;
+    }
     p->quorum = quorum_rule_or_majority(c->quorum, (uint32_t)c->member_count - c->spares);
     p->slot = members_init(&p->members, c);
     p->owners = c->spares ? MULTI_OWNERS : c->member_count;
@@ -340,8 +344,8 @@ static const struct option_spec option_specs[] = {
            "used"),
     OPTION(max_append_bytes, OPTION_SIZE, 1, 524288, "64KiB",
            "entries in one message, in bytes (one entry always goes)"),
-    OPTION(max_in_flight_bytes, OPTION_SIZE, 1, 1073741824, "1MiB",
-           "bytes of entries in transit to one acceptor"),
+    OPTION(max_in_flight_bytes, OPTION_SIZE, 0, 1073741824, "0",
+           "bytes of entries in transit to one acceptor; 0: 1 MiB, and up to 4 MiB on a long link"),
     OPTION(max_pending, OPTION_INTEGER, 1, 16777216, "65536",
            "entries not yet chosen that a leader holds before it refuses proposals"),
     OPTION(max_pending_bytes, OPTION_SIZE, 1, 4294967296.0, "64MiB",
@@ -355,7 +359,8 @@ static const struct option_spec option_specs[] = {
     OPTION(snapshot_interval, OPTION_DURATION, 0, 31536000, "0s",
            "longest time until applied entries are in a snapshot; 0: only entries and bytes count"),
     OPTION(snapshot_keep, OPTION_INTEGER, 0, 1e15, "1024",
-           "entries before a snapshot that stay in the log for slow acceptors; at most a quarter of snapshot_bytes"),
+           "entries before a snapshot that stay in the log, at most a quarter of snapshot_bytes; a leader keeps more for "
+           "an acceptor that catches up"),
     OPTION(chunk_size, OPTION_SIZE, 64, 524288, "64KiB",
            "bytes of a snapshot in one message"),
     {0},

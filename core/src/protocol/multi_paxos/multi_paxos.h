@@ -27,13 +27,14 @@
  *  4. A node whose disk was wiped or damaged only learns until it has caught up. It does not promise, count towards a
  *     quorum, or lead.
  *
- * Only contact_mono, silence.since, heard_mono, wish.since and now hold absolute times, and fingerprints leave them
- * out. */
+ * Only now, silence.since, wish.since and the fields whose names end in _mono hold absolute times, and fingerprints
+ * leave them out. */
 #pragma once
 
 #include "protocol/protocol.h"
 #include "protocol/quorum_rules.h"
 #include "protocol/shared/change.h"
+#include "protocol/shared/flow.h"
 #include "protocol/shared/log.h"
 #include "protocol/shared/members.h"
 #include "protocol/shared/reads.h"
@@ -85,13 +86,15 @@ struct multi_snapshot { /* of the machine, up to index */
 };
 
 struct multi_peer {
-    int64_t heard_mono;         /* when its last heartbeat arrived */
+    int64_t heard_mono;         /* when its last heartbeat arrived, or data that may hold up heartbeats */
     bool hears;                 /* that heartbeat said that it hears us */
     bool served;                /* that heartbeat said that it has a working leader */
     uint64_t life;              /* its `life` when it promised our ballot */
     struct multi_snapshot sent; /* the snapshot being sent to it, even if newer ones are taken; index 0: no transfer */
     struct blob *head, *blob;   /* that snapshot's bytes */
     uint64_t fetched;           /* how many of these bytes it had at its last request */
+    uint64_t log_from;          /* the first entry of the last large part of our log that we sent it in phase 1 */
+    int64_t log_mono;           /* when we sent that part */
     /* while we lead */
     uint64_t recover_nonce, recover_index; /* its recover request, and the entry that was appended for it */
     uint64_t match;                        /* it has accepted up to here, durably */
@@ -99,6 +102,19 @@ struct multi_peer {
     uint64_t next;    /* the next entry to send */
     uint64_t from;    /* the entries in flight to it begin after this index */
     uint64_t round;   /* the latest that it echoed */
+    bool lags;        /* it has needed a snapshot, and has not caught up since: the log is kept for it */
+    bool lost;        /* its answer to our question has shown that entries are lost */
+    struct flow_window window;
+    struct doubt doubt;
+};
+
+struct multi_requests { /* for the chunks of an incoming snapshot */
+    uint64_t next;      /* the next offset to request */
+    uint32_t step;      /* the sender's chunk_size; 0: not known yet */
+    bool moved;         /* a chunk has arrived since the last multi_fetch */
+    bool repeated;      /* chunks were requested again, and none of them has arrived yet */
+    struct flow_window window;
+    struct doubt doubt;
 };
 
 struct multi_place { /* the end of a log: ordered by ballot, then by index */
@@ -156,6 +172,7 @@ struct multi {
 
     /* leader */
     uint64_t start;         /* the index of its first own entry */
+    uint8_t doublings_most; /* of a window of entries; 0 if max_in_flight_bytes is given */
     bool bursts, gathering; /* gathering: proposals wait for the end of their burst */
     bool second;            /* as in struct protocol_config */
     uint64_t round, round_confirmed;
@@ -174,6 +191,7 @@ struct multi {
     uint64_t wanted;                /* a checkpoint up to at least this index was requested, however little it adds */
     struct multi_snapshot incoming; /* a peer's, as far as `stream` has it; index 0: none */
     struct buffer stream;
+    struct multi_requests requests;
     bool fetching;      /* `incoming` is being fetched from multi_source */
     uint64_t restoring; /* FX_RESTORE up to this index is under way; 0 none */
 
@@ -227,6 +245,8 @@ void multi_commit(struct multi *p, uint64_t index, uint8_t detail);
 void multi_begin_clock(struct multi *p);
 void multi_on_heartbeat_timer(struct multi *p);
 void multi_on_heartbeat(struct multi *p, const struct message *m, int slot);
+/* Entries or a chunk have arrived from a member. On a slow link, its heartbeats wait in line after such messages. */
+void multi_heard_data(struct multi *p, uint16_t from, uint32_t size);
 void multi_on_opinion(struct multi *p, uint16_t peer, bool suspected);
 void multi_set_role(struct multi *p, uint8_t role);
 void multi_set_ballot(struct multi *p, uint64_t ballot);
@@ -251,6 +271,8 @@ void multi_lead(struct multi *p);
  * lacks. */
 void multi_meet(struct multi *p, uint16_t slot);
 void multi_replicate(struct multi *p, uint16_t slot);
+/* The member asks for the entries after `place`. Sends them, unless they may still be on their way. */
+void multi_replicate_after(struct multi *p, uint16_t slot, uint64_t place);
 void multi_replicate_soon(struct multi *p); /* at the end of the burst, where the runtime has bursts */
 void multi_on_gather_timer(struct multi *p);
 void multi_send_round(struct multi *p);
@@ -279,7 +301,7 @@ void multi_send_snapshot(struct multi *p, int slot, uint64_t place); /* to a mem
 void multi_drop_sent(struct multi *p);
 void multi_on_snapshot(struct multi *p, const struct message *m);
 void multi_on_fetch(struct multi *p, const struct message *m, int slot);
-void multi_fetch(struct multi *p); /* requests the next chunk of the incoming snapshot */
+void multi_fetch(struct multi *p); /* finds out whether chunks of the incoming snapshot are lost */
 
 /* read.c */
 void multi_on_read(struct multi *p, uint64_t token);

@@ -1,8 +1,11 @@
 /* Multi-Paxos: checkpoints, compaction, and snapshots for nodes that lack compacted entries.
  *
- * A node that asks for entries that are compacted away is sent the first chunk of the newest checkpoint, and fetches
- * the others one by one, whatever checkpoints are taken meanwhile. The checksum identifies the snapshot, so a partial
- * transfer can resume with a different sender.
+ * A node that asks for entries that are compacted away is offered the newest checkpoint, and fetches its chunks,
+ * whatever checkpoints are taken meanwhile. It keeps a window of requests open (shared/flow.h), and the sender answers
+ * each with one chunk. The checksum identifies the snapshot, so a partial transfer can resume with a different sender.
+ *
+ * To learn whether chunks are lost or only slow, the node requests the end of the snapshot: its last byte and no byte,
+ * in turns. The size of the answer tells which question it belongs to.
  *
  * A checkpoint's meta: u64 prefix hash, u64 promised, u8 learns, u64 life: what must outlive the records that it makes
  * superfluous. Where members have changed, a head follows: u64 index of the configuration, the configuration. A peer is
@@ -13,6 +16,7 @@
 #include "protocol/multi_paxos/multi_paxos.h"
 
 #include "base/check.h"
+#include "protocol/shared/compaction.h"
 
 #define META_MAX (25 + 8 + CONFIGURATION_MAX)
 
@@ -79,20 +83,18 @@ void multi_want_checkpoint(struct multi *p) {
     if (multi_owes_checkpoint(p)) multi_maybe_checkpoint(p);
 }
 
-/* A leader keeps what its learners need next. Else a busy log would overtake each snapshot, and they would never catch
- * up. */
-static void compact(struct multi *p, uint64_t index) {
-    uint64_t keep = (uint64_t)p->options.snapshot_keep, most = (uint64_t)p->options.snapshot_bytes / 4;
-    uint64_t to = index > keep ? index - keep : 0;
+static void compact(struct multi *p) {
+    struct compaction c = compaction_begin(&p->log, p->snapshot.index, p->snapshot.total, p->options.snapshot_keep,
+                                           p->options.snapshot_bytes);
     for (uint16_t i = 0; multi_leads(p) && i < p->members.count; i++) {
         const struct multi_peer *peer = &p->peers[i];
-        uint64_t has = peer->sent.index > peer->match ? peer->sent.index : peer->match;
-        if (has >= p->log.base && has < to && set_has(&configurations_at(&p->configs, p->log.last)->learners, i))
-            to = has;
+        struct compaction_member m = {.has = peer->sent.index > peer->match ? peer->sent.index : peer->match,
+                                      .lags = peer->lags,
+                                      .learns = set_has(&p->config.learners, i),
+                                      .heard = p->now - peer->heard_mono < p->options.election_timeout};
+        if (set_has(&p->present, i)) compaction_spare(&c, m);
     }
-    if (to < p->log.base) to = p->log.base;
-    while (to < index && log_bytes(&p->log, to, index) > most) to++;
-    if (to > p->log.base) log_compact(&p->log, to);
+    if (c.to > p->log.base) log_compact(&p->log, c.to);
     configurations_compact(&p->configs, p->log.base);
 }
 
@@ -155,7 +157,7 @@ void multi_on_checkpoint(struct multi *p, const struct event *e) {
         restored(p, &config);
     } else {
         p->snapshotting = false;
-        compact(p, p->snapshot.index);
+        compact(p);
         try_install(p);
         if (multi_owes_checkpoint(p)) multi_maybe_checkpoint(p);
     }
@@ -164,11 +166,11 @@ void multi_on_checkpoint(struct multi *p, const struct event *e) {
 /* ---- sending ---- */
 
 /* The snapshot and the promise for this request are durable, so the chunk need not wait for pending writes. */
-static void send_part(struct multi *p, int slot, uint64_t offset) {
+static void send_part(struct multi *p, int slot, uint64_t offset, uint64_t most) {
     const struct multi_peer *peer = &p->peers[slot];
     const struct multi_snapshot *s = &peer->sent;
     uint64_t head = blob_bytes(peer->head).size, size = (offset < head ? head : s->total) - offset;
-    if (size > (uint64_t)p->options.chunk_size) size = (uint64_t)p->options.chunk_size;
+    if (size > most) size = most;
     struct message m = {.kind = s->headed ? WIRE_MULTI_SNAPSHOT_MEMBERS : WIRE_MULTI_SNAPSHOT,
                         .as.multi_snapshot = {.ballot = p->promised,
                                               .index = s->index,
@@ -184,18 +186,18 @@ static void send_part(struct multi *p, int slot, uint64_t offset) {
 }
 
 /* A transfer keeps its snapshot. Otherwise, with a busy log, a newer snapshot would replace each one before it
- * arrived. */
+ * arrived. Requests are repeated, so only a small snapshot is offered with its first chunk. */
 void multi_send_snapshot(struct multi *p, int slot, uint64_t place) {
     struct multi_peer *peer = &p->peers[slot];
     if (!p->snapshot.index) return;
-    if (peer->sent.index <= place) {
+    if (peer->sent.index <= place || peer->sent.index < p->log.base) {
         blob_unref(&peer->head);
         blob_unref(&peer->blob);
         peer->sent = p->snapshot;
         peer->head = blob_ref(p->head);
         peer->blob = blob_ref(p->blob);
     }
-    send_part(p, slot, 0);
+    send_part(p, slot, 0, peer->sent.total <= FLOW_CHEAP_BYTES ? (uint64_t)p->options.chunk_size : 0);
 }
 
 void multi_drop_sent(struct multi *p) {
@@ -203,6 +205,7 @@ void multi_drop_sent(struct multi *p) {
         blob_unref(&p->peers[i].head);
         blob_unref(&p->peers[i].blob);
         p->peers[i].sent = (struct multi_snapshot){0};
+        p->peers[i].log_from = 0;
     }
 }
 
@@ -210,22 +213,48 @@ void multi_on_fetch(struct multi *p, const struct message *m, int slot) {
     const struct wire_multi_fetch *q = &m->as.multi_fetch;
     const struct multi_snapshot *s = &p->peers[slot].sent;
     if (q->ballot != p->promised || p->learns) return;
-    p->peers[slot].fetched = q->offset;
+    if (q->offset < s->total - 1) p->peers[slot].fetched = q->offset; /* a question is no progress */
     if (s->index && q->index == s->index && q->checksum == s->checksum && q->offset <= s->total)
-        send_part(p, slot, q->offset);
+        send_part(p, slot, q->offset, (uint64_t)p->options.chunk_size);
     else
         multi_send_snapshot(p, slot, 0);
 }
 
 /* ---- receiving ---- */
 
-void multi_fetch(struct multi *p) {
-    struct message m = {.kind = WIRE_MULTI_FETCH,
-                        .as.multi_fetch = {.ballot = p->promised,
-                                           .index = p->incoming.index,
-                                           .checksum = p->incoming.checksum,
-                                           .offset = p->stream.size}};
+static void request(struct multi *p, uint64_t offset) {
+    struct message m = {
+        .kind = WIRE_MULTI_FETCH,
+        .as.multi_fetch = {
+            .ballot = p->promised, .index = p->incoming.index, .checksum = p->incoming.checksum, .offset = offset}};
     outbox_send(p->out, multi_source(p), &m, FX_BEFORE_DURABLE, p->promised, p->incoming.index);
+}
+
+static void request_ahead(struct multi *p) {
+    struct multi_requests *q = &p->requests;
+    uint64_t has = p->stream.size, total = p->incoming.total, step = q->step ? q->step : 1;
+    uint64_t most = window_size(&q->window, (int64_t)step);
+    if (q->next < has) q->next = has;
+    while (q->next < total && q->next - has < most) {
+        request(p, q->next);
+        q->next = q->next + step < total ? q->next + step : total;
+        if (q->step && q->next - has >= most) window_filled(&q->window, q->next, p->now);
+    }
+}
+
+static void request_again(struct multi *p) {
+    struct multi_requests *q = &p->requests;
+    q->next = q->doubt.sent = 0;
+    q->repeated = true;
+    window_lost(&q->window);
+    request_ahead(p);
+}
+
+void multi_fetch(struct multi *p) {
+    struct multi_requests *q = &p->requests;
+    if (!q->moved && p->stream.size < p->incoming.total)
+        request(p, p->incoming.total - doubt_raise(&q->doubt, q->next) % 2);
+    q->moved = false;
 }
 
 static void drop_incoming(struct multi *p) {
@@ -269,6 +298,24 @@ static bool is_same(const struct multi_snapshot *s, const struct wire_multi_snap
     return s->index == q->index && s->ballot == q->index_ballot && s->total == q->total && s->checksum == q->checksum;
 }
 
+/* Appends what is new in the chunk. The first chunk may be only the head, so it does not tell the size of the others. */
+static void take_chunk(struct multi *p, const struct wire_multi_snapshot *c) {
+    struct multi_requests *q = &p->requests;
+    size_t known = p->stream.size - (size_t)c->offset;
+    buffer_append(&p->stream, c->data.data + known, c->data.size - known);
+    q->moved = true;
+    q->repeated = false;
+    if (c->offset && c->data.size > q->step) q->step = c->data.size;
+    if (q->step) window_answered_chunk(&q->window, p->stream.size, p->now, q->step, p->options.max_in_flight_bytes);
+}
+
+/* Whether a chunk that we cannot use shows that an earlier one is lost. */
+static bool shows_loss(struct multi *p, const struct wire_multi_snapshot *c) {
+    struct multi_requests *q = &p->requests;
+    if (c->total - c->offset > 1) return c->offset > p->stream.size && !q->repeated;
+    return c->data.size == q->doubt.number % 2 && doubt_settle(&q->doubt, q->doubt.number, p->stream.size);
+}
+
 void multi_on_snapshot(struct multi *p, const struct message *m) {
     const struct wire_multi_snapshot *q = &m->as.multi_snapshot;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, !is_sound(q))) return;
@@ -282,18 +329,22 @@ void multi_on_snapshot(struct multi *p, const struct message *m) {
     }
     bool goes_on = p->fetching && is_same(&p->incoming, q);
     silence_begin(&p->silence, p->now);
+    multi_heard_data(p, m->from, q->data.size);
     if (!is_same(&p->incoming, q)) {
         drop_incoming(p);
         p->incoming = (struct multi_snapshot){q->index, q->index_ballot, q->hash,
                                               q->total, q->checksum,     m->kind == WIRE_MULTI_SNAPSHOT_MEMBERS};
     }
+    if (!goes_on) p->requests = (struct multi_requests){.doubt.number = p->requests.doubt.number};
     p->fetching = true;
-    if (q->offset == p->stream.size && q->data.size)
-        buffer_append(&p->stream, q->data.data, q->data.size);
-    else if (goes_on) /* a duplicate */
+    if (q->offset <= p->stream.size && q->offset + q->data.size > p->stream.size) {
+        take_chunk(p, q);
+    } else if (goes_on) {
+        if (shows_loss(p, q)) request_again(p);
         return;
+    }
     if (p->stream.size < q->total)
-        multi_fetch(p);
+        request_ahead(p);
     else
         try_install(p);
 }

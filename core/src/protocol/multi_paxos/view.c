@@ -80,7 +80,8 @@ static uint64_t fold_peer(uint64_t f, const struct multi *p, int slot) {
     f = hash_fold(f, (uint64_t)q->hears | (uint64_t)q->served << 1 | (uint64_t)set_has(&p->answered, slot) << 3 |
                          (uint64_t)set_has(&p->first, slot) << 4);
     f = hash_fold(hash_fold(hash_fold(f, q->life), q->recover_index), q->counted);
-    f = hash_fold(hash_fold(f, q->sent.index), q->sent.checksum);
+    f = flow_fold(hash_fold(hash_fold(f, q->sent.index), q->sent.checksum), &q->window, &q->doubt);
+    if (q->lags || q->lost || q->log_from) f = hash_fold(f, q->log_from << 2 | (uint64_t)q->lost << 1 | q->lags);
     return hash_fold(hash_fold(hash_fold(hash_fold(f, q->match), q->next), q->from), q->round);
 }
 
@@ -100,6 +101,11 @@ static uint64_t fold_log(uint64_t f, const struct multi *p) {
 static uint64_t fold_snapshots(uint64_t f, const struct multi *p) {
     f = hash_fold(hash_fold(f, p->snapshot.index), p->snapshot.checksum ^ p->wanted);
     f = hash_fold(hash_fold(f, p->incoming.index), p->incoming.checksum);
+    if (p->fetching) {
+        const struct multi_requests *q = &p->requests;
+        f = hash_fold(hash_fold(f, q->next), (uint64_t)q->step << 2 | (uint64_t)q->moved << 1 | q->repeated);
+        f = flow_fold(f, &q->window, &q->doubt);
+    }
     return hash_fold(hash_fold(f, p->stream.size), p->restoring);
 }
 

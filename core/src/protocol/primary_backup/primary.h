@@ -11,6 +11,7 @@
 
 #include "protocol/protocol.h"
 #include "protocol/quorum_rules.h"
+#include "protocol/shared/flow.h"
 #include "protocol/shared/log.h"
 #include "protocol/shared/members.h"
 #include "protocol/shared/reads.h"
@@ -61,6 +62,9 @@ struct primary_peer {
     uint64_t next;            /* the next entry to send */
     uint64_t round;           /* the latest round that it echoed in this epoch */
     int64_t heard_mono;       /* its last answer in this epoch */
+    struct flow_window window;
+    struct pursuit pursuit; /* while it is outside the view */
+    bool awaited;           /* writes wait for it, so that it can enter the view */
 };
 
 struct primary {

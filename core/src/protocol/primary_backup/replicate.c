@@ -17,6 +17,8 @@
  * the read came. */
 #include "protocol/primary_backup/primary.h"
 
+enum { WINDOW_USUAL = 1024, WINDOW_DOUBLINGS = 4 }; /* entries, unless max_in_flight is given */
+
 /* Sends the entries next..to, or no entries if to is next - 1. */
 static void send_entries(struct primary *p, uint16_t slot, uint64_t to) {
     struct primary_peer *peer = &p->peers[slot];
@@ -43,10 +45,12 @@ static void replicate(struct primary *p, uint16_t slot) {
         send_entries(p, slot, peer->next <= p->log.last ? message_end(p, peer->next) : peer->next - 1);
         return;
     }
-    while (peer->next <= p->log.last && peer->next - peer->match <= (uint64_t)p->options.max_in_flight) {
+    uint64_t most = window_size(&peer->window, p->options.max_in_flight ? p->options.max_in_flight : WINDOW_USUAL);
+    while (peer->next <= p->log.last && peer->next - peer->match <= most) {
         uint64_t to = message_end(p, peer->next);
         send_entries(p, slot, to);
         peer->next = to + 1;
+        if (peer->next - peer->match > most) window_filled(&peer->window, to, p->now);
     }
 }
 
@@ -80,12 +84,27 @@ static bool hears_quorum(const struct primary *p) {
     return primary_is_quorum(p, &heard);
 }
 
+/* A backup enters the view when it holds all acknowledged writes. Under steady load a distant backup never does, so
+ * writes wait for it once it keeps pace. */
+static void await_backups(struct primary *p) {
+    for (uint16_t i = 0; i < p->members.count; i++) {
+        struct primary_peer *peer = &p->peers[i];
+        bool was = peer->awaited, heard = p->now - peer->heard_mono < p->options.backup_timeout;
+        bool follows = heard && !peer->probing && !set_has(&p->active.in_sync, i);
+        if (!follows) peer->pursuit = (struct pursuit){0};
+        peer->awaited = follows && (was || pursuit_is_even(&peer->pursuit, peer->match, p->commit, p->now,
+                                                           p->options.heartbeat_interval));
+        if (was && !peer->awaited) primary_advance(p);
+    }
+}
+
 void primary_on_heartbeat_timer(struct primary *p) {
     bool fenced = p->options.check_quorum && !primary_errs(p, PRIMARY_STALE_PRIMARY_SERVES);
     if (primary_leads(p) && fenced && !hears_quorum(p)) {
         become_backup(p, p->epoch, 0);
         return;
     }
+    if (primary_leads(p) && p->options.mode == PRIMARY_SYNC) await_backups(p);
     primary_review(p);
     heartbeat_all(p);
     outbox_timer(p->out, PRIMARY_TIMER_HEARTBEAT, p->options.heartbeat_interval);
@@ -102,7 +121,7 @@ static uint64_t held_by_view(const struct primary *p) {
     uint64_t least = p->durable;
     for (int i = 0; i < p->members.count; i++) {
         bool counts = set_has(&p->active.in_sync, i) || (p->proposing && set_has(&p->proposed.in_sync, i));
-        if (counts && match_of(p, i) < least) least = match_of(p, i);
+        if ((counts || p->peers[i].awaited) && match_of(p, i) < least) least = match_of(p, i);
     }
     return least;
 }
@@ -213,6 +232,7 @@ static void on_refusal(struct primary *p, uint16_t slot, const struct wire_repli
     peer->next = (place > peer->match ? place : peer->match) + 1;
     peer->probing = true;
     peer->probe_sent = false;
+    window_lost(&peer->window);
     replicate(p, slot);
 }
 
@@ -222,6 +242,7 @@ static void on_agreement(struct primary *p, uint16_t slot, uint64_t match) {
     if (further) peer->match = match;
     if (peer->probing && match + 1 >= peer->next) peer->probing = false;
     if (peer->next <= match) peer->next = match + 1;
+    window_answered(&peer->window, match, p->now, p->options.max_in_flight ? 0 : WINDOW_DOUBLINGS);
     if (further) primary_advance(p);
     replicate(p, slot);
 }

@@ -62,7 +62,8 @@ static uint64_t fold_peer(uint64_t f, const struct primary *p, int slot) {
     const struct primary_peer *q = &p->peers[slot];
     f = hash_fold(f, (uint64_t)set_has(&p->granted, slot) | (uint64_t)set_has(&p->refused, slot) << 1 |
                          (uint64_t)set_has(&p->accepted, slot) << 2 | (uint64_t)q->probing << 3 |
-                         (uint64_t)q->probe_sent << 4 | (uint64_t)q->suspected << 5);
+                         (uint64_t)q->probe_sent << 4 | (uint64_t)q->suspected << 5 | (uint64_t)q->awaited << 6);
+    f = flow_fold(f, &q->window, NULL);
     return hash_fold(hash_fold(hash_fold(f, q->match), q->next), q->round);
 }
 

@@ -64,19 +64,16 @@ static uint64_t message_end(const struct raft *r, uint64_t next) {
     return next < r->term_start && to >= r->term_start ? r->term_start - 1 : to;
 }
 
-static bool window_is_open(const struct raft *r, const struct raft_peer *p) {
-    return p->flight_count < (uint32_t)r->options.max_in_flight &&
-           p->flight_bytes < (uint64_t)r->options.max_in_flight_bytes;
-}
-
 static void send_pipeline(struct raft *r, uint16_t member_index) {
     struct raft_peer *p = &r->peers[member_index];
-    while (p->next <= r->log.last && window_is_open(r, p)) {
+    uint64_t most = window_size(&p->window, r->options.max_in_flight_bytes);
+    while (p->next <= r->log.last && p->flight_count < (uint32_t)r->options.max_in_flight && p->flight_bytes < most) {
         uint64_t to = message_end(r, p->next);
         uint64_t bytes = send_append(r, member_index, to);
         *flight_at(r, member_index, p->flight_count++) = (struct raft_flight){to, bytes};
         p->flight_bytes += bytes;
         p->next = to + 1;
+        if (__builtin_expect(p->flight_bytes >= most, 0)) window_filled(&p->window, to, r->now);
     }
 }
 
@@ -143,6 +140,9 @@ void raft_on_heartbeat_timer(struct raft *r) {
 
 void raft_probe_from(struct raft *r, struct raft_peer *p, uint64_t next) {
     (void)r;
+    if (p->transfer) p->window = (struct flow_window){0};
+    window_lost(&p->window);
+    p->doubt.sent = 0;
     raft_snapshot_unref(&p->transfer);
     flights_clear(p);
     p->flow = RAFT_PROBE;
@@ -188,6 +188,7 @@ void raft_advance_commit(struct raft *r) {
 
 void raft_peer_answered(struct raft *r, uint16_t member_index, uint64_t round, bool counts) {
     struct raft_peer *p = &r->peers[member_index];
+    p->heard_mono = r->now;
     if (!counts) return;
     set_add(&r->active, member_index);
     if (round <= p->round || round > r->round) return;
@@ -201,6 +202,8 @@ void raft_agrees(struct raft *r, uint16_t member_index, uint64_t match, bool cou
     if (p->flow == RAFT_PIPELINE) {
         flights_acknowledge(r, member_index, match);
         if (p->next <= match) p->next = match + 1;
+        if (__builtin_expect(p->window.timed != 0, 0)) window_answered(&p->window, match, r->now, r->doublings_most);
+        if (__builtin_expect(p->lags, 0)) p->lags = p->next <= r->commit;
     } else if (p->flow == RAFT_PROBE ? match + 1 >= p->next : match >= r->log.base) {
         raft_probe_from(r, p, match + 1);
         p->flow = RAFT_PIPELINE;

@@ -18,6 +18,7 @@
     M(13, append_reply, APPEND_REPLY, "append reply", \
       F(uint64_t, term) F(uint64_t, match) F(uint64_t, conflict_term) F(uint64_t, round) F(uint64_t, refused) \
       F(uint8_t, success) F(uint8_t, counts)) \
+    /* A chunk without data is a heartbeat, or by its round a question (shared/flow.h). */ \
     M(14, snapshot_chunk, SNAPSHOT_CHUNK, "snapshot chunk", \
       F(uint64_t, term) F(uint64_t, index) F(uint64_t, index_term) F(uint64_t, total) F(uint64_t, offset) \
       F(uint64_t, checksum) F(uint64_t, round) B(data)) \

@@ -330,6 +330,10 @@ static void *raft_create(const struct protocol_config *c) {
     /* A follower must hear several heartbeats within one timeout, whatever the two options say. */
     if (r->options.heartbeat_interval > r->options.election_timeout / 2)
         r->options.heartbeat_interval = r->options.election_timeout / 2;
+    if (!r->options.max_in_flight_bytes) {
+        r->options.max_in_flight_bytes = FLOW_USUAL_BYTES;
+        r->doublings_most = FLOW_DOUBLINGS;
+    }
     r->second = c->second;
     r->member_index = members_init(&r->members, c);
     raft_config_begin(r);
@@ -403,8 +407,8 @@ static const struct option_spec option_specs[] = {
            "entries in one append request, in bytes (one entry always goes)"),
     OPTION(max_in_flight, OPTION_INTEGER, 1, 4096, "64",
            "append requests in transit to one follower"),
-    OPTION(max_in_flight_bytes, OPTION_SIZE, 1, 1073741824, "1MiB",
-           "bytes of entries in transit to one follower"),
+    OPTION(max_in_flight_bytes, OPTION_SIZE, 0, 1073741824, "0",
+           "bytes of entries in transit to one follower; 0: 1 MiB, and up to 4 MiB on a long link"),
     OPTION(max_pending, OPTION_INTEGER, 1, 16777216, "65536",
            "uncommitted entries that a leader holds before it refuses proposals"),
     OPTION(max_pending_bytes, OPTION_SIZE, 1, 4294967296.0, "64MiB",
@@ -419,7 +423,8 @@ static const struct option_spec option_specs[] = {
     OPTION(snapshot_interval, OPTION_DURATION, 0, 31536000, "0s",
            "longest time until applied entries are in a snapshot; 0: only entries and bytes count"),
     OPTION(snapshot_keep, OPTION_INTEGER, 0, 1e15, "1024",
-           "entries before a snapshot that stay in the log for slow followers; at most a quarter of snapshot_bytes"),
+           "entries before a snapshot that stay in the log, at most a quarter of snapshot_bytes; a leader keeps more for a "
+           "follower that catches up"),
     OPTION(chunk_size, OPTION_SIZE, 64, 524288, "64KiB",
            "bytes of a snapshot in one message"),
     OPTION(lease, OPTION_DURATION, 0, 3600, "0s",

@@ -22,6 +22,7 @@
 #include "protocol/protocol.h"
 #include "protocol/quorum.h"
 #include "protocol/shared/change.h"
+#include "protocol/shared/flow.h"
 #include "protocol/shared/log.h"
 #include "protocol/shared/members.h"
 #include "protocol/shared/reads.h"
@@ -89,17 +90,21 @@ struct raft_flight { /* an append request under way */
 
 struct raft_peer {
     uint8_t flow;
-    bool probe_sent; /* RAFT_PROBE: a message is out */
-    bool chunk_stalled;
-    bool full;        /* its last answer said that its disk has no room for entries */
-    uint64_t match;   /* its log agrees up to here; decreases if it turns out to have lost its disk */
-    uint64_t next;    /* the next entry to send */
+    bool probe_sent;    /* RAFT_PROBE: a message is out */
+    bool chunk_stalled; /* a heartbeat has followed the last chunk, or question */
+    bool lags;          /* it has needed a snapshot, and has not caught up since: the log is kept for it */
+    bool full;          /* its last answer said that its disk has no room for entries */
+    uint64_t match;     /* its log agrees up to here; decreases if it turns out to have lost its disk */
+    uint64_t next;      /* the next entry to send */
     uint64_t counted; /* for commitment: its highest acknowledgement while not recovering; never decreases in a term */
     uint64_t round;   /* the latest round that it echoed while not recovering */
     uint64_t flight_bytes;
     uint32_t flight_head, flight_count; /* in its part of raft.flights */
-    uint64_t chunk_offset;              /* acknowledged bytes of the transfer */
+    int64_t heard_mono;                 /* its last answer; 0: it has not answered in this term */
+    struct flow_window window;          /* of entries, or with RAFT_SNAPSHOT of chunks */
+    uint64_t chunk_offset, chunk_sent;  /* bytes of the transfer that are acknowledged, and sent */
     struct raft_snapshot *transfer;
+    struct doubt doubt;                    /* whether chunks are lost */
     uint64_t recover_nonce, recover_index; /* its recover request, and the entry that was appended for it */
     uint64_t question, point,
         /* Its pending read index request (0: no request), the answer, and the round that must be confirmed first. */
@@ -182,6 +187,7 @@ struct raft {
     struct member_set active;           /* heard from since the last check of the quorum */
     struct raft_peer *peers;            /* by member index */
     struct raft_flight *flights;        /* max_in_flight per peer */
+    uint8_t doublings_most;             /* of a window of entries; 0 if max_in_flight_bytes is given */
     bool bursts, gathering;             /* gathering: proposals wait for the end of their burst */
     uint64_t term_start;                /* leader: index of the first entry of its own term */
 

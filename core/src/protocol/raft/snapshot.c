@@ -5,8 +5,9 @@
  *
  * The stream is what a leader sends; its checksum names it together with index, term and length. A follower that has
  * part of the same stream answers with its length, and the leader goes on there, even after a change of leader; part of
- * another stream is thrown away. One chunk is under way at a time; a heartbeat sends an empty one, whose answer gives
- * the follower's offset, and repeats the chunk if nothing has moved since the heartbeat before.
+ * another stream is thrown away. A window of chunks is under way (shared/flow.h). A heartbeat sends an empty chunk,
+ * whose answer gives the follower's offset. If that has not moved, the leader asks whether chunks are lost or only slow,
+ * and then goes back to that offset.
  *
  * A checkpoint's meta: head, u64 term, u16 vote, u8 flags: what must outlive the records that it makes
  * superfluous.
@@ -18,6 +19,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "protocol/shared/compaction.h"
 
 enum { META_RECOVERING = 1, META_TAIL = 11 };
 
@@ -157,21 +159,20 @@ void raft_want_checkpoint(struct raft *r) {
     if (raft_owes_checkpoint(r)) raft_maybe_checkpoint(r);
 }
 
-/* A leader keeps what its learners need next. Else a busy log would overtake each snapshot, and they would never catch
- * up. */
 static void compact(struct raft *r, uint64_t index) {
-    uint64_t keep = (uint64_t)r->options.snapshot_keep;
-    uint64_t to = index > keep ? index - keep : 0, most = (uint64_t)r->options.snapshot_bytes / 4;
+    if (!log_knows(&r->log, index)) return;
+    struct compaction c =
+        compaction_begin(&r->log, index, r->snapshot->total, r->options.snapshot_keep, r->options.snapshot_bytes);
     for (uint16_t i = 0; raft_leads(r) && i < r->members.count; i++) {
         const struct raft_peer *p = &r->peers[i];
-        uint64_t has = p->transfer ? p->transfer->index : p->match;
-        if (has >= r->log.base && has < to && set_has(&configurations_at(&r->configs, r->log.last)->learners, i))
-            to = has;
+        struct compaction_member m = {.has = p->transfer ? p->transfer->index : p->match,
+                                      .lags = p->lags,
+                                      .learns = set_has(&r->config.learners, i),
+                                      .heard = p->heard_mono && r->now - p->heard_mono < r->options.election_timeout};
+        if (set_has(&r->heard, i)) compaction_spare(&c, m);
     }
-    if (to < r->log.base) to = r->log.base;
-    while (to < index && log_knows(&r->log, index) && log_bytes(&r->log, to, index) > most) to++;
-    if (to <= r->log.base || !log_knows(&r->log, to)) return;
-    log_compact(&r->log, to);
+    if (c.to <= r->log.base) return;
+    log_compact(&r->log, c.to);
     configurations_compact(&r->configs, r->log.base);
 }
 
@@ -263,14 +264,10 @@ void raft_on_checkpoint(struct raft *r, const struct event *e) {
 
 /* Sending */
 
-static void send_chunk(struct raft *r, uint16_t member_index, bool empty) {
-    struct raft_peer *p = &r->peers[member_index];
-    const struct raft_snapshot *s = p->transfer;
-    uint64_t left = s->total - p->chunk_offset, size = (uint64_t)r->options.chunk_size;
-    if (size > left) size = left;
-    if (empty) size = 0;
+static void send_chunk(struct raft *r, uint16_t member_index, uint64_t offset, uint64_t size, uint64_t round) {
+    const struct raft_snapshot *s = r->peers[member_index].transfer;
     buffer_clear(&r->scratch);
-    uint64_t at = p->chunk_offset, end = at + size;
+    uint64_t at = offset, end = at + size;
     if (at < s->head_size) {
         uint64_t stop = end < s->head_size ? end : s->head_size;
         buffer_append(&r->scratch, s->head + at, (size_t)(stop - at));
@@ -282,12 +279,31 @@ static void send_chunk(struct raft *r, uint16_t member_index, bool empty) {
                                                        .index = s->index,
                                                        .index_term = s->term,
                                                        .total = s->total,
-                                                       .offset = p->chunk_offset,
+                                                       .offset = offset,
                                                        .checksum = s->checksum,
-                                                       .round = r->round,
+                                                       .round = round,
                                                        .data = bytes_of(r->scratch.data, (size_t)size)};
     outbox_send(r->out, r->members.ids[member_index], &m, FX_BEFORE_DURABLE, r->term, s->index);
-    if (!empty) p->chunk_stalled = false;
+}
+
+static void send_chunks(struct raft *r, uint16_t member_index) {
+    struct raft_peer *p = &r->peers[member_index];
+    uint64_t most = window_size(&p->window, r->options.chunk_size);
+    while (p->chunk_sent < p->transfer->total && p->chunk_sent - p->chunk_offset < most) {
+        uint64_t left = p->transfer->total - p->chunk_sent, size = (uint64_t)r->options.chunk_size;
+        if (size > left) size = left;
+        send_chunk(r, member_index, p->chunk_sent, size, r->round);
+        p->chunk_sent += size;
+        p->chunk_stalled = false;
+        if (p->chunk_sent - p->chunk_offset >= most) window_filled(&p->window, p->chunk_sent, r->now);
+    }
+}
+
+static void send_from(struct raft *r, uint16_t member_index, uint64_t offset) {
+    struct raft_peer *p = &r->peers[member_index];
+    p->chunk_offset = p->chunk_sent = offset;
+    p->doubt.sent = 0;
+    send_chunks(r, member_index);
 }
 
 void raft_send_snapshot(struct raft *r, uint16_t member_index) {
@@ -296,21 +312,67 @@ void raft_send_snapshot(struct raft *r, uint16_t member_index) {
     raft_snapshot_unref(&p->transfer);
     p->transfer = raft_snapshot_ref(r->snapshot);
     p->flow = RAFT_SNAPSHOT;
-    p->chunk_offset = 0;
-    send_chunk(r, member_index, false);
+    p->window = (struct flow_window){0};
+    send_from(r, member_index, 0);
 }
 
 void raft_nudge_snapshot(struct raft *r, uint16_t member_index) {
-    r->peers[member_index].chunk_stalled = true;
-    send_chunk(r, member_index, true);
+    struct raft_peer *p = &r->peers[member_index];
+    p->chunk_stalled = true;
+    send_chunk(r, member_index, p->chunk_offset, 0, r->round);
 }
 
+/* The log no longer holds the entries after the snapshot, so the follower would need another one. */
+static bool is_outdated(const struct raft *r, const struct raft_peer *p) {
+    return p->transfer->index < r->log.base;
+}
+
+static void on_loss(struct raft *r, uint16_t member_index, uint64_t offset) {
+    struct raft_peer *p = &r->peers[member_index];
+    if (is_outdated(r, p) || (offset == 0 && p->transfer != r->snapshot)) {
+        raft_send_snapshot(r, member_index);
+        return;
+    }
+    window_lost(&p->window);
+    send_from(r, member_index, offset);
+}
+
+/* A transfer that is well under way ends even if it is outdated. Otherwise a link that is slower than the writes would
+ * never deliver a snapshot. */
 static void on_progress(struct raft *r, uint16_t member_index, uint64_t offset) {
     struct raft_peer *p = &r->peers[member_index];
-    if (offset > p->transfer->total) return;
-    if (offset == p->chunk_offset && !p->chunk_stalled) return; /* it answers the empty chunk of a heartbeat */
+    if (p->chunk_offset == 0 && offset < p->transfer->total && is_outdated(r, p)) {
+        raft_send_snapshot(r, member_index);
+        return;
+    }
     p->chunk_offset = offset;
-    if (offset < p->transfer->total) send_chunk(r, member_index, false);
+    if (p->chunk_sent < offset) p->chunk_sent = offset; /* it has that much from an earlier leader */
+    window_answered_chunk(&p->window, offset, r->now, r->options.chunk_size, r->options.max_in_flight_bytes);
+    send_chunks(r, member_index);
+}
+
+/* The answer shows no progress. A question is repeated once in every heartbeat. */
+static void on_standstill(struct raft *r, uint16_t member_index, uint64_t offset) {
+    struct raft_peer *p = &r->peers[member_index];
+    if (offset == p->chunk_sent) return;
+    if (p->transfer->total <= FLOW_CHEAP_BYTES && p->transfer->total <= (uint64_t)r->options.chunk_size) {
+        if (p->chunk_stalled) on_loss(r, member_index, offset);
+    } else if (p->chunk_stalled || !p->doubt.sent) {
+        p->chunk_stalled = false;
+        send_chunk(r, member_index, p->chunk_offset, 0, FLOW_QUESTION + doubt_raise(&p->doubt, p->chunk_sent));
+    }
+}
+
+static void on_offset(struct raft *r, uint16_t member_index, uint64_t offset, uint64_t round) {
+    struct raft_peer *p = &r->peers[member_index];
+    bool asked = round >= FLOW_QUESTION;
+    if (offset > p->transfer->total) return;
+    if (asked && doubt_settle(&p->doubt, round - FLOW_QUESTION, offset))
+        on_loss(r, member_index, offset);
+    else if (offset > p->chunk_offset)
+        on_progress(r, member_index, offset);
+    else if (!asked)
+        on_standstill(r, member_index, offset);
 }
 
 void raft_on_snapshot_reply(struct raft *r, const struct message *m, int member_index) {
@@ -325,11 +387,12 @@ void raft_on_snapshot_reply(struct raft *r, const struct message *m, int member_
     struct raft_peer *p = &r->peers[member_index];
     raft_peer_answered(r, (uint16_t)member_index, a->round, a->counts);
     if (p->flow != RAFT_SNAPSHOT || a->index != p->transfer->index) return;
+    p->lags = true;
     if (a->done) {
         raft_probe_from(r, p, a->index + 1);
         raft_agrees(r, (uint16_t)member_index, a->index, a->counts);
     } else {
-        on_progress(r, (uint16_t)member_index, a->offset);
+        on_offset(r, (uint16_t)member_index, a->offset, a->round);
     }
 }
 

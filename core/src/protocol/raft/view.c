@@ -116,7 +116,7 @@ static uint64_t sum_peer(const struct raft *r, uint16_t member_index) {
     sum_add(&s, (uint64_t)p->flow | (uint64_t)p->probe_sent << 8 | (uint64_t)set_has(&r->granted, member_index) << 9 |
                     (uint64_t)set_has(&r->refused, member_index) << 10 |
                     (uint64_t)set_has(&r->active, member_index) << 11 | (uint64_t)p->chunk_stalled << 13 |
-                    (uint64_t)p->full << 14);
+                    (uint64_t)p->full << 14 | (uint64_t)p->lags << 15);
     sum_add(&s, p->match);
     sum_add(&s, p->next);
     sum_add(&s, p->counted);
@@ -131,8 +131,8 @@ static uint64_t sum_peer(const struct raft *r, uint16_t member_index) {
         flights += hash_fold(i ^ flight->bytes << 32, flight->last);
     }
     sum_add(&s, flights);
-    sum_add(&s, p->transfer ? hash_fold(p->transfer->checksum, p->chunk_offset) : 0);
-    return s.total;
+    sum_add(&s, p->transfer ? hash_fold(hash_fold(p->transfer->checksum, p->chunk_offset), p->chunk_sent) : 0);
+    return p->window.doublings || p->doubt.sent ? flow_fold(s.total, &p->window, &p->doubt) : s.total;
 }
 
 /* Hashes the tokens of this node's proposals among the entries that are not yet applied. */
@@ -251,6 +251,7 @@ static bool peer_invariants(const struct raft *r, struct error *e) {
         HOLDS(p->match < p->next || p->flow == RAFT_SNAPSHOT);
         HOLDS(p->flight_count <= (uint32_t)r->options.max_in_flight);
         HOLDS((p->flow == RAFT_SNAPSHOT) == (p->transfer != NULL));
+        HOLDS(!p->transfer || (p->chunk_offset <= p->chunk_sent && p->chunk_sent <= p->transfer->total));
         HOLDS(p->round <= r->round);
     }
     return true;
