@@ -1,4 +1,4 @@
-"""Writes docs/reference/options.md from the option tables of the core.
+"""Writes docs/reference/options.md from the option tables of the core, and its table of refusals.
 
     python docs/options.py
 
@@ -32,7 +32,10 @@ A cluster takes [the options of every cluster](#every-cluster) and those of its 
 A duration is seconds, or text with a unit. A size is bytes, or text such as `64KiB`. An unknown option, and a
 value outside its range, is refused. An option that *needs* others has no effect without them, and gives a
 warning. The fields of [workloads](../guides/workloads.md), [plans](../guides/plans.md) and
-[networks](../guides/networks.md) are on their own pages."""
+[networks](../guides/networks.md) are on their own pages. The last table has
+[what does not work together](#what-does-not-work-together)."""
+REFUSALS = """Quorate refuses these combinations; `q.refusals()` returns them. Options have
+[limits](limits.md) too, and [a search](../guides/explore.md) takes only some protocols."""
 
 Option = Mapping[str, Any]
 UNITS: dict[str, dict[str, float]] = {
@@ -73,6 +76,12 @@ def table(options: Iterable[Option]) -> str:
     return "\n".join(rows)
 
 
+def refusals() -> str:
+    """A row for each combination that is refused."""
+    rows = ["| this | is refused with | the error says |", "|---|---|---|"]
+    return "\n".join(rows + [f"| {r['feature']} | {r['with']} | {r['reason']} |" for r in q.refusals()])
+
+
 def parts() -> Iterator[str]:
     """Clusters, protocols, and what works without a cluster."""
     yield from (HEAD, "## Every cluster", table(o for o in q.options("raft") if o["section"] == "cluster"))
@@ -85,6 +94,7 @@ def parts() -> Iterator[str]:
     for kind in q.detector_kinds():
         yield from (f"### {kind}", table(q.detector_options(kind)))
     yield from ("## Hash rings", "For [`q.Ring`](../guides/placement.md).", table(q.ring_options()))
+    yield from ("## What does not work together", REFUSALS, refusals())
 
 
 def page() -> str:

@@ -56,7 +56,8 @@ SECTIONS = {
     """,
     "Placement and quorums": "Ring Balance moves Move jump jump_many maglev rendezvous_many quorum Quorum",
     "What the library offers": """
-        protocols options verbs machines bugs fault_model detector_kinds detector_options ring_options version
+        protocols options verbs machines refusals bugs fault_model detector_kinds detector_options
+        ring_options version
     """,
 }
 # Other calls return these classes; their constructors are for the library.

@@ -124,11 +124,13 @@ QRT_API uint32_t qrt_abi_version(void);
  * machines:  [{"name","summary","operations": {name: share}}]; share: in a workload without a mix
  * verbs:     of plans: [{"verb","method","fields": [{"name","type","unit","default","required","choices","positional",
  *            "help"}],"help"}]; method: the cluster's method in Python and Lua; null: that method waits for the
- *            outcome; positional: the value may be given without its name, in the order of the fields */
+ *            outcome; positional: the value may be given without its name, in the order of the fields
+ * refusals:  what does not work together: [{"feature","with","reason"}] */
 QRT_API const char *qrt_protocols(void);
 QRT_API const char *qrt_options(const char *protocol);
 QRT_API const char *qrt_machines(void);
 QRT_API const char *qrt_verbs(void);
+QRT_API const char *qrt_refusals(void);
 
 /* --- Clusters --------------------------------------------------------------------------------- */
 
@@ -904,6 +906,8 @@ QRT_API const qrt_campaign_row *qrt_campaign_rows(const qrt_campaign *c, size_t 
  * it to its end; qrt_cluster_judge adds your verdicts; qrt_campaign_enter enters it; then free it. Here
  * qrt_campaign_run only says how many seeds are done. */
 QRT_API qrt_status qrt_campaign_new_script(qrt_campaign **out, const qrt_script *script, const char *spec_json);
+/* The same with your own state machine. "commands" and "queries" of the workload say what clients send to it. */
+QRT_API qrt_status qrt_campaign_new_machine(qrt_campaign **out, const qrt_machine *machine, const char *spec_json);
 QRT_API qrt_status qrt_campaign_next(qrt_campaign *c, qrt_cluster **out);
 QRT_API qrt_status qrt_campaign_enter(qrt_campaign *c, qrt_cluster *run);
 /* With "grade" in its spec, such a campaign gives points for each property of your own protocol:
@@ -923,7 +927,8 @@ QRT_API const char *qrt_campaign_run_file(const char *spec_json, uint64_t seed);
 /* Makes a cluster that repeats the run of a run file (versions, options, profile, workload, plan, seed, hash).
  * qrt_cluster_replay_run takes it to its end, and leaves the cluster there for inspection. */
 QRT_API qrt_status qrt_cluster_replay(qrt_cluster **out, const char *run_json);
-/* The same for a run of your own protocol (NULL: of a built-in one). */
+/* The same for a run of your own protocol, or of your own state machine (NULL: of a built-in one). */
+QRT_API qrt_status qrt_cluster_replay_machine(qrt_cluster **out, const qrt_machine *machine, const char *run_json);
 QRT_API qrt_status qrt_cluster_replay_script(qrt_cluster **out, const qrt_script *script, const char *run_json);
 /* QRT_MORE: call again. QRT_EFAILED: the trace differs from that of the file; the error says why that may be. */
 QRT_API qrt_status qrt_cluster_replay_run(qrt_cluster *c);
@@ -981,6 +986,8 @@ QRT_API qrt_status qrt_sweep_stop(qrt_sweep *s);
  * qrt_cluster_replay_run takes it to the end of its time; qrt_sweep_enter takes a value for each column that is not in
  * "measure" (NaN: none). Then free the cluster. */
 QRT_API qrt_status qrt_sweep_new_script(qrt_sweep **out, const qrt_script *script, const char *spec_json);
+/* The same with your own state machine. In an axis "machine", it takes the place of each name that is not built in. */
+QRT_API qrt_status qrt_sweep_new_machine(qrt_sweep **out, const qrt_machine *machine, const char *spec_json);
 QRT_API qrt_status qrt_sweep_next(qrt_sweep *s, qrt_cluster **out);
 /* The value of an axis, such as "protocol.fanout", in the row that qrt_sweep_next gives next; "": no row is missing. */
 QRT_API const char *qrt_sweep_parameter(qrt_sweep *s, const char *axis);
@@ -1031,7 +1038,7 @@ QRT_API const char *qrt_replay_report(qrt_replay *r);
 /* --- Comparisons and benchmarks --------------------------------------------------------------- */
 
 /* What a protocol costs. spec: {"protocol", "nodes": 5, "seed": 1, "clients": 4, "operations": 400, "plan": {..},
- * "options": {name: text}}; only protocol is required. Thread-local. One run of that load under that plan gives:
+ * "options": {name: text}, "workload": {..}}; only protocol is required. Thread-local. One run of that load and plan gives:
  *   operations, ok, failed, unknown, pending, p50, p99, unavailable (seconds: the longest time without a success),
  *   messages between nodes, bytes, writes (records), syncs, verdict, hash
  *   ratios "x/(x+y)" to "x/(x+v)". x: messages with the coordinator (the leader, else the node that was proposed to
@@ -1039,6 +1046,8 @@ QRT_API const char *qrt_replay_report(qrt_replay *r);
  * A second run of single proposals, without faults, with equal message delays and disks that take no time, gives:
  *   proposal: {messages, delays, writes} of one proposal, without the traffic that goes on anyway */
 QRT_API const char *qrt_compare(const char *spec_json);
+/* The same with your own state machine (NULL: a built-in one). QRT_ESCRIPT: it has raised an error. */
+QRT_API const char *qrt_compare_machine(const qrt_machine *machine, const char *spec_json);
 
 /* Tries every order of messages, timeouts, crashes and proposals within bounds, with the protocol's real code. spec:
  *   {"protocol": "paxos", "proposals": ["a", "b"], "nodes": 3, "crashes": 0, "timeouts": 0, "bug": name,

@@ -2,6 +2,7 @@
 --- comparisons and benchmarks.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local machine = require "quorate.machine"
 local node = require "quorate.node"
 local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
@@ -74,28 +75,31 @@ end
 local function spec_of(given)
    arguments.is(given, "table nil",
       "campaign takes its arguments by name, { protocol = \"raft\", seeds = 1000 }, not a")
-   local spec = arguments.copy(given)
+   local spec, options = arguments.copy(given), arguments.copy(given and given.options)
+   options.machine, spec.machine = spec.machine or options.machine, nil
+   local own_machine = machine.take(options)
    spec.protocol, spec.seeds = spec.protocol or "raft", spec.seeds or 1000
-   spec.plan, spec.options = spec.plan and plan.data(spec.plan), campaign.texts(spec.options or {})
-   return spec
+   spec.plan, spec.options = spec.plan and plan.data(spec.plan), campaign.texts(options)
+   return spec, own_machine
 end
 
 local function start(spec, own)
    if own then
-      return core.campaign_new_script(own.driver, spec)
+      return (own.machine and core.campaign_new_machine or core.campaign_new_script)(own.driver, spec)
    end
    return core.campaign(spec)
 end
 
 function campaign.run(given, progress)
-   local spec, own = spec_of(given), nil
+   local spec, own_machine = spec_of(given)
+   local own
    local class = type(spec.protocol) == "table" and spec.protocol or nil
    local byzantine = spec.byzantine
    spec.byzantine = nil
-   if class or spec.properties or byzantine then
-      own = ownruns.new(node.mixed(class, byzantine), spec.properties, spec.grade and spec)
+   if class or spec.properties or byzantine or own_machine then
+      own = ownruns.new(node.mixed(class, byzantine), spec.properties, spec.grade and spec, own_machine)
       spec.protocol, spec.properties = class and own.driver.name or spec.protocol, nil
-      spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine) or nil
+      spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine, own_machine) or nil
    end
    local made <close>, message, name = start(spec, own)
    if not made then
@@ -112,7 +116,7 @@ function campaign.run(given, progress)
 end
 
 function campaign.run_file(given, seed)
-   return core.campaign_run_file(spec_of(given), seed)
+   return core.campaign_run_file((spec_of(given)), seed)
 end
 
 function campaign.bench(benchmark)
@@ -127,12 +131,15 @@ end
 function campaign.compare(given)
    arguments.is(given, "table", "compare takes a list of protocols, { \"raft\", \"paxos\" }, not a")
    arguments.need(#given > 0, "a comparison needs at least one protocol")
-   local known = { nodes = true, seed = true, clients = true, operations = true, plan = false }
+   local known = { nodes = true, seed = true, clients = true, operations = true, workload = true, plan = false }
+   given = arguments.copy(given)
+   local own = machine.take(given)
+   local driver = own and machine.driver(own)
    local spec, result = campaign.spec(given, known), {}
    spec.plan = given.plan and plan.data(given.plan)
    for i, protocol in ipairs(given) do
       spec.protocol = protocol
-      local report, message, name = core.compare(spec)
+      local report, message, name = core.compare_machine(driver, spec)
       if not report then
          return nil, message, name
       end

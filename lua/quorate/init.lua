@@ -29,7 +29,7 @@ local quorate = {
    replay = replays.replay, shrink = replays.shrink,
    grade = grading.grade, twice = grading.twice, play = play,
    history = { parse = history.parse, load = history.load },
-   protocols = core.protocols, verbs = core.verbs, machines = core.machines,
+   protocols = core.protocols, verbs = core.verbs, machines = core.machines, refusals = core.refusals,
 }
 
 quorate.plan = setmetatable({

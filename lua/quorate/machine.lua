@@ -94,6 +94,15 @@ local function validate(given)
    return make, first.version == nil and name or name .. " " .. tostring(first.version), first.snapshot == Base.snapshot
 end
 
+--- Removes the field `machine` of the table and returns it, if it is a state machine of the user's own.
+function machine.take(given)
+   local own = given.machine
+   if type(own) == "function" or type(own) == "table" and own[1] == nil then -- a list has names to draw from
+      given.machine = nil
+      return own
+   end
+end
+
 local UNMADE <const> = setmetatable({}, {
    __index = function()
       error("the state machine could not be made", 0)

@@ -41,7 +41,7 @@ local function place_of(name, thing)
 end
 
 --- The entry about your own code in a run file.
-function owncode.code(class, names, functions, byzantine)
+function owncode.code(class, names, functions, byzantine, machine)
    local places, liars, entry_of = {}, {}, {}
    for i, name in ipairs(names) do
       places[i] = place_of(name, functions[name])
@@ -57,6 +57,7 @@ function owncode.code(class, names, functions, byzantine)
    return {
       language = "lua", protocol = class and place_of(class.name or "script", class), properties = places,
       byzantine = liars[1] and liars,
+      machine = machine and place_of(type(machine) == "table" and machine.name or "machine", machine),
    }
 end
 
@@ -82,18 +83,23 @@ local function find(place, beside)
       place.name, place.file)
    local found = dofile(path)
    thing = type(found) == "table" and (rawget(found, place.name) or found.name == place.name and found)
+      or place.name == "machine" and (type(found) == "function" or type(found) == "table" and found.apply) and found
    arguments.need(thing, "%s returns neither %s nor a table that has it under that name", path, place.name)
    return thing, same
 end
 
---- From a run's data: its protocol if it is your own, the properties that judge it, by name, and whether the protocol
---- is unchanged. What `given` has is taken from there.
+--- From a run's data: its protocol if it is your own, the properties that judge it, by name, whether the code is
+--- unchanged, and its state machine if that is your own. What `given` has is taken from there.
 function owncode.recall(run, given, beside)
    local code = run.code or {}
    arguments.need(type(code) == "table" and type(code.properties or {}) == "table", UNSOUND)
    arguments.need((code.language or "lua") == "lua",
       "the run needs code in %s: replay it from that language, or by `quorate replay`", code.language)
-   local class, same, properties = given.protocol, not given.protocol, given.properties
+   local class, same, properties = given.protocol, not (given.protocol or given.machine), given.properties
+   local machine = given.machine
+   if not machine and code.machine then
+      machine, same = find(code.machine, beside)
+   end
    if not class and code.protocol then
       class, same = find(code.protocol, beside)
    end
@@ -115,7 +121,7 @@ function owncode.recall(run, given, beside)
          properties[place.name] = find(place, beside)
       end
    end
-   return class, properties, same
+   return class, properties, same, machine
 end
 
 return owncode

@@ -3,6 +3,7 @@ local arguments = require "quorate.arguments"
 local carry = require "quorate.carry"
 local cluster = require "quorate.cluster"
 local core = require "quorate.core"
+local machine = require "quorate.machine"
 local node = require "quorate.node"
 
 -- A finished run, as properties see it: first with faults, then healed with a demand for progress, then drained.
@@ -85,10 +86,12 @@ function ownruns.seed(class, spec, seed, record, copied)
 end
 
 --- Runs of a protocol of your own (nil: of a built-in one), judged by `properties` too. graded: the spec of a campaign
---- that asks about other runs of its seeds.
-function ownruns.new(class, properties, graded)
+--- that asks about other runs of its seeds. own_machine: nil, or a state machine of your own.
+function ownruns.new(class, properties, graded, own_machine)
+   arguments.need(not (class and own_machine), "a protocol of your own has no state machine: leave out machine")
    return setmetatable({
-      driver = class and node.driver(class), names = ownruns.names(properties),
+      machine = own_machine, driver = class and node.driver(class) or own_machine and machine.driver(own_machine),
+      names = ownruns.names(properties),
       functions = properties or {}, graded = graded,
       pristine = graded and node.quietly(carry.apart, class), -- which copies the globals
    }, Runs)

@@ -16,8 +16,8 @@
 ---@field restore fun(file: string, backup: string): table?, string?, string? writes the data folders of a new cluster from a backup
 ---@field campaign fun(spec: table?, progress: function?): quorate.CampaignResult?, string?, string? runs many seeds with random faults
 ---@field run_file fun(spec: table, seed: integer): string?, string?, string? the run file of one seed of a campaign
----@field replay fun(run: any, bug: string?, record: integer?, named: { protocol: any?, properties: table? }?): quorate.Cluster|quorate.CaptureReplay?, string?, string? a run file (path, text or data) repeated to its end, or a capture
----@field shrink fun(run: any, progress: function?, named: { keep: string?, protocol: any?, properties: table? }?): string?, string?, string? a smaller run with the same violation
+---@field replay fun(run: any, bug: string?, record: integer?, named: { protocol: any?, machine: any?, properties: table? }?): quorate.Cluster|quorate.CaptureReplay?, string?, string? a run file (path, text or data) repeated to its end, or a capture
+---@field shrink fun(run: any, progress: function?, named: { keep: string?, protocol: any?, machine: any?, properties: table? }?): string?, string?, string? a smaller run with the same violation
 ---@field compare fun(spec: table): quorate.Comparison?, string?, string? protocols on the same load: `{ "raft", "paxos", nodes = 5, clients = 4, plan = p }`
 ---@field explore fun(spec: table, progress: function?): table?, string?, string? every order of events: `{ protocol = "paxos", proposals = { "a", "b" } }`
 ---@field sweep fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? measures combinations of options
@@ -34,6 +34,7 @@
 ---@field options fun(protocol: any?): table[] name, type, unit, default, choices, help and limits of each option
 ---@field verbs fun(): table[] the faults of plans, with their fields
 ---@field machines fun(): table[] the built-in state machines, with their operations
+---@field refusals fun(): table[] what does not work together: feature, with, reason
 ---@field bugs fun(protocol: any?): table[] published bugs that can be switched on, with the property that each violates
 ---@field fault_model fun(protocol: any?): table the faults that a protocol tolerates
 ---@field quorum fun(rule: string, nodes: integer, named: { reads_meet: boolean?, writes_meet: boolean? }?): quorate.Quorum rules: "majority", "two-thirds", "all", "weighted:3,1,1", "flexible:2,4", "grid:2x3"
@@ -236,6 +237,9 @@
 ---@field damage boolean
 ---@field save string
 ---@field properties table<string, function>
+---@field machine string|quorate.Machine
+---@field workload quorate.Workload|table
+---@field byzantine table
 ---@field options table
 
 ---@class quorate.SweepSpec
@@ -250,6 +254,7 @@
 ---@field workload quorate.Workload|table
 ---@field jobs integer
 ---@field save string
+---@field byzantine table
 
 ---@class quorate.Committed
 ---@field index integer

@@ -40,18 +40,19 @@ local function repeated(given, what, own)
       end
       text, beside = found, given:match "^(.*)/[^/]*$" or "."
    end
-   local called = own.protocol or own.properties or text:find('"code"', 1, true)
-   local data, class, properties = called and core.json_decode(text), nil, nil
+   local called = own.protocol or own.properties or own.machine or text:find('"code"', 1, true)
+   local data, class, properties, machine = called and core.json_decode(text), nil, nil, nil
    if type(data) == "table" then -- else the core says what is wrong with it
       local same
-      class, properties, same = owncode.recall(data, own, beside)
+      class, properties, same, machine = owncode.recall(data, own, beside)
       if not same then
          data.hash = "0"
          text = core.json_encode(data, true)
       end
    end
-   local runs = ownruns.new(class, properties)
-   local made, message, name = core.cluster_replay_script(runs.driver, text)
+   local runs = ownruns.new(class, properties, nil, machine)
+   local replayer = machine and core.cluster_replay_machine or core.cluster_replay_script
+   local made, message, name = replayer(runs.driver, text)
    if not made then
       return arguments.of_file(beside and given or "", nil, message, name)
    end
@@ -65,7 +66,8 @@ function replays.replay(given, bug, record, named)
    if is_capture(given) then
       return replay_capture(given, bug, record)
    end
-   local made, message, name = repeated(given, "replay", arguments.named(named, "replay", "properties", "protocol"))
+   named = arguments.named(named, "replay", "machine", "properties", "protocol")
+   local made, message, name = repeated(given, "replay", named)
    if not made then
       return nil, message, name
    end
@@ -74,7 +76,7 @@ end
 
 --- progress(tries, directives): how many runs were tried, and how many faults are left.
 function replays.shrink(given, progress, named)
-   named = arguments.named(named, "shrink", "keep", "properties", "protocol")
+   named = arguments.named(named, "shrink", "keep", "machine", "properties", "protocol")
    arguments.need(not is_capture(given),
       "a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
    local c <close>, runs, what = repeated(given, "shrink", named)

@@ -3,6 +3,7 @@ local arguments = require "quorate.arguments"
 local campaign = require "quorate.campaign"
 local cluster = require "quorate.cluster"
 local core = require "quorate.core"
+local machine = require "quorate.machine"
 local node = require "quorate.node"
 local plan = require "quorate.plan"
 local results = require "quorate.results"
@@ -42,11 +43,12 @@ function metatable.__tostring(result)
 end
 
 local known <const> = { seeds = true, first = true, time = true, jobs = true, save = true, workload = true, plan = true,
-   warmup = true, over = false, measure = false, protocol = false }
+   warmup = true, over = false, measure = false, protocol = false, byzantine = false }
 
 --- A value of an axis as the core reads it and tables show it.
 local function axis_text(axis, value)
    local is_data = type(value) == "table" and (axis:find "^workload%." or axis:find "^protocol%.")
+   arguments.need(axis ~= "byzantine", "byzantine is not an axis in Lua: make a sweep for each choice")
    arguments.need(axis ~= "protocol" or type(value) == "string", "the axis 'protocol' takes names, not a %s",
       type(value))
    return is_data and core.json_encode(value) or core.option(axis, value)
@@ -104,18 +106,28 @@ local sweep = {}
 
 function sweep.run(given, progress)
    arguments.is(given, "table", "sweep takes its arguments by name, { over = { delay = { \"1ms\", \"5ms\" } } }, not a")
+   given = arguments.copy(given)
+   local own_machine = machine.take(given)
    local spec, names, functions, own = spec_of(given), measures_of(given.measure or { "leaderless" })
-   spec.measure = names
-   local class = type(given.protocol) == "table" and given.protocol
+   local class = node.mixed(type(given.protocol) == "table" and given.protocol, given.byzantine)
+   local driver = own_machine and machine.driver(own_machine)
+   arguments.need(not (class and driver), "a protocol of your own has no state machine: leave out machine")
+   spec.measure, spec.options = names, spec.options or (driver or given.byzantine) and {} or nil
+   if driver then -- a saved sweep continues only with the same options
+      spec.options.machine = driver.name
+   elseif given.byzantine then
+      spec.options.byzantine = table.concat(arguments.names(given.byzantine), " ")
+   end
    local parameters = parameters_of(class, given.over)
    if next(parameters) then -- copy, to leave the user's table unchanged
       class = setmetatable(arguments.copy(class), getmetatable(class))
    end
-   local apart = class or #own > 0
+   local apart = class or driver or #own > 0
    local made, message, name
    if apart then
       spec.own = table.move(own, 1, #own, #names + 1, table.move(names, 1, #names, 1, {}))
-      made, message, name = core.sweep_new_script(class and node.driver(class) or nil, spec)
+      local new = driver and core.sweep_new_machine or core.sweep_new_script
+      made, message, name = new(driver or class and node.driver(class) or nil, spec)
    else
       made, message, name = core.sweep(spec)
    end

@@ -46,7 +46,8 @@ _OFFERED = {
     "_results.balances": "ShardBalance",
     "_results.ballots": "Ballot",
     "_results.catalogue": (
-        "bugs detector_kinds detector_options fault_model machines options protocols ring_options verbs "
+        "bugs detector_kinds detector_options fault_model machines options protocols refusals ring_options "
+        "verbs "
         "version"
     ),
     "_results.diagnosis": "Diagnosis Finding",
@@ -147,6 +148,7 @@ if TYPE_CHECKING:
         machines as machines,
         options as options,
         protocols as protocols,
+        refusals as refusals,
         ring_options as ring_options,
         verbs as verbs,
         version as version,

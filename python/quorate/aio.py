@@ -30,7 +30,7 @@ from typing import Any, cast
 
 from quorate._bench import benchmarks
 from quorate._bridge import boundary
-from quorate._bridge.convert import several, with_byzantine
+from quorate._bridge.convert import several, take_own_machine, with_byzantine
 from quorate._bridge.ffi import Handle, c_text, lib
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.event_loop import BRIEF_NS, close, in_thread, until_done
@@ -45,6 +45,7 @@ from quorate._runs.seed_run import PropertyFunction
 from quorate._runs.sweeps import SweepResult, sweep as run_sweep
 from quorate._runs.twice import Twice, twice as run_twice
 from quorate._soak.soak import Soak, plan_soak
+from quorate._user.machine import MachineFactory
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, QuorateError
 
@@ -103,10 +104,10 @@ async def campaign(
     fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}
     fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
     fields |= {"workload": workload, "options": options}
-    protocol = with_byzantine(protocol, byzantine)
+    protocol, machine = with_byzantine(protocol, byzantine), take_own_machine(options)
     name = protocol if isinstance(protocol, str) else "script"
     spec = campaigns.campaign_spec(name, seeds, fields)
-    whole = campaigns.Campaign(spec, campaigns.own_runs(protocol, properties))
+    whole = campaigns.Campaign(spec, campaigns.own_runs(protocol, properties, machine))
     try:
         return await (in_thread(lambda: whole.run(executor)) if executor else whole.aio.run())
     except BaseException:
@@ -121,13 +122,14 @@ async def replay(
     *,
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
+    machine: MachineFactory | None = None,
 ) -> Any:
     """Like :func:`quorate.replay`, for a run or a capture."""
     if captures.is_capture(run):
         captured = captures.capture_handle(cast("str | Path", run), bug, record)
         await until_done(captured, False, lambda: captured.more(lib.qrt_replay_run))
         return captures.capture_report(captured)
-    begun = replays.replay_begun(run, bug, record, protocol=protocol, properties=properties)
+    begun = replays.replay_begun(run, bug, record, protocol=protocol, properties=properties, machine=machine)
     begun[0].call(lib.qrt_slice, BRIEF_NS)
     cluster = await _run_steps(replays.replay_steps(*begun))
     begun[0].call(lib.qrt_slice, -1)
@@ -140,9 +142,11 @@ async def shrink(
     *,
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
+    machine: MachineFactory | None = None,
 ) -> Run:
     """Like :func:`quorate.shrink`, in short slices."""
-    steps = shrinking.shrink_steps(run, keep, BRIEF_NS, protocol=protocol, properties=properties)
+    own = {"protocol": protocol, "properties": properties, "machine": machine}
+    steps = shrinking.shrink_steps(run, keep, BRIEF_NS, **own)
     small: Run = await _run_steps(steps)
     return small
 

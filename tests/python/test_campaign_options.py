@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 import quorate as q
 
@@ -60,3 +62,25 @@ def test_options_that_contradict_each_other_are_still_refused():
         q.campaign("raft", 2, lease="2s", election_timeout="1s")
     with pytest.raises(q.RangeError, match="copies=4 needs 4 nodes"):
         q.campaign("versions", 2, copies=4, nodes=3)
+
+
+def test_many_runs_refuse_a_capture(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    for call in (q.campaign, q.sweep, lambda **options: q.compare(["raft"], **options)):
+        with pytest.raises(q.ArgumentError, match="a capture holds one run"):
+            call(capture="capture")
+    assert not list(tmp_path.iterdir())
+
+
+def test_given_read_modes_stay_beside_changes() -> None:
+    """Drawn modes were added to them, in an order that the run's file did not keep: it did not replay."""
+    modes = set()
+
+    def fails(run: q.SeedRun) -> bool:
+        return False
+
+    given = {"workload": {"read": "stale"}, "changes": True, "events": 500}
+    for found in q.campaign("raft", 2, properties=[fails], **given).violations:
+        modes |= set(found.run["workload"]["read"])
+        q.replay(found.run, properties=[]).close()
+    assert modes == {"stale"}

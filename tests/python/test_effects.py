@@ -277,6 +277,8 @@ WORKLOAD = {
     "rate": 100,
     "read": "stale",
     "transactions": "bank",
+    "commands": ["x"],
+    "queries": ["x"],
 }
 OPERATIONS = {"kv": "get", "register": "read", "counter": "read", "lock": "acquire", "values": "propose"}
 

@@ -23,6 +23,7 @@ NOT_REACHED = {
         "qrt_maglev_fill": "of offsets and skips, which follow from names: qrt_maglev_weighted",
         "qrt_maglev_names": "qrt_maglev_weighted, with equal weights",
         "qrt_explore": "qrt_explore_script, with a watcher",
+        "qrt_compare": "qrt_compare_machine, with no machine",
         "qrt_sweep_new": "qrt_sweep_new_script does the same",
         "qrt_sweep_parameter": "Python keeps the values themselves, which need not be text",
         "qrt_trace_page": "qrt_trace_page_beside, with no other run",

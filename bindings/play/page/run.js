@@ -92,7 +92,7 @@ class Standing {
 
 class Run {
   constructor(setup, touches) {
-    Object.assign(this, {setup, touches, nodes: +setup.options.nodes, number: 0, t: 0, seen: 0, bad: null});
+    Object.assign(this, {setup, touches, nodes: +setup.options.nodes + +(setup.options.witnesses || 0), number: 0, t: 0, seen: 0, bad: null});
     this.first = 0; /* the number of the first event still kept */
     this.events = [];
     this.moments = [{t: 0, s: 0, end: 0, tells: false, pace: 0.007}]; /* an instant: events up to number `end` */

@@ -10,8 +10,9 @@
 struct qrt_campaign {
     struct handle handle;
     struct campaign *campaign;
-    struct own_script *script; /* NULL: a built-in protocol */
-    bool apart;                /* the caller runs its seeds */
+    struct own_script *script;   /* NULL: a built-in protocol */
+    struct own_machine *machine; /* NULL: a built-in one */
+    bool apart;                  /* the caller runs its seeds */
 };
 
 static _Thread_local struct buffer text;
@@ -20,6 +21,7 @@ static void campaign_end(struct handle *h) {
     qrt_campaign *c = (qrt_campaign *)h;
     campaign_free(c->campaign);
     own_script_unref(c->script);
+    own_machine_unref(c->machine);
 }
 
 static qrt_campaign *wrap(struct campaign *c, struct own_script *script) {
@@ -45,12 +47,28 @@ QRT_API qrt_status qrt_campaign_new_script(qrt_campaign **out, const qrt_script 
     *out = NULL;
     struct own_script *s = script ? own_script_new(script, &e) : NULL;
     struct campaign *c = NULL;
-    if (s || !script) c = campaign_new_apart(bytes_text(spec_json), own_script_protocol(s), &e);
+    if (s || !script) c = campaign_new_apart(bytes_text(spec_json), own_script_protocol(s), NULL, &e);
     if (!c) {
         own_script_unref(s);
         return last_error_set(&e);
     }
     *out = wrap(c, s);
+    (*out)->apart = true;
+    return QRT_OK;
+}
+
+QRT_API qrt_status qrt_campaign_new_machine(qrt_campaign **out, const qrt_machine *machine, const char *spec_json) {
+    struct error e = {0};
+    if (!out || !machine || !spec_json) return last_error_null("out, machine and spec_json");
+    *out = NULL;
+    struct own_machine *m = own_machine_new(machine, NULL, &e);
+    struct campaign *c = m ? campaign_new_apart(bytes_text(spec_json), NULL, own_machine_class(m), &e) : NULL;
+    if (!c) {
+        own_machine_unref(m);
+        return last_error_set(&e);
+    }
+    *out = wrap(c, NULL);
+    (*out)->machine = m;
     (*out)->apart = true;
     return QRT_OK;
 }
@@ -71,6 +89,7 @@ QRT_API qrt_status qrt_campaign_next(qrt_campaign *c, qrt_cluster **out) {
     own_script_time(c->script, campaign_time(c->campaign));
     struct runner *r = campaign_next(c->campaign, &e);
     if (r) *out = abi_cluster_of_run(r, own_script_ref(c->script));
+    if (r) (*out)->machine = own_machine_ref(c->machine);
     if (e.status) c->handle.error = e;
     return handle_leave(&c->handle, e.status);
 }
@@ -165,32 +184,53 @@ QRT_API const char *qrt_topology(const char *topology_json) {
 }
 
 QRT_API const char *qrt_compare(const char *spec_json) {
+    return qrt_compare_machine(NULL, spec_json);
+}
+
+QRT_API const char *qrt_compare_machine(const qrt_machine *machine, const char *spec_json) {
     struct error e = {0};
     if (!spec_json) return last_error_null("spec_json"), NULL;
-    if (compare_protocol(bytes_text(spec_json), &text, &e)) return last_error_set(&e), NULL;
+    struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
+    qrt_status s = e.status ? e.status : compare_protocol(bytes_text(spec_json), own_machine_class(m), &text, &e);
+    own_machine_unref(m);
+    if (s) return last_error_set(&e), NULL;
     return buffer_text(&text);
 }
 
-QRT_API qrt_status qrt_cluster_replay(qrt_cluster **out, const char *run_json) {
-    return qrt_cluster_replay_script(out, NULL, run_json);
-}
-
-QRT_API qrt_status qrt_cluster_replay_script(qrt_cluster **out, const qrt_script *script, const char *run_json) {
+static qrt_status replay(qrt_cluster **out, const qrt_script *script, const qrt_machine *machine,
+                         const char *run_json) {
     struct error e = {0};
     struct run_spec spec;
     if (!out || !run_json) return last_error_null("out and run_json");
     *out = NULL;
     struct own_script *s = script ? own_script_new(script, &e) : NULL;
+    struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
     struct runner *r = NULL;
-    if ((s || !script) && !spec_parse(&spec, bytes_text(run_json), &e))
+    if (!e.status && !spec_parse(&spec, bytes_text(run_json), &e)) {
+        spec.machine = own_machine_class(m);
         r = runner_new_with(&spec, own_script_protocol(s), true, NULL, &e);
+    }
     if (!r) {
         own_script_unref(s);
+        own_machine_unref(m);
         return last_error_set(&e);
     }
     r->explains = true;
     *out = abi_cluster_of_run(r, s);
+    (*out)->machine = m;
     return QRT_OK;
+}
+
+QRT_API qrt_status qrt_cluster_replay(qrt_cluster **out, const char *run_json) {
+    return replay(out, NULL, NULL, run_json);
+}
+
+QRT_API qrt_status qrt_cluster_replay_script(qrt_cluster **out, const qrt_script *script, const char *run_json) {
+    return replay(out, script, NULL, run_json);
+}
+
+QRT_API qrt_status qrt_cluster_replay_machine(qrt_cluster **out, const qrt_machine *machine, const char *run_json) {
+    return replay(out, NULL, machine, run_json);
 }
 
 QRT_API qrt_status qrt_cluster_judge(qrt_cluster *c, const char *property, const char *why) {
@@ -254,6 +294,7 @@ QRT_API qrt_status qrt_cluster_shrink_next(qrt_cluster *c, qrt_cluster **out) {
     qrt_status s = shrink_begin(c, NULL);
     struct runner *r = s ? NULL : shrinker_next(c->shrinker);
     if (r) *out = abi_cluster_of_run(r, own_script_ref(c->script));
+    if (r) (*out)->machine = own_machine_ref(c->machine);
     return handle_leave(&c->handle, s);
 }
 

@@ -160,9 +160,7 @@ QRT_API int64_t qrt_cluster_step(qrt_cluster *c, int64_t count) {
     if (count < 0)
         LEAVE(c, error_set(&c->handle.error, QRT_ERANGE, "a number of events must not be negative: %lld",
                            (long long)count));
-    if (!k->class->step)
-        LEAVE(c, error_set(&c->handle.error, QRT_EUNSUPPORTED,
-                           "a live cluster runs by itself; step needs runtime=\"sim\""));
+    if (cluster_refuses(k, FEATURE_STEP, &c->handle.error)) LEAVE(c, c->handle.error.status);
     cluster_check_reset(k);
     int64_t done = (int64_t)k->class->step(k->runtime, (uint64_t)count);
     handle_leave(&c->handle, QRT_OK);

@@ -7,6 +7,7 @@
 #include "base/unicode.h"
 #include "client/workload.h"
 #include "cluster/json/values.h"
+#include "cluster/refusals.h"
 #include "fault/plan.h"
 #include "fault/verbs.h"
 #include "machine/command.h"
@@ -106,6 +107,10 @@ QRT_API const char *qrt_machines(void) {
         json_array_append_new(list, json_pack("{s:s, s:s, s:o}", "name", machine_at(i)->name, "summary",
                                               machine_at(i)->summary, "operations", mix_value(machine_at(i)->name)));
     return dump_value(list, &text, 15);
+}
+
+QRT_API const char *qrt_refusals(void) {
+    return dump_value(refusals_value(), &text, 15);
 }
 
 QRT_API const char *qrt_verbs(void) {

@@ -6,33 +6,47 @@
 struct qrt_sweep {
     struct handle handle;
     struct sweep *sweep;
-    struct own_script *script; /* NULL: a built-in protocol */
+    struct own_script *script;   /* NULL: a built-in protocol */
+    struct own_machine *machine; /* NULL: a built-in one */
 };
 
 static void sweep_end(struct handle *h) {
     qrt_sweep *s = (qrt_sweep *)h;
     sweep_free(s->sweep);
     own_script_unref(s->script);
+    own_machine_unref(s->machine);
 }
 
-QRT_API qrt_status qrt_sweep_new(qrt_sweep **out, const char *spec_json) {
-    return qrt_sweep_new_script(out, NULL, spec_json);
-}
-
-QRT_API qrt_status qrt_sweep_new_script(qrt_sweep **out, const qrt_script *script, const char *spec_json) {
+static qrt_status make(qrt_sweep **out, const qrt_script *script, const qrt_machine *machine, const char *spec_json) {
     struct error e = {0};
     if (!out || !spec_json) return last_error_null("out and spec_json");
     *out = NULL;
     struct own_script *own = script ? own_script_new(script, &e) : NULL;
-    struct sweep *s = own || !script ? sweep_new(bytes_text(spec_json), own_script_protocol(own), &e) : NULL;
+    struct own_machine *m = machine ? own_machine_new(machine, NULL, &e) : NULL;
+    struct sweep *s =
+        e.status ? NULL : sweep_new(bytes_text(spec_json), own_script_protocol(own), own_machine_class(m), &e);
     if (!s) {
         own_script_unref(own);
+        own_machine_unref(m);
         return last_error_set(&e);
     }
     *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_end);
     (*out)->sweep = s;
     (*out)->script = own;
+    (*out)->machine = m;
     return QRT_OK;
+}
+
+QRT_API qrt_status qrt_sweep_new(qrt_sweep **out, const char *spec_json) {
+    return make(out, NULL, NULL, spec_json);
+}
+
+QRT_API qrt_status qrt_sweep_new_script(qrt_sweep **out, const qrt_script *script, const char *spec_json) {
+    return make(out, script, NULL, spec_json);
+}
+
+QRT_API qrt_status qrt_sweep_new_machine(qrt_sweep **out, const qrt_machine *machine, const char *spec_json) {
+    return make(out, NULL, machine, spec_json);
 }
 
 QRT_API qrt_status qrt_sweep_next(qrt_sweep *s, qrt_cluster **out) {
@@ -44,7 +58,7 @@ QRT_API qrt_status qrt_sweep_next(qrt_sweep *s, qrt_cluster **out) {
     struct cluster *c = sweep_next(s->sweep, &row, &e);
     if (e.status) s->handle.error = e;
     if (c) {
-        *out = abi_cluster_wrap(c, NULL);
+        *out = abi_cluster_wrap(c, own_machine_ref(s->machine));
         (*out)->script = own_script_ref(s->script);
         (*out)->row = row;
     }

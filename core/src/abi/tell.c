@@ -65,11 +65,7 @@ QRT_API const char *qrt_cluster_tell(qrt_cluster *c, uint64_t first) {
 QRT_API const char *qrt_cluster_under_way(qrt_cluster *c) {
     ENTER_OR_NULL(c);
     struct cluster *k = c->cluster;
-    if (!k->class->under_way) {
-        error_set(&c->handle.error, QRT_EUNSUPPORTED,
-                  "the messages of a live cluster cannot be listed; use runtime=\"sim\"");
-        return handle_text(&c->handle, NULL);
-    }
+    if (cluster_refuses(k, FEATURE_UNDER_WAY, &c->handle.error)) return handle_text(&c->handle, NULL);
     struct view_under_way u = {cluster_trace(k), mem_zero(1, sizeof *u.rerun), &k->text};
     buffer_clear(u.out);
     buffer_printf(u.out, "[");

@@ -6,6 +6,7 @@
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/unicode.h"
 
@@ -48,4 +49,10 @@ char *text_of_json(const struct json_t *value, size_t flags) {
     char *text = json_dumps(value, flags);
     text_leave(before);
     return text;
+}
+
+bool text_skip(const char **at, const char *word) {
+    bool there = !strncmp(*at, word, strlen(word));
+    if (there) *at += strlen(word);
+    return there;
 }

@@ -32,3 +32,5 @@ static inline bool text_is_letter(char c) {
 static inline char text_lower(char c) {
     return c >= 'A' && c <= 'Z' ? (char)(c - 'A' + 'a') : c;
 }
+/* If the text at *at begins with the word, skips the word and returns true. */
+bool text_skip(const char **at, const char *word);

@@ -104,7 +104,7 @@ static qrt_status parse_workload(struct campaign *c, const json_t *given, struct
     struct workload w;
     if (!given || json_is_null(given)) return QRT_OK;
     c->request.workload = c->workload = text_of_json(given, JSON_ENCODE_ANY);
-    const char *machine = json_string_value(json_object_get(c->options, "machine"));
+    const char *machine = c->request.machine ? WORKLOAD_OWN : json_string_value(json_object_get(c->options, "machine"));
     workload_standard_for(&w, machine ? machine : "kv",
                           c->request.protocol ? protocol_operations(c->request.protocol) : 0);
     if (workload_parse(&w, bytes_text(c->workload), e)) return e->status;
@@ -135,8 +135,21 @@ static qrt_status parse_fields(struct campaign *c, const struct fields *f) {
     if (!s) s = parse_workload(c, json_object_get(f->root, "workload"), f->e);
     if (!s) s = parse_save(c, json_object_get(f->root, "save"), f->e);
     return s ? s
-             : field_plan(f, (uint16_t)((c->request.nodes ? c->request.nodes : 7) + fields_spares(f->root)), &c->plan,
-                          &c->request.plan);
+             : field_plan(f, (uint16_t)((c->request.nodes ? c->request.nodes : 7) + fields_other_nodes(f->root)),
+                          &c->plan, &c->request.plan);
+}
+
+static struct cluster *configure(void *context, uint64_t number) {
+    struct campaign *c = context;
+    struct run_spec spec;
+    struct error e;
+    qrt_option settings[RUN_SETTINGS_MAX];
+    struct cluster_extras extras = {.protocol = c->request.protocol};
+    spec_draw(&spec, &c->request, c->first + number);
+    struct cluster *out =
+        cluster_configured(spec.protocol, settings, spec_settings(&spec, settings), spec.machine, &extras, &e);
+    spec_free(&spec);
+    return out;
 }
 
 /* Sets up the first seed to check all names once. So a mistyped bug is an error, not a verdict. */
@@ -150,25 +163,16 @@ static qrt_status try_first(struct campaign *c, const struct protocol *own, stru
         return error_set(e, QRT_ERANGE,
                          "%s does not tolerate a lost disk (%s): damage=true works only with outside=true",
                          c->request.protocol->name, c->request.protocol->model->assumes);
+    struct cluster *first = configure(c, 0);
+    qrt_status s = first ? cluster_refuses(first, FEATURE_MANY_RUNS, e) : QRT_OK;
+    cluster_free(first);
+    if (s) return s;
     spec_draw(&spec, &c->request, c->first);
     struct runner *r = runner_new(&spec, false, e);
     if (!r) return e->status;
-    qrt_status s = c->request.plan ? cluster_takes(r->cluster, c->request.plan, e) : QRT_OK;
+    s = c->request.plan ? cluster_takes(r->cluster, c->request.plan, e) : QRT_OK;
     runner_free(r);
     return s;
-}
-
-static struct cluster *configure(void *context, uint64_t number) {
-    struct campaign *c = context;
-    struct run_spec spec;
-    struct error e;
-    qrt_option settings[RUN_SETTINGS_MAX];
-    struct cluster_extras extras = {.protocol = c->request.protocol};
-    spec_draw(&spec, &c->request, c->first + number);
-    struct cluster *out =
-        cluster_configured(spec.protocol, settings, spec_settings(&spec, settings), NULL, &extras, &e);
-    spec_free(&spec);
-    return out;
 }
 
 /* Refuses fixed options that a campaign cannot use, and warns of those without an effect. */
@@ -198,7 +202,8 @@ static void warn_of_fields(const struct draw_request *r) {
         warning_set("'changes' has no effect: %s cannot change its members, and has no read modes", r->protocol->name);
 }
 
-static struct campaign *campaign_parse(struct bytes text, const struct protocol *own, struct error *e) {
+static struct campaign *campaign_parse(struct bytes text, const struct protocol *own,
+                                       const struct machine_class *machine, struct error *e) {
     static const char *const known[] = {"protocol", "seeds",   "first",    "nodes",   "bug",    "plan",
                                         "jobs",     "outside", "damage",   "changes", "events", "save",
                                         "options",  "code",    "workload", "grade"};
@@ -206,6 +211,7 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
     struct campaign *c = mem_zero(1, sizeof *c);
     thread_pool_init(&c->pool, 0, work, c);
     c->request.protocol = own;
+    c->request.machine = machine;
     qrt_status s = fields_read(&f, text, known, sizeof known / sizeof *known);
     if (!s) s = parse_fields(c, &f);
     json_t *grade = json_object_get(f.root, "grade");
@@ -220,8 +226,9 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
     return NULL;
 }
 
-static struct campaign *make(struct bytes text, const struct protocol *own, struct error *e) {
-    struct campaign *c = campaign_parse(text, own, e);
+static struct campaign *make(struct bytes text, const struct protocol *own, const struct machine_class *machine,
+                             struct error *e) {
+    struct campaign *c = campaign_parse(text, own, machine, e);
     if (!c) return NULL;
     c->own = own;
     c->row_count = c->seeds;
@@ -236,11 +243,12 @@ static struct campaign *make(struct bytes text, const struct protocol *own, stru
 }
 
 struct campaign *campaign_new(struct bytes text, struct error *e) {
-    return make(text, NULL, e);
+    return make(text, NULL, NULL, e);
 }
 
-struct campaign *campaign_new_apart(struct bytes text, const struct protocol *own, struct error *e) {
-    struct campaign *c = make(text, own, e);
+struct campaign *campaign_new_apart(struct bytes text, const struct protocol *own, const struct machine_class *machine,
+                                    struct error *e) {
+    struct campaign *c = make(text, own, machine, e);
     if (c) c->apart = true;
     return c;
 }
@@ -662,7 +670,7 @@ static bool add_totals(const struct campaign *c, json_t *root) {
 /* The properties that the checkers leave out, by the configuration of the first seed. */
 static json_t *left_out_of(struct campaign *c) {
     struct cluster *first = configure(c, 0);
-    json_t *left_out = left_out_value(first ? first->checkers : NULL);
+    json_t *left_out = left_out_value(first);
     cluster_free(first);
     return left_out;
 }
@@ -704,7 +712,7 @@ const qrt_campaign_row *campaign_rows(const struct campaign *c, size_t *count) {
 
 qrt_status campaign_draw(struct bytes text, const struct protocol *own, uint64_t seed, struct run_spec *spec,
                          struct error *e) {
-    struct campaign *c = campaign_parse(text, own, e);
+    struct campaign *c = campaign_parse(text, own, NULL, e);
     if (!c) return e->status;
     spec_draw(spec, &c->request, seed);
     campaign_free(c);

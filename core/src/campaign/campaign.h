@@ -11,8 +11,9 @@ struct campaign;
 struct campaign *campaign_new(struct bytes spec_json, struct error *e);
 /* A campaign whose seeds the caller runs, one after the other, with campaign_next and campaign_enter. This is for
  * callbacks that may run on the caller's thread only. own: a script's protocol, which must outlive the campaign; NULL:
- * the protocol that the spec names. */
-struct campaign *campaign_new_apart(struct bytes spec_json, const struct protocol *own, struct error *e);
+ * the protocol that the spec names. machine: the user's own, likewise. */
+struct campaign *campaign_new_apart(struct bytes spec_json, const struct protocol *own,
+                                    const struct machine_class *machine, struct error *e);
 /* The next run, not yet begun; the caller frees it. NULL: all seeds have run, or the run cannot be set up (see `e`). */
 struct runner *campaign_next(struct campaign *c, struct error *e);
 /* Records that run, after it is done and judged. */

@@ -15,7 +15,7 @@ static void run_for(struct cluster *c, int64_t ns) {
 
 static bool is_member(const struct cluster *c, const struct cluster_seen *s, uint16_t leader, uint16_t node) {
     const struct protocol_status *led = &s->node[leader].status;
-    if (!s->node[node].up || s->node[node].elsewhere || node > s->nodes - s->overseers) return false;
+    if (!s->node[node].up || s->node[node].elsewhere || node > s->nodes - s->overseers - s->witnesses) return false;
     if (led->voters) return (led->voting | led->learning) >> (node - 1) & 1;
     return !c->config.founders || node <= c->config.founders;
 }
@@ -72,7 +72,8 @@ static int64_t slow_rate(struct cluster *c, const struct run_spec *spec) {
         uint64_t now = cluster_view(c, i).counts.bytes_sent;
         if (now > before[i] + most) most = now - before[i];
     }
-    uint64_t in_unit = 2 * most / MEASURED_UNITS / (spec->nodes - 1u), least = MESSAGES_LEAST * CATCH_UP_MESSAGE_BYTES;
+    uint64_t in_unit = 2 * most / MEASURED_UNITS / (spec->nodes - spec->witnesses - 1u),
+             least = MESSAGES_LEAST * CATCH_UP_MESSAGE_BYTES;
     return 1 + (int64_t)(in_unit > least ? in_unit : least) * 1000000000 / spec->election_timeout;
 }
 
@@ -100,7 +101,7 @@ bool catch_up_slowly(struct cluster *c, const struct run_spec *spec, char *why, 
     if (spec->nodes < 3 || spec->nodes > FAULT_NODES_MAX) return true;
     if (!catch_up_all(c, spec, why, size)) return false;
     int64_t rate = slow_rate(c, spec);
-    uint16_t late = (uint16_t)(c->class->leader(c->runtime) % spec->nodes + 1);
+    uint16_t late = (uint16_t)(c->class->leader(c->runtime) % (spec->nodes - spec->witnesses) + 1);
     direct(c, (struct directive){.verb = FAULT_CRASH, .target = FAULT_NODE, .node = late});
     run_for(c, DOWN_UNITS * spec->election_timeout);
     direct(c, (struct directive){.verb = FAULT_BANDWIDTH, .to = late, .rate = rate});

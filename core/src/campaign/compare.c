@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "campaign/fields.h"
 #include "campaign/unused_options.h"
+#include "client/own_commands.h"
 #include "client/roles/txn_workload.h"
 #include "cluster/json/availability.h"
 #include "cluster/json/values.h"
@@ -34,12 +35,15 @@ struct tally {
 
 struct wanted {
     const char *protocol;
+    const struct machine_class *machine; /* the user's own, or NULL */
+    const json_t *workload;              /* fields that replace those of the load; NULL: none */
     json_int_t nodes, seed, clients, operations;
     struct plan plan;
     qrt_option settings[OPTIONS_MAX + 8];
     size_t setting_count;
     char texts[4][24];
-    struct tally tally; /* the trace sink of the latest cluster of make() */
+    struct workload load; /* of the run */
+    struct tally tally;   /* the trace sink of the latest cluster of make() */
 };
 
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
@@ -105,14 +109,15 @@ static qrt_status read_plan(struct wanted *w, const json_t *root, struct error *
     const json_t *plan = json_object_get(root, "plan");
     if (!plan) return QRT_OK;
     char *text = text_of_json(plan, JSON_ENCODE_ANY);
-    qrt_status s = plan_parse(&w->plan, bytes_text(text), (uint16_t)(w->nodes + fields_spares(root)), e);
+    qrt_status s = plan_parse(&w->plan, bytes_text(text), (uint16_t)(w->nodes + fields_other_nodes(root)), e);
     free(text);
     return s;
 }
 
 static qrt_status read_wanted(struct wanted *w, json_t *root, struct error *e) {
     qrt_status s;
-    *w = (struct wanted){.nodes = 5, .seed = 1, .clients = 4, .operations = 400};
+    *w = (struct wanted){.machine = w->machine, .nodes = 5, .seed = 1, .clients = 4, .operations = 400};
+    w->workload = json_object_get(root, "workload");
     w->protocol = json_string_value(json_object_get(root, "protocol"));
     if (!w->protocol) return error_set(e, QRT_EINVAL, "a comparison needs the name of a protocol");
     if ((s = read_number(root, "nodes", 1, FAULT_NODES_MAX, &w->nodes, e))) return s;
@@ -130,8 +135,8 @@ static struct cluster *make(struct wanted *w, struct error *e) {
     w->settings[n++] = (qrt_option){"nodes", w->texts[0]};
     w->settings[n++] = (qrt_option){"seed", w->texts[1]};
     w->settings[n++] = (qrt_option){"record", "none"};
-    struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, &w->tally};
-    struct cluster *c = cluster_new_with(w->protocol, w->settings, n, NULL, &extras, e);
+    struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, &w->tally, .one_of_many = true};
+    struct cluster *c = cluster_new_with(w->protocol, w->settings, n, w->machine, &extras, e);
     if (!c || !cluster_takes(c, &w->plan, e)) return c;
     cluster_free(c);
     return NULL;
@@ -192,27 +197,40 @@ static void add_traffic(json_t *root, struct cluster *c, const struct tally *t) 
     json_object_set_new(root, "syncs", json_integer((json_int_t)forced));
 }
 
+static qrt_status load_of(const struct wanted *w, const struct cluster *c, struct workload *load, struct error *e) {
+    const struct protocol *p = c->config.protocol;
+    workload_standard(load, w->machine     ? WORKLOAD_OWN
+                            : p->values    ? "values"
+                            : p->versioned ? "kv"
+                                           : c->config.machine->name);
+    load->clients = (uint32_t)w->clients;
+    load->operations = (uint64_t)w->operations;
+    load->think_ns = json_object_get(w->workload, "rate") ? 0 : 5 * UNIT;
+    if (c->config.options.cache_lease) load->reads[load->read_count++] = (struct weighted){CLIENT_CACHED, 1};
+    if (!w->workload) return QRT_OK;
+    char *text = text_of_json(w->workload, JSON_ENCODE_ANY);
+    qrt_status s = workload_parse(load, bytes_text(text), e);
+    free(text);
+    return s;
+}
+
 static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
-    struct workload load;
+    char text[ERROR_TEXT_MAX];
     struct condition idle = {CONDITION_IDLE, 0, 0};
     struct cluster *c = make(w, e);
     if (!c) return e->status;
-    workload_standard(&load, c->config.protocol->values ? "values" : "kv");
-    load.clients = (uint32_t)w->clients;
-    load.operations = (uint64_t)w->operations;
-    load.think_ns = 5 * UNIT;
-    if (c->config.options.cache_lease) load.reads[load.read_count++] = (struct weighted){CLIENT_CACHED, 1};
-    qrt_status s = cluster_load(c, &load, e);
+    qrt_status s = load_of(w, c, &w->load, e);
+    if (!s) s = cluster_load(c, &w->load, e);
     if (!s) {
         c->class->run(c->runtime, RUN_MOST, &idle, 0);
         cluster_check(c, 20, 0, 0, e);
         add_history(root, c);
         add_traffic(root, c, &w->tally);
         add_ratios(root, &w->tally);
-        char text[ERROR_TEXT_MAX];
         json_object_set_new(root, "availability", availability_value(c, text, sizeof text));
         json_object_set_new(root, "verdict", json_string(verdict_name(c->verdict)));
         json_object_set_new(root, "hash", hash_value(trace_hash(cluster_trace(c))));
+        if (cluster_machine_raised(c, text, sizeof text)) s = error_set(e, QRT_ESCRIPT, "%s", text);
     }
     cluster_free(c);
     return s;
@@ -239,16 +257,22 @@ static qrt_status probe_shards(struct cluster *c, uint16_t client, uint16_t shar
 
 /* Proposes at the leader, or at any node of a leaderless protocol. With shards, a client writes instead. Returns the
  * latency; -1: the proposal failed. */
-static int64_t probe_once(struct cluster *c, uint64_t number, uint16_t client, uint16_t shards) {
+static int64_t probe_once(struct cluster *c, const struct workload *load, uint64_t number, uint16_t client,
+                          uint16_t shards) {
     qrt_result result;
     struct error e;
     uint64_t ticket;
-    char value[32];
-    snprintf(value, sizeof value, "probe %llu", (unsigned long long)number);
-    if (shards ? probe_shards(c, client, shards, &ticket) : cluster_propose(c, 0, bytes_text(value), &ticket, &e))
-        return -1;
+    struct buffer value = {0};
+    if (workload_is_own(load))
+        own_command_probe(load, number, &value);
+    else
+        buffer_printf(&value, "probe %llu", (unsigned long long)number);
+    qrt_status s = shards ? probe_shards(c, client, shards, &ticket)
+                          : cluster_propose(c, 0, bytes_of(value.data, value.size), &ticket, &e);
+    buffer_free(&value);
+    if (s) return -1;
     int64_t now = cluster_now(c);
-    qrt_status s = cluster_await(c, ticket, now + PROBE_PAUSE, 0, &result, &e);
+    s = cluster_await(c, ticket, now + PROBE_PAUSE, 0, &result, &e);
     return s == QRT_OK && result.status == QRT_OK ? result.latency_ns : -1;
 }
 
@@ -270,7 +294,8 @@ static json_t *each(uint64_t with, uint64_t without) {
 }
 
 /* The cost of one proposal. The traffic of an equally long time without proposals is subtracted. */
-static json_t *probe(struct cluster *c, struct tally *t, uint16_t shards) {
+static json_t *probe(struct cluster *c, struct wanted *w, uint16_t shards) {
+    struct tally *t = &w->tally;
     struct error e;
     uint16_t client = 0;
     int64_t took[PROBES];
@@ -279,12 +304,13 @@ static json_t *probe(struct cluster *c, struct tally *t, uint16_t shards) {
         cluster_run(c, SECOND, NULL, 0, &e);
     else
         cluster_run(c, 10 * SECOND, "leader", 0, &e);
-    if (shards && !cluster_client(c, &client, &e)) probe_once(c, 0, client, shards); /* it opens its sessions */
+    if (shards && !cluster_client(c, &client, &e))
+        probe_once(c, &w->load, 0, client, shards); /* it opens its sessions */
     int64_t begin = cluster_now(c) / PROBE_PAUSE * PROBE_PAUSE + 10 * PROBE_PAUSE;
     c->class->run(c->runtime, begin, &(struct condition){0}, 0);
     struct counted start = counted_now(t);
     for (uint64_t i = 0; i < PROBES; i++) {
-        int64_t ns = probe_once(c, i, client, shards);
+        int64_t ns = probe_once(c, &w->load, i, client, shards);
         if (ns >= 0) took[answered++] = ns;
         c->class->run(c->runtime, begin + (int64_t)(i + 1) * PROBE_PAUSE, &(struct condition){0}, 0);
     }
@@ -306,23 +332,27 @@ static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e)
     struct wanted plain = *w;
     plain.plan = (struct plan){0};
     for (size_t i = 0; i < plain.setting_count; i++)
-        if (!strcmp(plain.settings[i].name, "network")) plain.settings[i].value = "";
+        if (!strcmp(plain.settings[i].name, "network"))
+            plain.settings[i].value = "";
+        else if (!strcmp(plain.settings[i].name, "spread"))
+            plain.settings[i].value = "none";
     for (size_t i = 0; i < sizeof calm / sizeof *calm; i++) {
         if (plain.setting_count == OPTIONS_MAX) return error_set(e, QRT_ERANGE, "there are too many options");
         plain.settings[plain.setting_count++] = calm[i];
     }
     struct cluster *c = make(&plain, e);
     if (!c) return e->status;
-    json_object_set_new(root, "proposal", probe(c, &plain.tally, c->config.shards.count ? 1 : 0));
+    json_object_set_new(root, "proposal", probe(c, &plain, c->config.shards.count ? 1 : 0));
     if (c->config.shards.count > 1 && !strcmp(c->config.machine->name, "kv"))
-        json_object_set_new(root, "transaction", probe(c, &plain.tally, 2));
+        json_object_set_new(root, "transaction", probe(c, &plain, 2));
     cluster_free(c);
     return QRT_OK;
 }
 
-qrt_status compare_protocol(struct bytes spec_json, struct buffer *report, struct error *e) {
+qrt_status compare_protocol(struct bytes spec_json, const struct machine_class *machine, struct buffer *report,
+                            struct error *e) {
     json_error_t je;
-    struct wanted w = {0};
+    struct wanted w = {.machine = machine};
     json_t *root = text_to_json(spec_json.data, spec_json.size, JSON_REJECT_DUPLICATES, &je);
     json_t *out = json_object();
     if (!root)

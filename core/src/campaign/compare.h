@@ -7,5 +7,7 @@
 #include "base/status.h"
 
 /* JSON in: {"protocol", "nodes": 5, "seed": 1, "clients": 4, "operations": 400, "plan": {..}, "options": {name:
- * value}}. Only protocol is required. JSON out: see qrt_compare in quorate.h. */
-qrt_status compare_protocol(struct bytes spec_json, struct buffer *report, struct error *e);
+ * value}, "workload": {..}}. machine: the user's own, or NULL. Only protocol is required. JSON out: see qrt_compare in quorate.h. */
+struct machine_class;
+qrt_status compare_protocol(struct bytes spec_json, const struct machine_class *machine, struct buffer *report,
+                            struct error *e);

@@ -152,6 +152,7 @@ static bool spec_is(const struct run_spec *spec, const char *name, const char *v
 static void fit_machine(struct run_spec *spec, const struct protocol *p) {
     struct workload *w = &spec->workload, standard;
     const char *machine = spec_get(spec, "machine");
+    if (spec->machine) workload_own(w);
     if (!machine || spec_is(spec, "machine", "kv") || !machine_find(machine) || strcmp(w->machine, "kv") ||
         p->versioned)
         return;
@@ -517,16 +518,16 @@ static void keep_learners(struct plan *p) {
 }
 
 /* Draws several read modes, or only one: a client that gets no quick answer finds another leader, and so never tests
- * the old leader. */
+ * the old leader. Modes that were given stay. */
 static void draw_reads(struct workload *w, struct random *r, bool leases, bool anywhere) {
     static const uint8_t kinds[] = {CLIENT_READ, CLIENT_STALE, CLIENT_LEASED, CLIENT_FOLLOWER};
     const bool has[] = {true, true, leases, anywhere};
+    bool given = w->read_count;
     uint64_t place = random_below(r, 10);
     uint8_t only = leases && place < 6 ? CLIENT_LEASED : anywhere && place < 8 ? CLIENT_FOLLOWER : 0;
     for (size_t i = 0; i < sizeof kinds; i++) {
         double weight = 0.1 + random_unit(r);
-        bool room = w->read_count < WORKLOAD_READS_MAX;
-        if (room && has[i] && (!only || kinds[i] == only))
+        if (!given && has[i] && (!only || kinds[i] == only))
             w->reads[w->read_count++] = (struct weighted){kinds[i], weight};
     }
     for (uint32_t i = 0; i < w->mix_count; i++)
@@ -767,7 +768,8 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     *spec = (struct run_spec){.seed = source,
                               .events_min = request->events_min,
                               .patience = RUN_PATIENCE,
-                              .election_timeout = RUN_TIME_SCALE_NS};
+                              .election_timeout = RUN_TIME_SCALE_NS,
+                              .machine = request->machine};
     struct random r = random_stream(source, 0, RANDOM_CONFIG);
     const char *name;
     if (request->code) snprintf(spec->code, sizeof spec->code, "%s", request->code);
@@ -778,9 +780,11 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     struct node_list byzantine = protocol_byzantine(request->protocol);
     if (drawn < node_list_last(byzantine)) drawn = node_list_last(byzantine);
     if (drawn == byzantine.count) drawn++;
-    spec->nodes = request->nodes ? request->nodes : drawn;
+    const char *witnesses = option_wanted(request, "witnesses", seed);
+    spec->witnesses = (uint8_t)(witnesses ? atol(witnesses) : 0);
+    spec->nodes = request->nodes ? (uint16_t)(request->nodes + spec->witnesses) : drawn;
     int64_t least_unit = fit_network(spec, request, seed);
-    spec_set(spec, "nodes", "%u", spec->nodes);
+    spec_set(spec, "nodes", "%d", spec->nodes - spec->witnesses);
     spec_set(spec, "seed", "%llu", (unsigned long long)seed);
     draw_protocol(spec, request->protocol, &r, temper);
     if (spec_get(spec, "election_timeout")) spec->patience = RUN_PATIENCE_ELECTING;
@@ -788,8 +792,8 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     draw_detector(spec);
     if (shard_bug_find(request->bug)) spec_set(spec, "shards", "%u", (spec->nodes + 8u) / 3u);
     if (protocol_votes(request->protocol) && !option_wanted(request, "spares", seed) && !spec_get(spec, "shards") &&
-        !option_wanted(request, "shards", seed))
-        draw_quorum(spec); /* not with spares or shards */
+        !option_wanted(request, "shards", seed) && !spec->witnesses)
+        draw_quorum(spec); /* not with spares, shards or witnesses */
     const char *delay = option_wanted(request, "delay", seed);
     draw_network(spec, &r, temper, request->protocol->model->synchrony, delay && strstr(delay, ".."));
     if (*request->bug) spec_set(spec, "bug", "%s", request->bug);
@@ -835,7 +839,7 @@ static bool is_accepted(const struct run_spec *spec, const struct protocol *p) {
     qrt_option settings[RUN_SETTINGS_MAX + 1];
     size_t count = spec_settings(spec, settings);
     settings[count++] = (qrt_option){"check", "false"};
-    struct cluster *c = cluster_configured(spec->protocol, settings, count, NULL,
+    struct cluster *c = cluster_configured(spec->protocol, settings, count, spec->machine,
                                            &(struct cluster_extras){.protocol = p}, &(struct error){0});
     cluster_free(c);
     return c != NULL;

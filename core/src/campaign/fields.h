@@ -22,5 +22,5 @@ qrt_status field_number(const struct fields *f, const char *name, uint64_t stand
 qrt_status field_text(const struct fields *f, const char *name, char *out, size_t size);
 /* *given is NULL if the object has no plan. */
 qrt_status field_plan(const struct fields *f, uint16_t nodes, struct plan *plan, const struct plan **given);
-/* The largest value of the option `spares`. A plan may name these nodes too. */
-uint16_t fields_spares(const json_t *root);
+/* The most nodes beside `nodes`: spares and witnesses. A plan may name them too. */
+uint16_t fields_other_nodes(const json_t *root);

@@ -7,6 +7,7 @@
 #include "check/atomic.h"
 #include "check/linear/committed.h"
 #include "check/versioned.h"
+#include "client/own_commands.h"
 #include "cluster/json/evidence.h"
 #include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
@@ -55,7 +56,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     settings[spec_settings(&r->spec, settings)] = (qrt_option){"record", keep ? "all" : "none"};
     struct cluster_extras extras = {
         .plan = &r->spec.plan, .wrap = coverage_wrap, .context = &r->coverage, .protocol = own, .acts = acts};
-    r->cluster = cluster_new_with(r->spec.protocol, settings, r->spec.settings + 1, NULL, &extras, e);
+    r->cluster = cluster_new_with(r->spec.protocol, settings, r->spec.settings + 1, r->spec.machine, &extras, e);
     if (!r->cluster || (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
         runner_free(r);
         return NULL;
@@ -133,6 +134,13 @@ static bool core_suffices(struct runner *r, const uint16_t *others, uint16_t n) 
            quorum_rule_met(&config->quorum, QUORUM_WRITE, voters);
 }
 
+/* With witnesses, a quorum is enough only while all nodes are in sync. False: they do not get there under this load. */
+static bool backups_rejoin(struct runner *r) {
+    struct condition replicated = {CONDITION_REPLICATED, 0, 0};
+    int64_t until = now_of(r) + r->spec.patience * r->spec.election_timeout;
+    return !r->spec.witnesses || !r->cluster->class->run(r->cluster->runtime, until, &replicated, 0);
+}
+
 /* Heals all faults, and stops all nodes except the core. The core is a quorum that the seed chooses, if possible from
  * nodes that restart with their data and so may vote. Progress must not need any other node. */
 static void heal_core(struct runner *r) {
@@ -158,6 +166,7 @@ static void heal_core(struct runner *r) {
         if (model->crash_recovers) do_now(r, FAULT_RESTART, i);
         order[i - 1] = i;
     }
+    if (!backups_rejoin(r)) wanted = n;
     for (uint16_t i = 0; i < n; i++) {
         uint64_t j = i + random_below(&random, (uint64_t)(n - i));
         uint16_t node = order[j];
@@ -188,7 +197,12 @@ static void probe(struct runner *r) {
     struct cluster *c = r->cluster;
     struct error e;
     qrt_status s = QRT_OK;
-    if (!protocol_operations(c->config.protocol)) {
+    if (workload_is_own(&r->spec.workload)) {
+        struct buffer command = {0};
+        own_command_probe(&r->spec.workload, r->probes++, &command);
+        s = cluster_propose(c, 0, bytes_of(command.data, command.size), &r->probe, &e);
+        buffer_free(&command);
+    } else if (!protocol_operations(c->config.protocol)) {
         s = cluster_propose(c, 0, bytes_text("progress"), &r->probe, &e);
     } else {
         if (!r->reader) s = cluster_client(c, &r->reader, &e);
@@ -403,7 +417,8 @@ static void await_replicas(struct runner *r) {
     int64_t until = now_of(r) + 10 * r->spec.patience * r->spec.election_timeout;
     if (r->result.verdict == RUN_STUCK || !r->cluster->class->run(r->cluster->runtime, until, &replicated, 0)) return;
     r->result.verdict = RUN_STUCK;
-    snprintf(r->result.text, sizeof r->result.text, "a shard lacks a replica, long after all failures were healed");
+    text_format(r->result.text, sizeof r->result.text, "%s, long after all failures were healed",
+                r->spec.witnesses ? "a backup is not in sync" : "a shard lacks a replica");
 }
 
 /* Without faults, every move ends, or is cancelled. */
@@ -452,7 +467,7 @@ static void in_drain(struct runner *r) {
     r->cluster->class->run(r->cluster->runtime, r->deadline, &idle, 0);
     r->phase = RUN_CHECK;
     await_moves(r);
-    if (r->cluster->config.shards.change) await_replicas(r);
+    if (r->cluster->config.shards.change || r->spec.witnesses) await_replicas(r);
     if (r->spec.catch_up) demand(r, catch_up_all);
     if (r->spec.workload.transactions && r->result.verdict != RUN_STUCK) await_transactions(r);
     if (now_of(r) < r->deadline && versioned_counts_of(r->cluster->checkers, &copies) && copies.differing) {
@@ -492,10 +507,14 @@ static void judge_history(struct runner *r) {
     int64_t time = v->verdict == VERDICT_VIOLATED && v->bad < h->count ? h->operations[v->bad].return_ns : 0;
     judge(r, "linearizability", v->verdict, time, v->explanation, evidence_of_operations(v->judged));
     judge_stale_reads(r);
+    linear_free(l);
+}
+
+static void cover_reads(struct runner *r) {
+    const struct history *h = cluster_history(r->cluster);
     for (size_t i = 0; i < h->count; i++)
         if (command_is_read(h->operations[i].function) && h->operations[i].outcome == HISTORY_OK)
             coverage_see(&r->coverage, COVERAGE_READ_SERVED);
-    linear_free(l);
 }
 
 static void judge_convergence(struct runner *r) {
@@ -538,10 +557,11 @@ static void look_at_work(struct runner *r) {
     r->result.kinds = r->coverage.kinds;
 }
 
-/* Every user's protocol promises that no handler raises and, if it takes proposals, that it answers them. */
+/* The user's code promises that it raises no error and, if it takes proposals, that it answers them. */
 static void judge_own(struct runner *r, struct runtime_counts *n) {
     struct error e;
     n->why_raised[strcspn(n->why_raised, "\n")] = 0; /* where a traceback begins */
+    cluster_machine_raised(r->cluster, n->why_raised, sizeof n->why_raised);
     memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
     text_format(r->result.why_raised, sizeof r->result.why_raised, "%s", n->why_raised);
     look_at_work(r);
@@ -558,8 +578,9 @@ static void in_check(struct runner *r) {
     for (size_t i = 0; i < count; i++) judge(r, p[i].name, p[i].verdict, p[i].time, p[i].text, p[i].evidence);
     if (cluster_transacted(r->cluster))
         judge_transactions(r);
-    else if (cluster_promises_linearizability(r->cluster))
+    else if (cluster_linear_model(r->cluster))
         judge_history(r);
+    if (!cluster_transacted(r->cluster) && cluster_promises_linearizability(r->cluster)) cover_reads(r);
     judge_convergence(r);
     judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits,
           once(r->result.probed || stuck));
@@ -570,7 +591,7 @@ static void in_check(struct runner *r) {
     r->result.hash = trace_hash(trace_of(r));
     r->result.sometimes = r->coverage.seen;
     r->phase = r->explains && r->result.violated && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
-    if (r->own) judge_own(r, &counts);
+    if (r->own || r->spec.machine) judge_own(r, &counts);
 }
 
 static const char *advertised(const struct run_spec *spec) {

@@ -35,15 +35,16 @@ struct run_spec {
     struct workload workload; /* without clients, the plan makes the proposals */
     struct plan plan;
     uint64_t events_min;
-    int64_t patience; /* RUN_PATIENCE, or RUN_PATIENCE_ELECTING */
-    uint16_t nodes, spares;
-    int64_t election_timeout; /* ns; the unit in which progress is measured */
-    int64_t decided_by;       /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
-    int64_t until;            /* ns: then the run is judged, without healing and progress; 0: it has all phases */
-    bool catch_up;            /* at the end, every member must catch up (campaign/catch_up.h) */
-    bool slow_link;           /* before that, one member must catch up over a slow link, under load */
-    uint64_t hash;            /* of the recorded run; 0 unknown */
-    char code[RUN_CODE_MAX];  /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
+    int64_t patience;                  /* RUN_PATIENCE, or RUN_PATIENCE_ELECTING */
+    uint16_t nodes, spares, witnesses; /* nodes: with the witnesses */
+    int64_t election_timeout;          /* ns; the unit in which progress is measured */
+    int64_t decided_by;      /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
+    int64_t until;           /* ns: then the run is judged, without healing and progress; 0: it has all phases */
+    bool catch_up;           /* at the end, every member must catch up (campaign/catch_up.h) */
+    bool slow_link;          /* before that, one member must catch up over a slow link, under load */
+    uint64_t hash;           /* of the recorded run; 0 unknown */
+    char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
+    const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */
 };
 
 struct draw_request { /* what a campaign fixes; the rest is drawn */
@@ -58,6 +59,7 @@ struct draw_request { /* what a campaign fixes; the rest is drawn */
     bool damage;          /* draw damaged disks too, if the model tolerates a lost disk */
     bool changes;         /* draw membership changes and leadership transfers, if the protocol has them */
     const char *workload; /* JSON of the clients' fields that are fixed; NULL: all are drawn */
+    const struct machine_class *machine; /* the user's own; NULL: the option says which */
 };
 
 void spec_draw(struct run_spec *spec, const struct draw_request *request, uint64_t seed);
@@ -132,6 +134,7 @@ struct runner {
     int64_t end, deadline;
     uint64_t aftermath_end, probe;
     int64_t probe_deadline;
+    uint64_t probes; /* so far */
     uint16_t reader; /* the client that probes with a read; 0: not created yet */
     struct run_result result;
     bool answered;                 /* progress was made */

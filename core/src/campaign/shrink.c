@@ -72,7 +72,7 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
     spec_clone(&s->spec, &of->spec);
     s->keep = kept;
     s->own = of->own;
-    s->shortens = of->own || run_judged_late(kept);
+    s->shortens = of->own || of->spec.machine || run_judged_late(kept);
     s->result = of->result;
     s->before = of->spec.plan.count;
     s->events_before = s->events = run_events_until(of, kept);

@@ -23,8 +23,10 @@ static bool fewer_clients(struct run_spec *spec) {
 
 /* Fewer would make histories that take seconds to judge. */
 static bool fewer_keys(struct run_spec *spec) {
-    if (spec->workload.keys <= spec->workload.clients) return false;
-    spec->workload.keys = spec->workload.clients;
+    struct workload *w = &spec->workload;
+    uint32_t least = w->transactions == WORKLOAD_BANK && w->clients < 2 ? 2 : w->clients; /* a transfer needs two */
+    if (w->keys <= least) return false;
+    w->keys = least;
     return true;
 }
 
@@ -51,13 +53,13 @@ static bool fewer_nodes(struct run_spec *spec) {
     uint16_t nodes = (uint16_t)(spec->nodes - (spec->nodes > 4 ? 2 : 1));
     if (!plan_fits(spec, (unsigned)nodes + spec->spares)) return false;
     spec->nodes = nodes;
-    set_number(spec, "nodes", nodes);
+    set_number(spec, "nodes", nodes > spec->witnesses ? (uint64_t)(nodes - spec->witnesses) : 0);
     return true;
 }
 
 /* Resets an option to its default. The options that define the run stay. */
 static bool default_setting(struct run_spec *spec, size_t i) {
-    if (text_lists("nodes seed bug election_timeout", spec->names[i])) return false;
+    if (text_lists("nodes witnesses seed bug election_timeout", spec->names[i])) return false;
     if (!strcmp(spec->names[i], "spares")) {
         if (!plan_fits(spec, spec->nodes)) return false;
         spec->spares = 0;

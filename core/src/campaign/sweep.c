@@ -45,10 +45,11 @@ struct sweep {
     const char *names[SWEEP_COLUMNS_MAX];
     struct column measures[SWEEP_COLUMNS_MAX];
     size_t columns;
-    bool own;                      /* a column or the protocol is the user's, so the caller runs the rows */
-    const struct protocol *script; /* the caller's own; NULL: the one that is named */
-    const struct cluster *given;   /* the cluster that the caller runs; only compared */
-    uint64_t given_row, next;      /* its row; rows before `next` were handed out or are present */
+    bool own;                            /* a column or the protocol is the user's, so the caller runs the rows */
+    const struct protocol *script;       /* the caller's own; NULL: the one that is named */
+    const struct machine_class *machine; /* likewise */
+    const struct cluster *given;         /* the cluster that the caller runs; only compared */
+    uint64_t given_row, next;            /* its row; rows before `next` were handed out or are present */
 
     struct thread_pool pool; /* its lock guards the file and the error */
     uint64_t *todo;
@@ -82,9 +83,9 @@ static size_t axis_named(const struct sweep *s, const char *name) {
     return i;
 }
 
-/* An axis "protocol.fanout" is of a parameter of the caller's protocol, which the caller sets. */
+/* "protocol.fanout" and "byzantine" are parameters of the caller's protocol, which the caller sets. */
 static bool is_parameter(const char *axis) {
-    return !strncmp(axis, "protocol.", 9);
+    return !strncmp(axis, "protocol.", 9) || !strcmp(axis, "byzantine");
 }
 
 static const char *protocol_name(const struct sweep *s, uint64_t point) {
@@ -96,6 +97,18 @@ static const char *protocol_name(const struct sweep *s, uint64_t point) {
 static const struct protocol *script_of(const struct sweep *s, uint64_t point) {
     bool varies = axis_named(s, "protocol") < s->axis_count;
     return s->script && varies && strcmp(protocol_name(s, point), s->script->name) ? NULL : s->script;
+}
+
+/* NULL: the default. */
+static const char *machine_name(const struct sweep *s, uint64_t point) {
+    size_t axis = axis_named(s, "machine");
+    return axis < s->axis_count ? axis_value(s, point, axis)
+                                : json_string_value(json_object_get(s->options, "machine"));
+}
+
+/* NULL: the point's machine is not the caller's. Where machines vary, the caller's is any that is not built in. */
+static const struct machine_class *machine_of(const struct sweep *s, uint64_t point) {
+    return axis_named(s, "machine") < s->axis_count && machine_find(machine_name(s, point)) ? NULL : s->machine;
 }
 
 /* Whether only the caller knows the point's protocol. Its rows come through sweep_put. */
@@ -130,7 +143,8 @@ static size_t settings_of(const struct sweep *s, uint64_t point, qrt_option *set
     if (!s->own) settings[n++] = (qrt_option){"record", "none"}; /* first, so that what is given prevails */
     if (!s->own) settings[n++] = (qrt_option){"check", "false"};
     json_object_foreach(s->options, name, value) {
-        if (!is_for_others(s, point, name)) settings[n++] = (qrt_option){name, json_string_value(value)};
+        if (!is_for_others(s, point, name) && !is_parameter(name))
+            settings[n++] = (qrt_option){name, json_string_value(value)};
     }
     for (size_t i = 0; i < s->axis_count; i++) {
         name = s->axes[i].name;
@@ -144,9 +158,7 @@ static size_t settings_of(const struct sweep *s, uint64_t point, qrt_option *set
 /* A load that does not say how many operations lasts as long as the run. */
 static qrt_status load_of(const struct sweep *s, uint64_t point, struct workload *w, struct error *e) {
     const struct protocol *p = script_of(s, point) ? s->script : protocol_find(protocol_name(s, point));
-    size_t axis = axis_named(s, "machine");
-    const char *machine =
-        axis < s->axis_count ? axis_value(s, point, axis) : json_string_value(json_object_get(s->options, "machine"));
+    const char *machine = machine_of(s, point) ? WORKLOAD_OWN : machine_name(s, point);
     json_t *given = json_object_get(s->root, "workload");
     json_t *load = given && !json_is_null(given) ? json_deep_copy(given) : json_object();
     if (!json_object_get(load, "operations")) json_object_set_new(load, "operations", json_integer(0));
@@ -157,7 +169,11 @@ static qrt_status load_of(const struct sweep *s, uint64_t point, struct workload
         if (field) json_object_set_new(load, field, value ? value : json_string(text));
     }
     char *text = text_of_json(load, JSON_ENCODE_ANY);
-    workload_standard_for(w, p && p->values ? "values" : machine ? machine : "kv", p ? protocol_operations(p) : 0);
+    workload_standard_for(w,
+                          p && p->values && !machine_of(s, point) ? "values"
+                          : machine                               ? machine
+                                                                  : "kv",
+                          p ? protocol_operations(p) : 0);
     qrt_status status = workload_parse(w, bytes_text(text), e);
     free(text);
     json_decref(load);
@@ -186,13 +202,14 @@ static struct cluster *begin(const struct sweep *s, uint64_t row, struct census 
     size_t n = settings_of(s, row / s->seeds, settings);
     snprintf(seed, sizeof seed, "%" PRIu64, number);
     settings[n++] = (qrt_option){"seed", seed};
-    struct cluster_extras extras = {
-        .wrap = census ? census_wrap : NULL, .context = census, .protocol = script_of(s, row / s->seeds)};
-    struct cluster *c = cluster_new_with(protocol_name(s, row / s->seeds), settings, n, NULL, &extras, e);
+    struct cluster_extras extras = {.wrap = census ? census_wrap : NULL,
+                                    .context = census,
+                                    .protocol = script_of(s, row / s->seeds),
+                                    .one_of_many = true};
+    struct cluster *c =
+        cluster_new_with(protocol_name(s, row / s->seeds), settings, n, machine_of(s, row / s->seeds), &extras, e);
     if (!c) return NULL;
-    qrt_status status = QRT_OK;
-    if (c->config.options.runtime == RUNTIME_LIVE)
-        status = error_set(e, QRT_EUNSUPPORTED, "the runs of a sweep are simulated: leave runtime=live out");
+    qrt_status status = cluster_refuses(c, FEATURE_SWEEP, e);
     if (!status) status = apply_plan(s, c, number, e);
     struct workload load;
     if (!status && s->loaded) status = load_of(s, row / s->seeds, &load, e);
@@ -364,7 +381,12 @@ static qrt_status read_plan(struct sweep *s, const struct fields *f) {
 }
 
 static qrt_status check_parameters(const struct sweep *s, struct error *e) {
-    for (size_t i = 0; i < s->axis_count && !s->own; i++)
+    if (s->own) return QRT_OK;
+    if (axis_named(s, "byzantine") < s->axis_count || json_object_get(s->options, "byzantine"))
+        return error_set(
+            e, QRT_EOPTION,
+            "byzantine needs a protocol of your own; the fault `lie` falsifies messages of a built-in one");
+    for (size_t i = 0; i < s->axis_count; i++)
         if (is_parameter(s->axes[i].name))
             return error_set(e, QRT_EOPTION,
                              "'%.60s' is a parameter of a protocol of your own; for an option, write '%.60s'",
@@ -419,7 +441,8 @@ static struct cluster *configure(void *context, uint64_t point) {
     struct error e;
     qrt_option settings[OPTIONS_MAX + AXES_MAX + 2];
     struct cluster_extras extras = {.protocol = script_of(s, point)};
-    return cluster_configured(protocol_name(s, point), settings, settings_of(s, point, settings), NULL, &extras, &e);
+    return cluster_configured(protocol_name(s, point), settings, settings_of(s, point, settings), machine_of(s, point),
+                              &extras, &e);
 }
 
 /* A measure of the caller's own may use any option. */
@@ -458,7 +481,7 @@ static qrt_status read_all(struct sweep *s, const struct fields *f) {
     if (!status) status = read_time(s, f);
     if (!status) status = read_plan(s, f);
     bool more_columns = json_array_size(json_object_get(f->root, "own")) > 0;
-    s->own = more_columns || s->script;
+    s->own = more_columns || s->script || s->machine;
     if (!status) status = check_parameters(s, f->e);
     if (!status) status = read_load(s, f);
     if (!status) status = read_warmup(s, f);
@@ -469,12 +492,14 @@ static qrt_status read_all(struct sweep *s, const struct fields *f) {
     return status ? status : read_rows(s, f);
 }
 
-struct sweep *sweep_new(struct bytes text, const struct protocol *own, struct error *e) {
+struct sweep *sweep_new(struct bytes text, const struct protocol *own, const struct machine_class *machine,
+                        struct error *e) {
     static const char *const known[] = {"protocol", "over", "options", "seeds", "first", "time", "plan",  "workload",
                                         "measure",  "own",  "jobs",    "save",  "from",  "to",   "warmup"};
     struct fields f = {.of = "sweep", .e = e};
     struct sweep *s = mem_zero(1, sizeof *s);
     s->script = own;
+    s->machine = machine;
     thread_pool_init(&s->pool, 0, work, s);
     qrt_status status = fields_read(&f, text, known, sizeof known / sizeof *known);
     s->root = f.root;
@@ -579,7 +604,9 @@ struct cluster *sweep_next(struct sweep *s, struct sweep_run *run, struct error 
 qrt_status sweep_run_row(struct sweep_run *run, struct cluster *c, int64_t slice_ns, struct error *e) {
     if (run->measured) return QRT_OK;
     qrt_status status = cluster_run(c, run->lasts_ns, NULL, slice_ns, e);
+    char why[ERROR_TEXT_MAX];
     if (status) return status;
+    if (cluster_machine_raised(c, why, sizeof why)) return error_set(e, QRT_ESCRIPT, "%s", why);
     struct census census;
     bool wanted = false;
     for (size_t i = 0; i < run->count; i++) wanted = wanted || run->columns[i].measure != MEASURES;

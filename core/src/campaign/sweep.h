@@ -26,8 +26,10 @@ struct sweep_run { /* a row that the caller runs */
 };
 
 /* JSON as of qrt_sweep_new in quorate.h. own: a script's protocol, which outlives it; NULL: the one that the spec
- * names. */
-struct sweep *sweep_new(struct bytes spec_json, const struct protocol *own, struct error *e);
+ * names. machine: the user's own, likewise. */
+struct machine_class;
+struct sweep *sweep_new(struct bytes spec_json, const struct protocol *own, const struct machine_class *machine,
+                        struct error *e);
 /* If a sweep has columns of the caller's own, the caller runs the rows. Returns the new cluster of the next missing
  * row; the caller frees it. NULL: no row is missing, or the cluster cannot be set up (see `e`). */
 struct cluster *sweep_next(struct sweep *s, struct sweep_run *run, struct error *e);

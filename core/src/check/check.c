@@ -202,6 +202,7 @@ const struct property *checkers_properties(const struct checkers *c, size_t *cou
 const char *checkers_left_out(const struct checkers *c, size_t i, const char **why) {
     const struct check_config *config = &c->shared->config;
     *why = config->byzantine            ? "it needs the votes of all nodes, and Byzantine nodes record no events"
+           : config->witnesses          ? "with witnesses, a write is committed by the nodes in sync, not by a quorum"
            : config->member_count > 128 ? "quorums are counted only among at most 128 nodes"
                                         : "this protocol does not commit by a quorum of fixed members";
     for (size_t checker = 0; checker < CHECKERS; checker++)

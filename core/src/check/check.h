@@ -40,6 +40,7 @@ struct check_config {
     uint16_t groups;         /* 0: a single group, with number 0 */
     uint64_t memory;         /* bytes; beyond it a property is unknown; 0: 1 GiB */
     uint16_t byzantine;      /* how many members are Byzantine; they emit no events */
+    uint16_t witnesses;      /* how many members at the end vote, and hold no data */
     bool fixed_members;      /* the membership never changes, and its quorums can be counted */
     /* Whether these members (bit i % 64 of word i / 64: the i-th) hold a quorum to commit; NULL: a majority does. */
     bool (*quorum)(const void *rule, const uint64_t members[2]);

@@ -136,10 +136,14 @@ struct step {
 
 /* ---- groups and members: created at their first event ---- */
 
+static uint16_t data_members(const struct logs *logs) {
+    return (uint16_t)(logs->config->member_count - logs->config->witnesses);
+}
+
 __attribute__((noinline)) static void group_grow(const struct logs *logs, struct group *g, uint16_t node) {
     size_t known = g->member_count;
     g->members = mem_reach(g->members, &g->member_count, &g->member_capacity, (size_t)node + 1, sizeof *g->members);
-    for (uint16_t i = 0; i < logs->config->member_count; i++)
+    for (uint16_t i = 0; i < data_members(logs); i++)
         if (g->configured[i] >= known && g->configured[i] < g->member_count) g->members[g->configured[i]].counts = true;
 }
 
@@ -152,7 +156,7 @@ static void group_begin(struct logs *logs, struct group *g) {
     log_tree_init(&g->tree, &logs->budget);
     g->decisions = mem_grow(NULL, &g->decision_capacity, 1, sizeof *g->decisions);
     g->decisions[g->decision_count++] = (struct decision){0};
-    agreement_init(&g->agreement, logs->config->member_count);
+    agreement_init(&g->agreement, data_members(logs));
     uint16_t last = 0;
     for (uint16_t i = 0; i < logs->config->member_count; i++)
         if (g->configured[i] > last) last = g->configured[i];
@@ -178,7 +182,7 @@ static void group_free(struct group *g) {
 static void group_clone(struct group *g, const struct group *from, struct logs *logs) {
     if (!from->tree.budget) return;
     log_tree_clone(&g->tree, &from->tree, &logs->budget);
-    agreement_clone(&g->agreement, &from->agreement, logs->config->member_count);
+    agreement_clone(&g->agreement, &from->agreement, data_members(logs));
     g->members = mem_copy_array(from->members, from->member_count, &g->member_capacity, sizeof *from->members);
     reigns_clone(&g->reigns, &from->reigns);
     g->decisions = mem_copy_array(from->decisions, from->decision_count, &g->decision_capacity, sizeof *g->decisions);

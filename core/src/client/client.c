@@ -692,7 +692,7 @@ struct client *client_new(const struct client_config *config) {
 
 void client_grow(struct client *c, uint16_t asked, uint64_t left) {
     c->routes.there = asked;
-    if (!is_sharded(c)) c->asked = asked;
+    if (!is_sharded(c)) c->asked = asked < c->node_count ? asked : c->node_count;
     c->left = left;
 }
 

@@ -45,7 +45,7 @@ bool reply_fits(uint8_t function, qrt_status status, struct bytes data) {
 struct bytes reply_told(uint8_t function, qrt_status status, struct bytes data) {
     static const uint8_t EMPTY[1] = {0};
     bool value = status == QRT_OK || (status == QRT_ECAS && data.size);
-    bool silent = function == COMMAND_PUT || function == COMMAND_WRITE || function == COMMAND_DELETE ||
+    bool silent = function == COMMAND_PUT || (function == COMMAND_WRITE && !data.size) || function == COMMAND_DELETE ||
                   function == COMMAND_RELEASE || (function == COMMAND_CAS && status == QRT_OK);
     if (!value || silent) return (struct bytes){0};
     return data.size ? data : (struct bytes){EMPTY, 0};

@@ -4,11 +4,13 @@
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/option.h"
 #include "base/real.h"
 #include "base/text.h"
+#include "client/own_commands.h"
 #include "client/reading.h"
 #include "client/roles/txn_workload.h"
 #include "protocol/message.h"
@@ -36,6 +38,7 @@ static const struct machine_mix MIXES[] = {
     {"counter", {{COMMAND_ADD, 0.5}, {COMMAND_READ, 0.5}}},
     {"lock", {{COMMAND_ACQUIRE, 0.5}, {COMMAND_RELEASE, 0.5}}},
     {"values", {{COMMAND_PROPOSE, 1}}}, /* no machine: a protocol that decides values */
+    {WORKLOAD_OWN, {{COMMAND_WRITE, 1}, {COMMAND_READ, 0}}},
 };
 #define MIX_COUNT (sizeof MIXES / sizeof *MIXES)
 
@@ -54,6 +57,14 @@ static int64_t retry_standard(int64_t timeout_ns) {
     return timeout_ns / 4 < RETRY_STANDARD_NS ? timeout_ns / 4 : RETRY_STANDARD_NS;
 }
 
+void workload_own(struct workload *w) {
+    snprintf(w->machine, sizeof w->machine, WORKLOAD_OWN);
+    snprintf(w->texts, sizeof w->texts, "{value}");
+    w->mix[0] = (struct weighted){COMMAND_WRITE, 1};
+    w->mix_count = w->commands = 1;
+    w->queries = 0;
+}
+
 void workload_standard(struct workload *w, const char *machine) {
     const struct machine_mix *from = mix_find(machine);
     if (!from) from = &MIXES[0]; /* a user's own machine: the commands of the key-value store */
@@ -63,6 +74,7 @@ void workload_standard(struct workload *w, const char *machine) {
         if (from->mix[i].weight > 0) w->mix[w->mix_count++] = from->mix[i]; /* others only when asked for */
     w->timeout_ns = 1000000000;
     w->retry_ns = retry_standard(w->timeout_ns);
+    if (!strcmp(machine, WORKLOAD_OWN)) workload_own(w);
 }
 
 void workload_standard_for(struct workload *w, const char *machine, uint32_t operations) {
@@ -81,7 +93,7 @@ enum field_kind {
     FIELD_U64,
     FIELD_REAL,
     FIELD_TIME,
-    FIELD_MACHINE,
+    FIELD_MACHINE, /* and others that are read first */
     FIELD_MIX,
     FIELD_RETRY,
     FIELD_READ,
@@ -99,6 +111,8 @@ static const struct field FIELDS[] = {
     {"clients", FIELD_U32, offsetof(struct workload, clients), 1, 1000},
     {"operations", FIELD_U64, offsetof(struct workload, operations), 0, 1e12},
     {"machine", FIELD_MACHINE, 0, 0, 0},
+    {"commands", FIELD_MACHINE, 0, 0, 0},
+    {"queries", FIELD_MACHINE, 0, 0, 0},
     {"mix", FIELD_MIX, 0, 0, 0},
     {"keys", FIELD_U32, offsetof(struct workload, keys), 1, 1e6},
     {"key_skew", FIELD_REAL, offsetof(struct workload, key_skew), 0, 10},
@@ -284,6 +298,33 @@ static qrt_status read_machine(const struct parse *p, const json_t *value) {
                   name);
 }
 
+/* Appends a list of texts to those of the workload, of which `used` bytes are taken. */
+static qrt_status read_texts(const struct parse *p, const char *name, const json_t *list, size_t *used,
+                             uint16_t *count) {
+    bool sound = json_array_size(list) > 0;
+    for (*count = 0; sound && *count < json_array_size(list); ++*count) {
+        const char *text = json_string_value(json_array_get(list, *count));
+        if (!(sound = text)) break;
+        if (*used + strlen(text) >= sizeof p->w->texts)
+            return refuse(p, name, QRT_ETOOLARGE,
+                          "commands and queries have at most %d bytes in all; for long ones use {value} and value_size",
+                          WORKLOAD_TEXTS_MAX - 1);
+        *used += text_format(p->w->texts + *used, sizeof p->w->texts - *used, "%s", text) + 1;
+    }
+    return sound ? QRT_OK : refuse(p, name, QRT_ETYPE, "expects a list of texts, such as [\"add {number}\"]");
+}
+
+static qrt_status read_commands(const struct parse *p, const json_t *commands, const json_t *queries) {
+    size_t used = 0;
+    if (!commands && !queries) return QRT_OK;
+    if (!commands) return refuse(p, "queries", QRT_EINVAL, "a workload with queries needs commands too");
+    workload_own(p->w);
+    qrt_status status = read_texts(p, "commands", commands, &used, &p->w->commands);
+    if (status || !queries) return status;
+    p->w->mix[p->w->mix_count++] = (struct weighted){COMMAND_READ, 1};
+    return read_texts(p, "queries", queries, &used, &p->w->queries);
+}
+
 static const char *const TRANSACTIONS[] = {
     [WORKLOAD_SINGLE] = "none", [WORKLOAD_BANK] = "bank", [WORKLOAD_LISTS] = "list-append"};
 
@@ -337,6 +378,9 @@ static qrt_status read_fields(const struct parse *p, json_t *root) {
     bool said = json_object_get(root, "retry_after") || (retry && !json_is_boolean(retry));
     p->w->patience = !said;
     if (json_object_get(root, "timeout") && !said) p->w->retry_ns = retry_standard(p->w->timeout_ns);
+    for (uint32_t i = 0; workload_is_own(p->w) && !p->w->queries && i < p->w->mix_count; i++)
+        if (p->w->mix[i].operation == COMMAND_READ && p->w->mix[i].weight > 0)
+            return refuse(p, "mix", QRT_EINVAL, "there is nothing to read with: give the workload queries");
     if (p->w->rate > 0 && p->w->think_ns > 0)
         return refuse(p, "rate", QRT_EINVAL, "clients with a rate do not pause: leave out one of rate and think");
     if (p->w->transactions == WORKLOAD_BANK && (p->w->keys < 2 || p->w->keys > TXN_WORKLOAD_ACCOUNTS_MAX))
@@ -357,6 +401,8 @@ qrt_status workload_parse(struct workload *w, struct bytes json, struct error *e
     const json_t *machine = json_object_get(root, "machine");
     if (!json_is_object(root)) status = error_set(e, QRT_ETYPE, "workload, line 1, column 1: expects an object");
     if (status == QRT_OK && machine) status = read_machine(&p, machine);
+    if (status == QRT_OK)
+        status = read_commands(&p, json_object_get(root, "commands"), json_object_get(root, "queries"));
     if (status == QRT_OK) status = read_fields(&p, root);
     if (status == QRT_OK) *w = fresh;
     json_decref(root);
@@ -402,9 +448,21 @@ static void print_weights(struct buffer *out, const char *field, const struct we
     buffer_printf(out, "}");
 }
 
+static void print_texts(struct buffer *out, const char *field, const struct workload *w, size_t first, size_t count) {
+    if (!count) return;
+    json_t *list = json_array();
+    for (size_t i = 0; i < count; i++) json_array_append_new(list, json_string(own_command_text(w, first + i)));
+    char *text = text_of_json(list, 0);
+    buffer_printf(out, ", \"%s\": %s", field, text);
+    free(text);
+    json_decref(list);
+}
+
 void workload_print(const struct workload *w, struct buffer *out) {
     buffer_printf(out, "{\"clients\": %" PRIu32 ", \"operations\": %" PRIu64 ", \"machine\": \"%s\"", w->clients,
                   w->operations, w->machine);
+    print_texts(out, "commands", w, 0, w->commands);
+    print_texts(out, "queries", w, w->commands, w->queries);
     print_weights(out, "mix", w->mix, w->mix_count, command_name);
     buffer_printf(out, ", \"keys\": %" PRIu32 ", \"key_skew\": ", w->keys);
     buffer_real(out, w->key_skew);
@@ -437,6 +495,10 @@ static uint8_t draw_weighted(const struct weighted *list, uint32_t count, struct
         at -= list[i].weight;
     }
     return last;
+}
+
+uint8_t workload_operation(const struct workload *w, struct random *r) {
+    return draw_weighted(w->mix, w->mix_count, r);
 }
 
 uint8_t workload_reading(const struct workload *w, struct random *r) {
@@ -515,7 +577,7 @@ void workload_draw(const struct workload *w, struct random *r, uint16_t client, 
                    const struct tree *seen, struct workload_draw *draw) {
     struct command *c = &draw->command;
     struct scratch s = {(char *)draw->scratch, (char *)draw->scratch + sizeof draw->scratch};
-    *c = (struct command){.operation = draw_weighted(w->mix, w->mix_count, r)};
+    *c = (struct command){.operation = workload_operation(w, r)};
     if (has_keys(w)) c->key = scratch_print(&s, "k%" PRIu64, workload_key(w, r));
     switch ((enum command_operation)c->operation) {
     case COMMAND_PUT:

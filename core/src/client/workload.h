@@ -3,6 +3,7 @@
  * JSON: {"clients": 8, "operations": 2000, "machine": "kv", "mix": {"get": 0.5, "put": 0.3, "cas": 0.2},
  *        "keys": 5, "key_skew": 0, "value_size": 8, "timeout": 1.0, "retry": true, "retry_after": 0.2,
  *        "think": 0.0, "rate": 0, "read": "linearizable", "transactions": "none"}
+ * For a state machine of the user's own also "commands" and "queries": lists of texts (client/own_commands.h).
  * Times are seconds, or text with a unit ("250ms"). retry_after: else 0.2 s or timeout / 4. */
 #pragma once
 
@@ -15,6 +16,8 @@
 #define WORKLOAD_MIX_MAX 12
 #define WORKLOAD_READS_MAX 5
 #define WORKLOAD_MACHINE_MAX 16 /* bytes of a machine's name, with the terminating zero */
+#define WORKLOAD_TEXTS_MAX 512  /* bytes of all commands and queries, each with a terminating zero */
+#define WORKLOAD_OWN "own"      /* the name of any state machine of the user's own */
 #define WORKLOAD_VALUE_MAX 4000 /* bytes of a drawn value */
 
 struct weighted {
@@ -41,8 +44,14 @@ struct workload {
     bool retry;       /* false: resent after a refusal only, never after silence */
     int64_t think_ns; /* mean pause between operations, exponential */
     double rate;      /* operations that all clients together are to begin in a second; 0: whenever they can */
-    uint8_t transactions; /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
+    uint8_t transactions;       /* enum workload_transactions: instead of the mix (client/roles/txn_workload.h) */
+    uint16_t commands, queries; /* for the user's own machine: how many texts there are of each */
+    char texts[WORKLOAD_TEXTS_MAX];
 };
+
+static inline bool workload_is_own(const struct workload *w) {
+    return w->commands;
+}
 
 /* w holds the defaults for what is absent: begin with workload_standard. Where the text names a machine, they
  * are that machine's. Errors name line and column, and leave w as it was. */
@@ -54,13 +63,16 @@ void workload_standard(struct workload *w, const char *machine);
 /* The same, but a protocol that executes operations itself (protocol_operations) gets the register operations that
  * it has. */
 void workload_standard_for(struct workload *w, const char *machine, uint32_t operations);
+/* Makes it a workload for the user's own machine, of unique values. Its clients, keys and times stay. */
+void workload_own(struct workload *w);
 /* Which commands a machine has, and how often each is drawn; up to WORKLOAD_MIX_MAX, or operation 0. NULL: no such machine. */
 const struct weighted *workload_mix(const char *machine);
 
 /* Draws the read mode (enum client_operation) of the next read. It uses no random number if there is no choice. */
 uint8_t workload_reading(const struct workload *w, struct random *r);
 
-uint64_t workload_key(const struct workload *w, struct random *r); /* draws the number of a key */
+uint8_t workload_operation(const struct workload *w, struct random *r); /* draws one of the mix */
+uint64_t workload_key(const struct workload *w, struct random *r);      /* draws the number of a key */
 
 /* A drawn command; its bytes point into scratch or into what the client saw. */
 struct workload_draw {

@@ -17,13 +17,11 @@ bool capture_has_option(const char *name) {
 
 qrt_status cluster_capture(struct cluster *c, bool own, bool shared, struct error *e) {
     struct cluster_options *o = &c->config.options;
-    if (own)
-        return error_set(
-            e, QRT_EUNSUPPORTED,
-            "a protocol or state machine of your own cannot be captured: a replay would not have its code");
+    if (own && cluster_refuses(c, FEATURE_OWN_CODE, e)) return e->status;
     if (options_absolute(o->capture, sizeof o->capture, e)) return e->status;
     json_t *options = json_object();
-    add_options(options, &cluster_option_table, o, capture_has_option);
+    struct cluster_options given = runtime_options_given(&c->config);
+    add_options(options, &cluster_option_table, &given, capture_has_option);
     add_options(options, &c->config.protocol->options, c->protocol_options, capture_has_option);
     json_object_del(options, "network");                          /* a replay has the inputs, and no links */
     if (o->disk != DISK_MEMORY) json_object_del(options, "disk"); /* the kind of disk does not matter */

@@ -7,44 +7,19 @@
 
 static qrt_status spares_fit(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
-    if (!protocol_changes(c->config.protocol))
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "%s cannot change its members: leave out spares=", c->config.protocol->name);
-    if (*o->capture)
-        return error_set(e, QRT_EUNSUPPORTED, "spares= does not work with a capture: leave out one of them");
-    if (strcmp(o->quorum, "majority"))
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "spares= needs quorum=majority: other rules are for a fixed number of nodes");
     if (o->nodes + o->spares > SPARES_NODES)
         return error_set(e, QRT_ERANGE, "with spares there are at most %d nodes in all, not %lld", SPARES_NODES,
                          (long long)(o->nodes + o->spares));
     return QRT_OK;
 }
 
-/* Whether the protocol can decide repairs, which takes a replicated log. */
-static bool repairs(const struct protocol *p) {
-    return p->log && p->model->crash_recovers && !p->values && !p->elects && !protocol_overseers(p);
-}
-
 static qrt_status repair_fits(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
-    const struct protocol *p = c->config.protocol;
-    if (!repairs(p))
-        return cluster_lacks(
-            c, repairs, "a repair is decided in a replicated log, and %s has no such log: repair= works with %s", e);
-    if (!cluster_options_watch(o))
-        return error_set(
-            e, QRT_EINVAL,
-            "repair= needs a failure detector: leave out detector=none, or choose one, such as detector=phi");
     if (o->nodes < 3)
         return error_set(
             e, QRT_EINVAL,
             "repair= needs at least 3 nodes: of %lld a majority is %lld, so while one is down no repair can be decided",
             (long long)o->nodes, (long long)o->nodes / 2 + 1);
-    if (o->repair == QRT_REPAIR_REPLACE && !o->spares)
-        return error_set(e, QRT_EINVAL, "repair=replace needs replacement nodes: set spares=, or use repair=restart");
-    if (o->repair == QRT_REPAIR_HAND_OVER && !protocol_changes(p))
-        return error_set(e, QRT_EUNSUPPORTED, "%s cannot transfer leadership: use repair=restart", p->name);
     return QRT_OK;
 }
 
@@ -72,21 +47,12 @@ qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
     const struct protocol *p = c->config.protocol;
     bool live = o->runtime == RUNTIME_LIVE;
     if (cluster_check_size(p, o->nodes, live, e) || byzantine_fits(p, o->nodes, e)) return e->status;
-    if (o->detector_peers && !p->user)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "%s relies on a detector that monitors all nodes: detector_peers is for protocols of your own",
-                         p->name);
-    if (o->transport && !live)
-        return error_set(e, QRT_EINVAL,
-                         "transport=ipc and transport=tcp run nodes as processes: they need runtime=live");
-    if ((*o->log || o->metrics >= 0) && !live)
-        return error_set(e, QRT_EINVAL, "log= and metrics= work only in live clusters: they need runtime=live");
     if (o->disk == DISK_FOLDER && !*o->data)
         return error_set(e, QRT_EINVAL, "disk=folder needs data=, the folder for the nodes' data");
-    if (o->disk == DISK_FOLDER && !live)
-        return error_set(e, QRT_EINVAL, "disk=folder works only in live clusters: it needs runtime=live");
+    if (cluster_refuses_options(c, e)) return e->status;
     if (o->disk != DISK_FOLDER && *o->data)
         return error_set(e, QRT_EINVAL, "data= needs disk=folder: without it nothing is stored in that folder");
+    if (c->config.network && network_fits(c->config.network, o->nodes, o->spares, e)) return e->status;
     if (o->spares && spares_fit(c, e)) return e->status;
     if (o->repair && repair_fits(c, e)) return e->status;
     return p->fits ? p->fits(c->protocol_options, (uint16_t)(o->shards ? o->replicas : o->nodes), e) : QRT_OK;

@@ -10,10 +10,6 @@
 
 enum { HEARS = 1, SAVES = 2 }; /* *index between calls */
 
-static bool saves(const struct protocol *p) {
-    return p->log && p->log->saves;
-}
-
 struct saved {
     uint16_t nodes;   /* that are up */
     uint64_t least;   /* every such node has a checkpoint up to this index */
@@ -36,7 +32,6 @@ static struct saved look(struct cluster *c) {
 
 static qrt_status begin(struct cluster *c, struct error *e) {
     struct saved s = look(c);
-    if (!saves(c->config.protocol)) return cluster_lacks(c, saves, "%s has no checkpoints; %s have them", e);
     if (cluster_refuses(c, FEATURE_CHECKPOINTS, e)) return e->status;
     if (!s.nodes) return error_set(e, QRT_EDOWN, "no node is up to take a checkpoint");
     c->saving = (struct saving){cluster_now(c) + PATIENCE, s.commit, s.skipped};

@@ -31,14 +31,15 @@ struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUD
     uint16_t n = (uint16_t)(c->config.options.nodes - protocol_overseers(c->config.protocol));
     for (uint16_t i = 0; i < n; i++) members[i] = (uint16_t)(i + 1);
     for (uint16_t i = 1; i <= s->count; i++) n = shards_members(s, i, members + (i - 1u) * s->replicas);
-    uint16_t byzantine = protocol_byzantine(c->config.protocol).count;
+    uint16_t byzantine = protocol_byzantine(c->config.protocol).count, witnesses = runtime_witnesses(&c->config);
     /* Properties that count quorums need the votes of all members, and have a bit for each of 128. */
     bool countable = n <= QUORUM_NODES_MAX && !byzantine;
     return (struct check_config){.members = members,
                                  .member_count = n,
                                  .groups = s->count,
                                  .byzantine = byzantine,
-                                 .fixed_members = countable && !protocol_overseers(c->config.protocol),
+                                 .witnesses = witnesses,
+                                 .fixed_members = countable && !protocol_overseers(c->config.protocol) && !witnesses,
                                  .quorum = n <= QUORUM_NODES_MAX ? quorum_rule_writes : NULL,
                                  .rule = &c->config.quorum,
                                  .rule_size = sizeof c->config.quorum,
@@ -113,26 +114,23 @@ static qrt_status set_options(struct cluster *c, const qrt_option *settings, siz
     if ((c->config.options.repair || (c->config.options.shards && c->config.options.replace_after)) &&
         !is_set(settings, count, "detector"))
         strcpy(c->config.options.detector, DETECTOR_DEFAULT);
-    return cluster_check_options(c, e);
+    c->config.options.nodes += runtime_witnesses(&c->config);
+    if (c->config.options.spares) c->config.founders = (uint16_t)c->config.options.nodes;
+    return QRT_OK;
 }
 
 static qrt_status set_network(struct cluster *c, struct error *e) {
     struct cluster_options *o = &c->config.options;
     if (!o->network) return QRT_OK;
-    if (o->runtime != RUNTIME_SIM)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "network= works only in simulated clusters; in a live one, use the faults delay and loss");
     if (!(c->config.network = network_new(o->network, e))) return e->status;
     o->network = c->config.network->text;
-    return network_fits(c->config.network, o->nodes, o->spares, e);
+    return QRT_OK;
 }
 
 static qrt_status set_quorum(struct cluster *c, struct error *e) {
     const struct protocol *p = c->config.protocol;
     const char *text = c->config.options.quorum;
     uint32_t nodes = shards_voters(&c->config.shards, (unsigned)c->config.options.nodes);
-    if (!protocol_votes(p) && strcmp(text, "majority"))
-        return error_set(e, QRT_EUNSUPPORTED, "%s has no choice of quorums: leave out quorum=%s", p->name, text);
     if (nodes > QUORUM_NODES_MAX) { /* no protocol of this size votes: only the rule's sizes are used */
         uint16_t majority = (uint16_t)(nodes / 2 + 1);
         c->config.quorum =
@@ -152,11 +150,7 @@ struct cluster *cluster_new(const char *protocol, const qrt_option *settings, si
 /* Checks that live nodes can run the user's code. A script may be called only on its interpreter's thread. */
 static qrt_status check_live_code(const struct cluster *c, const struct cluster_extras *extras, struct error *e) {
     bool threads = c->config.options.transport == TRANSPORT_INPROC;
-    if (extras->launch && threads)
-        return error_set(
-            e, QRT_EUNSUPPORTED,
-            "the nodes of a live cluster with transport=inproc are threads, and your code runs only on your own "
-            "thread; use transport=\"tcp\" or \"ipc\", where each node has its own interpreter, or runtime=\"sim\"");
+    if (extras->launch && cluster_refuses(c, FEATURE_INTERPRETED, e)) return e->status;
     if (extras->launch ? extras->launch->argv != NULL : threads || extras->hosting) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED,
                      "the program for the nodes of this live cluster is not known (%s); use runtime=\"sim\"",
@@ -174,9 +168,8 @@ struct cluster *cluster_configured(const char *protocol, const qrt_option *setti
     if (set_options(c, settings, count, e) || find_machine(c, machine, e) ||
         protocol_bug(c->config.protocol, c->config.options.bug, &c->config.bugs, e))
         goto fail;
-    if (set_network(c, e) || cluster_caches(c, e) || cluster_spread(c, e)) goto fail;
+    if (set_network(c, e) || cluster_check_options(c, e) || cluster_spread(c, e)) goto fail;
     if (detectors_configure(&c->config.watch, &c->config.options, e) || set_quorum(c, e)) goto fail;
-    if (c->config.options.spares) c->config.founders = (uint16_t)c->config.options.nodes;
     if (c->config.options.check) new_checkers(c);
     return c;
 fail:
@@ -196,6 +189,7 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     }
     if ((extras->protocol || machine) && c->config.options.runtime == RUNTIME_LIVE && check_live_code(c, extras, e))
         goto fail;
+    if (extras->one_of_many && cluster_refuses(c, FEATURE_MANY_RUNS, e)) goto fail;
     if (extras->remote) *c->config.options.capture = 0; /* the nodes write their own captures */
     if (*c->config.options.capture && cluster_capture(c, extras->protocol || machine, extras->hosting, e)) goto fail;
     c->config.launch = extras->launch;
@@ -238,11 +232,7 @@ void cluster_free(struct cluster *c) {
 }
 
 struct cluster *cluster_fork(struct cluster *c, struct error *e) {
-    if (!c->class->clone) {
-        error_set(e, QRT_EUNSUPPORTED, "a %s cluster runs in real time and cannot be forked; use runtime=\"sim\"",
-                  c->class->name);
-        return NULL;
-    }
+    if (cluster_refuses(c, FEATURE_FORK, e)) return NULL;
     struct cluster *f = mem_copy(c, sizeof *c);
     f->protocol_options = mem_copy(c->protocol_options, c->config.protocol->options_size);
     f->config.protocol_options = f->protocol_options;
@@ -280,7 +270,7 @@ static void say_leader_missing(struct cluster *c, char *out, size_t size) {
 static bool say_lagging(struct cluster *c, uint64_t applied, char *out, size_t size) {
     uint16_t lags = 0;
     bool reached = false;
-    for (uint16_t i = 1; i <= c->config.options.nodes - protocol_overseers(c->config.protocol); i++) {
+    for (uint16_t i = 1; i <= c->config.options.nodes - runtime_logless(&c->config); i++) {
         struct node_view v = cluster_view(c, i);
         if (v.up && v.status.applied >= applied) reached = true;
         if (v.up && v.status.applied < applied && !lags) lags = i;

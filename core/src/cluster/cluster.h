@@ -98,7 +98,8 @@ struct cluster_extras {
     const struct protocol *protocol;
     const struct hosting *hosting; /* for nodes that the cluster does not start: see struct runtime_config; else NULL */
     const void *place;
-    bool remote; /* no node runs here: the cluster is only a client */
+    bool one_of_many; /* a run of a sweep or a comparison */
+    bool remote;      /* no node runs here: the cluster is only a client */
     const struct launch *launch;
     struct acts *acts; /* simulated: numbers the acts of a bug */
 };
@@ -139,6 +140,10 @@ bool cluster_hindered(struct cluster *c, char *out, size_t size);
  * proposal. request: needed only for a versioned store. */
 const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes request, char *out, size_t size);
 size_t nodes_text(const uint16_t *nodes, uint16_t count, char *out, size_t size); /* "n1, n2 and n4" */
+/* Whether a cluster with witnesses has a leader that is the only node in sync. */
+bool cluster_one_copy(struct cluster *c);
+/* Says which error a state machine of the user's own has raised, and what may help. False: it has raised none. */
+bool cluster_machine_raised(struct cluster *c, char *out, size_t size);
 /* Says which disks are full; false: no disk is full. */
 bool cluster_full(struct cluster *c, char *out, size_t size);
 /* Whether the leader and a quorum have room for a write, even if some disks are full. */
@@ -211,10 +216,6 @@ static inline struct node_view cluster_view(const struct cluster *c, uint16_t pl
 static inline void cluster_look(struct cluster *c) {
     if (c->class && c->class->size) c->config.options.nodes = c->class->size(c->runtime);
 }
-/* Returns QRT_EUNSUPPORTED for a protocol that lacks a feature. format: one %s for its name, then one for the
- * protocols that suit: "a, b and c". */
-qrt_status cluster_lacks(const struct cluster *c, bool (*suits)(const struct protocol *), const char *format,
-                         struct error *e);
 qrt_status cluster_await(struct cluster *c, uint64_t ticket, int64_t until, int64_t slice_ns, qrt_result *result,
                          struct error *e);
 /* The proposal with that ticket; NULL with an error: it never existed, or was forgotten. */
@@ -226,8 +227,6 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
                           struct error *e);
 /* Whether its machine has the operations of the built-in ones (enum command_operation). */
 qrt_status cluster_commands(struct cluster *c, uint8_t operation, struct error *e);
-/* reads.c: whether its other options go with cache_lease. */
-qrt_status cluster_caches(const struct cluster *c, struct error *e);
 /* reads.c: notes whether a plan lets clocks drift more than leases tolerate. */
 void cluster_note_clocks(struct cluster *c, const struct plan *plan);
 /* Refuses a load whose kinds of reads the cluster does not offer. */

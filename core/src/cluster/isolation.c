@@ -14,11 +14,7 @@
 #define BANK_SAYS "every read of all accounts of a bank has the same total"
 
 qrt_status cluster_transacts(struct cluster *c, int64_t retry_ns, struct error *e) {
-    const char *machine = c->config.machine->name;
-    if (!c->config.shards.count)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "transactions of clients need a cluster with shards: use shards=1 or more");
-    if (strcmp(machine, "kv")) return error_set(e, QRT_EUNSUPPORTED, "machine=%s has no transactions: use kv", machine);
+    if (cluster_refuses(c, FEATURE_TRANSACTIONS, e)) return e->status;
     if (c->swept || c->config.shards.count == 1) return QRT_OK;                /* within one shard nothing stays open */
     if (c->class->inherited && c->class->inherited(c->runtime)) return QRT_OK; /* its runtime has started one */
     c->swept = c->class->client(c->runtime, &(struct client_job){.kind = JOB_SWEEP, .retry_ns = retry_ns}) != 0;

@@ -82,47 +82,37 @@ qrt_status cluster_direct(struct cluster *c, const struct directive *d, struct e
 
 static qrt_status check_move(const struct cluster *c, const struct directive *d, struct error *e) {
     const struct shards *s = &c->config.shards;
-    if (!s->count)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "this cluster has no shards between which a slot could move: use shards=");
+    if (cluster_refuses(c, FEATURE_MOVES, e)) return e->status;
     if (d->shard <= s->count) return QRT_OK;
     return error_set(e, QRT_ERANGE, "there is no shard %lld; shards are 1 to %u", (long long)d->shard, s->count);
 }
 
 static qrt_status check_step(const struct cluster *c, const struct directive *d, struct error *e) {
-    const struct cluster_options *o = &c->config.options;
-    if (o->runtime == RUNTIME_LIVE || o->shards || o->message_time || o->processor || o->card)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "'%s' needs a simulated cluster without shards, message_time, processor and card",
-                         fault_verb_name(d->verb));
+    if (cluster_refuses_this(c, FEATURE_ORDERED_STEPS, fault_verb_name(d->verb), e)) return e->status;
     const struct protocol_untimed *untimed = c->config.protocol->untimed;
     if (!d->group_count || (untimed && untimed->refused_by)) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED, "nodes of %s do not vote on proposals: leave out 'refuse'",
                      c->config.protocol->name);
 }
 
-static qrt_status refuse(struct error *e) {
-    return error_set(e, QRT_EUNSUPPORTED, "this cluster cannot change its members: make it with spares=4, for example");
-}
-
 qrt_status cluster_takes(const struct cluster *c, const struct plan *plan, struct error *e) {
     for (size_t i = 0; i < plan->count; i++)
         if (plan->directives[i].verb == FAULT_MOVE && check_move(c, &plan->directives[i], e)) return e->status;
-    for (size_t i = 0; i < plan->count && c->config.options.runtime == RUNTIME_LIVE; i++)
-        if (fault_moves(plan->directives[i].verb))
-            return error_set(
-                e, QRT_EUNSUPPORTED,
-                "'%s' needs a simulated cluster: a live message has arrived before anybody can name it; use "
-                "'loss' or 'delay'",
-                fault_verb_name(plan->directives[i].verb));
+    for (size_t i = 0; i < plan->count; i++) {
+        uint8_t verb = plan->directives[i].verb;
+        if (fault_moves(verb) && cluster_refuses_this(c, FEATURE_MESSAGE_FAULTS, fault_verb_name(verb), e))
+            return e->status;
+    }
     for (size_t i = 0; i < plan->count; i++)
         if (fault_orders(plan->directives[i].verb) && check_step(c, &plan->directives[i], e)) return e->status;
     for (size_t i = 0; i < plan->count && !c->remote; i++) {
         uint8_t verb = plan->directives[i].verb;
-        if (verb == FAULT_TRANSFER && cluster_refuses(c, FEATURE_TRANSFER, e)) return e->status;
-        if ((verb == FAULT_PROMOTE || verb == FAULT_REMOVE) && cluster_refuses(c, FEATURE_MEMBER_CHANGES, e))
+        if (verb == FAULT_TRANSFER && c->config.shards.count && cluster_refuses(c, FEATURE_TRANSFER, e))
             return e->status;
-        if (verb >= FAULT_ADD && verb <= FAULT_REMOVE && !c->config.founders) return refuse(e);
+        if ((verb == FAULT_PROMOTE || verb == FAULT_REMOVE) && cluster_refuses(c, FEATURE_PROMOTION, e))
+            return e->status;
+        if (verb >= FAULT_ADD && verb <= FAULT_REMOVE && cluster_refuses(c, FEATURE_MEMBER_CHANGES, e))
+            return e->status;
     }
     return QRT_OK;
 }
@@ -131,7 +121,7 @@ static qrt_status begin(struct cluster *c, const struct wish *w, uint16_t *node,
     struct directive d = {.verb = (uint8_t)(FAULT_TRANSFER + w->what - CHANGE_LEADER), .timing = FAULT_AT};
     uint16_t leader;
     if (c->remote) return error_set(e, QRT_EUNSUPPORTED, "members of nodes by hand change with `quorate member`");
-    if (!c->config.founders) return refuse(e);
+    if (cluster_refuses(c, FEATURE_MEMBER_CHANGES, e)) return e->status;
     if (cluster_leader(c, &leader, e)) return e->status;
     d.group_count = w->count > 0;
     for (uint8_t i = 0; i < w->count; i++) {
@@ -163,7 +153,7 @@ static qrt_status judge(struct cluster *c, const struct wish *w, uint16_t node, 
 /* The shards find the new node by themselves. */
 static qrt_status add_to_shards(struct cluster *c, int64_t until, int64_t slice_ns, uint16_t *node, struct error *e) {
     char share[32];
-    if (!c->config.founders) return refuse(e);
+    if (cluster_refuses(c, FEATURE_MEMBER_CHANGES, e)) return e->status;
     if (!*node && cluster_direct(c, &(struct directive){.verb = FAULT_ADD, .timing = FAULT_AT}, e)) return e->status;
     cluster_look(c);
     if (!*node) *node = (uint16_t)c->config.options.nodes;
@@ -180,7 +170,7 @@ static qrt_status add_to_shards(struct cluster *c, int64_t until, int64_t slice_
  * node. */
 qrt_status cluster_change(struct cluster *c, const struct wish *w, int64_t until, int64_t slice_ns, uint16_t *node,
                           struct error *e) {
-    if (w->what != CHANGE_ADD && cluster_refuses(c, FEATURE_MEMBER_CHANGES, e)) return e->status;
+    if (w->what != CHANGE_ADD && cluster_refuses(c, FEATURE_PROMOTION, e)) return e->status;
     if (c->config.shards.count) return add_to_shards(c, until, slice_ns, node, e);
     for (;;) {
         qrt_status status = *node ? QRT_OK : begin(c, w, node, e);

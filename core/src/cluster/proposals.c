@@ -70,8 +70,7 @@ static uint16_t proposal_target(struct cluster *c) {
 qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e) {
     if (cluster_refuses(c, FEATURE_PROPOSALS, e)) return e->status;
     if (node && !cluster_place(c, node, e)) return QRT_ENOTFOUND;
-    if (node && c->remote)
-        return error_set(e, QRT_EUNSUPPORTED, "nodes by hand take proposals only at their leader: leave out the node");
+    if (node && cluster_refuses(c, FEATURE_PROPOSALS_AT, e)) return e->status;
     if (data.size > COMMAND_VALUE_MAX)
         return error_set(e, QRT_ETOOLARGE, "a proposed value holds at most %u bytes, not %u", COMMAND_VALUE_MAX,
                          data.size);
@@ -104,31 +103,10 @@ qrt_status cluster_propose_many(struct cluster *c, uint16_t node, const uint8_t 
     return QRT_OK;
 }
 
-qrt_status cluster_lacks(const struct cluster *c, bool (*suits)(const struct protocol *), const char *format,
-                         struct error *e) {
-    char those[ERROR_TEXT_MAX / 4] = "";
-    size_t count = 0, number = 0, length = 0;
-    for (size_t i = 0; protocol_at(i); i++) count += suits(protocol_at(i));
-    for (size_t i = 0; protocol_at(i); i++) {
-        if (!suits(protocol_at(i))) continue;
-        const char *before = number == 0 ? "" : number + 1 == count ? " and " : ", ";
-        length += text_format(those + length, sizeof those - length, "%s%s", before, protocol_at(i)->name);
-        number++;
-    }
-    return error_set(e, QRT_EUNSUPPORTED, format, c->config.protocol->name, those);
-}
-
-static bool elects(const struct protocol *p) {
-    return p->elects;
-}
-
 qrt_status cluster_elect(struct cluster *c, uint16_t node, uint64_t *ticket, struct error *e) {
-    if (c->config.protocol->elects) return cluster_propose(c, node, bytes_text("elect"), ticket, e);
-    return cluster_lacks(c, elects,
-                         c->config.protocol->leaderless
-                             ? "%s has no elections on request; %s have"
-                             : "%s has no elections on request; %s have, here wait for the leader",
-                         e);
+    const char *advice = c->config.protocol->leaderless ? "" : ", here wait for the leader";
+    if (cluster_refuses_this(c, FEATURE_ELECTIONS, advice, e)) return e->status;
+    return cluster_propose(c, node, bytes_text("elect"), ticket, e);
 }
 
 qrt_status cluster_client(struct cluster *c, uint16_t *client, struct error *e) {
@@ -414,9 +392,8 @@ qrt_status cluster_commands(struct cluster *c, uint8_t operation, struct error *
 }
 
 qrt_status cluster_load(struct cluster *c, const struct workload *w, struct error *e) {
-    if (runs_own_machine(c))
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "workloads support only the built-in state machines; for your own use c.client().call()");
+    runs_own_machine(c);
+    if (cluster_refuses(c, workload_is_own(w) ? FEATURE_OWN_LOAD : FEATURE_LOAD, e)) return e->status;
     struct workload fitted = *w;
     if (c->config.protocol->versioned && versioned_load(c, &fitted, e)) return e->status;
     w = &fitted;

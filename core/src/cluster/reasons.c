@@ -138,13 +138,42 @@ static bool say_store(struct cluster *c, const struct presence *s, char *out, si
     return s->count;
 }
 
+/* Appends the way out for two nodes that lack one of them, if the protocol has one. Returns false. */
+static bool add_witness_advice(const struct cluster *c, const struct presence *s, char *out, size_t size) {
+    const struct protocol_members *m = c->config.protocol->members;
+    size_t at = strlen(out);
+    if (m && m->witnesses && s->members == 2)
+        text_format(out + at, size - at, "; two nodes cannot tell a failure from a partition: add witnesses=1");
+    return false;
+}
+
+/* False unless a witness knows a view of which no member can take part. */
+static bool say_stale(struct cluster *c, const struct presence *s, char *out, size_t size) {
+    uint16_t first_witness = (uint16_t)(s->members - runtime_witnesses(&c->config) + 1), nodes[SHARD_NODES_MAX];
+    for (uint16_t i = 0; runtime_witnesses(&c->config) && i < s->count; i++) {
+        uint64_t in_sync = cluster_view(c, s->usable[i]).status.in_sync;
+        if (s->usable[i] < first_witness || !in_sync || in_sync & s->voters[0]) continue;
+        size_t at = say_up(c, s, out, size);
+        at += text_format(out + at, size - at, ", but the backup is stale and cannot take over: bring back ");
+        at += nodes_text(nodes, shards_list(in_sync, nodes), out + at, size - at);
+        return text_format(out + at, size - at, ", where the latest writes are");
+    }
+    return false;
+}
+
+bool cluster_one_copy(struct cluster *c) {
+    uint16_t leader = runtime_witnesses(&c->config) ? c->class->leader(c->runtime) : 0;
+    return leader && __builtin_popcountll(cluster_view(c, leader).status.in_sync) == 1;
+}
+
 /* As cluster_no_leader, for one group. */
 static bool say_unled(struct cluster *c, const struct presence *s, char *out, size_t size) {
     const struct protocol *p = c->config.protocol;
     if (p->versioned) return say_store(c, s, out, size);
-    if (say_too_few(c, s, out, size)) return false;
+    if (say_too_few(c, s, out, size)) return add_witness_advice(c, s, out, size);
+    if (say_stale(c, s, out, size)) return false;
     enum obstacle found = say_apart(c, s, 0, out, size);
-    if (found == OBSTACLE_PARTITION || found == OBSTACLE_ALL_LOST) return false;
+    if (found == OBSTACLE_PARTITION || found == OBSTACLE_ALL_LOST) return add_witness_advice(c, s, out, size);
     if (!holds_quorum_to_elect(c, s)) {
         text_format(out, size, "the %u of %u nodes that %s hold no quorum of quorum=%s", s->up, s->members,
                     c->remote ? "answer" : "are up", c->config.options.quorum);
@@ -166,7 +195,9 @@ static bool say_stranded(struct cluster *c, struct presence *s, char *out, size_
     if (c->remote || !protocol_votes(c->config.protocol)) return false;
     if (c->config.quorum.kind != QUORUM_MAJORITY) s->needed = quorum_rule_report(&c->config.quorum).write;
     size_t at = text_format(out, size, "n%u leads; ", s->leader);
-    return say_too_few(c, s, out + at, size - at) || say_apart(c, s, s->leader, out + at, size - at);
+    if (!say_too_few(c, s, out + at, size - at) && !say_apart(c, s, s->leader, out + at, size - at)) return false;
+    add_witness_advice(c, s, out, size);
+    return true;
 }
 
 /* ---- the cluster ---- */
@@ -257,6 +288,16 @@ const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes reque
                                            : cluster_hindered(c, out + at, size - at);
     found = found || (client > QRT_CLIENT && say_client_apart(c, client, out + at, size - at));
     return found || cluster_unserved(c, NULL, out + at, size - at) ? out : "";
+}
+
+bool cluster_machine_raised(struct cluster *c, char *out, size_t size) {
+    struct runtime_counts n;
+    c->class->counts(c->runtime, &n);
+    if (!n.raised || c->config.machine != &c->machine) return false;
+    bool guessed = c->loaded && c->workload.commands == 1 && !strcmp(c->workload.texts, "{value}");
+    text_format(out, size, "%.*s%s", (int)strcspn(n.why_raised, "\n"), n.why_raised,
+                guessed ? "; the clients sent values such as c1-1: give the workload commands=" : "");
+    return true;
 }
 
 /* ---- disks ---- */

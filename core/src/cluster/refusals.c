@@ -1,35 +1,290 @@
+/* See refusals.h. The first row that applies gives the message. */
 #include "cluster/refusals.h"
 
+#include <string.h>
+
+#include "base/text.h"
 #include "cluster/cluster.h"
 #include "cluster/versioned.h"
+#include "protocol/shard_bugs.h"
 
+/* ---- what protocols have ---- */
+
+static bool repairs(const struct protocol *p) {
+    return p->log && p->model->crash_recovers && !p->values && !p->elects && !protocol_overseers(p);
+}
+
+static bool replaces(const struct protocol *p) {
+    return protocol_shards(p) && protocol_changes(p);
+}
+
+static bool reads_anywhere(const struct protocol *p) {
+    return p->reads && p->reads->anywhere;
+}
+
+static bool leases(const struct protocol *p) {
+    return p->reads && p->reads->lease;
+}
+
+static bool saves(const struct protocol *p) {
+    return p->log && p->log->saves;
+}
+
+static bool elects(const struct protocol *p) {
+    return p->elects;
+}
+
+static bool commits(const struct protocol *p) {
+    return p->judged_by && text_lists(p->judged_by, "atomic-commit");
+}
+
+static bool runs_machine(const struct protocol *p) {
+    return p->log && !p->values && !p->elects && !p->versioned;
+}
+
+/* ---- the table ---- */
+
+/* clang-format off */
+#define WITH(feature, with, text) {FEATURE_##feature, FEATURE_##with, text, NULL, 0}
+#define INVALID(feature, with, text) {FEATURE_##feature, FEATURE_##with, text, NULL, QRT_EINVAL}
+#define ONLY(feature, suits, text) {FEATURE_##feature, FEATURE_PROTOCOL, text, suits, 0}
 #define NO "a cluster with shards has no "
+#define WITHOUT_CACHES "{protocol} has no caches; {others} have them"
 
-static const struct {
-    const char *sharded;
-    const char *versioned; /* follows the name of the protocol */
-} REFUSALS[FEATURE_COUNT] = {
-    [FEATURE_CAPTURE] = {"shards= does not work with capture: leave out one of them"},
-    [FEATURE_REPAIR] = {"shards= does not work with repair: use replace_after=10s, for example"},
-    [FEATURE_CACHES] = {"cache_lease= does not work with shards: a lease does not follow its key to another shard; "
-                        "leave out one of them"},
-    [FEATURE_PROPOSALS] = {NO "proposals, as they have no key that says which shard is meant: write through a client"},
-    [FEATURE_SCANS] = {NO "scans, and no commands without a key: read and write key by key"},
-    [FEATURE_TRANSFER] = {NO "transfer of leadership"},
-    [FEATURE_MEMBER_CHANGES] =
-        {NO "promotion or removal on request: with replace_after=, shards replace a node that you stop"},
-    [FEATURE_CHECKPOINTS] = {NO "checkpoints on request: its nodes take them by themselves"},
-    [FEATURE_NODE_DATA] = {NO "logs and values to show by node: read through a client"},
-    [FEATURE_NODE_STATE] = {NO "state to show by node: status() has its shards"},
-    [FEATURE_COMMANDS] = {.versioned = "runs no state machine: use get, put and delete"},
-    [FEATURE_READ_MODES] = {.versioned =
-                                VERSIONED_NOT_LINEARIZABLE "; leave out read=, and pass a context for monotonic reads"},
+static const struct refusal REFUSALS[] = {
+    ONLY(SHARDS, protocol_shards,
+         "{protocol} cannot be sharded; {others} can, because a shard needs a log with snapshots that a quorum commits"),
+    WITH(SHARDS, CAPTURE,
+         "shards= does not work with capture: a replay knows only one log on each node; leave out one of them"),
+    WITH(SHARDS, REPAIR,
+         "shards= does not work with repair: use replace_after=10s, for example; a repair is decided in one log of all nodes"),
+    WITH(SHARDS, KEYLESS_MACHINE,
+         "shards= spreads the keys of a state machine, and machine={machine} has none: use kv or lock"),
+    ONLY(REPLACING, replaces, "{protocol} cannot change its members: replace_after= works with {others}"),
+    INVALID(REPLACING, NO_DETECTOR, "replace_after= needs a failure detector: leave out detector=none"),
+    WITH(REPLACING, QUORUM, "replace_after= needs quorum=majority: other rules are for fixed members"),
+    INVALID(SPREAD, NO_REGIONS, "spread=regions needs to know the region of each node: give a network= with regions"),
+
+    ONLY(SPARES, protocol_changes, "{protocol} cannot change its members: leave out spares=; {others} can"),
+    WITH(SPARES, CAPTURE,
+         "spares= does not work with a capture: a replay knows only the first nodes; leave out one of them"),
+    WITH(SPARES, QUORUM, "spares= needs quorum=majority: other rules are for a fixed number of nodes"),
+    INVALID(SPARES, FIXED_SHARDS, "spares= needs shards that change their members: set replace_after=10s, for example"),
+    ONLY(QUORUM, protocol_votes, "{protocol} has no choice of quorums: leave out quorum={this}; {others} have one"),
+
+    WITH(WITNESSES, EARLY_ANSWERS,
+         "witnesses= needs mode=sync: the other modes keep no views, so a witness cannot tell which backup is stale"),
+    WITH(WITNESSES, QUORUM, "witnesses= needs quorum=majority: other rules are for nodes that all hold data"),
+
+    ONLY(REPAIR, repairs,
+         "a repair is decided in a replicated log, and {protocol} has no such log: repair= works with {others}"),
+    INVALID(REPAIR, NO_DETECTOR,
+            "repair= needs a failure detector: leave out detector=none, or choose one, such as detector=phi"),
+    INVALID(REPAIR_REPLACE, NO_SPARES, "repair=replace needs replacement nodes: set spares=, or use repair=restart"),
+    ONLY(REPAIR_HAND_OVER, protocol_changes, "{protocol} cannot transfer leadership: use repair=restart"),
+    WITH(DETECTOR_PEERS, BUILT_IN,
+         "{protocol} relies on a detector that monitors all nodes: detector_peers is for protocols of your own"),
+
+    ONLY(CACHES, protocol_caches, WITHOUT_CACHES),
+    WITH(CACHES, SHARDS,
+         "cache_lease= does not work with shards: a lease does not follow its key to another shard; leave out one of them"),
+    WITH(CACHES, OWN_MACHINE,
+         "cache_lease= does not work with a state machine of your own: the leader cannot tell which reads a command "
+         "changes; use kv, register or counter"),
+
+    INVALID(PROCESSES, SIMULATED, "transport=ipc and transport=tcp run nodes as processes: they need runtime=live"),
+    INVALID(OBSERVED, SIMULATED, "log= and metrics= work only in live clusters: they need runtime=live"),
+    INVALID(FOLDER, SIMULATED, "disk=folder works only in live clusters: it needs runtime=live"),
+    WITH(NETWORK, LIVE, "network= works only in simulated clusters; in a live one, use the faults delay and loss"),
+    WITH(OWN_CODE, CAPTURE,
+         "a protocol or state machine of your own cannot be captured: a replay would not have its code"),
+    WITH(INTERPRETED, THREADS,
+         "the nodes of a live cluster with transport=inproc are threads, and your code runs only on your own thread; "
+         "use transport=\"tcp\" or \"ipc\", where each node has its own interpreter, or runtime=\"sim\""),
+    WITH(CACHES, BY_HAND, CACHES_NOT_BY_HAND),
+    WITH(VERSIONED, BY_HAND, VERSIONED_NOT_BY_HAND("{protocol}")),
+
+    WITH(PROPOSALS, SHARDS, NO "proposals, as they have no key that says which shard is meant: write through a client"),
+    WITH(PROPOSALS_AT, BY_HAND, "nodes by hand take proposals only at their leader: leave out the node"),
+    WITH(COMMANDS, VERSIONED, "{protocol} runs no state machine: use get, put and delete"),
+    WITH(ORDERED_OPERATIONS, VERSIONED,
+         "{protocol} has no {this}, because its replicas agree on no order of writes: use get, put and delete"),
+    WITH(SCANS, SHARDS,
+         NO "scans, and no commands without a key: read and write key by key, as neighbouring keys are in different shards"),
+    WITH(READ_MODES, VERSIONED,
+         "{protocol} " VERSIONED_NOT_LINEARIZABLE "; leave out read=, and pass a context for monotonic reads"),
+    ONLY(FOLLOWER_READS, reads_anywhere, "{protocol} has no follower reads; {others} has them"),
+    ONLY(LEASED_READS, leases, "{protocol} has no leased reads; {others} has them"),
+    WITH(LEASED_READS, NO_LEASE, "leased reads need a cluster with a lease, such as lease=\"100ms\""),
+    WITH(CACHED_READS, BY_HAND, CACHES_NOT_BY_HAND),
+    ONLY(CACHED_READS, protocol_caches, WITHOUT_CACHES),
+    WITH(CACHED_READS, NO_CACHES, "cached reads need a cluster with caches, such as cache_lease=\"500ms\""),
+    WITH(LOAD, OWN_MACHINE,
+         "workloads support only the built-in state machines, unless they say what to send: give the workload "
+         "commands=[\"add {number}\"], for example, or use c.client().call()"),
+    ONLY(OWN_LOAD, runs_machine, "{protocol} runs no state machine: a machine of your own works with {others}"),
+    WITH(OWN_LOAD, BUILT_IN_MACHINE,
+         "a workload's commands are for a state machine of your own, and this cluster runs {machine}: give machine="),
+    WITH(TRANSACTIONS, NO_SHARDS, "transactions of clients need a cluster with shards: use shards=1 or more"),
+    WITH(TRANSACTIONS, NOT_KV, "machine={machine} has no transactions: use kv"),
+    ONLY(ATOMIC_COMMIT, commits, "{protocol} has no transactions; {others} have"),
+    WITH(ATOMIC_COMMIT, BY_HAND,
+         "transactions need the nodes' traces, which nodes by hand do not send: propose instead; all nodes take part, "
+         "and the answer says commit or abort"),
+
+    ONLY(ELECTIONS, elects, "{protocol} has no elections on request; {others} have{this}"),
+    ONLY(TRANSFER, protocol_changes, "{protocol} cannot transfer leadership; {others} can"),
+    WITH(TRANSFER, SHARDS, NO "transfer of leadership: each shard has a leader of its own, and the call names no shard"),
+    WITH(PROMOTION, SHARDS, NO "promotion or removal on request: with replace_after=, shards replace a node that you stop"),
+    WITH(MEMBER_CHANGES, NO_SPARES, "this cluster cannot change its members: make it with spares=4, for example"),
+    ONLY(CHECKPOINTS, saves, "{protocol} has no checkpoints; {others} have them"),
+    WITH(CHECKPOINTS, SHARDS, NO "checkpoints on request: its nodes take them by themselves"),
+    WITH(MOVES, NO_SHARDS, "this cluster has no shards between which a slot could move: use shards="),
+    WITH(BALANCE, NO_SHARDS, "every node of this cluster has all data, so there is nothing to balance: use shards="),
+    WITH(DIAGNOSIS, SPARES, NO_DIAGNOSIS),
+    WITH(NODE_DATA, SHARDS, NO "logs and values to show by node: read through a client, as a node has several logs"),
+    WITH(NODE_STATE, SHARDS, NO "state to show by node: status() has its shards"),
+
+    WITH(MESSAGE_FAULTS, LIVE,
+         "'{this}' needs a simulated cluster: a live message has arrived before anybody can name it; use 'loss' or 'delay'"),
+    WITH(ORDERED_STEPS, LIVE, "'{this}' needs a simulated cluster: live nodes take their steps by themselves"),
+    WITH(ORDERED_STEPS, COSTS_OR_SHARDS,
+         "'{this}' needs a simulated cluster without shards, message_time, processor and card: it orders the steps of "
+         "one group, which take no time"),
+    WITH(FORK, LIVE, "a live cluster runs in real time and cannot be forked; use runtime=\"sim\""),
+    WITH(STEP, LIVE, "a live cluster runs by itself; step needs runtime=\"sim\""),
+    WITH(UNDER_WAY, LIVE, "the messages of a live cluster cannot be listed, as they are in sockets; use runtime=\"sim\""),
+    INVALID(MANY_RUNS, CAPTURE,
+            "a capture holds one run, and this call makes several: leave out capture=; the seed repeats any of them"),
+    WITH(SWEEP, LIVE, "the runs of a sweep are simulated: leave runtime=live out"),
 };
+#undef WITH
+#undef INVALID
+#undef ONLY
+/* clang-format on */
+
+const struct refusal *refusal_at(size_t i) {
+    return i < sizeof REFUSALS / sizeof *REFUSALS ? &REFUSALS[i] : NULL;
+}
+
+/* ---- what a cluster has ---- */
+
+static bool has(const struct cluster *c, enum feature feature) {
+    const struct cluster_options *o = &c->config.options;
+    const struct protocol *p = c->config.protocol;
+    bool live = o->runtime == RUNTIME_LIVE, own = c->config.machine == &c->machine;
+    switch ((int)feature) {
+    case FEATURE_BUILT_IN: return !p->user;
+    case FEATURE_VERSIONED: return p->versioned;
+    case FEATURE_SIMULATED: return !live;
+    case FEATURE_LIVE: return live;
+    case FEATURE_THREADS: return live && o->transport == TRANSPORT_INPROC;
+    case FEATURE_BY_HAND: return c->remote;
+    case FEATURE_PROCESSES: return o->transport;
+    case FEATURE_OBSERVED: return *o->log || o->metrics >= 0;
+    case FEATURE_FOLDER: return o->disk == DISK_FOLDER;
+    case FEATURE_NETWORK: return o->network;
+    case FEATURE_NO_REGIONS: return !c->config.network || !c->config.network->region_count;
+    case FEATURE_COSTS_OR_SHARDS: return o->shards || o->message_time || o->processor || o->card;
+    case FEATURE_CAPTURE: return *o->capture;
+    case FEATURE_QUORUM: return strcmp(o->quorum, "majority");
+    case FEATURE_SPARES: return c->config.founders;
+    case FEATURE_NO_SPARES: return !c->config.founders;
+    case FEATURE_NO_DETECTOR: return !cluster_options_watch(o);
+    case FEATURE_DETECTOR_PEERS: return o->detector_peers;
+    case FEATURE_REPAIR: return o->repair;
+    case FEATURE_REPAIR_REPLACE: return o->repair == QRT_REPAIR_REPLACE;
+    case FEATURE_REPAIR_HAND_OVER: return o->repair == QRT_REPAIR_HAND_OVER;
+    case FEATURE_SHARDS: return o->shards;
+    case FEATURE_NO_SHARDS: return !o->shards;
+    case FEATURE_FIXED_SHARDS: return o->shards && !o->replace_after;
+    case FEATURE_REPLACING: return o->shards && o->replace_after;
+    case FEATURE_SPREAD: return o->shards && o->spread;
+    case FEATURE_CACHES: return o->cache_lease;
+    case FEATURE_NO_CACHES: return !o->cache_lease;
+    case FEATURE_NO_LEASE: return !leases(p) || !p->reads->lease(c->protocol_options);
+    case FEATURE_WITNESSES: return runtime_witnesses(&c->config);
+    case FEATURE_EARLY_ANSWERS: return !cluster_promises_linearizability(c);
+    case FEATURE_OWN_MACHINE: return own;
+    case FEATURE_BUILT_IN_MACHINE: return !own;
+    case FEATURE_KEYLESS_MACHINE: return !c->config.machine->pairs;
+    case FEATURE_NOT_KV: return own || strcmp(c->config.machine->name, "kv");
+    default: return false;
+    }
+}
+
+/* ---- messages ---- */
+
+/* Appends the protocols that suit: "a, b and c". */
+static void say_others(const struct refusal *r, struct buffer *out) {
+    size_t count = 0, number = 0;
+    for (size_t i = 0; protocol_at(i); i++) count += r->suits(protocol_at(i));
+    for (size_t i = 0; protocol_at(i); i++) {
+        if (!r->suits(protocol_at(i))) continue;
+        buffer_printf(out, "%s%s", number == 0 ? "" : number + 1 == count ? " and " : ", ", protocol_at(i)->name);
+        number++;
+    }
+}
+
+static const char *say(const struct refusal *r, const char *protocol, const char *machine, const char *this,
+                       struct buffer *out) {
+    for (const char *at = r->text; *at;) {
+        if (text_skip(&at, "{others}"))
+            say_others(r, out);
+        else if (text_skip(&at, "{protocol}"))
+            buffer_printf(out, "%s", protocol);
+        else if (text_skip(&at, "{machine}"))
+            buffer_printf(out, "%s", machine);
+        else if (text_skip(&at, "{this}"))
+            buffer_printf(out, "%s", this);
+        else
+            buffer_append(out, at++, 1);
+    }
+    return buffer_text(out);
+}
+
+static qrt_status apply(const struct cluster *c, const struct refusal *r, const char *this, struct error *e) {
+    struct buffer text = {0};
+    if (r->suits ? r->suits(c->config.protocol) : !has(c, r->with)) return QRT_OK;
+    say(r, c->config.protocol->name, c->config.machine->name, this, &text);
+    qrt_status status = error_set(e, r->status ? r->status : QRT_EUNSUPPORTED, "%s", buffer_text(&text));
+    buffer_free(&text);
+    return status;
+}
+
+qrt_status cluster_refuses_this(const struct cluster *c, enum feature feature, const char *this, struct error *e) {
+    qrt_status status = QRT_OK;
+    for (size_t i = 0; !status && refusal_at(i); i++)
+        if (REFUSALS[i].feature == feature) status = apply(c, &REFUSALS[i], this, e);
+    return status;
+}
 
 qrt_status cluster_refuses(const struct cluster *c, enum feature feature, struct error *e) {
-    const char *sharded = REFUSALS[feature].sharded, *versioned = REFUSALS[feature].versioned;
-    if (sharded && c->config.options.shards) return error_set(e, QRT_EUNSUPPORTED, "%s", sharded);
-    if (versioned && c->config.protocol->versioned)
-        return error_set(e, QRT_EUNSUPPORTED, "%s %s", c->config.protocol->name, versioned);
-    return QRT_OK;
+    return cluster_refuses_this(c, feature, "", e);
+}
+
+qrt_status cluster_refuses_options(const struct cluster *c, struct error *e) {
+    qrt_status status = QRT_OK;
+    for (size_t i = 0; !status && refusal_at(i); i++)
+        if (has(c, REFUSALS[i].feature)) status = apply(c, &REFUSALS[i], c->config.options.quorum, e);
+    return status;
+}
+
+json_t *refusals_value(void) {
+#define X(id, name) name,
+    static const char *const names[] = {FEATURES(X)};
+#undef X
+    json_t *list = json_array();
+    for (size_t i = 0; refusal_at(i); i++) {
+        const struct refusal *r = refusal_at(i);
+        struct buffer with = {0}, text = {0};
+        buffer_printf(&with, "%s", r->suits ? "protocols other than " : names[r->with]);
+        if (r->suits) say_others(r, &with);
+        say(r, "PROTOCOL", "MACHINE", r->feature == FEATURE_ELECTIONS ? "" : "...", &text);
+        json_array_append_new(list, json_pack("{s:s, s:s, s:s}", "feature", names[r->feature], "with",
+                                              buffer_text(&with), "reason", buffer_text(&text)));
+        buffer_free(&with);
+        buffer_free(&text);
+    }
+    return list;
 }

@@ -8,17 +8,6 @@
 
 static qrt_status check_options(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
-    if (!protocol_shards(c->config.protocol))
-        return cluster_lacks(c, protocol_shards, "%s cannot be sharded; %s can", e);
-    if (*o->capture && cluster_refuses(c, FEATURE_CAPTURE, e)) return e->status;
-    if (o->repair && cluster_refuses(c, FEATURE_REPAIR, e)) return e->status;
-    if (o->spares && !o->replace_after)
-        return error_set(e, QRT_EINVAL,
-                         "spares= needs shards that change their members: set replace_after=10s, for example");
-    if (c->config.machine == &c->machine || !c->config.machine->pairs)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "shards= spreads the keys of a state machine, and machine=%s has none: use kv or lock",
-                         c->config.machine->name);
     if (o->replicas > o->nodes)
         return error_set(e, QRT_ERANGE, "replicas=%lld needs as many nodes, and nodes= is %lld", (long long)o->replicas,
                          (long long)o->nodes);
@@ -31,19 +20,8 @@ static qrt_status check_options(const struct cluster *c, struct error *e) {
     return QRT_OK;
 }
 
-static bool replaces(const struct protocol *p) {
-    return protocol_shards(p) && protocol_changes(p);
-}
-
 static qrt_status check_replacing(const struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
-    if (!replaces(c->config.protocol))
-        return cluster_lacks(c, replaces, "%s cannot change its members: replace_after= works with %s", e);
-    if (!cluster_options_watch(o))
-        return error_set(e, QRT_EINVAL, "replace_after= needs a failure detector: leave out detector=none");
-    if (strcmp(o->quorum, "majority"))
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "replace_after= needs quorum=majority: other rules are for fixed members");
     if (o->replicas < 3)
         return error_set(
             e, QRT_EINVAL,
@@ -59,15 +37,32 @@ static qrt_status check_replacing(const struct cluster *c, struct error *e) {
     return QRT_OK;
 }
 
+static qrt_status spread_over_regions(struct cluster *c, struct error *e) {
+    struct shards *s = &c->config.shards;
+    uint16_t groups[SHARDS_MAX];
+    s->homes = c->config.network->homes = shards_spread(s, c->config.network->region_of);
+    for (uint16_t node = 1; node <= s->nodes; node++)
+        if (!shards_of_node(s, node, groups))
+            return error_set(e, QRT_ERANGE,
+                             "with spread=regions, n%u would hold no data, because its region has more nodes than "
+                             "replicas: use more shards, or regions of equal size",
+                             node);
+    return QRT_OK;
+}
+
 qrt_status cluster_spread(struct cluster *c, struct error *e) {
     const struct cluster_options *o = &c->config.options;
     if (!o->shards && shard_bug_find(o->bug))
         return error_set(e, QRT_EUNSUPPORTED, "the bug %s is one of clusters with shards: add shards=3", o->bug);
     if (!o->shards) return QRT_OK;
     if (check_options(c, e) || (o->replace_after && check_replacing(c, e))) return e->status;
-    c->config.shards = (struct shards){(uint16_t)o->shards, (uint16_t)o->replicas, (uint16_t)o->nodes,
-                                       o->replace_after != 0, owners_of((uint8_t)o->placement, (uint16_t)o->shards)};
-    return QRT_OK;
+    c->config.shards = (struct shards){(uint16_t)o->shards,
+                                       (uint16_t)o->replicas,
+                                       (uint16_t)o->nodes,
+                                       o->replace_after != 0,
+                                       owners_of((uint8_t)o->placement, (uint16_t)o->shards),
+                                       NULL};
+    return o->spread ? spread_over_regions(c, e) : QRT_OK;
 }
 
 uint16_t cluster_foremost(const struct cluster_seen *seen) {

@@ -54,17 +54,9 @@ static qrt_status propose_parts(struct cluster *c, uint16_t coordinator, const s
     return s;
 }
 
-static bool transacts(const struct protocol *p) {
-    return p->judged_by && text_lists(p->judged_by, "atomic-commit");
-}
-
 qrt_status cluster_transact(struct cluster *c, uint16_t coordinator, const qrt_participant *participants, size_t count,
                             uint64_t *ticket, struct error *e) {
-    if (!transacts(c->config.protocol)) return cluster_lacks(c, transacts, "%s has no transactions; %s have", e);
-    if (c->remote)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "transactions need the nodes' traces, which nodes by hand do not send: propose instead; all "
-                         "nodes take part, and the answer says commit or abort");
+    if (cluster_refuses(c, FEATURE_ATOMIC_COMMIT, e)) return e->status;
     if (count < 1 || count > MEMBERS_MAX)
         return error_set(e, QRT_ERANGE, "a transaction has 1 to %d participants, not %zu", MEMBERS_MAX, count);
     struct transaction_part parts[MEMBERS_MAX];

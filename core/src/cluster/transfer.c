@@ -16,8 +16,6 @@ static qrt_status check_successor(struct cluster *c, uint16_t to, struct error *
 
 static qrt_status begin(struct cluster *c, uint16_t to, uint16_t *leader, struct error *e) {
     struct directive d = {.verb = FAULT_TRANSFER, .timing = FAULT_AT, .target = to ? FAULT_NODE : 0};
-    if (!protocol_changes(c->config.protocol))
-        return cluster_lacks(c, protocol_changes, "%s cannot transfer leadership; %s can", e);
     if (cluster_refuses(c, FEATURE_TRANSFER, e)) return e->status;
     if (to && check_successor(c, to, e)) return e->status;
     if (to) d.node = cluster_place(c, to, e);

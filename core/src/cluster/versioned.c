@@ -13,9 +13,7 @@ static bool has_operation(uint8_t operation) {
 }
 
 static qrt_status refuse_operation(const struct cluster *c, uint8_t operation, struct error *e) {
-    return error_set(e, QRT_EUNSUPPORTED,
-                     "%s has no %s, because its replicas agree on no order of writes: use get, put and delete",
-                     c->config.protocol->name, command_name(operation));
+    return cluster_refuses_this(c, FEATURE_ORDERED_OPERATIONS, command_name(operation), e);
 }
 
 qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct command *command, uint64_t *ticket,

@@ -28,7 +28,9 @@ static int room_of(const struct deploy_file *f) {
 
 /* Translates the file into cluster options, and returns their count. The options point into f and s. */
 static size_t settings_of(const struct deploy_file *f, struct deploy_settings *s) {
-    snprintf(s->nodes, sizeof s->nodes, "%u", f->config.node_count);
+    const struct deploy_setting *witnesses = deploy_setting_named(f, "witnesses"); /* the file lists them as nodes */
+    int with_data = f->config.node_count - (witnesses ? (uint8_t)atoi(witnesses->value) : 0);
+    snprintf(s->nodes, sizeof s->nodes, "%d", with_data > 0 ? with_data : 1);
     snprintf(s->seed, sizeof s->seed, "%llu", (unsigned long long)seed_of(&f->config));
     snprintf(s->spares, sizeof s->spares, "%d", room_of(f));
     const qrt_option own[] = {

@@ -29,6 +29,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/unicode.h"
+#include "cluster/refusals.h"
 #include "deploy/deploy.h"
 
 /* The cluster options that a file may set. The others belong to the simulator, or follow from the file. */
@@ -255,10 +256,7 @@ static qrt_status check_settings(struct deploy_file *f, struct error *e) {
     struct cluster_options options;
     struct option_table tables[2] = {cluster_option_table, p ? p->options : cluster_option_table};
     if (!p) return e->status;
-    if (p->versioned)
-        return error_set(e, QRT_EUNSUPPORTED,
-                         "%s does not run on nodes by hand, whose clients carry no contexts: use runtime=\"live\"",
-                         p->name);
+    if (p->versioned) return error_set(e, QRT_EUNSUPPORTED, VERSIONED_NOT_BY_HAND("%s"), p->name);
     void *places[2] = {&options, mem_zero(1, p->options_size + 1)};
     qrt_status status = QRT_OK;
     for (int i = 0; i < 2; i++)

@@ -284,6 +284,7 @@ struct protocol_status {       /* cheap to read after every step; what condition
     uint16_t leader;           /* 0 unknown */
     uint16_t voters;           /* the number of voters if the membership has changed, else 0 */
     uint64_t voting, learning; /* if it has changed: voters and learners; bit i - 1 is node i */
+    uint64_t in_sync;          /* with witnesses: who holds every acknowledged write, as far as it knows; else 0 */
     uint64_t term, first, last, commit, applied;
     uint64_t saved; /* the index of the newest durable checkpoint; 0: no checkpoint */
     bool saving;    /* a requested or periodic checkpoint is not durable yet */
@@ -357,6 +358,9 @@ struct protocol_members {
     /* This many members at the end of the list supervise the others. They hold no data, and random faults spare
      * them. */
     uint16_t overseers;
+    /* The number of members at the end of the list that vote and hold no data. The option `nodes` does not count them.
+     * NULL: none. */
+    uint16_t (*witnesses)(const void *options);
 };
 
 /* Needed when what was agreed upon can be read by its index: commands that a machine applies in that order, or decided

@@ -13,11 +13,12 @@ size_t clients_place(size_t count, size_t *turn, bool (*done)(const void *runtim
 
 struct client_config clients_config(const struct runtime_config *c, const uint16_t *members, uint16_t nodes,
                                     uint16_t id, const struct client_job *job) {
+    uint16_t witnesses = runtime_witnesses(c); /* they have nothing to answer with */
     return (struct client_config){
         .id = id,
         .nodes = members,
-        .node_count = (uint16_t)(c->options.nodes + c->options.spares),
-        .asked = nodes,
+        .node_count = (uint16_t)(c->options.nodes + c->options.spares - witnesses),
+        .asked = (uint16_t)(nodes > witnesses ? nodes - witnesses : 0),
         .left = c->left,
         .seed = (uint64_t)c->options.seed,
         .job = job,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/option.h"
+#include "runtime/network.h"
 
 static const struct {
     const char *name;
@@ -98,7 +99,7 @@ unsigned seen_voters(const struct cluster_seen *s, uint16_t founders) {
 
 static bool nodes_reached(const struct cluster_seen *s, const struct condition *c) {
     bool any = false, all = true;
-    for (uint16_t i = 1; i <= s->nodes - s->overseers; i++) {
+    for (uint16_t i = 1; i <= s->nodes - s->overseers - s->witnesses; i++) {
         const struct protocol_status *st = &s->node[i].status;
         if (!s->node[i].up || s->node[i].elsewhere) continue;
         uint64_t value = c->kind == CONDITION_COMMIT ? st->commit : c->kind == CONDITION_TERM ? st->term : st->applied;
@@ -138,6 +139,7 @@ static bool is_replicated(const struct cluster_seen *s, uint8_t *held) {
     uint16_t leader = seen_settled(s), voters = 0;
     const struct protocol_status *led = &s->node[leader].status;
     if (!leader || (s->replicas && led->learning)) return false;
+    if (led->in_sync && __builtin_popcountll(led->in_sync) < s->nodes - s->witnesses) return false;
     for (uint16_t i = 1; i <= s->nodes; i++) {
         const struct node_seen *n = &s->node[i];
         if (s->replicas || led->voters ? !(led->voting >> (i - 1) & 1) : n->elsewhere) continue;
@@ -157,8 +159,10 @@ static bool all_replicated(const struct condition *c, const struct witness *w, v
         w->look(runtime, group, &s);
         if (!is_replicated(&s, held)) return false;
     }
-    for (uint16_t i = 1; c->value && i <= s.nodes; i++)
-        if (held[i] > held[c->value] + 1) return false;
+    for (uint16_t i = 1; c->value && i <= s.nodes; i++) {
+        bool shares = !s.spread || network_region(s.spread, i) == network_region(s.spread, (uint16_t)c->value);
+        if (shares && held[i] > held[c->value] + 1) return false;
+    }
     return true;
 }
 

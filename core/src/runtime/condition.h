@@ -50,6 +50,8 @@ struct condition {
 
 qrt_status condition_parse(struct condition *c, const char *text, struct error *e);
 
+struct network;
+
 struct node_seen {
     bool up, paused;
     bool elsewhere;                /* it is not a member of the requested group */
@@ -60,8 +62,10 @@ struct node_seen {
 
 struct cluster_seen {             /* what a runtime shows of its nodes, at one instant */
     uint16_t nodes, overseers;    /* overseers: the last ones, see struct protocol */
+    uint16_t witnesses;           /* the last ones too */
     uint16_t groups;              /* how many there are; 0: one, whose number is 0 */
     uint16_t replicas;            /* of each group, where groups replace their members; else 0 */
+    const struct network *spread; /* with spread=regions: its regions; else NULL */
     struct shard_nodes announced; /* with `replicas`: the group's newest announcement at any node, up or down */
     struct node_seen node[SIM_NODES_MAX + 1]; /* [1..nodes] */
 };

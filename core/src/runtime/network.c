@@ -15,6 +15,7 @@ void network_unref(struct network *n) {
     if (!n || __atomic_sub_fetch(&n->references, 1, __ATOMIC_ACQ_REL)) return;
     free(n->text);
     free(n->sample);
+    free(n->homes);
     free(n);
 }
 
@@ -45,8 +46,7 @@ int64_t network_longest(const struct network *n) {
 /* A client without a region of its own is beside the node that it talks to. */
 static uint8_t region_of(const struct network *n, uint16_t id, uint16_t peer) {
     if (id > QRT_CLIENT && n->client_count) return n->clients[(id - QRT_CLIENT - 1) % n->client_count];
-    uint16_t node = id > QRT_CLIENT ? peer : id;
-    return n->nodes ? n->region_of[(node - 1) % n->nodes + 1] : 0;
+    return network_region(n, id > QRT_CLIENT ? peer : id);
 }
 
 int64_t network_delay(const struct network *n, uint16_t from, uint16_t to, const struct distribution *own,

@@ -39,6 +39,7 @@ struct network {
     int64_t *sample;
     size_t sample_count;
     struct burst bursts[NETWORK_BURSTS_MAX];
+    uint8_t *homes; /* shards.homes of its cluster, which must live as long; set before the network is shared */
 };
 
 /* network_read.c. NULL: e says what is wrong with the text. */
@@ -51,6 +52,9 @@ void network_unref(struct network *n);
 /* Refuses a cluster of so many nodes if one of them is in no region. Spares above n->nodes begin again at node 1's
  * region. */
 qrt_status network_fits(const struct network *n, int64_t nodes, int64_t spares, struct error *e);
+static inline uint8_t network_region(const struct network *n, uint16_t node) {
+    return n->nodes ? n->region_of[(node - 1) % n->nodes + 1] : 0;
+}
 /* The one-way delay that nearly all messages stay below, without the cluster's own delay. */
 int64_t network_longest(const struct network *n);
 /* own: the cluster's delay. bits: the message's own random bits. */

@@ -19,6 +19,7 @@ static const struct option_spec specs[] = {
     {"shards",  OPTION_INTEGER, AT(shards),  0, SHARDS_MAX, "0", NULL, "spreads the keys over so many groups of nodes, each with a log and a leader of its own; 0: every node has all data"},
     {"replicas", OPTION_INTEGER, AT(replicas), 1, SHARD_REPLICAS_MAX, "3", NULL, "nodes of each shard", "shards"},
     {"placement", OPTION_CHOICE, AT(placement), 0, 0, "modulo", OWNERS_PLACEMENTS, "how the slots are spread over the shards at first", "shards"},
+    {"spread",  OPTION_CHOICE,  AT(spread),  0, 0, "none", "none|regions", "regions: spreads the replicas of each shard over the regions of the network, also when nodes are replaced; none: neighbouring nodes", "shards"},
     {"replace_after", OPTION_DURATION, AT(replace_after), 0, 24 * HOUR, "0", NULL, "other nodes take over the replicas of a node that is away for this time; 0: never; needs a detector (default: timeout)", "shards"},
     {"seed",    OPTION_INTEGER, AT(seed),    0, 18446744073709551615.0, "1", NULL, "determines everything random in a run"},
     {"runtime", OPTION_CHOICE,  AT(runtime), 0, 0, "sim", "sim|live", "simulated in virtual time, or live in real time"},

@@ -15,7 +15,7 @@ enum disk_kind { DISK_SIM = 0, DISK_MEMORY = 1, DISK_FOLDER = 2 };
 
 struct cluster_options {
     int64_t nodes, seed, spares, shards, replicas, replace_after;
-    int32_t runtime, transport, profile, record, disk, delay_kind, placement;
+    int32_t runtime, transport, profile, record, disk, delay_kind, placement, spread;
     char machine[OPTION_TEXT_MAX], data[OPTION_TEXT_MAX], bug[OPTION_TEXT_MAX];
     int64_t record_last, sessions;
     int64_t message_time, processor, card;

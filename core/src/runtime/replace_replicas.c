@@ -14,6 +14,7 @@ struct shard {
 };
 
 struct survey {
+    const uint8_t *regions;
     uint64_t roomy;                         /* nodes that run, and whose disk is not full */
     uint64_t suspects[SHARD_NODES_MAX + 1]; /* by node */
     uint8_t held[SHARD_NODES_MAX + 1];      /* replicas, by node */
@@ -24,6 +25,7 @@ struct survey {
 void replace_replicas_init(struct replace_replicas *t, const struct runtime_config *c) {
     *t = (struct replace_replicas){
         .groups = c->shards.count, .replicas = c->shards.replicas, .after = c->options.replace_after};
+    for (uint16_t i = 1; c->shards.homes && i <= SHARD_NODES_MAX; i++) t->regions[i] = network_region(c->network, i);
 }
 
 uint64_t replace_replicas_fingerprint(const struct replace_replicas *t, int64_t now) {
@@ -98,22 +100,31 @@ static uint64_t overdue(struct replace_replicas *t, const struct survey *s, int6
 
 /* ---- what is done ---- */
 
-/* Of the nodes that every voter trusts, the one with the fewest replicas; 0: no such node. */
+/* How much speaks against the node as a member beside these: its replicas, and those of them that share its region. */
+static int burden(const struct survey *s, uint64_t members, uint16_t node) {
+    int sum = s->held[node];
+    for (uint64_t left = members & ~shards_bit(node); left && s->regions[node]; left &= left - 1)
+        sum += s->regions[first_of(left)] == s->regions[node] ? SHARD_CROWDED : 0;
+    return sum;
+}
+
+/* Of the nodes that every voter trusts, the one with the least burden; 0: no such node. */
 static uint16_t newcomer(const struct survey *s, const struct shard *g) {
     uint16_t best = 0;
+    uint64_t staying = g->voters & ~g->suspected;
     for (uint64_t left = s->roomy & ~(g->voters | g->learners | g->doubted); left; left &= left - 1)
-        if (!best || s->held[first_of(left)] < s->held[best]) best = first_of(left);
+        if (!best || burden(s, staying, first_of(left)) < burden(s, staying, best)) best = first_of(left);
     return best;
 }
 
-/* The voter that the shard misses least. Of equals, the leader stays. */
-static uint16_t leaver(const struct survey *s, const struct shard *g) {
+/* The voter that the shard misses least. Of equals, the leader stays. members: the voters, and any that will join. */
+static uint16_t leaver(const struct survey *s, const struct shard *g, uint64_t members) {
     uint64_t suspected = g->voters & g->suspected, unready = g->voters & ~g->ready;
     uint16_t best = 0;
     for (uint64_t left = suspected ? suspected : unready ? unready : g->voters; left; left &= left - 1) {
         uint16_t node = first_of(left);
-        if (!best || s->held[node] > s->held[best] || (s->held[node] == s->held[best] && best == g->leader))
-            best = node;
+        int more = best ? burden(s, members, node) - burden(s, members, best) : 1;
+        if (more > 0 || (!more && best == g->leader)) best = node;
     }
     return best;
 }
@@ -125,7 +136,7 @@ static struct wish wish_of(uint8_t what, uint16_t node) {
 /* Rules 1 to 3. count 0: no rule applies, or the shard has to wait. */
 static struct wish next_step(const struct replace_replicas *t, const struct survey *s, const struct shard *g,
                              uint64_t away) {
-    if (__builtin_popcountll(g->voters) > t->replicas) return wish_of(CHANGE_REMOVE, leaver(s, g));
+    if (__builtin_popcountll(g->voters) > t->replicas) return wish_of(CHANGE_REMOVE, leaver(s, g, g->voters));
     if (g->learners & away) return wish_of(CHANGE_REMOVE, first_of(g->learners & away));
     if (g->learners) return wish_of(CHANGE_PROMOTE, g->learners & g->ready ? first_of(g->learners & g->ready) : 0);
     return wish_of(CHANGE_ADD, away ? newcomer(s, g) : 0);
@@ -141,18 +152,21 @@ static bool all_whole(const struct replace_replicas *t, const struct survey *s) 
     return true;
 }
 
-/* Rule 4: the shard in which a move evens out the most. Each move lowers the sum of the squares of `held`, so the
- * moves end. */
-static uint16_t most_uneven(const struct replace_replicas *t, const struct survey *s) {
+/* Rule 4: the shard in which a move evens out the most, and the node to add. Each move lowers the number of pairs of voters in one region,
+ * or keeps it and lowers the sum of the squares of `held`. So the moves end. */
+static uint16_t most_uneven(const struct replace_replicas *t, const struct survey *s, uint16_t *to) {
     uint16_t best = 0;
     int most = 1;
     for (uint16_t group = 1; group <= t->groups; group++) {
         const struct shard *g = &s->shards[group];
-        uint16_t to = newcomer(s, g);
-        int gain = to ? s->held[leaver(s, g)] - s->held[to] : 0;
-        if (gain <= most) continue;
-        most = gain;
-        best = group;
+        for (uint64_t left = s->roomy & ~(g->voters | g->doubted); left; left &= left - 1) {
+            uint64_t members = g->voters | shards_bit(first_of(left));
+            int gain = burden(s, members, leaver(s, g, members)) - burden(s, members, first_of(left));
+            if (gain <= most) continue;
+            most = gain;
+            best = group;
+            *to = first_of(left);
+        }
     }
     return best;
 }
@@ -195,18 +209,18 @@ static void tell_replaced(const struct survey *s, uint16_t group, uint64_t gone,
 
 void replace_replicas_look(struct replace_replicas *t, int64_t now, const struct cluster_seen *seen,
                            const struct repair_port *means, void *context) {
-    struct survey s = {0};
+    struct survey s = {.regions = t->regions};
     survey(&s, seen, means, context);
     uint64_t late = overdue(t, &s, now);
     bool whole = all_whole(t, &s);
-    uint16_t uneven = whole ? most_uneven(t, &s) : 0;
+    uint16_t to = 0, uneven = whole ? most_uneven(t, &s, &to) : 0;
     for (uint16_t group = 1; group <= t->groups; group++) {
         const struct shard *g = &s.shards[group];
         if (!g->settled) continue;
         uint64_t away = late & g->suspected;
         tell_replaced(&s, group, t->away[group] & ~g->voters, means, context);
         t->away[group] = away & g->voters;
-        struct wish w = group == uneven ? wish_of(CHANGE_ADD, newcomer(&s, g)) : next_step(t, &s, g, away);
+        struct wish w = group == uneven ? wish_of(CHANGE_ADD, to) : next_step(t, &s, g, away);
         if (!w.count) continue;
         if (w.what == CHANGE_ADD) s.held[w.nodes[0]]++; /* the next shard takes another node */
         means->change(context, g->leader, group, &w);

@@ -9,6 +9,9 @@
  *   5. no shard needs 1 to 4    a leader that leads two shards more than another voter transfers leadership;
  *                               one shard at a time
  *
+ * With spread=regions, a region with fewer of the shard's voters counts before the number of replicas in rules 1, 3 and 4.
+ * So a shard returns to a region that was lost.
+ *
  * A member is away when a majority of the shard's voters have suspected it for `replace_after`. Each step is an
  * entry in the shard's own log, so a shard without its majority changes nothing. The next step follows from the
  * members alone: after a restart of all nodes, a replacement continues where it was. */
@@ -19,10 +22,11 @@
 struct replace_replicas { /* plain data */
     uint16_t groups, replicas;
     int64_t after;
-    int64_t since[SHARD_NODES_MAX + 1]; /* by node: when a majority of one of its shards began to suspect it */
-    int64_t rests;                      /* until when no leader hands over: the last attempt may have failed */
-    uint64_t suspected;                 /* the nodes that have such a time; bit i - 1: node i */
-    uint64_t away[SHARDS_MAX + 1];      /* by group: voters that were away at the last look */
+    uint8_t regions[SHARD_NODES_MAX + 1]; /* by node; all 0 without spread=regions */
+    int64_t since[SHARD_NODES_MAX + 1];   /* by node: when a majority of one of its shards began to suspect it */
+    int64_t rests;                        /* until when no leader hands over: the last attempt may have failed */
+    uint64_t suspected;                   /* the nodes that have such a time; bit i - 1: node i */
+    uint64_t away[SHARDS_MAX + 1];        /* by group: voters that were away at the last look */
 };
 
 void replace_replicas_init(struct replace_replicas *t, const struct runtime_config *c);

@@ -43,6 +43,21 @@ struct runtime_config {
     const struct launch *launch;
 };
 
+static inline uint16_t runtime_witnesses(const struct runtime_config *c) {
+    const struct protocol_members *m = c->protocol->members;
+    return m && m->witnesses ? m->witnesses(c->protocol_options) : 0;
+}
+/* This many nodes at the end have no log. */
+static inline uint16_t runtime_logless(const struct runtime_config *c) {
+    return (uint16_t)(protocol_overseers(c->protocol) + runtime_witnesses(c));
+}
+/* The options as a user gives them: there, `nodes` does not count the witnesses. */
+static inline struct cluster_options runtime_options_given(const struct runtime_config *c) {
+    struct cluster_options given = c->options;
+    given.nodes -= runtime_witnesses(c);
+    return given;
+}
+
 /* The state of a proposal or operation that came through the API. Tickets count from 1. */
 struct ticket {
     bool done, unsent, expired; /* unsent, expired: see struct answer */

@@ -11,12 +11,15 @@
 #define SHARDS_MAX 64
 #define SHARD_REPLICAS_MAX 9
 #define SHARD_NODES_MAX 64 /* the most nodes of a cluster whose groups change their members */
+/* What a second replica in a region weighs against the replicas that a node holds: more than all of them. */
+#define SHARD_CROWDED (2 * SHARDS_MAX)
 
 struct shards {
     uint16_t count;           /* 0: the cluster has one group, of all its members */
     uint16_t replicas, nodes; /* nodes: the number that the cluster began with */
     bool change;              /* groups replace their members: node/replicas.h */
     const uint8_t *owners;    /* the first group of each slot (shard/owners.h); NULL: slots go to the groups in turn */
+    const uint8_t *homes;     /* the table of shards_spread; NULL: the nodes of a group are neighbours */
 };
 
 /* The nodes of a group, as a node or client knows them. A higher version is newer. */
@@ -95,6 +98,10 @@ uint16_t shards_leader(const struct shards *s, uint16_t group);
 /* Lists the first members of a group, ascending; returns how many. Groups begin at even distances, so that all nodes
  * have equally many replicas. */
 uint16_t shards_members(const struct shards *s, uint16_t group, uint16_t members[SHARD_REPLICAS_MAX]);
+/* Chooses first members that are spread over regions, as evenly as the regions' sizes allow; among equal choices, the
+ * node with the fewest replicas. regions: by node. Returns `replicas` nodes for each group, its preferred leader first;
+ * the caller frees them. */
+uint8_t *shards_spread(const struct shards *s, const uint8_t *regions);
 /* The groups of a node, ascending; returns how many. Without shards that is group 0. */
 uint16_t shards_of_node(const struct shards *s, uint16_t node, uint16_t groups[SHARDS_MAX]);
 /* The number of voters of one group. all: that number in a cluster without shards. */

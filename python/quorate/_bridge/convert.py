@@ -55,6 +55,11 @@ def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
     return cast(T, mixed(protocol, byzantine))
 
 
+def take_own_machine(options: dict[str, Any]) -> Any:
+    """Removes the option `machine` and returns it, if it is a state machine of the user's own. Else None."""
+    return options.pop("machine") if callable(options.get("machine")) else None
+
+
 def option_text(name: str, value: Any) -> str:
     """Converts an option's value to the text that the core parses."""
     if isinstance(value, bool):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 
 from quorate._bridge.ffi import Seconds
@@ -31,6 +31,9 @@ class Workload:
     `transactions`, in a cluster with shards, instead of the mix: "bank" (transfers between `keys` accounts,
     and reads of all) or "list-append" (reads of and appends to `keys` lists).
 
+    `commands` and `queries` are the texts that clients send to a state machine of your own, such as
+    ``["pay {key} {number}"]``; they fill in {key}, {value}, {number} and {client}.
+
     `rate` is the number of operations that all clients together start in a second. If a client is still busy,
     its operation starts late, but its latency counts from the planned start, so that an outage shows in full.
     None: the core's default.
@@ -50,6 +53,8 @@ class Workload:
     read: str | Mapping[str, float] | None = None
     retry_after: Seconds | None = None
     transactions: str | None = None
+    commands: Sequence[str] | None = None
+    queries: Sequence[str] | None = None
 
     def to_json(self) -> str:
         """The workload as JSON, without the fields that have their default."""

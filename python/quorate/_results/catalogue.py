@@ -108,6 +108,11 @@ def machines() -> Table:
     return Table(json.loads(library_text(lib.qrt_machines())), ("name", "summary"))
 
 
+def refusals() -> Table:
+    """Lists what does not work together: each `feature`, what it is refused `with`, and the `reason`."""
+    return Table(json.loads(library_text(lib.qrt_refusals())), ("feature", "with"))
+
+
 def bugs(protocol: str | None = None) -> Table:
     """Lists the published bugs that the option `bug` can switch on, for one protocol or for all.
 

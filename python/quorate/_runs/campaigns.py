@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.convert import option_choices, with_byzantine
+from quorate._bridge.convert import option_choices, take_own_machine, with_byzantine
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, encode, ffi, lib, library_text, view
 from quorate._bridge.json import written
@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from quorate._cluster.awaitables import AwaitableCampaign
     from quorate._runs.seed_run import PropertyFunction
     from quorate._runs.user_runs import OwnRuns
+    from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
 
 Run = dict[str, Any]  # a failing run's file: versions, options, profile, workload, plan, seed, hash
@@ -188,8 +189,10 @@ class Campaign:
         if own is not None and "grade" in spec:
             own.repeats(spec)
         text = encode(written(self.spec))
-        make = (lib.qrt_campaign_new_script, own.struct, text) if own else (lib.qrt_campaign_new, text)
-        self._handle = Handle.make("campaign", lib.qrt_campaign_free, *make, keep=own)
+        make: tuple[Any, ...] = (lib.qrt_campaign_new,)
+        if own:
+            make = own.choose(lib.qrt_campaign_new_script, lib.qrt_campaign_new_machine)
+        self._handle = Handle.make("campaign", lib.qrt_campaign_free, *make, text, keep=own)
 
     def run(self, executor: Executor | None = None) -> CampaignResult:
         """Runs every seed, in this process or in an executor's workers, and returns the result. Ctrl-C stops
@@ -216,7 +219,8 @@ class Campaign:
     def _run_in_executor(self, executor: Executor) -> CampaignResult:
         given = {name: value for name, value in self.spec.items() if name not in ("save", "jobs")}
         first, seeds = int(given.get("first", 1)), int(given.get("seeds", 100))
-        own = (self._user_runs.kind, self._user_runs.properties) if self._user_runs else None
+        runs = self._user_runs
+        own = (runs.kind, runs.properties, runs.machine) if runs else None
         tasks = [(given, some, own) for some in ranges(range(first, first + seeds))]
         done = 0
         with self._handle.held(), Progress("campaign", seeds, "seeds") as progress:
@@ -253,7 +257,7 @@ class Campaign:
         self._handle.close()
 
 
-def run_part(spec: Mapping[str, Any], seeds: range, own: tuple[Any, Any] | None = None) -> str:
+def run_part(spec: Mapping[str, Any], seeds: range, own: tuple[Any, ...] | None = None) -> str:
     """Runs some seeds of a campaign in this process; `qrt_campaign_add` takes the result."""
     part = Campaign(
         {**spec, "first": seeds.start, "seeds": len(seeds), "jobs": 1}, own_runs(*own or (None, ()))
@@ -264,15 +268,19 @@ def run_part(spec: Mapping[str, Any], seeds: range, own: tuple[Any, Any] | None 
     return text
 
 
-def own_runs(protocol: str | type[Node] | None, properties: Iterable[PropertyFunction]) -> OwnRuns | None:
-    """The object that runs a user's protocol or properties. None if the campaign has no user code."""
+def own_runs(
+    protocol: str | type[Node] | None,
+    properties: Iterable[PropertyFunction],
+    machine: MachineFactory | None = None,
+) -> OwnRuns | None:
+    """The object that runs a user's protocol, properties or state machine. None if there is no such code."""
     if callable(properties) or not all(map(callable, properties := tuple(properties))):
         raise WrongTypeError(f"properties are a list of functions, not {properties!r:.80}")
-    if not properties and (protocol is None or isinstance(protocol, str)):
+    if not properties and machine is None and (protocol is None or isinstance(protocol, str)):
         return None
     from quorate._runs.user_runs import OwnRuns
 
-    return OwnRuns(None if protocol is None or isinstance(protocol, str) else protocol, properties)
+    return OwnRuns(None if protocol is None or isinstance(protocol, str) else protocol, properties, machine)
 
 
 def campaign_spec(protocol: str, seeds: int | range, fields: Mapping[str, Any]) -> dict[str, Any]:
@@ -331,16 +339,18 @@ def campaign(
     :class:`quorate.SeedRun`, which judge each run in addition to the protocol's properties. A function
     reports a violation by an AssertionError, by False or by a text. Both run here, one seed after another, or
     in the workers of an `executor`, which must be able to import them. `byzantine` gives some nodes classes
-    of their own: ``{4: Liar}``.
+    of their own: ``{4: Liar}``. The option `machine` may be your own class too; the workload's `commands` say
+    what clients send to it.
 
     Raises NotFoundError, ArgumentError, RangeError; StorageError if no file can be written to `save`.
     """
     fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}
     fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
+    machine = take_own_machine(options)
     fields |= {"workload": workload, "options": options}
     protocol = with_byzantine(protocol, byzantine)
     name = protocol if isinstance(protocol, str) else "script"
-    whole = Campaign(campaign_spec(name, seeds, fields), own_runs(protocol, properties))
+    whole = Campaign(campaign_spec(name, seeds, fields), own_runs(protocol, properties, machine))
     try:
         return whole.run(executor)
     except BaseException:

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
+from contextlib import nullcontext
 from typing import Any
 
-from quorate._bridge.convert import option_text, several
+from quorate._bridge.convert import option_text, several, take_own_machine
 from quorate._bridge.extras import need
-from quorate._bridge.ffi import encode, lib, library_text, warn
+from quorate._bridge.ffi import encode, ffi, lib, library_text, warn
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
+from quorate._cluster.workload import Workload
 from quorate._results.display import report_html, report_text
 from quorate._runs.campaigns import list_plan
+from quorate._user.machine import Machines
 from quorate.errors import ArgumentError
 
 # The rows of the DataFrame, each with its path in a protocol's report.
@@ -78,19 +81,23 @@ def compare(
     clients: int = 4,
     operations: int = 400,
     plan: Plan | str | Mapping[str, Any] | None = None,
+    workload: Workload | Mapping[str, Any] | None = None,
     **options: Any,
 ) -> Comparison:
     """Compares the costs of protocols.
 
     Runs each protocol with the same seed, load and plan. Then measures single proposals without faults, where
-    every message takes one delay. `options` apply to every cluster. ``qrt_compare`` in quorate.h describes
-    each figure.
+    every message takes one delay. `options` apply to every cluster; `machine` may be your own class. The
+    fields of `workload` replace those of the load. ``qrt_compare`` in quorate.h describes each figure.
 
-    Raises NotFoundError, OptionError, RangeError.
+    Raises NotFoundError, OptionError, RangeError; ScriptError if your state machine raises an error.
     """
     spec: dict[str, Any] = {"nodes": nodes, "seed": seed, "clients": clients, "operations": operations}
     if plan is not None:
         spec["plan"] = list_plan(plan)
+    if workload is not None:
+        spec["workload"] = json.loads(workload.to_json()) if isinstance(workload, Workload) else workload
+    own = Machines(machine) if (machine := take_own_machine(options)) else None
     spec["options"] = {name: option_text(name, value) for name, value in options.items()}
     names = several("compare takes a list of protocols", protocols)
     if not names:
@@ -99,7 +106,9 @@ def compare(
     with Progress("compare", unit="protocols") as progress:
         for name in names:
             wanted = encode(written({**spec, "protocol": name}))
-            result[name] = json.loads(library_text(lib.qrt_compare(wanted)))
+            with own.called() if own else nullcontext():
+                report = library_text(lib.qrt_compare_machine(own.struct if own else ffi.NULL, wanted))
+            result[name] = json.loads(report)
             warn()
             progress.update(len(result))
     return result

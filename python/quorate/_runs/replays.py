@@ -19,6 +19,7 @@ from quorate.errors import ArgumentError
 if TYPE_CHECKING:
     from quorate._runs.seed_run import PropertyFunction
     from quorate._runs.user_runs import OwnRuns
+    from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
 
 
@@ -30,6 +31,7 @@ def replay(
     *,
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
+    machine: MachineFactory | None = None,
 ) -> Cluster: ...
 @overload
 def replay(run: str | Path, bug: str, record: int | None = None) -> CaptureReplay: ...
@@ -45,6 +47,7 @@ def replay(
     *,
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
+    machine: MachineFactory | None = None,
 ) -> Cluster | Any: ...
 def replay(
     run: str | Path | Run,
@@ -53,12 +56,13 @@ def replay(
     *,
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
+    machine: MachineFactory | None = None,
 ) -> Cluster | CaptureReplay:
     """Repeats a failing run from its run file (path, JSON text or data) and returns the Cluster at the end,
     for inspection.
 
-    If a protocol or properties are your own, the run file names their files. They are loaded from there, with
-    a warning if a file has changed since; or pass them as `protocol` and `properties`.
+    If a protocol, state machine or properties are your own, the run file names their files. They are loaded
+    from there, with a warning if a file has changed since; or pass `protocol`, `machine` and `properties`.
 
     For the folder of a capture (option ``capture``), feeds the captured inputs to the nodes again, with the
     mistake `bug` switched on if given, and returns a :class:`CaptureReplay`, which says what differs. Its
@@ -69,7 +73,7 @@ def replay(
     """
     if is_capture(run):
         return replay_capture(cast("str | Path", run), bug, record)
-    begun = replay_begun(run, bug, record, protocol=protocol, properties=properties)
+    begun = replay_begun(run, bug, record, protocol=protocol, properties=properties, machine=machine)
     cluster: Cluster = Progress.through("replay", begun[0], replay_steps(*begun))
     return cluster
 
@@ -90,6 +94,7 @@ def replay_begun(
     *,
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
+    machine: MachineFactory | None = None,
 ) -> tuple[Handle, OwnRuns | None]:
     """Opens a run file for a replay, without running it. Also returns the object that calls
     user code in it.
@@ -106,8 +111,9 @@ def replay_begun(
     else:
         text, beside = file_text(run), Path(run).resolve().parent
     with nullcontext() if beside is None else of_file(str(run)):
-        text, kind, judges = recall(text, beside, protocol, properties)
-        own = own_runs(kind, judges)
+        text, kind, judges, machine = recall(text, beside, protocol, properties, machine)
+        own = own_runs(kind, judges, machine)
         if own:
-            return own.make(lib.qrt_cluster_replay_script, own.struct, c_text(text)), own
+            replayer = own.choose(lib.qrt_cluster_replay_script, lib.qrt_cluster_replay_machine)
+            return own.make(*replayer, c_text(text)), own
         return Handle.make("cluster", lib.qrt_cluster_free, lib.qrt_cluster_replay, c_text(text)), None

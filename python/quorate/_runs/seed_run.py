@@ -14,6 +14,7 @@ from quorate._bridge.json import written
 from quorate._cluster.cluster import Cluster
 from quorate._results.trace import Trace
 from quorate._user.callbacks import explain
+from quorate._user.machine import Machines
 from quorate._user.node import Node
 from quorate._user.scripts import Scripts
 from quorate.errors import ArgumentError, NotFoundError, UsageError
@@ -72,19 +73,20 @@ class SeedRun:
         while more:
             with self._scripts.called():
                 more = handle.more(lib.qrt_cluster_replay_run)
-        self._end(handle)
+        self._end(handle, self._scripts)
 
     @classmethod
-    def ended(cls, handle: Handle, scripts: Scripts | None) -> SeedRun:
-        """Wraps a cluster whose run has ended. `scripts` holds the nodes of a protocol of your own."""
+    def ended(cls, handle: Handle, code: Scripts | Machines | None) -> SeedRun:
+        """Wraps a cluster whose run has ended. `code` holds your own nodes or state machines."""
         run = cls.__new__(cls)
-        run._scripts = scripts
-        run._end(handle)
+        run._scripts = code if isinstance(code, Scripts) else None
+        run._end(handle, code)
         run.seed = int(run.cluster.status().options["seed"])
         return run
 
-    def _end(self, handle: Handle) -> None:
-        self.cluster = Cluster._from_handle(handle, self._scripts)
+    def _end(self, handle: Handle, code: Scripts | Machines | None) -> None:
+        self._code = code
+        self.cluster = Cluster._from_handle(handle, code)
         # A copy: a fork would replace these nodes.
         self._nodes = dict(self._scripts.nodes) if self._scripts else {}
         self.report: dict[str, Any] = handle.json(lib.qrt_cluster_seed_report)
@@ -102,7 +104,7 @@ class SeedRun:
     @property
     def tracebacks(self) -> list[str]:
         """Errors that handlers raised, with tracebacks."""
-        return self._scripts.tracebacks if self._scripts else []
+        return self._code.tracebacks if self._code else []
 
     @property
     def states(self) -> dict[int, Any]:

@@ -15,6 +15,7 @@ from quorate.errors import ArgumentError
 
 if TYPE_CHECKING:
     from quorate._runs.seed_run import PropertyFunction
+    from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
 
 __all__ = ["shrink"]
@@ -26,6 +27,7 @@ def shrink(
     *,
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
+    machine: MachineFactory | None = None,
 ) -> Run:
     """Finds a smaller run with the same failure, as data for :func:`quorate.replay`.
 
@@ -41,7 +43,7 @@ def shrink(
     `replay` does.
     """
     with Progress("shrink", unit=" runs") as progress:
-        steps = shrink_steps(run, keep, protocol=protocol, properties=properties)
+        steps = shrink_steps(run, keep, protocol=protocol, properties=properties, machine=machine)
         while True:
             try:
                 progress.update(next(steps))

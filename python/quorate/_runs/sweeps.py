@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.arrays import InputArray
-from quorate._bridge.convert import option_text, several
+from quorate._bridge.convert import option_text, several, with_byzantine
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, encode, ffi, lib, view
 from quorate._bridge.json import written
@@ -24,6 +24,7 @@ from quorate._results.display import report_html, report_text
 from quorate._runs.campaigns import list_plan
 from quorate._runs.executors import ranges, spread
 from quorate._runs.user_runs import OwnRuns
+from quorate._user.byzantine import classes_of
 from quorate._user.node import Node
 from quorate._user.scripts import is_script
 from quorate.errors import ArgumentError, OptionError, WrongTypeError
@@ -38,8 +39,8 @@ Row = tuple[int, int, list[float]]  # the row's number, trace hash and values
 
 def new_sweep(spec: Mapping[str, Any], own: OwnRuns | None = None) -> Handle:
     """Makes the core's sweep for a specification."""
-    struct, text = own.struct if own else ffi.NULL, encode(written(spec))
-    return Handle.make("sweep", lib.qrt_sweep_free, lib.qrt_sweep_new_script, struct, text, keep=own)
+    make = (own or OwnRuns(None)).choose(lib.qrt_sweep_new_script, lib.qrt_sweep_new_machine)
+    return Handle.make("sweep", lib.qrt_sweep_free, *make, encode(written(spec)), keep=own)
 
 
 def table_of(handle: Handle) -> tuple[Any, Any, int]:
@@ -53,20 +54,34 @@ def axis_text(axis: str, value: Any) -> str:
     """A value of an axis as the core reads it and tables show it."""
     if axis.startswith("workload.") and isinstance(value, Mapping):
         return written(dict(value))
-    if axis == "protocol" or axis.startswith("protocol."):
+    if axis == "byzantine":
+        liars = sorted(classes_of(value or {}).items())
+        return " ".join(f"n{node}:{kind.__name__}" for node, kind in liars) or "none"
+    if axis == "protocol" or axis.startswith("protocol.") or (axis == "machine" and callable(value)):
         return str(getattr(value, "__name__", value))
     return option_text(axis, value)
 
 
 class Protocols:
-    """The user's class for each row of a sweep, with the row's parameters as its attributes."""
+    """The user's code for each row of a sweep: a state machine, or a protocol with the row's parameters as
+    its attributes, and with its Byzantine nodes.
+    """
 
-    def __init__(self, protocol: str | type[Node], axes: Mapping[str, list[Any]], seeds: int) -> None:
-        self._protocol, self.seeds = protocol, seeds
+    def __init__(
+        self,
+        protocol: str | type[Node],
+        axes: Mapping[str, list[Any]],
+        seeds: int,
+        options: Mapping[str, Any],
+    ) -> None:
+        own = ("protocol", "machine", "byzantine")
+        self._fixed = {"protocol": protocol, **{name: options.get(name) for name in own[1:]}}
+        self.seeds = seeds
         self._axes = {  # only the length of the other axes matters
-            name: values if name.partition(".")[0] == "protocol" else [None] * len(values)
+            name: values if name.partition(".")[0] in own else [None] * len(values)
             for name, values in axes.items()
         }
+        self.machines = [one for one in axes.get("machine", [options.get("machine")]) if callable(one)]
         self.classes = [one for one in axes.get("protocol", [protocol]) if not isinstance(one, str)]
         for one in self.classes:
             if not is_script(one):
@@ -83,20 +98,23 @@ class Protocols:
                     f"the axis {name!r} needs a class of your own with the attribute {attribute!r}"
                 )
 
-    def at(self, row: int) -> type[Node] | None:
-        """The class for a row. None if the row's protocol is built in."""
+    def at(self, row: int, stand_in: bool = False) -> OwnRuns:
+        """The code of a row. `stand_in`: any of the user's machines, if the row has a built-in one."""
         point = row // self.seeds
-        chosen: dict[str, Any] = {}
+        chosen: dict[str, Any] = dict(self._fixed)
         for name, values in reversed(self._axes.items()):
             if values:  # the core refuses an empty axis
                 point, place = divmod(point, len(values))
                 chosen[name] = values[place]
-        kind = chosen.get("protocol", self._protocol)
-        if isinstance(kind, str):
-            return None
         parameters = {name[9:]: value for name, value in chosen.items() if name.startswith("protocol.")}
-        made: type[Node] = type(kind.__name__, (kind,), parameters) if parameters else kind
-        return made
+
+        def derived(kind: Any) -> Any:
+            return type(kind.__name__, (kind,), parameters) if parameters and is_script(kind) else kind
+
+        liars = {node: derived(kind) for node, kind in (chosen["byzantine"] or {}).items()}
+        kind = with_byzantine(derived(chosen["protocol"]), liars or None)
+        machines = self.machines if stand_in else filter(callable, [chosen["machine"]])
+        return OwnRuns(None if isinstance(kind, str) else kind, machine=next(iter(machines), None))
 
 
 class Rows:
@@ -112,7 +130,7 @@ class Rows:
         return [row for point in points for row in self._run(range(point[0], point[-1] + 1))]
 
     def _run(self, rows: range) -> list[Row]:
-        own = OwnRuns(self._protocols.at(rows.start))
+        own = self._protocols.at(rows.start)
         handle = new_sweep({**self._spec, "from": rows.start, "to": rows.stop, "jobs": 1}, own)
         if "own" in self._spec:
             while run := own.next(handle, lib.qrt_sweep_next):
@@ -130,7 +148,7 @@ class Rows:
         while more:
             with own.called():
                 more = run.more(lib.qrt_cluster_replay_run)
-        with Cluster._from_handle(run, own.scripts) as c:
+        with Cluster._from_handle(run, own.callbacks) as c:
             found = [function(c) for function in self._functions]
             values = InputArray([nan if x is None else float(x) for x in found], "d")
             handle.call(lib.qrt_sweep_enter, run.pointer, values.pointer, values.count)
@@ -285,6 +303,7 @@ def sweep(
     jobs: int | None = None,
     executor: Executor | None = None,
     save: str | Path | None = None,
+    byzantine: Mapping[int, type[Node]] | None = None,
     **options: Any,
 ) -> SweepResult:
     """Measures runs: every combination of the axes in `over`, on the same seeds, each for `time` seconds of
@@ -294,7 +313,8 @@ def sweep(
     `measure` lists names of :meth:`quorate.Cluster.measures`, and functions that take the cluster at the end
     of the run and return a number. `plan` is applied at the beginning; "drawn": one for each seed, within the
     fault model. `workload`: the load during each run; without ``operations``, until the end. `options` apply
-    to every cluster.
+    to every cluster. `machine` may be your own class, and `byzantine` gives some nodes of your own protocol
+    other classes: ``{4: Liar}``. Both may be axes too.
 
     `jobs`: threads, None: all cores. `executor`: any ``concurrent.futures.Executor`` runs it instead, on
     other machines too. The result is the same with each. `save`: a file that keeps the rows as they come.
@@ -307,6 +327,8 @@ def sweep(
         if not isinstance(one, str) and not callable(one):
             raise WrongTypeError(f"a measure is a name or a function of the cluster, not {one!r:.60}")
     axes = {name: several(f"over takes a list for {name!r}", values) for name, values in (over or {}).items()}
+    if byzantine is not None:
+        options["byzantine"] = byzantine
     spec = _spec(protocol, axes, seeds, time, options)
     if warmup:
         spec["warmup"] = warmup
@@ -319,12 +341,12 @@ def sweep(
     elif workload is not None:
         raise WrongTypeError(f"workload takes a Workload, or its fields as a mapping, not {workload!r:.60}")
     functions = [m for m in wanted if callable(m)]
-    protocols = Protocols(protocol, axes, spec["seeds"])
+    protocols = Protocols(protocol, axes, spec["seeds"], options)
     spec["measure"] = [m for m in wanted if isinstance(m, str)]
-    if functions or protocols.classes:
+    if functions or protocols.classes or protocols.machines:
         spec["own"] = [m if isinstance(m, str) else getattr(m, "__name__", str(m)) for m in wanted]
     handle = new_sweep(
-        {**spec, "jobs": jobs or 0, "save": save and os.fspath(save)}, OwnRuns(protocols.at(0))
+        {**spec, "jobs": jobs or 0, "save": save and os.fspath(save)}, protocols.at(0, stand_in=True)
     )
     rows = Rows(spec, protocols, functions)
     if executor is not None:
@@ -350,7 +372,7 @@ def _spec(
     return {
         "protocol": protocol if isinstance(protocol, str) else protocol.__name__,
         "over": {name: [axis_text(name, value) for value in values] for name, values in over.items()},
-        "options": {name: option_text(name, value) for name, value in options.items()},
+        "options": {name: axis_text(name, value) for name, value in options.items()},
         "seeds": len(numbers),
         "first": numbers.start,
         "time": time,

@@ -1,4 +1,4 @@
-"""Runs your own protocol or properties: in this process, one run after another."""
+"""Runs your own protocol, state machine or properties: in this process, one run after another."""
 
 from __future__ import annotations
 
@@ -11,9 +11,11 @@ from quorate._bridge.ffi import Handle, c_text, encode, ffi, lib
 from quorate._runs.seed_run import PropertyFunction, SeedRun, hash_of, judge_one, names_of
 from quorate._runs.twice import importable, twice
 from quorate._user.locate import code_of
+from quorate._user.machine import MachineFactory, Machines
 from quorate._user.node import Node
 from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing
+from quorate.errors import ArgumentError
 
 _RUN_FIELDS = ("events", "outside", "nodes", "plan")  # the fields of a campaign on which a seed's run depends
 
@@ -23,15 +25,27 @@ class OwnRuns:
     `properties`.
     """
 
-    def __init__(self, kind: type[Node] | None, properties: Iterable[PropertyFunction] = ()) -> None:
-        self.kind, self.properties = kind, tuple(properties)
+    def __init__(
+        self,
+        kind: type[Node] | None,
+        properties: Iterable[PropertyFunction] = (),
+        machine: MachineFactory | None = None,
+    ) -> None:
+        if kind is not None and machine is not None:
+            raise ArgumentError("a protocol of your own has no state machine: leave out machine")
+        self.kind, self.properties, self.machine = kind, tuple(properties), machine
         names_of(self.properties)
         self.scripts = Scripts(kind) if kind is not None else None
-        self.struct = self.scripts.struct if self.scripts else ffi.NULL
+        self.callbacks = self.scripts if machine is None else Machines(machine)
+
+    def choose(self, for_script: Any, for_machine: Any) -> tuple[Any, Any]:
+        """Of two functions of the core, the one that takes this code; and the code as it takes it."""
+        struct = self.callbacks.struct if self.callbacks else ffi.NULL
+        return for_script if self.machine is None else for_machine, struct
 
     def fields(self) -> dict[str, Any]:
         """The fields that describe the user's code in a campaign's specification."""
-        code = {"code": code_of(self.kind, self.properties)}
+        code = {"code": code_of(self.kind, self.properties, self.machine)}
         return {"protocol": self.kind.__name__, **code} if self.kind else code
 
     def repeats(self, spec: Mapping[str, Any]) -> None:
@@ -45,7 +59,7 @@ class OwnRuns:
 
     def called(self) -> AbstractContextManager[None]:
         """The context for a call of C that may call the user's code."""
-        return self.scripts.called() if self.scripts else nullcontext()
+        return self.callbacks.called() if self.callbacks else nullcontext()
 
     def make(self, function: Any, *args: Any) -> Handle:
         """Makes the cluster of a run by ``function(place, *args)``."""
@@ -57,6 +71,8 @@ class OwnRuns:
         place = ffi.new("qrt_cluster **")
         if self.scripts:
             self.scripts.forget()
+        elif self.callbacks:
+            self.callbacks.tracebacks.clear()
         with self.called():
             owner.call(function, place)
         return Handle(place, lib.qrt_cluster_free, self) if place[0] != ffi.NULL else None
@@ -68,7 +84,7 @@ class OwnRuns:
             with self.called():
                 more = handle.more(lib.qrt_cluster_replay_run)
             yield
-        run = SeedRun.ended(handle, self.scripts)
+        run = SeedRun.ended(handle, self.callbacks)
         for name, text in self._verdicts(run):
             handle.call(lib.qrt_cluster_judge, c_text(name), encode(text) if text else ffi.NULL)
         return run

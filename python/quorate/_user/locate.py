@@ -37,10 +37,14 @@ def place_of(what: Callable[..., Any]) -> dict[str, str]:
     return {"name": name, "file": path, "module": module, "hash": _hash(path)}
 
 
-def code_of(kind: type | None, properties: Iterable[Callable[..., Any]]) -> dict[str, Any]:
+def code_of(
+    kind: type | None, properties: Iterable[Callable[..., Any]], machine: Callable[..., Any] | None = None
+) -> dict[str, Any]:
     """The entry "code" of a run file, which locates the user's code."""
     places = [place_of(function) for function in properties]
     code = {"language": "python", "protocol": place_of(honest(kind)) if kind else None, "properties": places}
+    if machine is not None:
+        code["machine"] = place_of(machine)
     if kind is honest(kind):
         return code
     byzantine: dict[type, list[str]] = {}
@@ -75,7 +79,7 @@ def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
         if found is None:
             raise NotFoundError(
                 f"the run needs {name}, which was in no file (in a notebook, for example): define it again, "
-                "or pass it as protocol= or properties="
+                "or pass it as protocol= or properties= or machine="
             )
         return found, True
     path = file
@@ -171,10 +175,14 @@ def _with_byzantine_nodes(kind: type, places: Any, beside: Path | None) -> tuple
 
 
 def recall(
-    text: str, beside: Path | None, kind: type | None, judges: Iterable[Callable[..., Any]] | None
-) -> tuple[str, type | None, Iterable[Callable[..., Any]]]:
-    """Returns a run file's text, its protocol if that is a user's class, and its properties. They come from
-    the arguments if given, otherwise from the files that the run names.
+    text: str,
+    beside: Path | None,
+    kind: type | None,
+    judges: Iterable[Callable[..., Any]] | None,
+    machine: Callable[..., Any] | None = None,
+) -> tuple[str, type | None, Iterable[Callable[..., Any]], Callable[..., Any] | None]:
+    """Returns a run file's text, and what it has of the user's: protocol, properties and state machine. They
+    come from the arguments if given, otherwise from the files that the run names.
 
     If the code has changed, this warns, and removes the hash from the text, so that the new run is not
     compared with it.
@@ -184,13 +192,19 @@ def recall(
         code = run.get("code") or {}
         language, protocol, places = (code.get(name) for name in ("language", "protocol", "properties"))
     except (ValueError, AttributeError):
-        return text, None, ()  # the core will report the malformed text
+        return text, None, (), None  # the core will report the malformed text
     if language not in (None, "python"):
         raise ArgumentError(f"the run needs code in {language}: replay it from {language}")
     places = places or []
-    if not isinstance(places, list) or not all(map(_is_place, [*places, *([protocol] if protocol else [])])):
+    classes = [place for place in (protocol, code.get("machine")) if place]
+    if not isinstance(places, list) or not all(map(_is_place, [*places, *classes])):
         raise ParseError('the run file\'s "code" does not say where its protocol and properties are found')
-    same = kind is None
+    same = kind is None and machine is None
+    if machine is None and code.get("machine"):
+        machine, same = find(code["machine"], beside)
+        if not same:
+            told = "the state machine has changed since this run was saved: the replay may differ"
+            warnings.warn(told, stacklevel=2)
     if kind is None and protocol:
         kind, same = find(protocol, beside)
         if not same:
@@ -203,4 +217,4 @@ def recall(
         judges = [find(place, beside)[0] for place in places]
     if not same:
         text = json.dumps({**run, "hash": "0"})
-    return text, kind, judges
+    return text, kind, judges, machine

@@ -3,6 +3,7 @@
  *
  *   role.c          the choice of a role; the manual role, which sends what its user submits
  *   load.c          draws the operations of a workload
+ *   own_load.c      draws commands for a state machine of the user's own
  *   txn_workload.c  draws transactions
  *   versioned.c     a client of the versioned store, manual or with a workload
  *   mover.c         moves one slot to another shard
@@ -81,8 +82,8 @@ struct role { /* any function may be NULL */
     bool unstoppable;    /* client_stop has no effect */
 };
 
-extern const struct role role_manual, role_load, role_txn_workload, role_versioned_manual, role_versioned_load,
-    role_mover, role_resumer, role_sweeper;
+extern const struct role role_manual, role_load, role_own_load, role_txn_workload, role_versioned_manual,
+    role_versioned_load, role_mover, role_resumer, role_sweeper;
 
 /* job NULL: a manual client. versioned: the cluster is a versioned store. */
 const struct role *role_for(const struct client_job *job, bool versioned);

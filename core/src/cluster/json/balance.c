@@ -176,11 +176,7 @@ static void add_moves(json_t *root, struct spread *s, int by) {
 const char *report_balance(struct cluster *c, const char *name, struct error *e) {
     int by = 0;
     while (by < MEASURES && strcmp(name, measures[by])) by++;
-    if (!c->config.shards.count) {
-        error_set(e, QRT_EUNSUPPORTED,
-                  "every node of this cluster has all data, so there is nothing to balance: use shards=");
-        return NULL;
-    }
+    if (cluster_refuses(c, FEATURE_BALANCE, e)) return NULL;
     if (by == MEASURES) {
         error_set(e, QRT_ENOTFOUND, "shards cannot be balanced by '%.60s': use load, keys or bytes", name);
         return NULL;

@@ -33,10 +33,11 @@ static json_t *finding_value(const struct finding *f) {
 
 const char *report_diagnosis(struct cluster *c, struct error *e) {
     uint16_t nodes = (uint16_t)c->config.options.nodes;
-    bool changed = c->config.founders;
+    bool changed = false;
+    if (cluster_refuses(c, FEATURE_DIAGNOSIS, e)) return NULL;
     for (uint16_t i = 1; i <= nodes && c->remote; i++) changed = changed || strcmp(cluster_part(c, i), "voter") != 0;
     if (changed) {
-        error_set(e, QRT_EUNSUPPORTED, "clusters whose members can change have no diagnosis yet");
+        error_set(e, QRT_EUNSUPPORTED, NO_DIAGNOSIS);
         return NULL;
     }
     if (nodes > DIAGNOSE_NODES || c->config.watch.peers) {

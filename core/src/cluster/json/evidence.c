@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cluster/cluster.h"
 #include "cluster/json/values.h"
 
 void add_evidence(json_t *property, struct evidence e) {
@@ -10,11 +11,13 @@ void add_evidence(json_t *property, struct evidence e) {
     json_object_set_new(property, "evidence", json_string(evidence_words(e).text));
 }
 
-json_t *left_out_value(const struct checkers *c) {
+json_t *left_out_value(const struct cluster *c) {
     json_t *all = json_object();
     const char *name, *why;
-    for (size_t i = 0; c && (name = checkers_left_out(c, i, &why)); i++)
+    for (size_t i = 0; c && c->checkers && (name = checkers_left_out(c->checkers, i, &why)); i++)
         json_object_set_new(all, name, json_string(why));
+    if (c && c->config.machine == &c->machine && cluster_promises_linearizability(c))
+        json_object_set_new(all, "linearizability", json_string("there is no model of your own state machine"));
     return all;
 }
 

@@ -179,7 +179,8 @@ qrt_status cluster_play_url(const struct runtime_class *class, const struct sim_
     const struct runtime_config *setup = class->setup(r);
     struct touches t = {.setup = setup, .out = out, .e = e};
     buffer_printf(out, "protocol=%s", setup->protocol->name);
-    put_options(out, &cluster_option_table, &setup->options);
+    struct cluster_options given = runtime_options_given(setup);
+    put_options(out, &cluster_option_table, &given);
     put_options(out, &setup->protocol->options, setup->protocol_options);
     if (setup->plan->count) put_plan(&t, &(struct call){0}, setup->plan);
     class->calls(r, put_call, &t);

@@ -246,7 +246,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     json_object_set_new(root, "notes", notes);
     add_raised(root, counts.raisers, counts.why_raised);
-    json_object_set_new(root, "not_judged", left_out_value(c->checkers));
+    json_object_set_new(root, "not_judged", left_out_value(c));
     json_t *transactions = report_transactions(c);
     if (transactions) json_object_set_new(root, "transactions", transactions);
     dump_value(root, &c->report, 15);
@@ -267,6 +267,8 @@ static const char *role_word(const struct cluster *c, const struct node_view *v,
     if (shards && shards->leads) return trace_role_name(QRT_ROLE_LEADER);
     if (shards && shards->recovers) return trace_role_name(QRT_ROLE_RECOVERING);
     if (node_list_has(protocol_byzantine(c->config.protocol), v->node)) return "byzantine";
+    bool witness = v->node + runtime_witnesses(&c->config) > c->config.options.nodes && runtime_witnesses(&c->config);
+    if (witness && v->status.role == QRT_ROLE_FOLLOWER) return "witness";
     if (!cluster_has_leaders(c) && v->status.role == QRT_ROLE_FOLLOWER) return "up";
     return trace_role_name(v->status.role);
 }
@@ -377,6 +379,8 @@ const char *report_status(struct cluster *c) {
         snprintf(headline, sizeof headline, "%s%s", cluster_has_leaders(c) && !(sharded && ready) ? "no leader: " : "",
                  why);
     if (moving && !ready) add_words(headline, sizeof headline, slots);
+    if (leader && cluster_one_copy(c))
+        add_words(headline, sizeof headline, "it is alone in the view, so writes have one copy");
     bool full = cluster_full(c, disks, sizeof disks);
     if (full) add_words(headline, sizeof headline, disks);
     if (c->remote && any_injected(c)) add_words(headline, sizeof headline, "faults are injected");
@@ -384,7 +388,8 @@ const char *report_status(struct cluster *c) {
     struct runtime_counts counts;
     c->class->counts(c->runtime, &counts);
     json_t *nodes = nodes_value(c), *options = json_object();
-    add_options(options, &cluster_option_table, &c->config.options, NULL);
+    struct cluster_options given = runtime_options_given(&c->config);
+    add_options(options, &cluster_option_table, &given, NULL);
     add_options(options, &c->config.protocol->options, c->protocol_options, NULL);
     json_t *root = json_pack(
         "{s:s, s:s, s:o, s:o, s:i, s:b, s:b, s:o, s:o, s:o, s:o, s:o}", "protocol", c->config.protocol->name, "runtime",

@@ -94,7 +94,7 @@ static void judge(struct live *l) {
     pthread_mutex_lock(&h->mutex);
     c->all[h->self] = c->shown;
     pthread_mutex_unlock(&h->mutex);
-    uint16_t members = 0, last = (uint16_t)(h->config->last - protocol_overseers(l->config.protocol));
+    uint16_t members = 0, last = (uint16_t)(h->config->last - runtime_logless(&l->config));
     for (uint16_t i = 1; i <= last; i++) {
         members = (uint16_t)(members + deploy_is_member(h->config, i));
         if (!deploy_is_member(h->config, i)) c->all[i] = (struct digests){0};

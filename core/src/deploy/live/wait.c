@@ -22,10 +22,9 @@ static bool serves(struct waiting *w) {
     return led && (!cluster_full(c, w->why, sizeof w->why) || cluster_has_room(c));
 }
 
-/* Overseers have no log. */
 static bool is_back(struct waiting *w, uint16_t place, const struct node_view *v) {
     const struct protocol_status *s = &v->status;
-    bool oversees = place + protocol_overseers(w->cluster->config.protocol) > w->cluster->config.options.nodes;
+    bool logless = place + runtime_logless(&w->cluster->config) > w->cluster->config.options.nodes;
     const char *missing = !v->up                                                   ? "is down"
                           : v->paused                                              ? "is paused"
                           : s->role == QRT_ROLE_RECOVERING                         ? "has lost data, and catches up"
@@ -34,7 +33,7 @@ static bool is_back(struct waiting *w, uint16_t place, const struct node_view *v
                                                                                    : NULL;
     if (missing)
         text_format(w->why, sizeof w->why, "n%u %s%s%s", v->node, missing, *v->why_down ? ": " : "", v->why_down);
-    else if (!oversees && s->applied < w->target)
+    else if (!logless && s->applied < w->target)
         text_format(w->why, sizeof w->why, "n%u has applied %llu of %llu entries", v->node,
                     (unsigned long long)s->applied, (unsigned long long)w->target);
     else

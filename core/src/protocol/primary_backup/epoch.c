@@ -20,7 +20,10 @@
  *  3. it continues only if it is in that view itself. Any further entries in its log are unacknowledged, but may stay.
  * No step of this rests on a clock; the timeouts decide only when a node asks for an epoch.
  *
- * A view is itself a write quorum, so every read quorum includes one of its members.
+ * Without witnesses a view is itself a write quorum, so every read quorum includes one of its members. A witness is a
+ * monitor without a log (Paris 1986). It is in no view and asks for no epoch, but counts towards the size of a view: so
+ * of two nodes and a witness, one node alone can be the view. The three steps above do not depend on a view's size. If
+ * that node fails, step 3 keeps the stale backup from taking over.
  *
  * In the modes that answer early there are no views to wait for: a monitor promises an epoch only to a candidate
  * whose log reaches as far as its own, which keeps the loss small. */
@@ -47,6 +50,7 @@ static bool goes_on_waiting(struct primary *p) {
 }
 
 void primary_start_election_timer(struct primary *p) {
+    if (primary_is_witness(p)) return;
     silence_begin(&p->silence, p->now);
     goes_on_waiting(p);
 }
@@ -159,7 +163,7 @@ void primary_on_opinion(struct primary *p, int slot, bool suspected) {
     if (slot < 0 || slot == p->slot || p->silent) return;
     p->peers[slot].suspected = suspected;
     if (!suspected) return;
-    if (p->role == QRT_ROLE_FOLLOWER && p->leader == p->members.ids[slot])
+    if (p->role == QRT_ROLE_FOLLOWER && p->leader == p->members.ids[slot] && !primary_is_witness(p))
         outbox_timer(p->out, PRIMARY_TIMER_SUSPECT,
                      (int64_t)random_below(&p->random, (uint64_t)p->options.election_timeout / 4));
     if (primary_leads(p)) primary_review(p);
@@ -232,7 +236,7 @@ void primary_on_epoch_request(struct primary *p, const struct message *m) {
 
 static bool is_sound_set(const struct primary *p, uint64_t low, uint64_t high) {
     struct member_set s = {{low, high}};
-    for (int i = p->members.count; i < MEMBERS_MAX; i++)
+    for (int i = primary_holders(p); i < MEMBERS_MAX; i++)
         if (set_has(&s, i)) return false;
     return set_count(&s) > 0;
 }
@@ -297,12 +301,21 @@ static struct member_set in_step(const struct primary *p, bool heeding) {
     struct member_set s = {0};
     bool leads = primary_leads(p);
     uint64_t least = p->commit > p->epoch_start ? p->commit : p->epoch_start;
-    for (int i = 0; i < p->members.count; i++) {
+    for (int i = 0; i < primary_holders(p); i++) {
         uint64_t match = i == p->slot ? p->durable : p->peers[i].match;
         bool level = match >= least || (leads && set_has(&p->active.in_sync, i));
         if (level && (!leads || is_heard(p, i, heeding))) set_add(&s, i);
     }
     return s;
+}
+
+/* With witnesses, a candidate could form its first view alone at once, and then the next failure would stop the
+ * cluster. So it gives the members of the last view an election timeout to answer. */
+static bool awaits_last_view(const struct primary *p, const struct member_set *level) {
+    if (!p->options.witnesses || primary_leads(p) || p->now - p->won_mono >= p->options.election_timeout) return false;
+    for (uint16_t i = 0; i < primary_holders(p); i++)
+        if (set_has(&p->best.in_sync, i) && !set_has(level, i)) return true;
+    return false;
 }
 
 void primary_review(struct primary *p) {
@@ -312,8 +325,8 @@ void primary_review(struct primary *p) {
         return;
     }
     struct member_set s = in_step(p, true);
-    if (!primary_is_quorum(p, &s)) s = in_step(p, false); /* no quorum left: ignore suspicions */
-    if (!primary_is_quorum(p, &s) || !set_has(&s, p->slot)) return;
+    if (!primary_is_view(p, s)) s = in_step(p, false); /* no quorum left: ignore suspicions */
+    if (!primary_is_view(p, s) || !set_has(&s, p->slot) || awaits_last_view(p, &s)) return;
     if (primary_leads(p) && set_equal(&s, &p->active.in_sync)) return;
     if (primary_leads(p) && primary_errs(p, PRIMARY_SHRINK_WITHOUT_GRANT)) {
         p->active.in_sync = s;

@@ -258,7 +258,7 @@ static void *primary_create(const struct protocol_config *c) {
         p->options.backup_timeout = 2 * p->options.heartbeat_interval;
     p->quorum = quorum_rule_or_majority(c->quorum, c->member_count);
     p->slot = members_init(&p->members, c);
-    for (int i = 0; i < p->members.count; i++)
+    for (int i = 0; i < primary_holders(p); i++)
         set_add(&p->view.in_sync, i); /* all logs are empty, so every member is in sync */
     p->random = random_stream(c->seed, c->node, RANDOM_PROTOCOL);
     p->peers = mem_zero(c->member_count, sizeof *p->peers);
@@ -291,7 +291,14 @@ static void *primary_clone(const void *state) {
 
 static qrt_status primary_fits(const void *options, uint16_t members, struct error *e) {
     const struct primary_options *o = options;
-    (void)members;
+    if (2 * o->witnesses >= members)
+        return error_set(e, QRT_ERANGE,
+                         "witnesses=%lld needs at least nodes=%lld: otherwise the witnesses, which hold no data, could "
+                         "be all that is left of a majority",
+                         (long long)o->witnesses, (long long)o->witnesses + 1);
+    if (o->witnesses && members > PRIMARY_WITNESSED_MAX)
+        return error_set(e, QRT_ERANGE, "with witnesses there are at most %d nodes in all, not %u",
+                         PRIMARY_WITNESSED_MAX, members);
     return timing_fits(o->heartbeat_interval, o->election_timeout, e);
 }
 
@@ -301,6 +308,8 @@ static qrt_status primary_fits(const void *options, uint16_t members, struct err
 static const struct option_spec option_specs[] = {
     {"mode", OPTION_CHOICE, offsetof(struct primary_options, mode), 0, 0, "sync", "sync|semi-sync|async",
      "when a write is answered: all backups in sync have it, one backup has it, the primary has it"},
+    OPTION(witnesses, OPTION_INTEGER, 0, 31, "0",
+           "nodes beside `nodes` that grant epochs and views, and hold no data; with one, two nodes can fail over"),
     TIMING_OPTIONS(struct primary_options,
            "a backup that hears no primary for a random time of one to two times this, or of a range (150ms..155ms), requests an epoch"),
     OPTION(heartbeat_interval, OPTION_DURATION, 0.0001, 3600, "30ms",
@@ -362,10 +371,15 @@ static const char *primary_judged_by(const void *options) {
     return o->mode == PRIMARY_SYNC ? "replicated-log acknowledged-log linearizability" : "acknowledged-log";
 }
 
+static uint16_t primary_witnesses(const void *options) {
+    return (uint16_t)((const struct primary_options *)options)->witnesses;
+}
+
 /* One promise per epoch gives one primary per epoch only if any two election quorums overlap. */
 static const struct protocol_members members = {
     .vote = true,
     .quorum_needs = QUORUM_READS_MEET,
+    .witnesses = primary_witnesses,
 };
 
 static const struct protocol_log entries = {
@@ -404,7 +418,7 @@ const struct protocol protocol_primary_backup = {
     .invariants = primary_invariants,
     .members = &members,
     .log = &entries,
-    .deployment = &(const struct protocol_deployment){.grows = primary_grows},
+    .deployment = &(const struct protocol_deployment){.agreed = "witnesses", .grows = primary_grows},
     .campaign = &campaign,
     .pictures = &pictures,
 };

@@ -6,7 +6,7 @@
  *   view.c        status, inspect, fingerprint, invariants
  *
  * All state here is volatile. What must survive a crash is in the records (primary.c). Only contact_mono,
- * silence.since, heard_mono and now hold absolute times, and fingerprints leave them out. */
+ * silence.since, heard_mono, won_mono and now hold absolute times, and fingerprints leave them out. */
 #pragma once
 
 #include "protocol/protocol.h"
@@ -21,6 +21,7 @@
 #define PRIMARY_DATA_MAX (512u * 1024u)        /* the largest proposal: one entry always fits into one frame */
 #define PRIMARY_NUMBER_MAX (UINT64_C(1) << 56) /* no honest peer's epoch, index or round comes near */
 #define PRIMARY_RECORD_HEADER 54u
+#define PRIMARY_WITNESSED_MAX 64 /* members of a cluster with witnesses: protocol_status.in_sync has so many bits */
 
 /* identifies timers in the trace */
 enum primary_timer {
@@ -46,6 +47,7 @@ struct primary_options {
     bool check_quorum;
     int64_t max_append_bytes, max_in_flight;
     int64_t max_pending, max_pending_bytes, max_reads;
+    int64_t witnesses;
 };
 
 /* The set of in-sync replicas. A view takes effect once a quorum of the monitors has granted it. Ordered by (epoch,
@@ -105,6 +107,7 @@ struct primary {
     struct primary_view proposed;       /* with `proposing`: sent to the monitors */
     bool reconciling;                   /* the epoch is ours; the logs are reconciled before the view is requested */
     bool proposing;
+    int64_t won_mono;     /* when it won the epoch */
     uint64_t epoch_start; /* index of the first entry of our own epoch */
 
     uint64_t round, round_confirmed;
@@ -127,9 +130,22 @@ static inline bool primary_rewinds(const struct primary *p) {
     return p->options.mode != PRIMARY_SYNC || p->bugs;
 }
 
-/* Whether the set is a write quorum. That is needed both to grant a view and to form one. */
+/* The members that hold data come first. The others are witnesses: monitors without a log. */
+static inline uint16_t primary_holders(const struct primary *p) {
+    return (uint16_t)(p->members.count - p->options.witnesses);
+}
+static inline bool primary_is_witness(const struct primary *p) {
+    return p->slot >= primary_holders(p);
+}
+
+/* Whether the set is a write quorum, as is needed to grant a view. */
 static inline bool primary_is_quorum(const struct primary *p, const struct member_set *s) {
     return quorum_rule_met(&p->quorum, QUORUM_WRITE, s->words);
+}
+/* Whether the set can be a view: together with the witnesses, it is a write quorum. */
+static inline bool primary_is_view(const struct primary *p, struct member_set s) {
+    for (uint16_t i = primary_holders(p); i < p->members.count; i++) set_add(&s, i);
+    return primary_is_quorum(p, &s);
 }
 static inline bool view_after(const struct primary_view *a, const struct primary_view *b) {
     return a->epoch != b->epoch ? a->epoch > b->epoch : a->version > b->version;

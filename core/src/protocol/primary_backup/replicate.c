@@ -39,6 +39,7 @@ static uint64_t message_end(const struct primary *p, uint64_t next) {
 
 static void replicate(struct primary *p, uint16_t slot) {
     struct primary_peer *peer = &p->peers[slot];
+    if (slot >= primary_holders(p)) return; /* a witness gets only heartbeats, which are about the empty log */
     if (peer->probing) {
         if (peer->probe_sent) return;
         peer->probe_sent = true;
@@ -69,8 +70,10 @@ void primary_begin_replication(struct primary *p) {
     p->epoch_start = p->log.last + 1;
     p->round = p->round_confirmed = 0;
     p->granted = p->refused = p->accepted = (struct member_set){0};
+    p->won_mono = p->now;
     for (uint16_t i = 0; i < p->members.count; i++)
-        p->peers[i] = (struct primary_peer){.probing = true, .next = p->log.last + 1, .heard_mono = p->now};
+        p->peers[i] = (struct primary_peer){
+            .probing = true, .next = i < primary_holders(p) ? p->log.last + 1 : 1, .heard_mono = p->now};
     primary_append(p, ENTRY_NOOP, 0, 0, (struct bytes){0}, 0);
     outbox_timer(p->out, PRIMARY_TIMER_HEARTBEAT, p->options.heartbeat_interval);
     primary_replicate_all(p);
@@ -87,7 +90,7 @@ static bool hears_quorum(const struct primary *p) {
 /* A backup enters the view when it holds all acknowledged writes. Under steady load a distant backup never does, so
  * writes wait for it once it keeps pace. */
 static void await_backups(struct primary *p) {
-    for (uint16_t i = 0; i < p->members.count; i++) {
+    for (uint16_t i = 0; i < primary_holders(p); i++) {
         struct primary_peer *peer = &p->peers[i];
         bool was = peer->awaited, heard = p->now - peer->heard_mono < p->options.backup_timeout;
         bool follows = heard && !peer->probing && !set_has(&p->active.in_sync, i);
@@ -206,6 +209,7 @@ static bool follow(struct primary *p, uint64_t epoch, uint16_t from) {
 void primary_on_replicate_request(struct primary *p, const struct message *m) {
     const struct wire_replicate_request *q = &m->as.replicate_request;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, !is_sound(q))) return;
+    if (outbox_rejects(p->out, m, QRT_DROP_FOREIGN, q->count && primary_is_witness(p))) return;
     if (!follow(p, q->epoch, m->from)) {
         if (q->epoch < p->epoch) answer(p, m->from, (struct wire_replicate_reply){.round = q->round});
         return;
@@ -250,7 +254,7 @@ static void on_agreement(struct primary *p, uint16_t slot, uint64_t match) {
 /* During reconciliation: requests the view at once when all members have caught up. */
 static void maybe_complete(struct primary *p) {
     if (!p->reconciling || p->proposing) return;
-    for (int i = 0; i < p->members.count; i++)
+    for (int i = 0; i < primary_holders(p); i++)
         if (match_of(p, i) < p->epoch_start) return;
     primary_review(p);
 }

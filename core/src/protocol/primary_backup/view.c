@@ -13,6 +13,9 @@ void primary_status(const void *state, struct protocol_status *s) {
     s->last = p->log.last;
     s->commit = p->commit;
     s->applied = p->applied;
+    if (!p->options.witnesses) return;
+    s->in_sync = p->view.in_sync.words[0];
+    if (primary_leads(p)) s->in_sync &= p->active.in_sync.words[0]; /* its own view may only be proposed */
 }
 
 bool primary_entry(const void *state, uint64_t index, struct entry *entry) {
@@ -22,6 +25,7 @@ bool primary_entry(const void *state, uint64_t index, struct entry *entry) {
 
 static const char *role_name(const struct primary *p) {
     static const char *const names[] = {"starting", "backup", "asking", "candidate", "primary", "silent"};
+    if (p->role == QRT_ROLE_FOLLOWER && primary_is_witness(p)) return "witness";
     if (p->role == QRT_ROLE_CANDIDATE && p->reconciling) return "reconciling";
     return p->role < sizeof names / sizeof *names ? names[p->role] : "?";
 }
@@ -50,7 +54,7 @@ void primary_inspect(const void *state, inspect_fn *field, void *context) {
     field_set(field, context, "view.in_sync", p, &p->view.in_sync);
     view_number(field, context, "pending_reads", p->reads.count);
     if (primary_leads(p)) field_set(field, context, "in_sync", p, &p->active.in_sync);
-    for (uint16_t i = 0; primary_leads(p) && i < p->members.count; i++)
+    for (uint16_t i = 0; primary_leads(p) && i < primary_holders(p); i++)
         if (i != p->slot) view_peer(field, context, p->members.ids[i], "match", p->peers[i].match);
 }
 
@@ -109,7 +113,7 @@ static bool replicating_invariants(const struct primary *p, struct error *e) {
     if (p->options.mode != PRIMARY_SYNC || !primary_leads(p)) return true;
     HOLDS(p->active.epoch == p->epoch);
     HOLDS(set_has(&p->active.in_sync, p->slot));
-    HOLDS(primary_is_quorum(p, &p->active.in_sync));
+    HOLDS(primary_is_view(p, p->active.in_sync));
     return true;
 }
 
@@ -127,6 +131,7 @@ bool primary_invariants(const void *state, struct error *e) {
     HOLDS(p->role != QRT_ROLE_CANDIDATE || p->vote == p->node);
     HOLDS(p->role == QRT_ROLE_LEADER || p->reads.count == 0);
     HOLDS(!p->unsaved);
+    HOLDS(!primary_is_witness(p) || (!p->log.last && (p->silent || p->role == QRT_ROLE_FOLLOWER)));
     return !primary_replicates(p) || replicating_invariants(p, e);
 }
 #undef HOLDS

@@ -26,7 +26,7 @@ struct folder_settings {
     char protocol[OPTION_TEXT_MAX], machine[OPTION_TEXT_MAX]; /* "": not recorded */
     unsigned nodes;
     char shards[16], replicas[16]; /* "0": every node has all data */
-    char placement[16];
+    char placement[16], witnesses[16];
     bool marked;   /* with SHARDS_FORMAT */
     bool replaces; /* a shard's members may have changed */
 };
@@ -46,6 +46,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     if (!strcmp(item->key, "shards")) read_shards(m, item->text);
     if (!strcmp(item->key, "replicas")) text_format(m->replicas, sizeof m->replicas, "%s", item->text);
     if (!strcmp(item->key, "placement")) text_format(m->placement, sizeof m->placement, "%s", item->text);
+    if (!strcmp(item->key, "witnesses")) text_format(m->witnesses, sizeof m->witnesses, "%s", item->text);
     if (!strcmp(item->key, "replaces")) m->replaces = true;
     return QRT_OK;
 }
@@ -56,7 +57,7 @@ static void read_settings(const char *folder, struct folder_settings *m) {
     struct error ignored;
     char path[OPTION_TEXT_MAX + 32];
     unsigned had = 0;
-    *m = (struct folder_settings){.shards = "0", .replicas = "0", .placement = "modulo"};
+    *m = (struct folder_settings){.shards = "0", .replicas = "0", .placement = "modulo", .witnesses = "0"};
     for (unsigned i = 1; i <= FAULT_NODES_MAX; i++) { /* any node's disk may be lost */
         snprintf(path, sizeof path, "%s/n%u/root", folder, i);
         if (!access(path, F_OK)) had = i;
@@ -72,6 +73,7 @@ static struct folder_settings settings_of(const struct live *l) {
     const char *machine = l->config.machine ? l->config.machine->name : "";
     const struct shards *s = &l->config.shards;
     struct folder_settings m = {.nodes = live_there(l), .replaces = s->change};
+    text_format(m.witnesses, sizeof m.witnesses, "%u", runtime_witnesses(&l->config));
     text_format(m.shards, sizeof m.shards, "%u", s->count);
     text_format(m.replicas, sizeof m.replicas, "%u", s->replicas);
     text_format(m.placement, sizeof m.placement, "%s",
@@ -94,6 +96,7 @@ qrt_status folder_settings_check(const struct live *l, struct error *e) {
     read_settings(l->config.options.data, &was);
     qrt_status status = check(l, "protocol", was.protocol, is.protocol, e);
     if (!status) status = check(l, "machine", was.machine, is.machine, e);
+    if (!status && was.nodes) status = check(l, "witnesses", was.witnesses, is.witnesses, e);
     if (!status && was.nodes) status = check(l, "shards", was.shards, is.shards, e);
     if (!status && was.nodes) status = check(l, "placement", was.placement, is.placement, e);
     if (!status && was.nodes && was.replaces != is.replaces)
@@ -108,9 +111,10 @@ qrt_status folder_settings_check_nodes(const struct live *l, struct error *e) {
     char before[16], now[16];
     unsigned is = live_there(l);
     read_settings(l->config.options.data, &was);
-    snprintf(before, sizeof before, "%u", was.nodes);
-    snprintf(now, sizeof now, "%u", is);
-    bool grows = is > was.nodes && 2 * was.nodes > is && !l->config.shards.count;
+    unsigned witnesses = runtime_witnesses(&l->config); /* the option `nodes` does not count them */
+    snprintf(before, sizeof before, "%u", was.nodes - witnesses);
+    snprintf(now, sizeof now, "%u", is - witnesses);
+    bool grows = is > was.nodes && 2 * was.nodes > is && !l->config.shards.count && !witnesses;
     return !was.nodes || grows ? QRT_OK : check(l, "nodes", before, now, e);
 }
 
@@ -125,6 +129,7 @@ void folder_settings_save(const struct live *l) {
     if (l->config.shards.count)
         buffer_printf(&text, "shards = \"%s" SHARDS_FORMAT "\"\nreplicas = %s\nplacement = \"%s\"\n", is.shards,
                       is.replicas, is.placement);
+    if (runtime_witnesses(&l->config)) buffer_printf(&text, "witnesses = %s\n", is.witnesses);
     if (is.replaces) buffer_printf(&text, "replaces = true\n");
     (void)!file_save(path, text.data, text.size);
     buffer_free(&text);

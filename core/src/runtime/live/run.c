@@ -21,6 +21,8 @@ void live_look(void *runtime, uint16_t group, struct cluster_seen *out) {
     out->announced = (struct shard_nodes){0};
     out->nodes = live_there(l);
     out->overseers = protocol_overseers(l->config.protocol);
+    out->witnesses = runtime_witnesses(&l->config);
+    out->spread = NULL;
     for (uint16_t i = 1; i <= out->nodes; i++) {
         struct shown *shown = l->nodes[i].shown;
         robust_lock(&shown->mutex);

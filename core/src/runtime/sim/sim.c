@@ -101,6 +101,8 @@ void sim_look(void *runtime, uint16_t group, struct cluster_seen *out) {
         shards_keep_newer(&out->announced, s->nodes[i].host.news[group].members);
     out->nodes = (uint16_t)s->config.options.nodes;
     out->overseers = protocol_overseers(s->config.protocol);
+    out->witnesses = runtime_witnesses(&s->config);
+    out->spread = s->config.shards.homes ? s->config.network : NULL;
     for (uint16_t i = 1; i <= out->nodes; i++) {
         const struct host *h = &s->nodes[i].host;
         struct node_seen *n = &out->node[i];
