@@ -220,3 +220,12 @@ def test_live():
         asyncio.run(bank.run([c.client() for _ in range(3)], 12))
         c.run_until("idle")
         bank.judge(first)
+
+
+@pytest.mark.slow
+def test_lists_on_the_folder_of_an_earlier_cluster(tmp_path):
+    """Its clients have the same names, and appended the same elements again: a false alarm."""
+    for _ in range(2):
+        with PatientCluster("raft", shards=2, runtime="live", disk="folder", data=tmp_path) as c:
+            c.load(clients=1, operations=20, keys=1, transactions="list-append", timeout=30)
+            assert c.check()["strict-serializability"].verdict == "ok"

@@ -682,6 +682,8 @@ struct client *client_new(const struct client_config *config) {
         group_meet(c);
     }
     role_begin(c, config);
+    /* Transactions are judged by values that are new, also to the data that an earlier run has left. */
+    if (is_sharded(c) && config->job && config->job->kind == JOB_LOAD) c->work.written = config->first >> 16;
     c->work.draws = random_stream(config->seed, config->id, RANDOM_WORKLOAD);
     c->timing = random_stream(config->seed, config->id, RANDOM_CLIENT);
     c->cursor = (uint16_t)random_below(&c->timing, c->asked);

@@ -140,7 +140,7 @@ static void search_judge(const struct history *part, struct transactions_result 
 }
 
 static void part_judge(const struct history *part, bool lists, bool inherited, struct transactions_result *out) {
-    struct transactions_options options = {!lists, STRICT_SERIALIZABLE, inherited ? NULL : "nil"};
+    struct transactions_options options = {!lists, STRICT_SERIALIZABLE, !inherited ? "nil" : lists ? "any" : NULL};
     struct history all;
     struct error e = {0};
     qrt_status status = history_as_transactions(part, &all, &e);
