@@ -24,6 +24,14 @@ def test_one_snapshot_is_enough(protocol: str, round_trip: float) -> None:
 
 
 @SAVING
+@pytest.mark.parametrize("detector", ["none", "timeout"])
+def test_a_chunk_may_take_longer_than_an_election_timeout(protocol: str, detector: str) -> None:
+    options = {"detector": detector, "snapshot_threshold": 20, "snapshot_keep": 0}
+    time, snapshots = catch_up(protocol, data=300_000, writes=50, size=200, round_trip=0.2, **options)
+    assert time is not None and snapshots == 1
+
+
+@SAVING
 def test_lost_chunks_and_entries_are_sent_again(protocol: str) -> None:
     options = {"chunk_size": "4KiB", "max_append_bytes": "4KiB", "loss": 0.005, **OFTEN}
     assert catch_up(protocol, data=500_000, writes=200, size=500, round_trip=0.02, **options)[0] is not None

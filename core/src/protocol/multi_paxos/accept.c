@@ -128,7 +128,7 @@ void multi_accepted_up_to(struct multi *p, int slot, uint64_t last, bool counts)
     if (last > peer->match) peer->match = last;
     if (peer->next <= last) peer->next = last + 1;
     if (peer->window.timed) window_answered(&peer->window, last, p->now, p->doublings_most);
-    if (peer->lags) peer->lags = peer->next <= p->commit;
+    if (peer->lags) peer->lags = last < p->commit;
     if (counts && last > peer->counted) {
         peer->counted = last;
         if (last > p->commit) multi_choose(p);

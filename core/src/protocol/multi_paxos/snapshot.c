@@ -319,7 +319,11 @@ static bool shows_loss(struct multi *p, const struct wire_multi_snapshot *c) {
 void multi_on_snapshot(struct multi *p, const struct message *m) {
     const struct wire_multi_snapshot *q = &m->as.multi_snapshot;
     if (outbox_rejects(p->out, m, QRT_DROP_CORRUPT, !is_sound(q))) return;
-    if (q->ballot != p->promised || multi_source(p) != m->from || p->restoring || q->index <= p->commit) return;
+    if (q->ballot != p->promised || p->restoring || q->index <= p->commit) return;
+    /* On a slow link, a failure detector suspects the leader while a chunk holds up its heartbeats. */
+    if (p->fetching && !multi_source(p) && m->from == p->members.ids[multi_owner(p, p->promised)])
+        multi_follow(p, q->ballot, m);
+    if (multi_source(p) != m->from) return;
     if (log_has(&p->log, q->index) &&
         log_term(&p->log, q->index) == q->index_ballot) { /* we only lacked the news that it is chosen */
         p->asked = false;

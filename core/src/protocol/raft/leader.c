@@ -203,7 +203,7 @@ void raft_agrees(struct raft *r, uint16_t member_index, uint64_t match, bool cou
         flights_acknowledge(r, member_index, match);
         if (p->next <= match) p->next = match + 1;
         if (__builtin_expect(p->window.timed != 0, 0)) window_answered(&p->window, match, r->now, r->doublings_most);
-        if (__builtin_expect(p->lags, 0)) p->lags = p->next <= r->commit;
+        if (__builtin_expect(p->lags, 0)) p->lags = match < r->commit;
     } else if (p->flow == RAFT_PROBE ? match + 1 >= p->next : match >= r->log.base) {
         raft_probe_from(r, p, match + 1);
         p->flow = RAFT_PIPELINE;
