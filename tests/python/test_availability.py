@@ -73,3 +73,15 @@ def test_predictions_count_the_sets_of_nodes_that_decide(rule, nodes):
         if q.quorum(rule, nodes).met(members):
             wanted += up ** len(members) * (1 - up) ** (nodes - len(members))
     assert found["predicted"] == pytest.approx(wanted, abs=0.002)
+
+
+@pytest.mark.parametrize(("crashed", "share"), [((4,), 1), ((3,), 0.985), ((4, 3), 0.1), ((4, 2), 0.1)])
+def test_a_chain_is_available_while_it_has_no_gap(crashed: tuple[int, ...], share: float) -> None:
+    """Only the master, n4, can close a gap. The head stays up in each case."""
+    with q.Cluster("chain-replication", nodes=4) as c:
+        c.run(1)
+        for node in crashed:
+            c.crash(node)
+        c.run(9)
+        assert c.check().availability["time"] == pytest.approx(share, abs=0.004)
+        assert "a whole chain was up" in str(c.check())

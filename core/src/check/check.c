@@ -173,7 +173,7 @@ static void properties_unknown(struct judge *j, size_t count) {
 
 static void on_event(void *context, const qrt_event *e, uint64_t number) {
     struct checkers *c = context;
-    if (UPTIME_KINDS >> e->kind & 1) uptime_event(&c->uptime, e);
+    if (c->uptime.kinds >> e->kind & 1) uptime_event(&c->uptime, e);
     for (unsigned readers = c->readers[e->kind % 64]; readers; readers &= readers - 1) {
         int i = __builtin_ctz(readers);
         struct judge *j = &c->judges[i];
@@ -186,7 +186,7 @@ static void on_event(void *context, const qrt_event *e, uint64_t number) {
 }
 
 struct trace_sink checkers_sink(struct checkers *c) {
-    struct trace_sink sink = {.kinds = UPTIME_KINDS, .event = on_event, .context = c};
+    struct trace_sink sink = {.kinds = c->uptime.kinds, .event = on_event, .context = c};
     for (size_t i = 0; i < CHECKERS; i++)
         if (c->states[i]) sink.kinds |= registry[i]->kinds;
     return sink;

@@ -41,6 +41,7 @@ struct check_config {
     uint64_t memory;         /* bytes; beyond it a property is unknown; 0: 1 GiB */
     uint16_t byzantine;      /* how many members are Byzantine; they emit no events */
     uint16_t witnesses;      /* how many members at the end vote, and hold no data */
+    bool chained;            /* every write passes all members that a master has not removed */
     bool fixed_members;      /* the membership never changes, and its quorums can be counted */
     /* Whether these members (bit i % 64 of word i / 64: the i-th) hold a quorum to commit; NULL: a majority does. */
     bool (*quorum)(const void *rule, const uint64_t members[2]);
@@ -66,7 +67,7 @@ struct agreement_measure {
  * the start. */
 struct uptime_measure {
     double quorum; /* enough members were up */
-    double led;    /* a leader was up */
+    double led;    /* a leader was up; in a chain, all of its servers were */
     double served; /* both */
     uint64_t failures;
     int64_t mttf, mttr; /* means over the members; -1: no member failed, or came back */

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#define UPTIME_KINDS (KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) | KIND(ROLE) | KIND(OPINION))
 #define SUBSETS_MOST 16 /* up to this many members, the prediction enumerates all subsets */
 
 static void reach(struct uptime *u, uint16_t node) {
@@ -11,7 +12,7 @@ static void reach(struct uptime *u, uint16_t node) {
 }
 
 void uptime_init(struct uptime *u, const struct check_config *config) {
-    *u = (struct uptime){.config = config, .begin = -1};
+    *u = (struct uptime){.config = config, .kinds = UPTIME_KINDS | (config->chained ? KIND(STATE) : 0), .begin = -1};
     size_t members = (size_t)config->member_count * (config->groups ? config->groups : 1);
     for (size_t i = members; i-- > 0;) {
         reach(u, config->members[i]);
@@ -56,7 +57,10 @@ static void count_up(struct uptime *u) {
 
 static bool all_led(const struct uptime *u) {
     uint64_t led = 0;
-    for (uint16_t i = 1; i <= u->nodes; i++) led |= is_there(&u->node[i]) ? u->node[i].leads : 0;
+    for (uint16_t i = 1; i <= u->nodes; i++) {
+        if (u->node[i].missed) return false;
+        led |= is_there(&u->node[i]) ? u->node[i].leads : 0;
+    }
     return __builtin_popcountll(led) >= (u->config->groups ? u->config->groups : 1);
 }
 
@@ -82,6 +86,25 @@ static void notice(struct uptime *u, struct uptime_node *n, int64_t now) {
 static void miss_leaders(struct uptime *u, uint64_t group, int64_t now) {
     for (uint16_t i = 1; i <= u->nodes; i++)
         if (u->node[i].led & group) notice(u, &u->node[i], now);
+}
+
+/* A failed server breaks the chain until the master removes it, or until it serves again. */
+static void follow_chain(struct uptime *u, const qrt_event *e) {
+    uint16_t node = e->kind == QRT_KIND_STATE ? e->peer : e->node;
+    if (!node || node > u->nodes || !u->node[node].member) return;
+    struct uptime_node *n = &u->node[node];
+    if (e->kind == QRT_KIND_STATE) {
+        n->linked = e->detail == QRT_BACKUP_ADDED;
+        n->missed = false;
+    } else if (e->kind == QRT_KIND_ROLE && e->detail != QRT_ROLE_RECOVERING) {
+        n->linked = true;
+        n->missed = false;
+    } else if (e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_PAUSE) {
+        n->missed = n->linked;
+    } else if (e->kind == QRT_KIND_RESUME) {
+        n->missed = false;
+    }
+    u->led = all_led(u);
 }
 
 static void change(struct uptime *u, struct uptime_node *n, uint64_t group, const qrt_event *e) {
@@ -114,6 +137,8 @@ void uptime_event(struct uptime *u, const qrt_event *e) {
     if (e->node < 1 || e->node >= QRT_CLIENT) return;
     reach(u, e->node);
     pass(u, e->time);
+    if (u->config->chained) follow_chain(u, e);
+    if (e->kind == QRT_KIND_STATE) return;
     if (e->kind == QRT_KIND_OPINION) {
         if (e->detail && e->peer && e->peer <= u->nodes) notice(u, &u->node[e->peer], e->time);
         return;

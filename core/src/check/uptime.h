@@ -4,10 +4,9 @@
 
 #include "check/check.h"
 
-#define UPTIME_KINDS (KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) | KIND(ROLE) | KIND(OPINION))
-
 struct uptime {
     const struct check_config *config;         /* members, and their quorum */
+    uint64_t kinds;                            /* of the events that it needs */
     int64_t begin;                             /* time of the first event; -1: no event yet */
     int64_t now, quorum_ns, led_ns, served_ns; /* served: with both a leader and a quorum */
     int64_t up_ns;                             /* of all members together */
@@ -19,7 +18,8 @@ struct uptime {
         int64_t fell;        /* when it failed; -1: it is up, or never started */
         uint64_t leads, led; /* bit i % 64: leads group i; led: the same when it failed */
         bool member, started, paused, noticed;
-    } * node; /* [1..nodes] */
+        bool linked, missed; /* it is in the chain; it has failed there, and is neither removed nor back */
+    } * node;                /* [1..nodes] */
 };
 
 void uptime_init(struct uptime *u, const struct check_config *config);

@@ -38,6 +38,7 @@ struct check_config cluster_judges(const struct cluster *c, uint16_t members[JUD
                                  .member_count = n,
                                  .groups = s->count,
                                  .byzantine = byzantine,
+                                 .chained = protocol_overseers(c->config.protocol) > 0,
                                  .witnesses = witnesses,
                                  .fixed_members = countable && !protocol_overseers(c->config.protocol) && !witnesses,
                                  .quorum = n <= QUORUM_NODES_MAX ? quorum_rule_writes : NULL,

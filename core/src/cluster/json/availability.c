@@ -38,7 +38,7 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
     if (!c->checkers || c->config.founders || c->config.shards.change || c->remote) return json_null();
     checkers_uptime(c->checkers, cluster_now(c), &m);
     double operations = operations_share(c);
-    /* Without a quorum rule, available means that there is a leader. */
+    /* Without a quorum rule, available means that there is a leader, or a chain without a gap. */
     bool votes = protocol_votes(p);
     double time = !votes ? m.led : cluster_has_leaders(c) ? m.served : m.quorum;
     if (!votes && !cluster_has_leaders(c)) time = -1;
@@ -47,7 +47,10 @@ json_t *availability_value(struct cluster *c, char *text, size_t size) {
         char what[60];
         const char *quorum = strcmp(c->config.options.quorum, "majority") ? "quorum" : "majority";
         text_format(what, sizeof what, "%sa %s%s was up ", c->config.shards.count ? "in every shard " : "",
-                    votes ? quorum : "leader", votes && cluster_has_leaders(c) ? " with a leader" : "");
+                    votes                   ? quorum
+                    : protocol_overseers(p) ? "whole chain"
+                                            : "leader",
+                    votes && cluster_has_leaders(c) ? " with a leader" : "");
         size_t at = add(text, size, 0, what, 100 * time, " % of the time");
         if (fail_over > 0) at = add(text, size, at, "; elections took ", 100 * fail_over, " %");
         at = add(text, size, at, "; ", 100 * operations, " % of operations succeeded");
