@@ -98,7 +98,7 @@ static bool gains(struct cluster *c, const struct run_spec *spec, uint16_t late,
 }
 
 bool catch_up_slowly(struct cluster *c, const struct run_spec *spec, char *why, size_t size) {
-    if (spec->nodes < 3 || spec->nodes > FAULT_NODES_MAX) return true;
+    if (spec->nodes < 3 || spec->nodes - spec->witnesses < 2 || spec->nodes > FAULT_NODES_MAX) return true;
     if (!catch_up_all(c, spec, why, size)) return false;
     int64_t rate = slow_rate(c, spec);
     uint16_t late = (uint16_t)(c->class->leader(c->runtime) % (spec->nodes - spec->witnesses) + 1);
