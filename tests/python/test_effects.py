@@ -429,6 +429,7 @@ LARGER = {
         "warmup": 0.5,
         "plan": q.Plan().at(0.4, "crash", node="leader"),
         "workload": {"clients": 2},
+        "byzantine": {3: Waits},
         "options": {"election_timeout": "50ms"},
     },
     q.compare: {
@@ -438,6 +439,7 @@ LARGER = {
         "clients": 2,
         "operations": 30,
         "plan": q.Plan().at(0.001, "loss", probability=0.5),
+        "workload": {"value_size": 500},
         "options": {"delay": "2ms"},
     },
     q.grade: {
