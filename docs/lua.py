@@ -59,6 +59,8 @@ KINDS = {
         directives fault_model fields hints history keys network notes options properties sample sometimes
         spec transactions work q.points
     """,
+    "Options": "q.options",
+    "Node": "Cluster.node Cluster.to Cluster.at Cluster.other_than Cluster.coordinator",
     "table<integer, any>": "blocked states votes",
     "table<string, string>": "verdicts",
     "Seconds": "every period timeout Plan.time Plan.begin Plan.finish Cluster.time SweepSpec.time",

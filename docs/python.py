@@ -99,7 +99,7 @@ def paragraphs(docstring: str | None) -> Iterator[str]:
 
 def signature(name: str, thing: Any) -> str:
     """A call with the defaults of its arguments, and the type of its result."""
-    found = inspect.signature(thing)
+    found = inspect.signature(thing.__init__ if thing is q.Cluster else thing)  # options have their own page
     given = [p.replace(annotation=p.empty) for p in found.parameters.values() if p.name != "self"]
     call = f"`{name}{inspect.Signature(given)}`".replace("'", '"')
     result = found.return_annotation

@@ -350,6 +350,7 @@ const qrt_watcher *watcher_of(lua_State *L, int driver) {
 
 /* Like math.random: (): a float in [0, 1); (n): 1 to n; (m, n): m to n. Each call draws once, as in Python. */
 int callback_random(lua_State *L) {
+    face_at_most(L, 3, "random", "");
     qrt_ctx *x = callback_context(L);
     if (lua_isnoneornil(L, 2)) {
         lua_pushnumber(L, (double)(qrt_ctx_random(x) >> 11) * 0x1p-53);

@@ -1,11 +1,32 @@
 /* The Lua module `quorate.core`: the functions of quorate.h without a handle, and the types. Scripts use
  * `require "quorate"`, which is written in Lua on top of it. */
+#include <stdio.h>
+
 #include "base/text.h"
 #include "face.h"
 
 /* Raises a usage error that Lua code detected, with the same format and position as errors from C. */
 static int core_raise(lua_State *L) {
     face_raise(L, "%s", luaL_checkstring(L, 1));
+}
+
+/* core.warn(text). Without a text, prints the core's last warning. */
+static int core_warn(lua_State *L) {
+    if (lua_isnoneornil(L, 1)) return face_warn(), 0;
+    fprintf(stderr, "quorate: warning: %s\n", qrt_shown(luaL_checkstring(L, 1)));
+    return 0;
+}
+
+/* core.at_most(most, name, example, ...) */
+static int core_at_most(lua_State *L) {
+    face_at_most(L, (int)luaL_checkinteger(L, 1) + 3, luaL_checkstring(L, 2), luaL_checkstring(L, 3));
+    return 0;
+}
+
+/* core.node(cluster or nil, a node's id or name): its id, or nil for nil. */
+static int core_node(lua_State *L) {
+    uint16_t node = face_node(L, 2);
+    return node ? (lua_pushinteger(L, node), 1) : (lua_pushnil(L), 1);
 }
 
 /* Seconds, or text with a unit, as whole nanoseconds, rounded and bounded as the core does it. */
@@ -42,6 +63,9 @@ __attribute__((visibility("default"))) int luaopen_quorate_core(lua_State *L) {
         {"home", face_home},
         {"format", core_format},
         {"raise", core_raise},
+        {"warn", core_warn},
+        {"at_most", core_at_most},
+        {"node", core_node},
         {"option", face_option},
         {"to_ns", core_to_ns},
         {"limit", callback_limit},

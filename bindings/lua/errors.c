@@ -30,11 +30,30 @@ static void push_where(lua_State *L) {
     lua_pushliteral(L, "");
 }
 
-static void raise_text(lua_State *L, const char *text) __attribute__((noreturn));
-static void raise_text(lua_State *L, const char *text) {
+/* The example of the call that the user has made, or "". arguments.guard keeps it in an upvalue. */
+static const char *example_of_call(lua_State *L) {
+    lua_Debug at;
+    const char *name, *example = "";
+    lua_rawgetp(L, LUA_REGISTRYINDEX, &HOME);
+    const char *home = luaL_optstring(L, -1, "\n");
+    for (int level = 1; lua_getstack(L, level, &at); level++) {
+        lua_getinfo(L, "Slf", &at);
+        if (at.currentline >= 0 && strncmp(at.source, home, strlen(home))) break;
+        for (int i = 1; (name = lua_getupvalue(L, -1, i)); i++, lua_pop(L, 1))
+            if (!strcmp(name, "example")) example = lua_tostring(L, -1);
+        lua_pop(L, 1);
+    }
+    return example;
+}
+
+/* of_form: the error is about the form of the call, so an example may help. */
+static void raise_text(lua_State *L, const char *text, bool of_form) __attribute__((noreturn));
+static void raise_text(lua_State *L, const char *text, bool of_form) {
+    const char *example = of_form && !strstr(text, "did you mean") ? example_of_call(L) : "";
     push_where(L);
     lua_pushstring(L, qrt_shown(text));
-    lua_concat(L, 2);
+    lua_pushstring(L, example);
+    lua_concat(L, 3);
     lua_error(L);
     __builtin_unreachable();
 }
@@ -45,7 +64,7 @@ void face_raise(lua_State *L, const char *format, ...) {
     va_start(args, format);
     text_print(text, sizeof text, format, args);
     va_end(args);
-    raise_text(L, text);
+    raise_text(L, text, true);
 }
 
 /* Misuse is a mistake in the script, or an error that should never happen. The script should handle all others. */
@@ -66,7 +85,8 @@ static void push_status(lua_State *L, qrt_status s, const void *handle) {
 }
 
 int face_fail(lua_State *L, qrt_status s, const void *handle) {
-    if (is_misuse(s)) raise_text(L, sentence(s, handle));
+    const char *text = sentence(s, handle);
+    if (is_misuse(s)) raise_text(L, text, s == QRT_ETYPE || s == QRT_EOPTION || !strncmp(text, "directive:", 10));
     lua_pushnil(L);
     push_status(L, s, handle);
     return 3;
@@ -88,6 +108,21 @@ int face_give_json(lua_State *L, const char *json, const void *handle) {
 void face_warn(void) {
     const char *text = qrt_last_warning();
     if (text) fprintf(stderr, "quorate: warning: %s\n", text);
+}
+
+/* Each place is named once, because the call may be in a loop. */
+void face_at_most(lua_State *L, int most, const char *name, const char *example) {
+    int top = lua_gettop(L), given = top;
+    while (given > most && lua_isnil(L, given)) given--;
+    if (given <= most) return;
+    luaL_getsubtable(L, LUA_REGISTRYINDEX, "quorate.warned");
+    push_where(L);
+    const char *text = lua_pushfstring(L, "%s%s has too many arguments, and ignores the last %d%s", lua_tostring(L, -1),
+                                       name, given - most, example);
+    if (lua_getfield(L, top + 1, text) == LUA_TNIL) fprintf(stderr, "quorate: warning: %s\n", text);
+    lua_pushboolean(L, true);
+    lua_setfield(L, top + 1, text);
+    lua_settop(L, top);
 }
 
 void face_set_status(lua_State *L, qrt_status s, const void *handle) {
@@ -136,6 +171,14 @@ static lua_Integer whole(lua_State *L, int index, const char *name) {
 
 uint16_t face_node(lua_State *L, int index) {
     if (lua_isnoneornil(L, index)) return 0;
+    if (lua_type(L, index) == LUA_TSTRING) {
+        void **place = luaL_testudata(L, 1, "quorate.cluster");
+        qrt_cluster *c = place ? *place : NULL;
+        uint16_t node = 0;
+        qrt_status s = qrt_node_number(face_text(L, index, "a node"), c, &node);
+        if (s) raise_text(L, sentence(s, c), s == QRT_ETYPE);
+        return node;
+    }
     lua_Integer n = whole(L, index, "a node");
     if (n < 1 || n >= QRT_CLIENT) face_raise(L, "there is no node %lld; ids count from 1", (long long)n);
     return (uint16_t)n;
@@ -169,6 +212,12 @@ double face_number(lua_State *L, int index, const char *name) {
     double v = lua_tonumber(L, index);
     if (isnan(v)) face_raise(L, "%s must be a number, not nan", name);
     return v;
+}
+
+double face_seconds(lua_State *L, int index, const char *name) {
+    int64_t ns;
+    bool text = lua_type(L, index) == LUA_TSTRING && !qrt_duration_to_ns(face_text(L, index, name), &ns);
+    return text ? (double)ns / 1e9 : face_number(L, index, name);
 }
 
 lua_Integer face_integer(lua_State *L, int index, const char *name, lua_Integer low, lua_Integer high) {

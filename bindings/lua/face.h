@@ -26,6 +26,8 @@ int face_give_text(lua_State *L, const char *text, const void *handle);
 int face_give_json(lua_State *L, const char *json, const void *handle);
 /* Prints the core's last warning to standard error, because Lua's own warnings are off by default. */
 void face_warn(void);
+/* Warns if the function `name` has received more than `most` arguments, not counting nil at the end. */
+void face_at_most(lua_State *L, int most, const char *name, const char *example);
 /* Sets the field `status` of the table on top, and also `message` if the status is an error. */
 void face_set_status(lua_State *L, qrt_status status, const void *handle);
 void face_push_real(lua_State *L, double value); /* nan is nil */
@@ -62,13 +64,14 @@ int face_closed(lua_State *L, void **place, void *left);
 
 /* --- arguments (errors.c): an error names the invalid argument --- */
 
-uint16_t face_node(lua_State *L, int index); /* an id; nil is 0 */
+uint16_t face_node(lua_State *L, int index); /* an id or a name, of the cluster at index 1; nil is 0 */
 uint16_t face_client(lua_State *L, int index);
 const char *face_bytes(lua_State *L, int index, const char *name, size_t *size);
 const char *face_text(lua_State *L, int index, const char *name); /* no zero byte inside */
 const char *face_text_or_null(lua_State *L, int index, const char *name);
 const char *face_printed(lua_State *L, int index); /* luaL_tolstring, independent of the script's locale */
 double face_number(lua_State *L, int index, const char *name);
+double face_seconds(lua_State *L, int index, const char *name); /* a number, or text with a unit */
 lua_Integer face_integer(lua_State *L, int index, const char *name, lua_Integer low, lua_Integer high);
 
 /* --- lists.c: results live in userdata on the stack --- */

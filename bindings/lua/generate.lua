@@ -24,7 +24,7 @@ end
 
 local BY_HAND = set [[
    qrt_cluster_value qrt_ctx_random qrt_ctx_below qrt_last_error qrt_last_status qrt_last_warning
-   qrt_mixture_failed qrt_mixture_info_get qrt_mixture_set qrt_status_name qrt_strerror
+   qrt_mixture_failed qrt_mixture_info_get qrt_mixture_set qrt_node_number qrt_status_name qrt_strerror
    qrt_sweep_values qrt_trace_columns qrt_trace_line]] -- C files beside this one wrap them in another way
 
 local LEFT_OUT = set [[
@@ -41,7 +41,7 @@ local JSON = set [[
    qrt_protocols qrt_options qrt_machines qrt_verbs qrt_refusals qrt_compare qrt_compare_machine
    qrt_keygen qrt_backup_read qrt_restore
    qrt_node_ask qrt_cluster_status qrt_cluster_inspect qrt_cluster_log qrt_cluster_tracebacks qrt_cluster_transaction
-   qrt_cluster_tell qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
+   qrt_cluster_tell qrt_cluster_node qrt_cluster_under_way qrt_topology qrt_cluster_balance qrt_explore_script
    qrt_cluster_load_report qrt_cluster_draw qrt_cluster_measures qrt_cluster_diagnose qrt_cluster_ill qrt_cluster_report
    qrt_cluster_seed_report qrt_trace_ballots qrt_trace_agreement qrt_history_report qrt_campaign_report qrt_sweep_report
    qrt_replay_report qrt_bench_report qrt_ring_options qrt_detector_options]] -- their JSON result is decoded
@@ -169,6 +169,7 @@ local INTEGERS = { -- the range that Lua may pass
    size_t = { "0", "INT64_MAX" },
 }
 local BITS = { seed = true, hash = true, link = true, value = true } -- these accept any 64 bits
+local TIMES = set "seconds elapsed mean deviation interval shift delay_mean detection recurrence duration" -- or "150ms"
 local LISTS = { double = "DOUBLE", int64_t = "INT64", uint64_t = "UINT64", uint32_t = "UINT32", uint16_t = "UINT16",
    uint8_t = "FLAG", char = "TEXT" }
 
@@ -210,7 +211,7 @@ local function scalar(owner, p)
    if p.type == "bool" then
       return fill("lua_toboolean(L, $at)", p)
    elseif p.type == "double" then
-      made = 'face_number(L, $at, "$what")'
+      made = (TIMES[p.name] and "face_seconds" or "face_number") .. '(L, $at, "$what")'
    elseif p.type == "uint16_t" and p.name ~= "peer" and not is_plural(p.name) then
       return fill(p.name == "client" and "face_client(L, $at)" or "face_node(L, $at)", p)
    elseif range then

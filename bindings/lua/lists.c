@@ -152,8 +152,11 @@ static void times_to_ns(lua_State *L, const double *times, size_t count, int64_t
 }
 
 int64_t face_time(lua_State *L, int index) {
-    double time = luaL_checknumber(L, index);
     int64_t ns = 0;
+    if (lua_type(L, index) == LUA_TSTRING && !lua_isnumber(L, index) &&
+        !qrt_duration_to_ns(lua_tostring(L, index), &ns))
+        return ns;
+    double time = luaL_checknumber(L, index);
     times_to_ns(L, &time, 1, &ns);
     return ns;
 }

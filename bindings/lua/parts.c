@@ -45,11 +45,13 @@ static int push_node(lua_State *L, qrt_ring *r, int index) {
 }
 
 static int ring_lookup(lua_State *L) {
+    face_at_most(L, 2, "lookup", "");
     return push_node(L, face_handle(L, 1, FACE_RING), 2);
 }
 
 /* lookup_many(keys): their nodes, in order. */
 static int ring_lookup_many(lua_State *L) {
+    face_at_most(L, 2, "lookup_many", "");
     qrt_ring *r = face_handle(L, 1, FACE_RING);
     luaL_checktype(L, 2, LUA_TTABLE);
     lua_Integer length = luaL_len(L, 2);
@@ -65,6 +67,7 @@ static int ring_lookup_many(lua_State *L) {
 
 /* jump(key, buckets) */
 static int jump(lua_State *L) {
+    face_at_most(L, 2, "jump", "");
     uint64_t key = (uint64_t)luaL_checkinteger(L, 1);
     uint32_t bucket, buckets = (uint32_t)face_integer(L, 2, "a number of buckets", 0, UINT32_MAX);
     qrt_status s = qrt_jump_many(&key, 1, buckets, &bucket);
@@ -75,6 +78,7 @@ static int jump(lua_State *L) {
 
 /* observe(time, value), or observe(time, {sample}) for a mixture. Returns the detector, so calls can be chained. */
 static int detector_observe(lua_State *L) {
+    face_at_most(L, 3, "observe", "");
     qrt_detector *d = face_handle(L, 1, "quorate.detector");
     int64_t time = face_time(L, 2);
     size_t size = FACE_ANY;
@@ -88,6 +92,7 @@ static int detector_observe(lua_State *L) {
 
 /* Does not compute the suspicion level, which is slower. */
 static int detector_suspected(lua_State *L) {
+    face_at_most(L, 2, "suspected", "");
     qrt_detector *d = face_handle(L, 1, "quorate.detector");
     bool suspected = false;
     qrt_status s = qrt_detector_evaluate(d, face_time(L, 2), NULL, &suspected);
@@ -130,6 +135,7 @@ static int mixture_set(lua_State *L) {
 
 /* info(): what was fitted, flat arrays row by row */
 static int mixture_info(lua_State *L) {
+    face_at_most(L, 1, "info", "");
     qrt_mixture *m = face_handle(L, 1, FACE_MIXTURE);
     qrt_mixture_info info = info_of(L, m);
     size_t k = info.components;

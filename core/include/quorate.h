@@ -170,6 +170,9 @@ QRT_API qrt_status qrt_cluster_rollback(qrt_cluster *c, qrt_cluster *to);
 QRT_API const char *qrt_cluster_status(qrt_cluster *c);
 /* The protocol's own fields of one node: {"name": "value"}. */
 QRT_API const char *qrt_cluster_inspect(qrt_cluster *c, uint16_t node);
+/* One node of the status. If the node can be inspected, the protocol's fields are added, with numbers as numbers and
+ * truth values as true or false. */
+QRT_API const char *qrt_cluster_node(qrt_cluster *c, uint16_t node);
 QRT_API qrt_status qrt_cluster_size(qrt_cluster *c, uint16_t *nodes);
 
 /* --- Running ---------------------------------------------------------------------------------- */
@@ -315,7 +318,8 @@ QRT_API const char *qrt_cluster_transaction(qrt_cluster *c, uint64_t ticket);
 /* --- Faults ----------------------------------------------------------------------------------- */
 
 /* Injects one fault now: {"do": "crash", "node": 3, "disk": "unsynced"}. qrt_verbs lists every fault,
- * docs/guides/plans.md has examples. "given": [3, "unsynced"] are the same values without their names. */
+ * docs/guides/plans.md has examples. "given": [3, "unsynced"] are the same values without their names. A node
+ * may be named as it is printed, "n3", and "node" may be a list. */
 QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *directive_json);
 /* Starts a plan of faults. Its times count from now: {"directives": [{"at": 1.5, "do": ...}, ...]}. */
 QRT_API qrt_status qrt_cluster_plan(qrt_cluster *c, const char *plan_json);
@@ -1300,6 +1304,17 @@ QRT_API const char *qrt_shown(const char *text);
 /* The end of a message about an unknown name: "; did you mean 'crash'?", or "". known: names with spaces between them.
  * Thread-local. */
 QRT_API const char *qrt_hint(const char *name, const char *known);
+/* The same for a name that a "cluster", "client", "plan", "node" or the "module" lacks. The hint may show a call, also
+ * of another of these, in the syntax of Python or of Lua. Thread-local. */
+QRT_API const char *qrt_hint_for(const char *owner, const char *name, const char *known, bool lua);
+/* The end of a message about the arguments of such a call: "; a correct call: crash(1)", or "". Thread-local. */
+QRT_API const char *qrt_example(const char *owner, const char *name, bool lua);
+/* The number of the node "n3". With a cluster, which may be NULL, also of its "leader" and its first "follower". */
+QRT_API qrt_status qrt_node_number(const char *name, qrt_cluster *c, uint16_t *node);
+/* The directive that a user's call of a verb means, for qrt_cluster_fault, or for a plan if c is NULL. The call is a
+ * directive that may have short forms: {"do": "cut", "given": ["leader", 2], "for_": 1}. A likely mistake, such as a
+ * delay of 50 seconds, leaves a warning. Thread-local. */
+QRT_API const char *qrt_call_directive(const char *call_json, qrt_cluster *c);
 /* Can a file that a user named be read whole? QRT_EIO: no, and the error says why: a pipe would block, a device might
  * never end, and a file of more than 1 GiB is too large for a plan, run, history or script. */
 QRT_API qrt_status qrt_file_check(const char *path);

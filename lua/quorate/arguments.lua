@@ -49,6 +49,61 @@ function arguments.named(given, call, ...)
    return given
 end
 
+local function pass(...)
+   return ...
+end
+
+--- Makes the public functions of a table warn of surplus arguments, which Lua would drop. Their errors about arguments
+--- then show a correct call, if the core has one for that owner. counts: of the functions that are written in C.
+function arguments.guard(functions, owner, counts)
+   for name, f in pairs(functions) do
+      local info = type(f) == "function" and not name:find "^_" and debug.getinfo(f, "u")
+      local most = info and (counts and counts[name] or not info.isvararg and info.nparams)
+      local example = info and core.example(owner or "", name, true) -- errors.c finds this upvalue by its name
+      if most or info and example ~= "" then
+         functions[name] = function(...)
+            if most and select("#", ...) > most then
+               core.at_most(most, name, example, ...)
+            end
+            return pass(f(...)) -- not a tail call, so this function stays on the stack
+         end
+      end
+   end
+   return functions
+end
+
+--- The end of a message about a name that none of these tables has, or "".
+function arguments.hint(owner, name, ...)
+   local known = {}
+   for _, names in ipairs { ... } do
+      for _, one in ipairs(arguments.names(names)) do
+         known[#known + 1] = not one:find "^_" and one or nil
+      end
+   end
+   return type(name) == "string" and not name:find "^_" and core.hint_for(owner, name, table.concat(known, " "), true)
+      or ""
+end
+
+--- An __index for these methods. An unknown name is nil, or an error if it probably means another one.
+function arguments.hinting(owner, methods)
+   return function(object, name)
+      local hint = methods[name] == nil and arguments.hint(owner, name, methods, object) or ""
+      if hint ~= "" then
+         arguments.misuse("%s %s has no '%s'%s", owner == "module" and "the" or "a", owner, name, hint)
+      end
+      return methods[name]
+   end
+end
+
+--- A copy of named arguments, in which the protocol may be the first value without its name: { "paxos", nodes = 5 }.
+function arguments.with_protocol(given)
+   local copy = arguments.copy(given)
+   arguments.need(copy[2] == nil and (copy[1] == nil or copy.protocol == nil),
+      "options are named: { nodes = 5 }, not %s", copy[2] or copy[1])
+   copy.protocol, copy[1] = copy.protocol or copy[1], nil
+   return copy
+end
+
 --- A table with the same fields.
 function arguments.copy(given)
    local copy = {}

@@ -27,6 +27,8 @@ local campaign = {}
 --- Runs a campaign or a sweep to its end; if `progress(done, total)` returns false, it ends early. runs: of the user's
 --- own code, see ownruns.all; there are `total`.
 function campaign.finish(made, progress, runs, total)
+   arguments.need(type(progress) ~= "table" or getmetatable(progress),
+      "all named arguments go into the first table; the second argument is a function that is told the progress")
    local function tell(done, of)
       if progress and progress(done, of) == false then
          made:_stop()
@@ -58,14 +60,31 @@ function campaign.texts(given)
    return next(lists) and lists or nil
 end
 
+--- The core knows only options, so it cannot say that "duration" means the argument `time`.
+local function check_name(name, known)
+   if arguments.hint("", name, known) == "" then
+      return
+   end
+   local options = {}
+   for _, protocol in ipairs(core.protocols()) do
+      for _, option in ipairs(core.options(protocol.name)) do
+         options[option.name] = true
+      end
+   end
+   arguments.need(options[name], "there is no option '%s'%s", name, arguments.hint("", name, known, options))
+end
+
 --- What a spec takes as it is, by names that are true in `known`; options of clusters are all others that it lacks.
-function campaign.spec(given, known)
+--- lists: the core judges an option that is a list.
+function campaign.spec(given, known, lists)
    local spec, options = {}, {}
    for name, value in pairs(given) do
       if known[name] then
          spec[name] = value
       elseif known[name] == nil and type(name) == "string" then
-         options[name] = core.option(name, value)
+         check_name(name, known)
+         local is_list = lists and type(value) == "table" and value[1] ~= nil
+         options[name] = is_list and campaign.texts { [name] = value }[name] or core.option(name, value)
       end
    end
    spec.options = next(options) and options or nil
@@ -75,7 +94,7 @@ end
 local function spec_of(given)
    arguments.is(given, "table nil",
       "campaign takes its arguments by name, { protocol = \"raft\", seeds = 1000 }, not a")
-   local spec, options = arguments.copy(given), arguments.copy(given and given.options)
+   local spec, options = arguments.with_protocol(given), arguments.copy(given and given.options)
    options.machine, spec.machine = spec.machine or options.machine, nil
    local own_machine = machine.take(options)
    spec.protocol, spec.seeds = spec.protocol or "raft", spec.seeds or 1000

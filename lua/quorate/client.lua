@@ -190,7 +190,7 @@ function Client:start_call(command, named)
 end
 
 local metatable = {
-   __index = Client,
+   __index = arguments.hinting("client", arguments.guard(Client, "client")),
    __name = "quorate.client",
    __tostring = function(client) return "<Client " .. client.name .. ">" end,
 }

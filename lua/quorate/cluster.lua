@@ -158,9 +158,13 @@ function Cluster:run_until(condition, timeout, named)
    return true
 end
 
-function Cluster:step(count)
+function Cluster:step(count, surplus)
    if getmetatable(self) ~= metatable then
       slip(self, "step")
+   elseif surplus ~= nil then
+      core.at_most(2, "step", "", self, count, surplus)
+   elseif count ~= nil and type(count) ~= "number" then
+      arguments.misuse("step takes a number of events, not a %s; run takes a time", type(count))
    end
    local all, left = 0, count or 1
    repeat
@@ -173,7 +177,7 @@ end
 function Cluster:wait_leader(named)
    named = type(named) ~= "table" and named ~= nil and { timeout = named } or named
    named = arguments.named(named, "wait_leader", "other_than", "timeout")
-   local condition = named.other_than and string.format("leader != %d", named.other_than) or "leader"
+   local condition = named.other_than and "leader != " .. core.node(self, named.other_than) or "leader"
    local deadline = self:_deadline(named.timeout)
    while true do
       local done, message, name = self:_run(deadline, condition)
@@ -200,9 +204,18 @@ function Cluster:add(named)
    return self:_change(core.change.add, {}, deadline_of(self, named, "a change of members"))
 end
 
+--- The ids of one node, or of a list of nodes.
+local function ids_of(cluster, nodes)
+   local ids = {}
+   for i, node in ipairs(type(nodes) == "table" and nodes or { nodes }) do
+      ids[i] = core.node(cluster, node)
+   end
+   return ids
+end
+
 for _, what in ipairs { "promote", "remove" } do
    Cluster[what] = function(self, nodes, named)
-      nodes = type(nodes) == "table" and nodes or { nodes }
+      nodes = ids_of(self, nodes)
       local deadline = deadline_of(self, named, "a change of members")
       return results.done(self:_change(core.change[what], nodes, deadline))
    end
@@ -221,17 +234,10 @@ end
 -- Faults: the verbs of plans, as the core lists them. Each takes effect now. Positional values follow the order of the
 -- verb's fields; named values go in a table after them. verbs.meta.lua has them for editors.
 
---- A method that hands its arguments to the core as they are: which says what is wrong with them.
+--- A method that hands its arguments to the core, which says what is wrong with them.
 local function fault(verb)
    return function(cluster, ...)
-      local count, last = select("#", ...), select(-1, nil, ...)
-      local named = count > 1 and type(last) == "table" and last[1] == nil
-      local directive = plan.directive(verb, named and last or nil)
-      directive.given = count > 0 and { ... } or nil
-      if named then
-         directive.given[count] = nil
-      end
-      return cluster:_fault(directive)
+      return cluster:_fault(plan.typed(cluster, verb, ...))
    end
 end
 
@@ -248,14 +254,24 @@ function Cluster:client()
    return facts[self].versioned and versioned(made, facts[self].merge) or made
 end
 
+--- Without a node, the leader takes the proposal, as soon as there is one.
+local function proposer(node)
+   return node ~= "leader" and node or nil
+end
+
+local function propose(cluster, value, node)
+   local sent, message, name = pending.new(cluster, results.committed, cluster:_propose(proposer(node), value))
+   core.warn()
+   return sent, message, name
+end
+
 function Cluster:propose(value, named)
    named = arguments.named(named, "propose", "node", "timeout")
-   return pending.wait(named.timeout, pending.new(self, results.committed, self:_propose(named.node, value)))
+   return pending.wait(named.timeout, propose(self, value, named.node))
 end
 
 function Cluster:propose_later(value, named)
-   local node = arguments.named(named, "propose_later", "node").node
-   return pending.new(self, results.committed, self:_propose(node, value))
+   return propose(self, value, arguments.named(named, "propose_later", "node").node)
 end
 
 function Cluster:elect(at, named)
@@ -271,7 +287,7 @@ function Cluster:propose_many(values, named)
       arguments.text(texts[i], "a proposed value")
       sizes[i] = #texts[i]
    end
-   local first, message, name = self:_propose_many(named.node, table.concat(texts), sizes)
+   local first, message, name = self:_propose_many(proposer(named.node), table.concat(texts), sizes)
    if not first then
       return nil, message, name
    end
@@ -291,14 +307,26 @@ function Cluster:propose_many(values, named)
    return nil, message, name, ended
 end
 
+--- Whether the table only lists nodes, { 3, 4 }, and gives them no tasks.
+local function lists_nodes(work)
+   for place, node in pairs(work) do
+      local is_node = math.type(node) == "integer" or type(node) == "string" and node:find "^n%d+$"
+      if not is_node or math.type(place) ~= "integer" or place > 1 and work[place - 1] == nil then
+         return false
+      end
+   end
+   return true
+end
+
 --- { { node =, vote =, work = }, .. }
-local function parts_of(work, named)
-   local votes, parts = {}, {}
-   for node in pairs(work) do
-      votes[node] = "yes"
+local function parts_of(cluster, given, named)
+   local votes, parts, work, listed = {}, {}, {}, lists_nodes(given)
+   for key, value in pairs(given) do
+      local node = core.node(cluster, listed and value or key)
+      votes[node], work[node] = "yes", not listed and value or nil
    end
    for vote, list in pairs { no = named.refuse or {}, ["read-only"] = named.read_only or {} } do
-      for _, node in ipairs(list) do
+      for _, node in ipairs(ids_of(cluster, list)) do
          votes[node] = vote
       end
    end
@@ -311,7 +339,8 @@ end
 function Cluster:transaction_later(work, named)
    named = arguments.named(named, "transaction_later", "coordinator", "read_only", "refuse")
    arguments.is(work, "table", "a transaction maps nodes to what they are to do: { [1] = \"debit 5\" }, not a")
-   local begun, message, name = pending.new(self, nil, self:_transact(named.coordinator, parts_of(work, named)))
+   local begun, message, name = pending.new(self, nil,
+      self:_transact(named.coordinator, parts_of(self, work, named)))
    if not begun then
       return nil, message, name
    end
@@ -337,7 +366,7 @@ end
 function Cluster:load(given, named)
    local wait = arguments.named(named, "load", "wait").wait ~= false
    local wanted = workload.of(given)
-   arguments.need(not wait or wanted.operations ~= 0,
+   arguments.need(not wait or wanted.operations ~= 0 or wanted.duration,
       "this workload never ends: pass { wait = false }, and end it with stop_load()")
    local done, message, name = self:_load(wanted:to_json())
    if done and wait then
@@ -368,6 +397,12 @@ function Cluster:status()
    return results.as("status", status)
 end
 
+local node_metatable = { __tostring = results.kind "node".__tostring, __index = arguments.hinting("node", {}) }
+
+function Cluster:node(node)
+   return results.through(function(found) return setmetatable(found, node_metatable) end, self:_node(node))
+end
+
 function Cluster:diagnose()
    return results.through(function(diagnosis)
       results.each("text", diagnosis.findings)
@@ -392,6 +427,10 @@ function Cluster:state(node)
    end
    return results.through(core.plain_decode, self:_state(node))
 end
+
+local bare_step = Cluster.step
+arguments.guard(Cluster, "cluster", { rollback = 2, history = 1, measures = 1, inspect = 2, under_way = 1 })
+Cluster.step = bare_step
 
 -- `c.run(1)` for `c:run(1)` is a common slip.
 for name, verb in pairs(Cluster) do
@@ -440,8 +479,7 @@ function metatable.__index(cluster, key)
    elseif getters[key] then
       return getters[key](cluster)
    end
-   local known = table.concat(arguments.names(Cluster), " ") .. " " .. table.concat(arguments.names(getters), " ")
-   arguments.misuse("a cluster has no '%s'%s", key, core.hint(tostring(key), known))
+   arguments.misuse("a cluster has no '%s'%s", key, arguments.hint("cluster", key, Cluster, getters))
 end
 
 metatable.__close = Cluster.close
@@ -471,7 +509,7 @@ end
 
 function cluster.new(given)
    arguments.is(given, "table nil", "options are named: cluster { protocol = \"raft\", nodes = 5 }, not a")
-   local options = arguments.copy(given)
+   local options = arguments.with_protocol(given)
    local protocol = scripts.mixed(options.protocol or "raft", options.byzantine)
    local own, repair = options.machine, options.repair
    options.protocol, options.byzantine = nil, nil

@@ -135,8 +135,8 @@ local function search(given, progress, returned, spent)
       spec.invariants = true -- the core says why not
    end
    spec.properties = spec.properties and true
-   if spent > 0 and spec.seconds and spec.seconds > 0 then
-      spec.seconds = math.max(spec.seconds - spent, 1e-6)
+   if spent > 0 and spec.seconds and core.to_ns(spec.seconds) > 0 then
+      spec.seconds = math.max(core.to_ns(spec.seconds) / 1e9 - spent, 1e-6)
    end
    function watcher.progress(...)
       if progress then
@@ -177,5 +177,5 @@ end
 return function(given, progress)
    arguments.is(given, "table", "explore takes its arguments by name, { protocol = \"paxos\" }, not a")
    arguments.is(progress, "function nil", "explore's progress is a function, not a")
-   return search(given, progress, {}, 0)
+   return search(arguments.with_protocol(given), progress, {}, 0)
 end

@@ -9,7 +9,7 @@ local results = require "quorate.results"
 
 local grading = {}
 
-results.kind "grade".__index = {
+results.kind "grade".__index = arguments.guard {
    to_json = function(grade) return core.json_encode(grade, true) end,
 }
 

@@ -3,7 +3,7 @@ local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local results = require "quorate.results"
 
-results.kind "history".__index = {
+results.kind "history".__index = arguments.guard {
    --- The operation that fits no order, and the one that it contradicts. nil: no violation.
    explain = function(v) return results.explanation(v.isolation or "linearizability", v.explained) end,
 }
@@ -26,6 +26,8 @@ function History:check(model, named)
       return results.as("history", report)
    end, self:_judge(model or "kv", named.isolation, named.initial, named.seconds, named.memory))
 end
+
+arguments.guard(History)
 
 local metatable = core.History
 local primitives = metatable.__index

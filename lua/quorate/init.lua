@@ -8,6 +8,7 @@ local core = require "quorate.core"
 -- Errors are reported at the user's call: the first one outside this file's folder.
 core.home((debug.getinfo(1, "S").source:gsub("init%.lua$", "")))
 
+local arguments = require "quorate.arguments"
 local campaign = require "quorate.campaign"
 local grading = require "quorate.grading"
 local history = require "quorate.history"
@@ -28,14 +29,16 @@ local quorate = {
    sweep = sweep.run, curve = sweep.curve, topology = require "quorate.topology", explore = require "quorate.explore",
    replay = replays.replay, shrink = replays.shrink,
    grade = grading.grade, twice = grading.twice, play = play,
-   history = { parse = history.parse, load = history.load },
+   history = arguments.guard({ parse = history.parse, load = history.load }, nil, { parse = 1 }),
    protocols = core.protocols, verbs = core.verbs, machines = core.machines, refusals = core.refusals,
 }
 
-quorate.plan = setmetatable({
+local new_plan = arguments.guard { plan = plan.new }.plan
+
+quorate.plan = setmetatable(arguments.guard {
    draw = plan.draw, random = plan.random, from_json = plan.from_json, load = plan.load,
 }, {
-   __call = function(_, directives) return plan.new(directives) end,
+   __call = function(_, ...) return new_plan(...) end,
 })
 
 for name, part in pairs(require "quorate.parts") do
@@ -71,4 +74,9 @@ function quorate.fault_model(protocol)
    return named(protocol or "raft")[1].fault_model
 end
 
-return quorate
+arguments.guard(quorate, "module", {
+   keygen = 2, read_backup = 1, restore = 2, protocols = 0, verbs = 0, machines = 0, ring_options = 0,
+   detector_load = 1, detector_options = 1, nfd_quality = 4, refusals = 0,
+})
+
+return setmetatable(quorate, { __index = arguments.hinting("module", {}) })

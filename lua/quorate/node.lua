@@ -51,15 +51,20 @@ function Base:persist(value)
    self:_persist(encode(value, "the persisted value"))
 end
 
---- Without a ticket, a function of such a name is the protocol's own, for example for a kind of message.
-local function serves(handler)
-   return type(handler) == "function" and debug.getlocal(handler, debug.getinfo(handler, "u").nparams) == "ticket"
+local PARAMETERS <const> = { on_read = 2, on_write = 3, on_cas = 4 } -- with self
+
+--- Whether the function of that name is a register's handler. With other parameters it is the protocol's own, for
+--- example for a kind of message. So is on_write(sender, message) in a protocol without reads.
+local function serves(class, name)
+   local count = type(class[name]) == "function" and debug.getinfo(class[name], "u").nparams
+   return count and (debug.getlocal(class[name], count) == "ticket"
+      or count == PARAMETERS[name] and (name == "on_read" or serves(class, "on_read")))
 end
 
 --- Whether clients read and write it, and propose nothing.
 local function is_register(class)
    return class.on_propose == Base.on_propose
-      and (serves(class.on_read) or serves(class.on_write) or serves(class.on_cas))
+      and (serves(class, "on_read") or serves(class, "on_write") or serves(class, "on_cas"))
 end
 
 function Base:reply(ticket, text, named)
@@ -113,18 +118,23 @@ function Base:wall()
    return self:_wall() / 1e9
 end
 
+arguments.guard(Base, nil, { session = 1, sequence = 1 })
+
 -- Handlers.
 
 local warned = {}
 
 -- A protocol with a misspelt handler does nothing, and so violates nothing.
-local function unheard(own, handler, what)
-   local text = string.format("quorate: warning: %s, and %s has no %s: is its name misspelt?\n", what,
-      own.name or "the protocol", handler)
+local function warn_once(format, ...)
+   local text = string.format("quorate: warning: " .. format .. "\n", ...)
    if not warned[text] then
       warned[text] = true
       io.stderr:write(text)
    end
+end
+
+local function unheard(own, handler, what)
+   warn_once("%s, and %s has no %s: is its name misspelt?", what, own.name or "the protocol", handler)
 end
 
 function Base:on_start() end
@@ -192,6 +202,24 @@ local function validate(class)
    end
 end
 
+--- Warns of a function that looks like a handler, and that nothing calls.
+local function warn_of_unheard(class)
+   local missing, title = {}, class.name or "the protocol"
+   for _, name in ipairs { "on_start", "on_message", "on_timer", "on_propose" } do
+      missing[name] = class[name] == Base[name] or nil
+   end
+   for name in pairs(class) do
+      local hint = type(name) == "string" and name:find "^on_" and not node.HANDLERS[name]
+         and arguments.hint("", name, missing) or ""
+      if hint ~= "" then
+         warn_once("%s has %s, which Quorate never calls%s", title, name, hint)
+      end
+   end
+   if missing.on_propose and class.on_read and not is_register(class) then
+      warn_once("%s takes no requests: on_read of a register has one parameter, the ticket", title)
+   end
+end
+
 --- Its fault model with the ids of its Byzantine nodes, and whether any node wants the opinions of its detector.
 local function model_of(class)
    local model, opinion = class.fault_model or {}, class.on_opinion ~= Base.on_opinion
@@ -243,7 +271,7 @@ local function judged_by(class)
    end
    local words = {}
    for _, name in ipairs { "read", "write", "cas" } do
-      words[#words + 1] = serves(class["on_" .. name]) and name or nil
+      words[#words + 1] = serves(class, "on_" .. name) and name or nil
    end
    words[#words + 1] = class.judged_by ~= "" and class.judged_by or nil
    return table.concat(words, " ")
@@ -253,6 +281,7 @@ end
 --- node.
 function node.driver(class, copied)
    validate(class)
+   warn_of_unheard(class)
    local made, instance = 0, { __index = class }
    local model, opinion = model_of(class)
    local driver = {

@@ -51,6 +51,8 @@ function Run:events(kind)
    return found
 end
 
+arguments.guard(Run)
+
 --- The violation that a property reports: by an error, false, a text, or nil with a message. nil: it holds.
 local function judge(property, run)
    local done, answer, message = pcall(property, run)

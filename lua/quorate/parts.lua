@@ -154,7 +154,8 @@ function Quorum:met(ids, phase)
    for i = 1, self.nodes do
       inside[i] = false
    end
-   for _, id in ipairs(ids) do
+   for _, node in ipairs(ids) do
+      local id = type(node) == "string" and core.node(nil, node) or node
       need(inside[id] ~= nil, "there is no node %s among %d; ids count from 1", id, self.nodes)
       inside[id] = true
    end
@@ -323,5 +324,13 @@ function Mixture:label(component, failed)
    self:_label((component or 0) - 1, failed ~= false)
    return self
 end
+
+arguments.guard(Ring, nil, { remove = 2, copy = 1, fingerprint = 1, svg = 1, close = 1 })
+arguments.guard(Quorum)
+arguments.guard(Detector, nil, {
+   ping = 2, set_parameter = 2, evaluate_many = 2, poll = 2, copy = 1, save = 1, fingerprint = 2, observe_many = 3,
+   close = 1,
+})
+arguments.guard(Mixture, nil, { set = 4, label_by = 3, score = 2, failure_probability = 2, to_json = 1, close = 1 })
 
 return parts

@@ -1,5 +1,7 @@
 --- Proposals and operations under way. A request to the cluster may not have an answer yet; once it has ended, it does
 --- not change.
+local arguments = require "quorate.arguments"
+
 local Pending = {}
 
 --- Keeps the core's result, if there is one; false: not yet.
@@ -25,6 +27,8 @@ function Pending:await_until(deadline)
    end
    return table.unpack(self.outcome, 1, self.outcome.n)
 end
+
+arguments.guard(Pending)
 
 local metatable = {
    __name = "quorate.pending",

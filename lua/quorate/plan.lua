@@ -7,14 +7,57 @@ local plan = {}
 
 local Plan = {} -- an immutable list of directives; every verb returns a longer plan
 
---- One directive as the core reads it.
-function plan.directive(verb, fields)
-   local directive = arguments.copy(fields)
-   directive["do"] = verb
-   return directive
+local takes_distribution = {} -- by verb: its first value may be a table with a name, such as { uniform = { a, b } }
+for _, verb in ipairs(core.verbs()) do
+   takes_distribution[verb.verb] = verb.fields[1] and verb.fields[1].type == "delay"
 end
 
-local metatable = { __index = Plan, __name = "quorate.plan" }
+--- The JSON of the directive that a user's call means: values by place, then a table of named ones. cluster: nil for a
+--- plan. Warns of likely mistakes.
+function plan.typed(cluster, verb, ...)
+   local given, count = { ... }, select("#", ...)
+   for i = 1, count do
+      given[i] = type(given[i]) == "table" and rawget(given[i], "up") ~= nil and given[i].node or given[i] -- a status
+   end
+   local last = given[count]
+   local named = type(last) == "table" and rawget(last, 1) == nil and not rawget(last, "_directive_id")
+      and (count > 1 or not takes_distribution[verb] or last.delay ~= nil)
+   local call = arguments.copy(named and last or nil)
+   if named then
+      given[count], count = nil, count - 1
+   end
+   call["do"], call.given = verb, count > 0 and given or nil
+   local text, message = core.call_directive(call, cluster)
+   arguments.need(text, "%s", message)
+   core.warn()
+   return text
+end
+
+local metatable = { __index = arguments.hinting("plan", Plan), __name = "quorate.plan" }
+
+-- Each plan that a verb has returned and that was not used yet, with the plan from which it was made. `unused` of that
+-- plan counts these, also after they are collected.
+local made_from = setmetatable({}, { __mode = "k" })
+
+local function use(self)
+   if made_from[self] then
+      made_from[self].unused, made_from[self] = made_from[self].unused - 1, nil
+   end
+end
+
+--- Warns if a plan that was made from this one is gone unused: its directive was probably meant for this one.
+local function warn_of_lost(self, empty_is_valid)
+   local lost = (self.count > 0 or empty_is_valid) and self.unused or 0 -- otherwise the core warns of an empty plan
+   if lost > 0 then
+      collectgarbage()
+      for _, shorter in pairs(made_from) do
+         lost = lost - (rawequal(shorter, self) and 1 or 0)
+      end
+   end
+   if lost > 0 then
+      core.warn "a directive for this plan was lost: a plan never changes, so write plan = plan:at(..)"
+   end
+end
 
 local MOST <const> = 65536 -- directives of a plan; the core refuses more
 
@@ -25,7 +68,7 @@ local function keep(directives)
    for _, directive in ipairs(directives) do
       last = math.max(last, directive.id)
    end
-   return setmetatable({ directives = directives, count = #directives, last = last }, metatable)
+   return setmetatable({ directives = directives, count = #directives, last = last, unused = 0 }, metatable)
 end
 
 local function adopt(text)
@@ -33,6 +76,7 @@ local function adopt(text)
 end
 
 local function own(self, apart)
+   use(self)
    local whole = not apart and self.count == #self.directives
    return whole and self.directives or table.move(self.directives, 1, self.count, 1, {})
 end
@@ -49,15 +93,17 @@ end
 
 local function longer(self, when, time, verb, fields)
    arguments.is(fields, "table nil", "a directive's fields are a table, { node = 1 }, not a")
-   local directive = plan.directive(verb, fields)
+   local directive = core.json_decode(plan.typed(nil, verb, fields or {}))
    directive[when] = time
    if self.count < MOST and not directive.id then
       directive.id = self.last + 1
       local text = canonical { directive }
       if text then
-         local directives = own(self)
-         directives[self.count + 1] = core.json_decode(text).directives[1]
-         return setmetatable({ directives = directives, count = self.count + 1, last = self.last + 1 }, metatable)
+         local directives, added = own(self), core.json_decode(text).directives -- one for each node of a list
+         table.move(added, 1, #added, self.count + 1, directives)
+         local made = { directives = directives, count = self.count + #added, last = self.last + #added, unused = 0 }
+         made_from[made], self.unused = self, self.unused + 1
+         return setmetatable(made, metatable)
       end
       directive.id = nil
    end
@@ -85,6 +131,8 @@ end
 function Plan:each()
    return ipairs(core.json_decode(self:to_json()).directives)
 end
+
+arguments.guard(Plan, "plan")
 
 function metatable.__len(self)
    return self.count
@@ -134,8 +182,9 @@ function plan.random(named)
 end
 
 --- The JSON of a plan, of a list of directives, or of text.
-function plan.text(given)
+function plan.text(given, empty_is_valid)
    if getmetatable(given) == metatable then
+      warn_of_lost(given, empty_is_valid)
       return given:to_json()
    end
    return type(given) == "table" and plan.new(given):to_json() or given
@@ -144,7 +193,7 @@ end
 --- The same as a table, for calls that take a plan among other things. Raises an error for anything else.
 function plan.data(given)
    arguments.is(given, "string table", "a plan is a quorate.plan, its JSON text or a list of directives, not a")
-   return { directives = sound(core.plan_canonical(plan.text(given))).directives }
+   return { directives = sound(core.plan_canonical(plan.text(given, true))).directives }
 end
 
 return plan

@@ -5,7 +5,7 @@ local core = require "quorate.core"
 --- Writes it to the file `html`, or shows it in the browser. The other fields are options of a cluster, and `touches`.
 return function(given)
    arguments.is(given, "table nil", "options are named: play { protocol = \"raft\", nodes = 5 }, not a")
-   local options = arguments.copy(given)
+   local options = arguments.with_protocol(given)
    local protocol, touches, path = options.protocol or "raft", options.touches, options.html
    options.protocol, options.touches, options.html = nil, nil, nil
    options.nodes, options.seed = options.nodes or 5, options.seed or 7

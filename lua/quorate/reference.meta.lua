@@ -8,7 +8,7 @@
 
 ---@class quorate
 ---@field version string
----@field cluster fun(options: table?): quorate.Cluster?, string?, string? `q.options()` lists the options. `machine`, `protocol` and `repair` accept your own code
+---@field cluster fun(options: quorate.Options?): quorate.Cluster?, string?, string? `q.options()` lists the options. `machine`, `protocol` and `repair` accept your own code
 ---@field connect fun(file: string, named: { key: string? }?): quorate.Remote?, string?, string? a client of the nodes by hand in a cluster file; `key`: the file of your secret key
 ---@field serve fun(file: string, node: integer, named: { machine: any?, key: string?, lost_data: boolean? }?): true?, string?, string? runs such a node in this process until it is stopped
 ---@field keygen fun(file: string, name: string?): table[]?, string?, string? new keys, with name, public and file
@@ -25,7 +25,7 @@
 ---@field topology fun(fields: table): quorate.Topology?, string?, string? a network, for the option `network`
 ---@field bench fun(name: string?): table[]?, string?, string? speed, compared with a baseline
 ---@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table? }?): quorate.Grade points for a protocol, or for the file of a hand-in
----@field play fun(options: table?): string?, string?, string? the path of a page to play with, written as `html`, or else opened in the browser
+---@field play fun(options: quorate.Options?): string?, string?, string? the path of a page to play with, written as `html`, or else opened in the browser
 ---@field twice fun(path: string, named: { seed: integer? }?): boolean whether the protocol in a file is deterministic; if not, also the first event that differs, in both runs
 ---@field plan quorate.plan
 ---@field workload fun(fields: table?): quorate.Workload simulated clients, for `c:load`
@@ -43,7 +43,7 @@
 ---@field jump fun(number: integer, buckets: integer): integer the bucket of an integer key, from 0
 ---@field maglev fun(names: any, size: integer?): string[] a table of `size` entries, a prime (65,537); entry hash(key) % size + 1 is the key's node
 ---@field rendezvous_many fun(names: any, keys: integer[]): string[] the node of each integer key
----@field detector fun(kind: any, options: table?): quorate.Detector a failure detector: `"phi", { threshold = 8, unit = "ms" }`, or of a labelled `Mixture`
+---@field detector fun(kind: any, options: quorate.Options?): quorate.Detector a failure detector: `"phi", { threshold = 8, unit = "ms" }`, or of a labelled `Mixture`
 ---@field detector_load fun(saved: string): quorate.Detector?, string?, string? from the text of `save`
 ---@field detector_kinds fun(): string[]
 ---@field detector_options fun(kind: any): table[]
@@ -58,7 +58,7 @@
 ---@class quorate.plan
 ---@overload fun(directives: table?): quorate.Plan a fault plan
 ---@field draw fun(named: { protocol: any?, nodes: integer?, seed: integer?, duration: number? }?): quorate.Plan random faults that the protocol tolerates
----@field random fun(options: table): quorate.Plan independent failures
+---@field random fun(options: quorate.Options): quorate.Plan independent failures
 ---@field from_json fun(text: string, nodes: integer?): quorate.Plan?, string?, string? `nodes`: the highest node id allowed
 ---@field load fun(path: string): quorate.Plan?, string?, string?
 
@@ -81,15 +81,15 @@
 ---@field run_until fun(self, condition: any, timeout: quorate.Seconds?, named: { every: quorate.Seconds? }?): true?, string?, string? text: "leader", "leader != 3", "commit >= 10", "applied >= 10", "term >= 4", "events >= 1000", "idle" (the load is done), "replicated" (all replicas are up), "violated" (a property is; "violated >= 2": two are). A function is called with the cluster every 0.01 s, or `every`
 ---@field step fun(self, count: integer?): integer runs so many events of a simulation (1); how many there were
 ---@field between fun(self, each: function?, slice: number?) calls `each` while calls wait, after at most `slice` seconds (0.004; 0: only look for results)
----@field wait_leader fun(self, named: { timeout: quorate.Seconds?, other_than: integer? }?): integer?, string?, string? the leader's id
----@field propose fun(self, value: string, named: { node: integer?, timeout: quorate.Seconds? }?): quorate.Committed?, string?, string? at `node`, or at the leader as soon as there is one
----@field propose_later fun(self, value: string, named: { node: integer? }?): quorate.Pending?, string?, string?
----@field propose_many fun(self, values: string[], named: { node: integer?, timeout: quorate.Seconds? }?): quorate.Committed[]?, string?, string? in order. After an error, a fourth result has those that were committed, by their place in `values`
----@field elect fun(self, at: integer?, named: { timeout: quorate.Seconds? }?): quorate.Elected?, string?, string? for protocols with elections
----@field elect_later fun(self, at: integer?): quorate.Pending?, string?, string?
----@field transaction_later fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: integer? }?): quorate.Pending?, string?, string?
----@field transaction fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: integer?, timeout: quorate.Seconds? }?): quorate.Transaction?, string?, string? atomic commit: `{ [1] = "debit 5", [3] = "credit 5" }`
----@field transfer fun(self, to: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the new leader; default: the node that is ready first
+---@field wait_leader fun(self, named: { timeout: quorate.Seconds?, other_than: quorate.Node? }?): integer?, string?, string? the leader's id
+---@field propose fun(self, value: string, named: { node: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Committed?, string?, string? at `node`, or at the leader as soon as there is one
+---@field propose_later fun(self, value: string, named: { node: quorate.Node? }?): quorate.Pending?, string?, string?
+---@field propose_many fun(self, values: string[], named: { node: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Committed[]?, string?, string? in order. After an error, a fourth result has those that were committed, by their place in `values`
+---@field elect fun(self, at: quorate.Node?, named: { timeout: quorate.Seconds? }?): quorate.Elected?, string?, string? for protocols with elections
+---@field elect_later fun(self, at: quorate.Node?): quorate.Pending?, string?, string?
+---@field transaction_later fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: quorate.Node? }?): quorate.Pending?, string?, string?
+---@field transaction fun(self, work: table, named: { refuse: integer[]?, read_only: integer[]?, coordinator: quorate.Node?, timeout: quorate.Seconds? }?): quorate.Transaction?, string?, string? atomic commit: `{ [1] = "debit 5", [3] = "credit 5" }`, or only the nodes: `{ 1, 3 }`
+---@field transfer fun(self, to: quorate.Node?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the new leader; default: the node that is ready first
 ---@field checkpoint fun(self, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the last log entry that all running nodes have saved
 ---@field add fun(self, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the id of a new member, one of the `spares`, without a vote
 ---@field promote fun(self, nodes: any, named: { timeout: quorate.Seconds? }?): true?, string?, string? gives members a vote
@@ -105,12 +105,13 @@
 ---@field measures fun(self): table<string, number> the measurements of sweeps
 ---@field balance fun(self, by: string?): quorate.ShardBalance?, string?, string? load, keys and bytes of shards and nodes, and the moves that would even out `by`
 ---@field diagnose fun(self): quorate.Diagnosis?, string?, string? faults that the nodes observe
----@field inspect fun(self, node: integer): table?, string?, string? the protocol's own fields
+---@field node fun(self, node: quorate.Node): quorate.NodeStatus with the fields of `inspect`, numbers as numbers
+---@field inspect fun(self, node: quorate.Node): table?, string?, string? the protocol's own fields
 ---@field tell fun(self, first: integer?): table[] the events from number `first` on in words, to follow a run: `number`, `time`, `node`, `kind`, `says`, `all` (every field of a message), `message` ("#10000000005"), and others that `quorate.h` lists
 ---@field under_way fun(self): table[] the messages of a simulated cluster that are under way: `message`, `from`, `to`, `sent`, `arrives`, `says`, `all`
----@field value fun(self, node: integer, key: any?): string?, string?, string? of the node's own state machine; or its decision for instance `key`
----@field log fun(self, node: integer, first: integer?, last: integer?): table[]?, string?, string? index, term, committed, kind, says, operation, key, value
----@field state fun(self, node: integer): any a copy of `self.state` of your own protocol
+---@field value fun(self, node: quorate.Node, key: any?): string?, string?, string? of the node's own state machine; or its decision for instance `key`
+---@field log fun(self, node: quorate.Node, first: integer?, last: integer?): table[]?, string?, string? index, term, committed, kind, says, operation, key, value
+---@field state fun(self, node: quorate.Node): any a copy of `self.state` of your own protocol
 ---@field fork fun(self): quorate.Cluster a copy of a simulation
 ---@field rollback fun(self, fork: quorate.Cluster): true returns to the state of a fork
 ---@field close fun(self) traces and histories stay valid

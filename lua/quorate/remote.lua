@@ -15,7 +15,7 @@ for _, verb in ipairs { "get", "put", "delete", "append", "cas", "scan" } do
 end
 
 function Remote:fault(verb, fields)
-   return self.cluster:_fault(plan.directive(verb, fields or {}))
+   return self.cluster:_fault(plan.typed(self.cluster, verb, fields or {}))
 end
 
 function Remote:last_events(node, count)
@@ -40,6 +40,7 @@ function Remote:close()
 end
 
 local metatable = { __name = "quorate.remote", __close = Remote.close }
+arguments.guard(Remote)
 
 --- Everything else comes from the cluster; its methods are called with the cluster as their self.
 function metatable.__index(remote, key)

@@ -65,6 +65,8 @@ local replays = {}
 function replays.replay(given, bug, record, named)
    if is_capture(given) then
       return replay_capture(given, bug, record)
+   elseif type(bug) == "table" and named == nil then
+      named = bug
    end
    named = arguments.named(named, "replay", "machine", "properties", "protocol")
    local made, message, name = repeated(given, "replay", named)

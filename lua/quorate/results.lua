@@ -115,6 +115,8 @@ function Check:explain(name)
    return found and results.explanation(found.name, found.explained)
 end
 
+arguments.guard(Check)
+
 --- A property by its name.
 results.kind "check".__index = function(check, key)
    for _, p in ipairs(rawget(check, "properties")) do

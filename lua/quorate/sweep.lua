@@ -26,7 +26,7 @@ function Result:csv()
 end
 
 local metatable = results.kind "sweep"
-metatable.__index = Result
+metatable.__index = arguments.guard(Result)
 
 function metatable.__tostring(result)
    local data = arguments.copy(result)
@@ -55,7 +55,7 @@ local function axis_text(axis, value)
 end
 
 local function spec_of(given)
-   local spec = campaign.spec(given, known)
+   local spec = campaign.spec(given, known, true)
    spec.over = {}
    for axis, values in pairs(given.over or {}) do
       arguments.need(type(axis) == "string" and type(values) == "table", "over takes lists of values")
@@ -106,7 +106,7 @@ local sweep = {}
 
 function sweep.run(given, progress)
    arguments.is(given, "table", "sweep takes its arguments by name, { over = { delay = { \"1ms\", \"5ms\" } } }, not a")
-   given = arguments.copy(given)
+   given = arguments.with_protocol(given)
    local own_machine = machine.take(given)
    local spec, names, functions, own = spec_of(given), measures_of(given.measure or { "leaderless" })
    local class = node.mixed(type(given.protocol) == "table" and given.protocol, given.byzantine)

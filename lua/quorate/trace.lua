@@ -106,6 +106,8 @@ function Trace:ballots()
    return results.each("ballot", self:_ballots())
 end
 
+arguments.guard(Trace, nil, { line = 2, agreement = 1 })
+
 local function names_of(name)
    local unknown, names = name(255), {}
    for i = 1, 127 do

@@ -53,8 +53,10 @@ local function delete(self, key, named)
    return pending.wait(named.timeout, submit(self, "delete", key, "", known))
 end
 
+local own = arguments.guard({ start = start, get = get, put = put, delete = delete }, "client")
+
 --- Gives a client these operations in place of its own.
 return function(client, merge)
-   client.start, client.get, client.put, client.delete, client._merge = start, get, put, delete, merge
+   client.start, client.get, client.put, client.delete, client._merge = own.start, own.get, own.put, own.delete, merge
    return client
 end

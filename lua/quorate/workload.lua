@@ -13,9 +13,12 @@ end
 
 metatable.__tostring = Workload.to_json
 
+arguments.guard(Workload)
+
 local workload = {}
 
 function workload.new(fields)
+   arguments.is(fields, "table nil", "the fields of a workload are named: { clients = 4 }, not a")
    return setmetatable(arguments.copy(fields), metatable)
 end
 

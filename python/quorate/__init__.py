@@ -243,9 +243,22 @@ else:
         except ModuleNotFoundError as error:
             if name in _HOME or not str(error.name).startswith("quorate."):
                 raise
-            raise AttributeError(f"module 'quorate' has no attribute {name!r}") from None
+            meant = (
+                "" if name[0] == "_" else import_module("quorate._bridge.ffi").hint(name, __all__, "module")
+            )
+            raise AttributeError(f"module 'quorate' has no attribute {name!r}{meant}") from None
         found = globals()[name] = getattr(module, name) if name in _HOME else module
+        if found is module and name.capitalize() in _HOME:
+            module.__class__ = _NamedLikeAClass
         return found
+
+
+class _NamedLikeAClass(ModuleType):
+    """An old module such as `quorate.cluster`, which users call when they mean its class."""
+
+    def __call__(self, *_: Any, **__: Any) -> None:
+        name = self.__name__.rpartition(".")[2]
+        raise TypeError(f"q.{name} is a module; did you mean q.{name.capitalize()}?")
 
 
 class _Package(ModuleType):
@@ -270,3 +283,5 @@ class _Package(ModuleType):
 
 sys.modules[__name__].__class__ = _Package
 sys.meta_path.append(_moved.Importer())
+if "IPython" in sys.modules:
+    import_module("quorate._bridge.completion").register()

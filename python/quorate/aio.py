@@ -26,7 +26,7 @@ from concurrent.futures import Executor
 from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
-from typing import Any, cast
+from typing import TYPE_CHECKING, Any, cast
 
 from quorate._bench import benchmarks
 from quorate._bridge import boundary
@@ -48,6 +48,11 @@ from quorate._soak.soak import Soak, plan_soak
 from quorate._user.machine import MachineFactory
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, QuorateError
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from quorate.types import CampaignOptions, ProtocolName
 
 __all__ = ["bench", "campaign", "cluster", "compare", "grade", "replay", "soak", "sweep", "twice"]
 
@@ -82,7 +87,7 @@ def cluster(*args: Any, **named: Any) -> Opening:
 
 
 async def campaign(
-    protocol: str | type[Node] = "raft",
+    protocol: ProtocolName | type[Node] = "raft",
     seeds: int | range = 1000,
     *,
     nodes: int | None = None,
@@ -98,7 +103,7 @@ async def campaign(
     properties: Iterable[PropertyFunction] = (),
     executor: Executor | None = None,
     byzantine: Mapping[int, type[Node]] | None = None,
-    **options: Any,
+    **options: Unpack[CampaignOptions],
 ) -> CampaignResult:
     """Like :func:`quorate.campaign`. Cancelling it stops its threads."""
     fields: dict[str, Any] = {"nodes": nodes, "bug": bug, "plan": plan, "jobs": jobs, "outside": outside}

@@ -5,10 +5,15 @@ from __future__ import annotations
 import tempfile
 from html import escape
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING
 
 from quorate._bridge.convert import option_array
 from quorate._bridge.ffi import c_text, lib, library_text
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from quorate.types import PlayOptions, ProtocolName
 
 
 class Play:
@@ -39,7 +44,14 @@ class Play:
         return "<Play: a notebook shows it; open() and save(path) do elsewhere>"
 
 
-def play(protocol: str = "raft", *, nodes: int = 5, seed: int = 7, touches: str = "", **options: Any) -> Play:
+def play(
+    protocol: ProtocolName = "raft",
+    *,
+    nodes: int = 5,
+    seed: int = 7,
+    touches: str = "",
+    **options: Unpack[PlayOptions],
+) -> Play:
     """Makes a page with a cluster to click: crash nodes, lose messages, cut links, go back in time.
 
     >>> q.play("raft", nodes=3, bug="vote-before-sync").open()

@@ -26,17 +26,19 @@ from hypothesis import strategies as st  # noqa: E402
 if TYPE_CHECKING:
     from hypothesis.strategies import DrawFn, SearchStrategy
 
+    from quorate.types import ProtocolName
+
 __all__ = ["plans", "workloads"]
 
 
 @st.composite
-def _plans(draw: DrawFn, protocol: str | type[Node], nodes: int, duration: Seconds) -> Plan:
+def _plans(draw: DrawFn, protocol: ProtocolName | type[Node], nodes: int, duration: Seconds) -> Plan:
     whole = Plan.draw(protocol, nodes, draw(st.integers(1, 2**32)), duration)
     return Plan([directive for directive in whole if draw(st.booleans())])
 
 
 def plans(
-    protocol: str | type[Node] = "raft", nodes: int = 5, duration: Seconds = 5.0
+    protocol: ProtocolName | type[Node] = "raft", nodes: int = 5, duration: Seconds = 5.0
 ) -> SearchStrategy[Plan]:
     """Plans within the protocol's fault model, as a campaign draws them, with some of their directives.
 

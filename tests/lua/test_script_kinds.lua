@@ -30,6 +30,15 @@ function TestScriptKinds:test_a_function_without_a_ticket_makes_no_register()
    lu.assertNotNil(verdicts(c).agreement)
 end
 
+function TestScriptKinds:test_the_ticket_may_have_any_name()
+   local Renamed = { on_read = function(own, request) own:reply(request, own.state) end }
+   function Renamed.on_write(own, value, request)
+      own.state = value
+      own:reply(request)
+   end
+   lu.assertFalse(q.campaign { protocol = Renamed, seeds = 2, events = 500 }.ok)
+end
+
 function TestScriptKinds:test_a_client_reads_writes_and_swaps()
    local c <close> = q.cluster { protocol = Local, nodes = 1 }
    local client = c:client()

@@ -90,6 +90,7 @@ BESIDE = {
 }
 NO_DISK = "it writes nothing, so neither the time of a write matters nor a limit on it"
 EXEMPT = {
+    ("floodset", "order"): "a workload proposes no numbers; test_typed_calls.py does",
     ("any", "runtime"): "the choice itself: live clusters have tests of their own, test_live.py and others",
     **{
         (p, option): NO_DISK
@@ -223,13 +224,14 @@ BESIDE_FIELDS = {  # the other fields that a field needs, beyond those that its 
 
 def directed(verb, fields):
     """A run in which node 1 leads when the fault comes. With fields None there is no fault."""
+    calm = q.Plan().at(0, "heal")  # an empty plan would give a warning
     if verb == "move":
-        return run(plans=[q.Plan()] if fields is None else [q.Plan().at("450ms", verb, **fields)], shards=2)
+        return run(plans=[calm if fields is None else calm.at("450ms", verb, **fields)], shards=2)
     before, those = BEFORE.get(verb, ("heal", {}))
     plan = q.Plan().at("300ms", "transfer", node=1).at("400ms", before, **those)
     try:
         if verb == "propose":  # where nodes vote on it
-            return run("2pc", [q.Plan()] if fields is None else [q.Plan().at("450ms", verb, **fields)])
+            return run("2pc", [calm if fields is None else calm.at("450ms", verb, **fields)])
         return run(plans=[plan if fields is None else plan.at("450ms", verb, **fields)], spares=1)
     except q.QuorateError as error:
         return str(error)
@@ -267,6 +269,7 @@ def test_a_wrong_wall_clock():
 WORKLOAD = {
     "clients": 3,
     "operations": 5,
+    "duration": "300ms",
     "keys": 9,
     "key_skew": 2,
     "value_size": 9,

@@ -107,6 +107,36 @@ def test_a_method_without_a_ticket_makes_no_register():
         assert "agreement" in [one.name for one in c.check().properties]
 
 
+def test_the_ticket_may_have_any_name():
+    """This register is wrong. If its handlers were not called, a campaign would find nothing."""
+
+    class Local(q.Node):
+        def on_read(self, request):
+            self.reply(request, self.state)
+
+        def on_write(self, value, request):
+            self.state = value
+            self.reply(request)
+
+    found = q.campaign(Local, seeds=2, events=500)
+    assert {name for one in found.violations for name in one.properties} == {"linearizability"}
+
+
+def test_a_handler_that_is_never_called_is_named():
+    class Misnamed(q.Node):
+        def on_proposal(self, value, ticket):
+            self.reply(ticket, value)
+
+    class Keyed(q.Node):
+        def on_read(self, key, request):
+            self.reply(request, key)
+
+    with pytest.warns(Warning, match="has on_proposal, which Quorate never calls; did you mean 'on_propose'"):
+        q.Cluster(Misnamed)
+    with pytest.warns(Warning, match="on_read of a register has one parameter"):
+        q.Cluster(Keyed)
+
+
 def test_what_a_register_lacks_is_refused():
     class Blind(q.Node):
         def on_write(self, value, ticket):

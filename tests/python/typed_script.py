@@ -44,6 +44,31 @@ def simulated() -> None:
         print(found, report.ok, names, verdict.verdict, events, c.status().nodes[0].role)
 
 
+def typed_as_printed(c: q.Cluster) -> None:
+    """Names, lists and times; and mistakes, each of which must stay an error."""
+    q.Cluster("2pc", nodes=4, form="presumed-abort", delay=("1ms", "3ms"))
+    q.campaign("raft", election_timeout=["50ms", "400ms"])
+    c.crash(1, at=3)
+    c.crash(["n1", 2], for_="2s")
+    c.partition([1, 2], [3, 4, 5], one_way=True)
+    c.partition(shape="halves")
+    c.cut("leader", 2)
+    c.loss(0.1, from_=1, to=2)
+    c.load(clients=4, duration=c.node("leader").term)
+    c.propose(9, node="n1")
+    q.Cluster("raft", election_timout="50ms")  # type: ignore[call-arg]
+    q.Cluster("rafft")  # type: ignore[arg-type]
+    q.Cluster(pre_vote="maybe")  # type: ignore[arg-type]
+    q.sweep(election_timout="50ms")  # type: ignore[call-arg]
+    q.campaign(election_timout="50ms")  # type: ignore[call-arg]
+    q.Plan().at(1, "kill", node=1)  # type: ignore[arg-type]
+    q.Plan().at(1, "crash", nod=1)  # type: ignore[call-arg]
+    c.crash(1, disk="wipd")  # type: ignore[arg-type]
+    c.heal(for_=1)  # type: ignore[call-arg]
+    c.load(durration=2)  # type: ignore[call-arg]
+    c.kill(1)  # type: ignore[attr-defined]
+
+
 def judged(run: Path) -> None:
     """Campaigns, replays, grades."""
     for violation in q.campaign("raft", seeds=10, bug="vote-before-sync").violations:

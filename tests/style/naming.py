@@ -16,6 +16,7 @@ CORE = ("core/src/", "core/program/", "bindings/")
 CHECKERS = "core/src/check/"
 MEASURES = "core/src/bench/"
 FRONT_ENDS = ("python/quorate/", "lua/quorate/")
+GENERATED = ("python/quorate/types.py",)  # from the table of protocols
 
 EVERYDAY = frozenset({"null", "ring", "timestamp", "versions"})  # words that mean other things as well
 RELATED = re.compile(r"(?<=^    \.store = )\"[^\"]+\"", re.MULTILINE)  # a field that names another protocol
@@ -47,6 +48,8 @@ def _texts(path: str, text: str) -> Iterator[tuple[int, str]]:
 
 def judge(path: str, text: str, known: dict[str, set[str]]) -> list[str]:
     """Every place of one file that names a protocol which it should not know, as 'path:line: message'."""
+    if path in GENERATED:
+        return []
     if path.startswith(FRONT_ENDS):
         others = set().union(*list(known.values())[1:])
         named = [(line, word) for line, word in _texts(path, text) if word in others]

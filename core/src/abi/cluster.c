@@ -220,6 +220,11 @@ QRT_API const char *qrt_cluster_inspect(qrt_cluster *c, uint16_t node) {
     return handle_text(&c->handle, report_inspect(c->cluster, node, &c->handle.error));
 }
 
+QRT_API const char *qrt_cluster_node(qrt_cluster *c, uint16_t node) {
+    ENTER_OR_NULL(c);
+    return handle_text(&c->handle, report_node(c->cluster, node, &c->handle.error));
+}
+
 QRT_API const char *qrt_cluster_log(qrt_cluster *c, uint16_t node, uint64_t first, uint64_t last) {
     ENTER_OR_NULL(c);
     return handle_text(&c->handle, report_log(c->cluster, node, first, last, &c->handle.error));
@@ -475,6 +480,7 @@ QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *json) {
     qrt_status s = workload_parse(&w, bytes_text(json), &c->handle.error);
     if (!s) s = cluster_load(c->cluster, &w, &c->handle.error);
     if (!s) workload_warning(&w);
+    if (!s) workload_warn_of_times(bytes_text(json));
     LEAVE(c, s);
 }
 
@@ -540,15 +546,14 @@ static qrt_status apply_plan(qrt_cluster *c, struct plan *plan) {
 QRT_API qrt_status qrt_cluster_fault(qrt_cluster *c, const char *json) {
     ENTER(c);
     if (!json) return missing(c, "directive_json");
-    struct directive d;
-    struct plan plan = {0};
+    struct plan plan;
     const struct plan_names names = {NODE_LAST, place_named, c->cluster};
-    qrt_status s = directive_parse_named(&d, bytes_text(json), nodes_ever(c->cluster),
-                                         c->cluster->remote ? &names : NULL, &c->handle.error);
-    if (!s) s = cluster_moves(c->cluster, &d, &c->handle.error);
-    if (s) LEAVE(c, s);
-    plan_add(&plan, &d);
-    return apply_plan(c, &plan);
+    qrt_status s = plan_parse_one(&plan, bytes_text(json), nodes_ever(c->cluster), c->cluster->remote ? &names : NULL,
+                                  &c->handle.error);
+    if (!s) s = cluster_moves(c->cluster, plan.directives, &c->handle.error);
+    if (!s) return apply_plan(c, &plan);
+    plan_free(&plan);
+    LEAVE(c, s);
 }
 
 QRT_API qrt_status qrt_cluster_plan(qrt_cluster *c, const char *json) {
@@ -562,6 +567,9 @@ QRT_API qrt_status qrt_cluster_plan(qrt_cluster *c, const char *json) {
         plan_free(&plan);
         LEAVE(c, s);
     }
+    if (!plan.count)
+        warning_set("the plan is empty, so no fault happens. A plan never changes: at(), after(), every() and during() "
+                    "return a longer plan, so assign their result");
     return apply_plan(c, &plan);
 }
 

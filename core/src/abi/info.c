@@ -16,8 +16,6 @@
 #include "runtime/options.h"
 #include "trace/trace.h"
 
-#define HINT_NAMES_MAX 256
-
 static _Thread_local struct buffer text;
 
 QRT_API uint32_t qrt_abi_version(void) {
@@ -125,18 +123,6 @@ QRT_API const char *qrt_options(const char *protocol) {
     buffer_clear(&text);
     option_json(tables, p->options.specs ? 2 : 1, &text);
     return buffer_text(&text);
-}
-
-QRT_API const char *qrt_hint(const char *name, const char *known) {
-    const char *names[HINT_NAMES_MAX];
-    size_t count = 0;
-    char *rest;
-    buffer_clear(&text);
-    buffer_printf(&text, "%s", known ? known : "");
-    for (char *one = strtok_r(buffer_text(&text), " ", &rest); one && count < HINT_NAMES_MAX;
-         one = strtok_r(NULL, " ", &rest))
-        names[count++] = one;
-    return option_hint(name ? name : "", names, count, "");
 }
 
 QRT_API qrt_status qrt_file_check(const char *path) {

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/real.h"
+#include "base/synonyms.h"
 #include "base/text.h"
 
 static const char *const type_names[] = {"", "bool", "integer", "real", "duration", "size", "choice", "text", "text"};
@@ -102,15 +103,25 @@ static qrt_status refuse_type(const struct option_spec *s, const char *text, str
 #define FAR_ABOVE 200     /* times the default */
 #define FAR_ABOVE_NONE 10 /* seconds, if the default is 0 */
 
+static void warn_of_seconds(const char *name, const char *text) {
+    warning_set("%s=%s is %s seconds, as a number without a unit is; write '%sms' for milliseconds, or '%ss' if "
+                "seconds are meant",
+                name, text, text, text, text);
+}
+
+void option_warn_of_seconds(const char *name, double seconds) {
+    char text[32];
+    text_format(text, sizeof text, "%.10g", seconds);
+    if (seconds >= FAR_ABOVE_NONE || seconds <= -FAR_ABOVE_NONE) warn_of_seconds(name, text);
+}
+
 static void warn_of_duration(const struct option_spec *s, const char *text, double seconds) {
     char *end;
     double usual;
     text_real(text, &end);
     if (*end || !parse_number(s->standard, duration_units, &usual)) return; /* it has a unit, so it is meant */
     if (seconds < 1 || seconds < (usual > 0 ? usual * FAR_ABOVE : FAR_ABOVE_NONE)) return;
-    warning_set("%s=%s is %s seconds, as a number without a unit is; write '%sms' for milliseconds, or '%ss' if "
-                "seconds are meant",
-                s->name, text, text, text, text);
+    warn_of_seconds(s->name, text);
 }
 
 static qrt_status set_number(const struct option_spec *s, char *place, const char *text, struct error *e) {
@@ -206,36 +217,54 @@ void option_defaults(const struct option_table *table, void *options) {
         if (set_value(s, options, s->standard, &e)) error_set(NULL, QRT_EINTERNAL, "%s", e.text);
 }
 
+#define WORD_MAX 64
+
+/* Two swapped letters count as one edit. */
 static size_t edit_distance(const char *a, const char *b) {
-    size_t n = strlen(b), row[64];
-    if (n >= 64 || strlen(a) >= 64) return 64;
-    for (size_t j = 0; j <= n; j++) row[j] = j;
-    for (size_t i = 1; a[i - 1]; i++) {
-        size_t diagonal = row[0];
-        row[0] = i;
-        for (size_t j = 1; j <= n; j++) {
-            size_t above = row[j], cost = text_lower(a[i - 1]) != text_lower(b[j - 1]);
-            size_t best = diagonal + cost;
-            if (above + 1 < best) best = above + 1;
-            if (row[j - 1] + 1 < best) best = row[j - 1] + 1;
+    size_t n = strlen(b), m = strlen(a), rows[3][WORD_MAX];
+    if (n >= WORD_MAX || m >= WORD_MAX) return WORD_MAX;
+    for (size_t i = 0; i <= m; i++)
+        for (size_t j = 0; j <= n; j++) {
+            size_t *row = rows[i % 3], *above = rows[(i + 2) % 3], best = i + j;
+            if (i && j) {
+                best = above[j - 1] + (text_lower(a[i - 1]) != text_lower(b[j - 1]));
+                if (above[j] + 1 < best) best = above[j] + 1;
+                if (row[j - 1] + 1 < best) best = row[j - 1] + 1;
+            }
+            bool swapped = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
+            if (swapped && rows[(i + 1) % 3][j - 2] + 1 < best) best = rows[(i + 1) % 3][j - 2] + 1;
             row[j] = best;
-            diagonal = above;
         }
-    }
-    return row[n];
+    return rows[m % 3][n];
 }
 
+/* How many edits are still a typo. Short words that begin differently are different words: kill and fill. */
+static size_t typos_allowed(const char *name, const char *known) {
+    size_t length = strlen(name), same = 0;
+    while (name[same] && text_lower(name[same]) == text_lower(known[same])) same++;
+    if (length >= 8) return length >= 12 ? 3 : 2;
+    if (length >= 4 && same >= 2) return 2;
+    return length >= 5 || same;
+}
+
+/* These cannot be undone, so a mere likeness must not lead to them. */
+static const char destructive[] = "remove delete close rollback format rebuild restore stop gone";
+
 const char *option_nearest(const char *name, const char *const *known, size_t count) {
-    const char *nearest = NULL;
-    size_t least = strlen(name) / 2 + 2; /* a distance above half its length is not a typo */
+    const char *nearest = synonym_among(name, known, count);
+    size_t least = WORD_MAX;
+    if (nearest) return nearest;
+    while (*name == '-') name++; /* of a flag */
+    size_t length = strlen(name);
     for (size_t i = 0; i < count; i++) {
-        size_t d = edit_distance(name, known[i]);
-        if (d < least) {
-            least = d;
-            nearest = known[i];
-        }
+        const char *word = known[i] + strspn(known[i], "-");
+        size_t d = edit_distance(name, word);
+        if (d > typos_allowed(name, word)) d = length >= 4 && !strncmp(name, word, length) ? WORD_MAX - 1 : WORD_MAX;
+        if (d >= least) continue;
+        least = d;
+        nearest = known[i];
     }
-    return nearest;
+    return nearest && text_lists(destructive, nearest) ? NULL : nearest;
 }
 
 const char *option_hint(const char *name, const char *const *known, size_t count, const char *otherwise) {
@@ -380,8 +409,9 @@ enum option_use option_used(const struct option_table *tables, void *const *opti
             if (!lacks(tables, options, count, s->needs, need)) return OPTION_USED;
             struct buffer text = {0};
             for (const char *c = need; *c; c++) buffer_printf(&text, *c == '|' ? " or " : "%c", *c);
-            error_set(why, QRT_EOPTION, "option '%s' has no effect here: it needs %s%s", name,
-                      strchr(need, '=') ? "" : "the option ", buffer_text(&text));
+            error_set(why, QRT_EOPTION, "option '%s' has no effect here: it needs %s%s%s", name,
+                      strchr(need, '=') ? "" : "the option ", buffer_text(&text),
+                      synonym_among(name, &(const char *){"nodes"}, 1) ? "; did you mean 'nodes'?" : "");
             buffer_free(&text);
             return OPTION_IDLE;
         }

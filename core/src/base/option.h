@@ -74,7 +74,10 @@ qrt_status option_times(const double *times, size_t count, const char *unit, int
 qrt_status option_parse_duration(const char *text, int64_t *ns, struct error *e);
 /* The same for a duration or a range of durations. Gives the lower end of a range. */
 qrt_status option_parse_least(const char *text, int64_t *ns, struct error *e);
-/* The known name nearest to `name` by edit distance (case folded), or NULL when nothing is near. */
+/* Sets a warning if a number without a unit, given for a time that is usually short, probably means milliseconds. */
+void option_warn_of_seconds(const char *name, double seconds);
+/* The known name that `name` is a synonym of (base/synonyms.h), a typo of, or the beginning of; or NULL. Spelling alone
+ * never leads to a name whose effect cannot be undone. */
 const char *option_nearest(const char *name, const char *const *known, size_t count);
 /* For the end of a sentence: "; did you mean 'delay'?", or `otherwise` when nothing is near. Valid until this thread's
  * next call. */

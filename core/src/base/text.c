@@ -56,3 +56,13 @@ bool text_skip(const char **at, const char *word) {
     if (there) *at += strlen(word);
     return there;
 }
+
+bool text_number(const void *text, size_t size, double *number) {
+    char copy[64], *end;
+    if (!size || size >= sizeof copy) return false;
+    memcpy(copy, text, size);
+    copy[size] = 0;
+    if (strspn(copy, "0123456789+-.eE") < size) return false;
+    *number = text_real(copy, &end);
+    return !*end && *number - *number == 0;
+}

@@ -12,6 +12,9 @@
 int text_print(char *out, size_t size, const char *format, va_list args) __attribute__((format(printf, 3, 0)));
 double text_real(const char *text, char **end);
 
+/* Whether all of these bytes are one finite number of at most 63 characters. */
+bool text_number(const void *text, size_t size, double *number);
+
 /* json_loadb, json_dumps of <jansson.h>, with its flags. */
 struct json_t;
 struct json_error_t;

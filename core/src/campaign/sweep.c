@@ -35,6 +35,7 @@ struct axis {
 struct sweep {
     json_t *root, *options; /* what was given; read by all threads, changed by none */
     char protocol[64];
+    char doubt[256]; /* a warning about what was given */
     struct axis axes[AXES_MAX];
     size_t axis_count;
     uint64_t seeds, first, points, rows, from, to;
@@ -258,14 +259,40 @@ static qrt_status refuse_seed(struct error *e) {
     return error_set(e, QRT_EINVAL, "every point of a sweep has the same seeds: say how many with seeds=");
 }
 
+static bool takes_range(const struct option_spec *o, const char *name) {
+    while (o && o->name && strcmp(o->name, name)) o++;
+    return o && o->spread;
+}
+
+/* A list for an option is probably an axis without `over`. A pair of times is a range, as in a cluster. */
+static qrt_status read_list(struct sweep *s, const char *name, const json_t *list, struct error *e) {
+    const char *low = json_string_value(json_array_get(list, 0)), *high = json_string_value(json_array_get(list, 1));
+    bool ranged = takes_range(cluster_option_table.specs, name);
+    char range[128];
+    for (size_t i = 0; protocol_at(i); i++) ranged = ranged || takes_range(protocol_at(i)->options.specs, name);
+    if (!ranged || json_array_size(list) != 2 || !low || !high)
+        return error_set(e, QRT_ETYPE,
+                         "the option '%.60s' takes one value; to compare several, give their list in over=", name);
+    text_format(range, sizeof range, "%.60s..%.60s", low, high);
+    json_object_set_new(s->options, name, json_string(range));
+    text_format(
+        s->doubt, sizeof s->doubt,
+        "the pair for '%s' is one range; write it as \"%s\", or give the list in over= to compare the two values", name,
+        range);
+    return QRT_OK;
+}
+
 static qrt_status read_options(struct sweep *s, const struct fields *f) {
     const char *name;
     json_t *value;
     s->options = json_object_get(f->root, "options");
     if (json_object_size(s->options) > OPTIONS_MAX)
         return error_set(f->e, QRT_ERANGE, "a sweep has at most %d options", OPTIONS_MAX);
-    json_object_foreach(s->options, name, value) if (!json_is_string(value)) return error_set(
-        f->e, QRT_ETYPE, "the option '%.60s' must be given as text", name);
+    json_object_foreach(s->options, name, value) {
+        if (json_is_string(value)) continue;
+        if (!json_is_array(value)) return error_set(f->e, QRT_ETYPE, "the option '%.60s' must be given as text", name);
+        if (read_list(s, name, value, f->e)) return f->e->status;
+    }
     return json_object_get(s->options, "seed") ? refuse_seed(f->e) : QRT_OK;
 }
 
@@ -506,6 +533,8 @@ struct sweep *sweep_new(struct bytes text, const struct protocol *own, const str
     if (!status) status = read_all(s, &f);
     if (!status) status = try_points(s, e);
     if (!status) judge_options(s);
+    if (!status && *s->doubt && !json_object_get(s->root, "from"))
+        warning_set("%s", s->doubt); /* once, not for parts */
     if (!status) status = make_rows(s, e);
     if (!status) return s;
     sweep_free(s);

@@ -86,7 +86,8 @@ struct client {
 
     const struct role *role;
     struct role_state work;
-    int64_t due; /* with a schedule: when the next operation is to begin; INT64_MIN: not yet known */
+    int64_t due;  /* with a schedule: when the next operation is to begin; INT64_MIN: not yet known */
+    int64_t ends; /* of a load with a duration; INT64_MAX: it has no duration, or has not begun */
     struct random timing;
 
     uint8_t phase;       /* enum client_phase */
@@ -491,7 +492,8 @@ static void work_begin(struct client *c, struct client_io *io) {
 
 /* The client has waited for a session as long as an operation may take, and its load has an end. */
 static bool work_waits_too_long(const struct client *c, const struct client_io *io) {
-    bool opens = c->phase == PHASE_OPENING && !c->operation.busy && c->work.job.operations && work_is_left(c);
+    bool has_end = c->work.job.operations || c->ends != INT64_MAX;
+    bool opens = c->phase == PHASE_OPENING && !c->operation.busy && has_end && work_is_left(c);
     return opens && io->now - c->operation.invoked >= c->work.timeout_ns;
 }
 
@@ -506,7 +508,15 @@ static void work_expire(struct client *c, struct client_io *io) {
     operation_expire(c, io);
 }
 
+/* A pause ends with the load at the latest. */
+static void work_pause(struct client *c, struct client_io *io, int64_t pause) {
+    c->phase = PHASE_THINKING;
+    outbox_timer(io->out, TIMER_THINK, c->ends != INT64_MAX && pause > c->ends - io->now ? c->ends - io->now : pause);
+}
+
 static void work_next(struct client *c, struct client_io *io) {
+    if (c->work.job.workload.duration_ns && c->ends == INT64_MAX) c->ends = io->now + c->work.job.workload.duration_ns;
+    if (io->now >= c->ends) client_stop(c);
     if (!work_is_left(c)) return;
     if (c->work.period_ns && c->due == INT64_MIN) /* clients start at different times */
         c->due = io->now + random_between(&c->timing, 0, c->work.period_ns);
@@ -516,12 +526,10 @@ static void work_next(struct client *c, struct client_io *io) {
         exchange_begin(c, io, CLIENT_OPEN);
         c->operation.invoked = io->now;
     } else if (c->work.think_ns > 0) {
-        c->phase = PHASE_THINKING;
         double pause = (double)c->work.think_ns * -real_log(1 - random_unit(&c->timing));
-        outbox_timer(io->out, TIMER_THINK, (int64_t)pause);
+        work_pause(c, io, (int64_t)pause);
     } else if (c->work.period_ns && c->due > io->now) {
-        c->phase = PHASE_THINKING;
-        outbox_timer(io->out, TIMER_THINK, c->due - io->now);
+        work_pause(c, io, c->due - io->now);
     } else {
         work_begin(c, io);
     }
@@ -661,6 +669,7 @@ static void role_begin(struct client *c, const struct client_config *config) {
     if (c->role->begin) c->role->begin(s);
     if (s->retry_ns < 1) s->retry_ns = 1;
     c->due = INT64_MIN;
+    c->ends = INT64_MAX;
     c->operation.late = 0;
 }
 
@@ -858,6 +867,7 @@ void client_message(struct client *c, struct client_io *io, const struct message
 }
 
 void client_timer(struct client *c, struct client_io *io, uint32_t id) {
+    if (io->now >= c->ends) client_stop(c);
     switch ((enum client_timer)id) {
     case TIMER_RESEND:
         if (work_waits_too_long(c, io)) {

@@ -110,6 +110,7 @@ struct field {
 static const struct field FIELDS[] = {
     {"clients", FIELD_U32, offsetof(struct workload, clients), 1, 1000},
     {"operations", FIELD_U64, offsetof(struct workload, operations), 0, 1e12},
+    {"duration", FIELD_TIME, offsetof(struct workload, duration_ns), 1e-6, 1e6},
     {"machine", FIELD_MACHINE, 0, 0, 0},
     {"commands", FIELD_MACHINE, 0, 0, 0},
     {"queries", FIELD_MACHINE, 0, 0, 0},
@@ -377,6 +378,7 @@ static qrt_status read_fields(const struct parse *p, json_t *root) {
     json_t *retry = json_object_get(root, "retry");
     bool said = json_object_get(root, "retry_after") || (retry && !json_is_boolean(retry));
     p->w->patience = !said;
+    if (json_object_get(root, "duration") && !json_object_get(root, "operations")) p->w->operations = 0;
     if (json_object_get(root, "timeout") && !said) p->w->retry_ns = retry_standard(p->w->timeout_ns);
     for (uint32_t i = 0; workload_is_own(p->w) && !p->w->queries && i < p->w->mix_count; i++)
         if (p->w->mix[i].operation == COMMAND_READ && p->w->mix[i].weight > 0)
@@ -407,6 +409,13 @@ qrt_status workload_parse(struct workload *w, struct bytes json, struct error *e
     if (status == QRT_OK) *w = fresh;
     json_decref(root);
     return status;
+}
+
+void workload_warn_of_times(struct bytes json) {
+    json_error_t ignored;
+    json_t *root = text_to_json(json.data, json.size, 0, &ignored);
+    option_warn_of_seconds("think", json_number_value(json_object_get(root, "think")));
+    json_decref(root);
 }
 
 static bool has_keys(const struct workload *w) {
@@ -472,6 +481,10 @@ void workload_print(const struct workload *w, struct buffer *out) {
     print_seconds(out, w->retry_ns);
     buffer_printf(out, ", \"think\": ");
     print_seconds(out, w->think_ns);
+    if (w->duration_ns) {
+        buffer_printf(out, ", \"duration\": ");
+        print_seconds(out, w->duration_ns);
+    }
     if (w->rate > 0) {
         buffer_printf(out, ", \"rate\": ");
         buffer_real(out, w->rate);

@@ -2,9 +2,10 @@
  * how often, and with which timeouts.
  * JSON: {"clients": 8, "operations": 2000, "machine": "kv", "mix": {"get": 0.5, "put": 0.3, "cas": 0.2},
  *        "keys": 5, "key_skew": 0, "value_size": 8, "timeout": 1.0, "retry": true, "retry_after": 0.2,
- *        "think": 0.0, "rate": 0, "read": "linearizable", "transactions": "none"}
+ *        "think": 0.0, "rate": 0, "duration": 2, "read": "linearizable", "transactions": "none"}
  * For a state machine of the user's own also "commands" and "queries": lists of texts (client/own_commands.h).
- * Times are seconds, or text with a unit ("250ms"). retry_after: else 0.2 s or timeout / 4. */
+ * Times are seconds, or text with a unit ("250ms"). retry_after: else 0.2 s or timeout / 4. With a duration,
+ * operations is 0 by default. */
 #pragma once
 
 #include "base/memory.h"
@@ -31,6 +32,7 @@ struct workload {
     char machine[WORKLOAD_MACHINE_MAX]; /* the machine whose commands it draws: "kv", "register", "counter", "lock" */
     uint32_t clients;
     uint64_t operations; /* in all, shared evenly; 0: until stopped */
+    int64_t duration_ns; /* after this time a client begins no further operation; 0: no limit */
     struct weighted mix[WORKLOAD_MIX_MAX];
     uint32_t mix_count;
     struct weighted reads[WORKLOAD_READS_MAX]; /* how they are answered (client/reading.h) */
@@ -58,6 +60,8 @@ static inline bool workload_is_own(const struct workload *w) {
 qrt_status workload_parse(struct workload *w, struct bytes json, struct error *e);
 /* Leaves a warning (base/status.h) where a field was changed that means nothing to the workload's machine. */
 void workload_warning(const struct workload *w);
+/* The same where the text that a user typed has a number of seconds that probably means milliseconds. */
+void workload_warn_of_times(struct bytes json);
 void workload_print(const struct workload *w, struct buffer *out);
 void workload_standard(struct workload *w, const char *machine);
 /* The same, but a protocol that executes operations itself (protocol_operations) gets the register operations that

@@ -4,6 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/synonyms.h"
+#include "cluster/calls.h"
+
 #define LIVE_RECORD_LAST 500000 /* events that a live cluster keeps when nothing is said */
 
 struct trace_sink cluster_sink(struct cluster *c, bool live) {
@@ -85,7 +88,13 @@ static void keep_last(struct cluster_options *o, const qrt_option *settings, siz
     if (!is_set(settings, count, "record_last")) o->record_last = LIVE_RECORD_LAST;
 }
 
-/* Names the protocols that have the option: users often keep options when they switch protocols. */
+static bool means_option(const struct option_spec *s, const char *word) {
+    while (s && s->name && !synonym_among(word, &s->name, 1)) s++;
+    return s && s->name;
+}
+
+/* Names the protocols that have the option, because users often keep options when they switch protocols. Or names the
+ * call that does what the option says. */
 static qrt_status name_owners(const struct protocol *own, const char *option, struct error *e) {
     char owners[ERROR_TEXT_MAX / 2];
     size_t at = 0;
@@ -95,8 +104,11 @@ static qrt_status name_owners(const struct protocol *own, const char *option, st
         if (s && s->name)
             at += text_format(owners + at, sizeof owners - at, "%s%s", at ? ", " : "", protocol_at(i)->name);
     }
-    return at ? error_set(e, QRT_EOPTION, "%s has no option '%s'; it belongs to %s", own->name, option, owners)
-              : e->status;
+    if (at) return error_set(e, QRT_EOPTION, "%s has no option '%s'; it belongs to %s", own->name, option, owners);
+    const char *call = calls_for_option(option);
+    if (!call || means_option(cluster_option_table.specs, option) || means_option(own->options.specs, option))
+        return e->status;
+    return error_set(e, QRT_EOPTION, "there is no option '%s'; a cluster has a call for that: %s", option, call);
 }
 
 static qrt_status set_options(struct cluster *c, const qrt_option *settings, size_t count, struct error *e) {

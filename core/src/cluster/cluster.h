@@ -70,6 +70,7 @@ struct cluster {
     bool remote;                /* see struct cluster_extras */
     bool swept;                 /* it has its sweeper (client/roles/sweeper.c) */
     bool closing;               /* it is being closed; calls of other threads return an error */
+    char least[64];             /* the least number that was proposed, if the protocol compares values */
     struct work_before work;
     struct wait_limit patience;
     struct saving saving;
@@ -308,6 +309,7 @@ void report_check(struct cluster *c, const struct linear_result *linear);
 bool report_assumption(struct cluster *c, json_t *root, char *text, size_t size);
 const char *report_status(struct cluster *c);
 const char *report_inspect(struct cluster *c, uint16_t node, struct error *e);
+const char *report_node(struct cluster *c, uint16_t node, struct error *e);
 /* Sets the error for a node that is down or cannot be asked. */
 void report_no_state(struct cluster *c, uint16_t node, struct error *e);
 const char *report_tracebacks(struct cluster *c);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/stopwatch.h"
+#include "base/text.h"
 #include "cluster/json/work.h"
 #include "cluster/versioned.h"
 #include "shard/txn_commands.h"
@@ -67,6 +68,19 @@ static uint16_t proposal_target(struct cluster *c) {
     return 0;
 }
 
+static void warn_of_order(struct cluster *c, struct bytes value) {
+    const struct protocol *p = c->config.protocol;
+    struct bytes least = bytes_text(c->least);
+    double number, before;
+    if (!p->misorders || !text_number(value.data, value.size, &number)) return;
+    bool first = !text_number(least.data, least.size, &before), lower = first || number < before;
+    struct bytes less = lower ? value : least, greater = lower ? least : value;
+    if (!first && (lower || number > before) && p->misorders(c->protocol_options, less, greater))
+        warning_set("%s compares values byte by byte, so %.*s is less than %.*s: use order=\"numbers\"", p->name,
+                    (int)greater.size, (const char *)greater.data, (int)less.size, (const char *)less.data);
+    if (lower) text_format(c->least, sizeof c->least, "%.*s", (int)value.size, (const char *)value.data);
+}
+
 qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e) {
     if (cluster_refuses(c, FEATURE_PROPOSALS, e)) return e->status;
     if (node && !cluster_place(c, node, e)) return QRT_ENOTFOUND;
@@ -80,6 +94,7 @@ qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, 
     if (target && c->class->propose(c->runtime, target, data, &inner) && node)
         return error_set(e, QRT_EDOWN, "n%u is down or paused and takes no proposals", node);
     *ticket = add_proposal(c, node, inner, data);
+    warn_of_order(c, data);
     return QRT_OK;
 }
 
@@ -262,8 +277,8 @@ qrt_status cluster_result(struct cluster *c, uint64_t ticket, qrt_result *result
     if (t.status == QRT_EUNKNOWN && t.node < QRT_CLIENT && e) say_why_down(c, &t, e);
     if (t.status == QRT_EFAILED && t.node > QRT_CLIENT) say_not_executed(c, p, &t, e);
     if (t.status == QRT_EINVAL && t.node > QRT_CLIENT)
-        error_set(e, t.status, "machine=%s refuses this: it has no such operation, or does not accept this value",
-                  c->config.machine->name);
+        error_set(e, t.status, "machine=%s refuses this: it has no such operation, or does not accept this value%s",
+                  c->config.machine->name, strcmp(c->config.machine->name, "kv") ? "" : "; keys take put and get");
     bool says_why = t.status == QRT_EDENIED || t.status == QRT_ETOOLARGE || t.status == QRT_ESCRIPT ||
                     (t.status == QRT_EFAILED && t.node < QRT_CLIENT);
     if (says_why && data.size) error_set(e, t.status, "%.*s", (int)data.size, (const char *)data.data);
@@ -432,7 +447,7 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
     w = &c->workload;
     work_begin(c);
     c->loaded = true;
-    c->endless = c->endless || !w->operations;
+    c->endless = c->endless || (!w->operations && !w->duration_ns);
     for (uint32_t i = 0; i < w->clients; i++) {
         uint64_t share = w->operations / w->clients + (i < w->operations % w->clients);
         if (w->operations && !share) continue;

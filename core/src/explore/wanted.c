@@ -9,6 +9,7 @@
 #include "cluster/json/values.h"
 #include "explore/eventually.h"
 #include "explore/own.h"
+#include "fault/time.h"
 #include "protocol/shard_bugs.h"
 
 #define OPTIONS_MAX 16
@@ -107,7 +108,9 @@ static qrt_status read_bounds(struct wanted *w) {
     for (size_t i = 0; i < NUMBERS; i++) {
         const json_t *v = json_object_get(w->root, numbers[i].name);
         bool given = v && !json_is_null(v), fits = i == SECONDS ? json_is_number(v) : json_is_integer(v);
+        int64_t ns;
         got[i] = given ? json_number_value(v) : (double)numbers[i].standard;
+        if (i == SECONDS && json_is_string(v) && (fits = fault_time(v, &ns))) got[i] = (double)ns / 1e9;
         if (given && (!fits || got[i] < (double)numbers[i].low || got[i] > (double)numbers[i].high))
             return error_set(w->e, fits ? QRT_ERANGE : QRT_ETYPE,
                              "%s of an exploration must be a %snumber from %llu to %llu", numbers[i].name,

@@ -55,7 +55,7 @@ qrt_status refuse_value(const struct reading *r, qrt_status status, const char *
 qrt_status refuse_word(const struct reading *r, const char *what, const char *word, const char *const *known,
                        size_t count) {
     const char *nearest = option_nearest(word, known, count);
-    char cut[64], list[160] = "";
+    char cut[64], list[320] = "";
     word_text(word, cut);
     if (nearest) return refuse(r, QRT_ENOTFOUND, "%s '%s' is not known; did you mean '%s'?", what, cut, nearest);
     for (size_t i = 0, used = 0; i < count && used < sizeof list; i++)
@@ -131,9 +131,26 @@ static qrt_status read_bool(const struct reading *r, const char *name, const jso
     return QRT_OK;
 }
 
+int64_t node_name_number(const char *text) {
+    size_t digits = text && text_lower(*text) == 'n' ? strspn(text + 1, "0123456789") : 0;
+    return digits && digits < 10 && !text[1 + digits] ? atol(text + 1) : -1;
+}
+
+static bool is_one_node(const json_t *value) {
+    return json_is_integer(value) || node_name_number(json_string_value(value)) >= 0;
+}
+
+qrt_status read_node_number(const struct reading *r, const char *name, const json_t *value, int64_t last,
+                            int64_t *out) {
+    *out = node_name_number(json_string_value(value));
+    if (*out >= 1 && *out <= last) return QRT_OK;
+    return *out < 0 ? read_integer(r, name, value, 1, last, out)
+                    : refuse(r, QRT_ERANGE, "'%s' must be one of n1 to n%d, not n%d", name, (int)last, (int)*out);
+}
+
 static qrt_status read_id(const struct reading *r, const char *name, const json_t *value, uint16_t *out) {
     int64_t id = 0;
-    qrt_status status = read_integer(r, name, value, 1, r->names ? r->names->last : r->nodes, &id);
+    qrt_status status = read_node_number(r, name, value, r->names ? r->names->last : r->nodes, &id);
     if (!status) *out = r->names ? r->names->place(r->names->context, (uint16_t)id) : (uint16_t)id;
     return status || *out ? status : refuse_value(r, QRT_ERANGE, name, "an existing node", value);
 }
@@ -203,8 +220,9 @@ static qrt_status read_node(const struct field *f, const struct reading *r, cons
     for (size_t i = 0, used = 0; f->choices && f->choices[i]; i++)
         used +=
             (size_t)snprintf(wanted + used, sizeof wanted - used, "%s%s", i ? ", " : "a number, or ", f->choices[i]);
-    if (json_is_integer(value)) return d->target = FAULT_NODE, read_id(r, f->name, value, &d->node);
-    if (!json_is_string(value) || !f->choices) return refuse_value(r, QRT_ETYPE, f->name, wanted, value);
+    if (is_one_node(value)) return d->target = FAULT_NODE, read_id(r, f->name, value, &d->node);
+    if (!json_is_string(value) || !f->choices || text_is_digit(*json_string_value(value)))
+        return refuse_value(r, QRT_ETYPE, f->name, wanted, value);
     const char *word = json_string_value(value);
     /* These roles may have moved when the fault ends. */
     bool passing = !strcmp(word, "leader") || !strcmp(word, "follower");
@@ -248,7 +266,7 @@ static qrt_status read_groups(const struct field *f, const struct reading *r, co
 
 static qrt_status read_end(const struct reading *r, const char *name, const json_t *value, uint16_t *out) {
     static const char wanted[] = "a node's number, \"any\", or a client as \"c3\"";
-    if (json_is_integer(value)) return read_id(r, name, value, out);
+    if (is_one_node(value)) return read_id(r, name, value, out);
     const char *text = json_is_string(value) ? json_string_value(value) : "";
     if (!strcmp(text, "any")) return *out = 0, QRT_OK;
     char *end = NULL;
@@ -304,7 +322,9 @@ qrt_status field_read(const struct field *f, const struct reading *r, const json
         d->group_count = json_array_size(value) > 0;
         return read_group(r, f->name, value, 1, d);
     case FIELD_TEXT: return read_text(f, r, value, place);
-    case FIELD_ID: return read_id(r, f->name, value, place);
+    case FIELD_ID:
+        if (f->choices && json_is_string(value) && !is_one_node(value)) return read_choice(f, r, value, &d->shape);
+        return read_id(r, f->name, value, place);
     case FIELD_END: return read_end(r, f->name, value, place);
     case FIELD_LINK: return read_link(f, r, value, d);
     case FIELD_GROUPS: return read_groups(f, r, value, d);

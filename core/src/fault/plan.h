@@ -193,8 +193,9 @@ struct plan_names {
 };
 qrt_status plan_parse_named(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
                             struct error *e);
-qrt_status directive_parse_named(struct directive *d, struct bytes json, uint16_t nodes, const struct plan_names *names,
-                                 struct error *e);
+/* One directive, which needs no time, as a plan: a list of nodes gives a directive for each. */
+qrt_status plan_parse_one(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
+                          struct error *e);
 /* Writes JSON that plan_parse reads back to the same plan. */
 void plan_print(const struct plan *p, struct buffer *out);
 void directive_print(const struct directive *d, struct buffer *out); /* what it does, without when */

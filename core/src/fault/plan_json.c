@@ -158,10 +158,15 @@ static qrt_status check_names(const struct reading *r, json_t *object, const str
         size_t i = 0;
         while (i < count && strcmp(name, known[i]) != 0) i++;
         if (i < count) continue;
-        if (known_elsewhere(name)) return refuse(r, QRT_EINVAL, "'%s' has no field '%s'", verb->word, name);
+        if (known_elsewhere(name))
+            return refuse(r, QRT_EINVAL, "'%s' has no field '%s'%s", verb->word, name,
+                          option_hint(name, known, count, ""));
         char cut[64];
-        return refuse(r, QRT_EOPTION, "field '%s' is not known%s", word_text(name, cut),
-                      option_hint(name, known, count, ""));
+        const char *hint = option_hint(name, known, count, "");
+        return refuse(r, QRT_EOPTION, "field '%s' is not known%s%s", word_text(name, cut), hint,
+                      strstr(hint, "'for'")    ? " In a call, write for_"
+                      : strstr(hint, "'from'") ? " In a call, write from_"
+                                               : "");
     }
     return QRT_OK;
 }
@@ -257,6 +262,36 @@ static qrt_status directive_read(const struct reading *r, json_t *object, bool n
     return status;
 }
 
+/* The list in the field "node", if the verb takes one node there; otherwise NULL. */
+static json_t *several_nodes(const struct reading *r, json_t *object) {
+    const char *word = json_string_value(json_object_get(object, "do"));
+    const struct verb *verb = word ? verb_named(word) : NULL;
+    const struct field *first = verb ? verb->takes[0].field : NULL;
+    if (!first || strcmp(first->name, "node") || first->type == FIELD_NODES) return NULL;
+    json_t *nodes = json_array_get(json_object_get(object, "given"), 0);
+    if (!nodes) nodes = json_object_get(object, "node");
+    return json_array_size(nodes) && json_array_size(nodes) <= r->nodes ? nodes : NULL;
+}
+
+/* Adds the directive, or one for each node of its list. These begin together, and the first one has the given id. */
+static qrt_status add_directives(const struct reading *r, json_t *object, bool now, struct plan *p) {
+    const json_t *nodes = several_nodes(r, object);
+    struct directive d;
+    qrt_status status = QRT_OK;
+    for (size_t i = 0; !status && i < (nodes ? json_array_size(nodes) : 1); i++) {
+        json_t *one = nodes ? json_deep_copy(object) : json_incref(object), *node = json_array_get(nodes, i);
+        if (nodes && json_array_set(json_object_get(one, "given"), 0, node)) json_object_set(one, "node", node);
+        status = directive_read(r, one, now, &d);
+        json_decref(one);
+        if (i) d.id = 0;
+        if (i && d.timing == FAULT_AFTER) d.at = 0;
+        if (!status && p->count == FAULT_DIRECTIVES_MAX)
+            status = refuse(r, QRT_ERANGE, "a plan holds at most %d directives", FAULT_DIRECTIVES_MAX);
+        if (!status) plan_add(p, &d);
+    }
+    return status;
+}
+
 /* Reading a plan. */
 
 static json_t *json_read(struct bytes json, struct error *e) {
@@ -305,10 +340,8 @@ qrt_status plan_parse_named(struct plan *p, struct bytes json, uint16_t nodes, c
     struct reading r = {e, 0, nodes && nodes < SIM_NODES_MAX ? nodes : SIM_NODES_MAX, names};
     qrt_status status = plan_list(root, &list, e);
     for (size_t i = 0; !status && i < json_array_size(list); i++) {
-        struct directive d;
         r.number = i + 1;
-        status = directive_read(&r, json_array_get(list, i), false, &d);
-        if (!status) plan_add(p, &d);
+        status = add_directives(&r, json_array_get(list, i), false, p);
     }
     if (!status) status = check_ids(p, e);
     if (status) plan_free(p);
@@ -320,19 +353,26 @@ qrt_status plan_parse(struct plan *p, struct bytes json, uint16_t nodes, struct 
     return plan_parse_named(p, json, nodes, NULL, e);
 }
 
-qrt_status directive_parse_named(struct directive *d, struct bytes json, uint16_t nodes, const struct plan_names *names,
-                                 struct error *e) {
-    memset(d, 0, sizeof *d);
+qrt_status plan_parse_one(struct plan *p, struct bytes json, uint16_t nodes, const struct plan_names *names,
+                          struct error *e) {
+    *p = (struct plan){0};
     json_t *root = json_read(json, e);
     if (!root) return QRT_EPARSE;
     struct reading r = {e, 0, nodes && nodes < SIM_NODES_MAX ? nodes : SIM_NODES_MAX, names};
-    qrt_status status = directive_read(&r, root, true, d);
+    qrt_status status = add_directives(&r, root, true, p);
+    if (status) plan_free(p);
     json_decref(root);
     return status;
 }
 
 qrt_status directive_parse(struct directive *d, struct bytes json, uint16_t nodes, struct error *e) {
-    return directive_parse_named(d, json, nodes, NULL, e);
+    memset(d, 0, sizeof *d);
+    json_t *root = json_read(json, e);
+    if (!root) return QRT_EPARSE;
+    struct reading r = {e, 0, nodes && nodes < SIM_NODES_MAX ? nodes : SIM_NODES_MAX};
+    qrt_status status = directive_read(&r, root, true, d);
+    json_decref(root);
+    return status;
 }
 
 /* Writing. */

@@ -14,6 +14,7 @@
 
 static const char *const anybody[] = {"leader", "follower", "random", "all", "majority", "minority", NULL};
 static const char *const shapes[] = {"halves", "one", "leader", "ring", "bridge", "candidate", NULL};
+static const char *const loners[] = {"random", "leader", NULL}; /* the shapes one and leader */
 static const char *const disks[] = {"kept", "unsynced", "wiped", "damaged", "gone", "lost", NULL};
 
 /* clang-format off */
@@ -37,7 +38,8 @@ static const struct field fields[] = {
     [NUMBER] = {"node", FIELD_NODE, .help = "its number"},
     [NODES] = {"node", FIELD_NODES, .help = "its number, or a list of several"},
     [CENTRE] = {"node", FIELD_ID, AT(node), .help = "of the shapes one and bridge: which node; if not given, a random one"},
-    [ALONE] = {"node", FIELD_ID, AT(node), .unwritten = true, .help = "its number"},
+    [ALONE] = {"node", FIELD_ID, AT(node), FAULT_ONE, .choices = loners, .unwritten = true,
+     .help = "its number, or random or leader"},
     [DISK] = {"disk", FIELD_CHOICE, AT(disk), QRT_DISK_KEPT, .choices = disks,
      .help = "what the crash leaves: kept (everything written), unsynced (unsynced writes are lost, though some may survive, and "
              "the last one may be torn), lost (all unsynced writes are lost), wiped (nothing), damaged (as unsynced, with flipped bits in the log), gone (the host is lost, and no "

@@ -14,7 +14,7 @@
 enum field_type {
     FIELD_NODE = 1, /* none: `node` and `target`; a node's number, or one of the choices */
     FIELD_NODES,    /* none: `node`, or group 1; a node's number, or a list of them */
-    FIELD_ID,       /* uint16_t; a node's number */
+    FIELD_ID,       /* uint16_t; a node's number; or one of the choices, which sets `shape` */
     FIELD_END,      /* uint16_t; a node's number, a client, or "any" */
     FIELD_LINK,     /* none: `from` and `to` */
     FIELD_GROUPS,   /* none: `group_of`, or `shape` */

@@ -474,12 +474,15 @@ struct protocol_store {
 
 struct protocol {
     const char *name, *summary;
+    const char *synonyms; /* what users may call it instead, separated by spaces; may be NULL */
     /* The checkers whose properties it always promises, by name, separated by spaces. NULL: all checkers run. */
     const char *judged_by;
     bool leaderless; /* every member takes proposals, and there may be no leader at all */
     bool values;     /* it decides values and runs no machine: clients propose, and are told what was decided */
     bool elects;     /* a proposal asks for an election, and is told the leader (text) and its epoch (term) */
     bool versioned;  /* it keeps versions of keys and runs no machine: clients send protocol/version_request.h */
+    /* If it compares proposed values: whether it would put these two numbers in the wrong order. May be NULL. */
+    bool (*misorders)(const void *options, struct bytes less, struct bytes greater);
     struct option_table options;
     size_t options_size;
     const struct fault_model *model;
@@ -543,6 +546,8 @@ static inline const char *protocol_judged_by(const struct protocol *p, const voi
 const struct protocol *protocol_at(size_t i);
 /* Returns NULL if no protocol has that name. */
 const struct protocol *protocol_find(const char *name);
+/* The protocol that has the name in any style, or as a synonym; or NULL. */
+const struct protocol *protocol_meant(const char *name);
 /* Like protocol_find, but also sets an error that suggests the closest known name. */
 const struct protocol *protocol_named(const char *name, struct error *e);
 /* Finds the bit of the named bug in protocol_config.bugs. The name "" means no bug. */

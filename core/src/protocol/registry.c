@@ -1,6 +1,7 @@
 /* The protocols of this build, in the order of protocol/list.h. The first is the default. */
 #include <string.h>
 
+#include "base/synonyms.h"
 #include "protocol/protocol.h"
 #include "protocol/shard_bugs.h"
 
@@ -25,14 +26,22 @@ const struct protocol *protocol_find(const char *name) {
     return NULL;
 }
 
+const struct protocol *protocol_meant(const char *name) {
+    for (size_t i = 0; protocols[i]; i++)
+        if (synonym_listed(name, protocols[i]->name) || synonym_listed(name, protocols[i]->synonyms))
+            return protocols[i];
+    return NULL;
+}
+
 const struct protocol *protocol_named(const char *name, struct error *e) {
     const char *known[sizeof protocols / sizeof *protocols];
     size_t count = 0;
     const struct protocol *found = protocol_find(name);
     if (found) return found;
     for (; protocols[count]; count++) known[count] = protocols[count]->name;
+    const struct protocol *meant = protocol_meant(name);
     error_set(e, QRT_ENOTFOUND, "there is no protocol '%s'%s; `quorate protocols` lists them all", name,
-              option_hint(name, known, count, ""));
+              option_hint(meant ? meant->name : name, known, count, ""));
     return NULL;
 }
 

@@ -29,7 +29,8 @@ qrt_status condition_parse(struct condition *c, const char *text, struct error *
     uint64_t value;
     int end = 0;
     *c = (struct condition){0};
-    if (refers(text, " leader != %18[0-9] %n", &value) && value <= UINT16_MAX) {
+    bool other = refers(text, " leader != %18[0-9] %n", &value) || refers(text, " leader != n%18[0-9] %n", &value);
+    if (other && value <= UINT16_MAX) {
         *c = (struct condition){CONDITION_LEADER, (uint16_t)value, 0};
         return QRT_OK;
     }

@@ -48,7 +48,7 @@ static qrt_status read_region(struct draft *d, const char *name, const json_t *n
     d->names[n->region_count++] = name;
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         int64_t id = 0;
-        if (read_integer(&d->r, name, json_array_get(nodes, i), 1, NETWORK_NODES_MAX, &id)) return d->r.e->status;
+        if (read_node_number(&d->r, name, json_array_get(nodes, i), NETWORK_NODES_MAX, &id)) return d->r.e->status;
         if (n->region_of[id])
             return refuse(&d->r, QRT_EINVAL, "n%d is in '%.60s' and in '%.60s': a node has one region", (int)id,
                           d->names[n->region_of[id] - 1], name);
@@ -161,8 +161,13 @@ static qrt_status read_jitter(const struct draft *d, const json_t *given) {
 
 static qrt_status read_end(const struct draft *d, const json_t *given, struct burst_end *end) {
     int64_t id = 0;
-    if (json_is_string(given)) return region_named(d, json_string_value(given), &end->region);
-    qrt_status status = read_integer(&d->r, "link", given, 1, NETWORK_NODES_MAX, &id);
+    if (json_is_string(given)) {
+        qrt_status status = region_named(d, json_string_value(given), &end->region);
+        if (!status || node_name_number(json_string_value(given)) < 0) return status;
+        error_clear(d->r.e);
+        end->region = 0;
+    }
+    qrt_status status = read_node_number(&d->r, "link", given, NETWORK_NODES_MAX, &id);
     end->node = (uint16_t)id;
     return status;
 }

@@ -43,7 +43,7 @@ def _sync_times() -> list[float]:
     return times
 
 
-def _link_delays(transport: str, nodes: int) -> list[float]:
+def _link_delays(transport: Any, nodes: int) -> list[float]:
     """The seconds from each send to its receive, for the messages between nodes of a live cluster."""
     with Cluster(nodes=nodes, runtime="live", transport=transport, check=False) as c:
         c.wait_leader()

@@ -6,12 +6,15 @@ import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from math import inf
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.ffi import Seconds, to_ns
 from quorate._cluster.cluster import Cluster
 from quorate._results.catalogue import options as options_of
 from quorate.errors import ArgumentError, FailedError, NoLeaderError, RangeError, UnsupportedError
+
+if TYPE_CHECKING:
+    from quorate.types import ProtocolName
 
 _QUIET = {"disk": "memory", "record": "none", "check": False}
 _NO_RETRIES = {"timeout": "20s", "retry": False}  # a resent request would count as work
@@ -48,7 +51,7 @@ class Fit:
     client, in seconds.
     """
 
-    protocol: str
+    protocol: ProtocolName
     options: dict[str, Any]
     workload: dict[str, Any]
     live: Work
@@ -70,7 +73,7 @@ class Fit:
 
 
 def fit(
-    protocol: str = "raft",
+    protocol: ProtocolName = "raft",
     *,
     nodes: int = 3,
     workload: Mapping[str, Any] | None = None,
@@ -127,7 +130,7 @@ def _latency(c: Cluster, load: Mapping[str, Any]) -> float:
 
 
 def _delay(
-    protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any], latency: float
+    protocol: ProtocolName, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any], latency: float
 ) -> str:
     """Finds the link delay that gives this latency. Latency is linear in the delay, so two simulated runs
     suffice.
@@ -138,12 +141,14 @@ def _delay(
     return f"{max(1, round(1 + 999 * (latency - near) / (far - near)))}us"
 
 
-def _simulated_latency(protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]) -> float:
+def _simulated_latency(
+    protocol: ProtocolName, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]
+) -> float:
     with Cluster(protocol, nodes=nodes, **{**found, **_QUIET}) as c:
         return _latency(c, load)
 
 
-def _simulate(protocol: str, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]) -> Work:
+def _simulate(protocol: ProtocolName, nodes: int, load: Mapping[str, Any], found: Mapping[str, Any]) -> Work:
     """Measures the work in the simulator. Answers come in waves, so it runs until each client has about
     fifty.
     """

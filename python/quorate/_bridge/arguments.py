@@ -15,12 +15,16 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 import quorate
-from quorate.errors import ArgumentError, RangeError, WrongTypeError
+import quorate.types
+from quorate._bridge.ffi import hint, lib, text_at
+from quorate.errors import ArgumentError, OptionError, QuorateError, RangeError, WrongTypeError
 
+_BY_NAME = (inspect.Parameter.POSITIONAL_OR_KEYWORD, inspect.Parameter.KEYWORD_ONLY)
 _SHOWN_MAX = 60  # characters of a value in a message
 _LIBRARIES = (str(Path(__file__).parents[1]), sysconfig.get_path("stdlib"), "<frozen")
 _DESCRIPTIONS: dict[Any, str] = {
     int: "a whole number",
+    typing.SupportsIndex: "a whole number",
     float: "a number",
     str: "text",
     bytes: "bytes",
@@ -47,6 +51,8 @@ class _Names(dict[str, Any]):
     def __missing__(self, name: str) -> Any:
         if name in dir(quorate):
             return getattr(quorate, name)
+        if typing.get_origin(vars(quorate.types).get(name)) is typing.Literal:
+            return str  # the core knows the names, and suggests the nearest
         raise KeyError(name)
 
 
@@ -57,14 +63,28 @@ def explain(
     named: dict[str, Any],
     error: Exception,
 ) -> NoReturn:
-    """Raises an error that names the wrong argument. If user code caused `error`, raises it unchanged."""
+    """Raises an error that names the wrong argument, and shows a correct call. If user code caused `error`,
+    raises it unchanged.
+    """
+    signature = inspect.signature(function)
+    by_name = [p.name for p in signature.parameters.values() if p.kind in _BY_NAME and p.name != "self"]
+    unknown = [name for name in named if name not in signature.parameters]
+    example = _example(shown, args)
+    if isinstance(error, QuorateError):
+        if _raised_in_library(error):
+            error.args = (_completed(error, unknown, by_name, example),)
+        raise error
     try:
-        given = inspect.signature(function).bind(*args, **named).arguments
-    except TypeError:  # too many or too few arguments: Python's own message is clear
-        raise error from None
+        given = signature.bind(*args, **named).arguments
+    except TypeError:  # Python's own message says what is missing or too much
+        said = str(error).partition(". Did you mean")[0]
+        meant = hint(unknown[0], by_name) if unknown and "unexpected keyword" in said else ""
+        ending = example or f"; it takes: {shown}({', '.join(by_name)})"
+        raise WrongTypeError(_joined(said + meant, ending)) from None
     for name, value, wanted in _annotated(function, given):
         if not _fits(value, wanted):
-            raise WrongTypeError(f"{shown} takes {_describe(wanted)} as {name}, not {_show(value)}") from None
+            message = f"{shown} takes {_describe(wanted)} as {name}, not {_show(value)}{example}"
+            raise WrongTypeError(message) from None
     if not _raised_in_library(error) or isinstance(error, AttributeError | LookupError | OSError):
         raise error
     if isinstance(error, OverflowError):
@@ -72,6 +92,32 @@ def explain(
     if isinstance(error, TypeError):
         raise WrongTypeError(f"{shown}: {error}") from error
     raise ArgumentError(f"{shown}: {error}") from error
+
+
+def _example(shown: str, args: tuple[Any, ...]) -> str:
+    """The core's example of the call, as the end of a message, or ""."""
+    owner = "module"
+    if args and shown[0].islower() and hasattr(type(args[0]), shown):  # a method
+        owner = getattr(args[0], "_owner", "")
+    return text_at(lib.qrt_example(owner.encode(), shown.encode(), False))
+
+
+def _joined(message: str, ending: str) -> str:
+    return f"{message} {ending[2].upper()}{ending[3:]}" if message.endswith("?") else message + ending
+
+
+def _completed(error: QuorateError, unknown: list[str], parameters: list[str], example: str) -> str:
+    """The core's message with an example. The core knows only options, so an unknown one may still mean a
+    parameter of the function.
+    """
+    message = str(error)
+    said, _, suggested = message.partition("; did you mean ")
+    for name in unknown if isinstance(error, OptionError) else ():
+        if f"no option '{name}'" in said and "belongs to" not in said:
+            meant = hint(name, [*parameters, suggested.strip("'?")])
+            return said.partition(";")[0] + meant if meant else message
+    # The example of an inner call gives way to that of the user's call.
+    return message if suggested or not example else message.partition("; a correct call: ")[0] + example
 
 
 def _annotated(function: Callable[..., Any], given: Mapping[str, Any]) -> Iterable[tuple[str, Any, Any]]:
@@ -115,7 +161,7 @@ def _fits(value: Any, wanted: Any) -> bool:
         return value in parts
     if wanted is float:
         return hasattr(value, "__float__") or (hasattr(value, "__index__") and not isinstance(value, type))
-    if wanted is int:
+    if wanted is int or wanted is typing.SupportsIndex:
         return hasattr(value, "__index__") and not isinstance(value, type)
     if wanted is None:
         return value is None
@@ -146,7 +192,8 @@ def _all_fit(value: Any, kind: type, parts: tuple[Any, ...]) -> bool:
 def _describe(wanted: Any) -> str:
     origin, parts = typing.get_origin(wanted), typing.get_args(wanted)
     if origin in (types.UnionType, typing.Union):
-        words = list(dict.fromkeys(_describe(part) for part in parts))
+        shown = [part for part in parts if part is not float or bytes not in parts]  # a number counts as text
+        words = list(dict.fromkeys(map(_describe, shown)))
         return " or ".join([", ".join(words[:-1]), words[-1]] if len(words) > 1 else words)
     if origin is typing.Literal:
         return " or ".join(map(repr, parts))

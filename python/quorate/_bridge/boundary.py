@@ -2,7 +2,7 @@
 
 Arguments are not checked before a call, because that would cost more than many calls do. If a call fails with
 an error of Python or cffi, `arguments` compares its arguments with their annotations and names the first
-mismatch. An error that a user's callback raises passes through unchanged.
+mismatch, and shows a correct call. An error that a user's callback raises passes through unchanged.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterable
 from types import FunctionType, ModuleType
 from typing import Any, NoReturn
 
-from quorate.errors import QuorateError
+from quorate.errors import OptionError, QuorateError, WrongTypeError
 
 _BUILT_IN_ERRORS = (TypeError, ValueError, OverflowError, AttributeError, LookupError)
 _UNWRAPPED = {"step", "lookup"}  # these check their own argument: a wrapper would double their cost
@@ -54,9 +54,9 @@ def _wrapped(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
         async def awaited(*args: Any, **named: Any) -> Any:
             try:
                 return await function(*args, **named)
-            except QuorateError:
-                raise
             except _BUILT_IN_ERRORS as error:
+                if _is_clear(error):
+                    raise
                 _explain(function, shown, args, named, error)
 
         return awaited
@@ -65,12 +65,17 @@ def _wrapped(function: Callable[..., Any], shown: str) -> Callable[..., Any]:
     def called(*args: Any, **named: Any) -> Any:
         try:
             return function(*args, **named)
-        except QuorateError:
-            raise
         except _BUILT_IN_ERRORS as error:
+            if _is_clear(error):
+                raise
             _explain(function, shown, args, named, error)
 
     return called
+
+
+def _is_clear(error: Exception) -> bool:
+    """Whether it is an error of Quorate that is not about the form of the call."""
+    return isinstance(error, QuorateError) and not isinstance(error, WrongTypeError | OptionError)
 
 
 def _explain(*failed: Any) -> NoReturn:

@@ -6,24 +6,35 @@ import operator
 import weakref
 from collections.abc import Iterable, Mapping
 from os import PathLike, fspath
-from typing import Any, TypeVar, cast
+from typing import Any, SupportsIndex, TypeVar, cast
 
-from quorate._bridge.ffi import c_text, ffi, lib
+from quorate._bridge.ffi import Handle, c_text, error_of, ffi, lib, with_unit
 from quorate.errors import RangeError, WrongTypeError
 
 T = TypeVar("T")
+NodeName = SupportsIndex | str  # a number, "n1", "leader" or "follower"
 
 
-def node_id(node: int | None) -> int:
-    """Converts a node's id for C. None becomes 0."""
+def node_id(node: NodeName | None, cluster: Handle | None = None) -> int:
+    """Converts a node's id or name for C. None becomes 0. A role, such as "leader", needs the cluster."""
     if node is None:
         return 0
+    if isinstance(node, str):
+        place, pointer = ffi.new("uint16_t *"), cluster.pointer if cluster else ffi.NULL
+        if (status := lib.qrt_node_number(c_text(node), pointer, place)) < 0:
+            raise error_of(status, pointer)
+        return int(place[0])
     if isinstance(node, bool):
         raise WrongTypeError(f"a node is a number, not {node!r}")
     number = whole("a node is a number", node)
     if not 1 <= number < lib.QRT_CLIENT:
         raise RangeError(f"there is no node {node}; ids count from 1")
     return number
+
+
+def listed(nodes: Any) -> list[Any]:
+    """One node or several, as a list."""
+    return list(nodes) if isinstance(nodes, Iterable) and not isinstance(nodes, str) else [nodes]
 
 
 def whole(what: str, number: Any) -> int:
@@ -55,13 +66,14 @@ def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
     return cast(T, mixed(protocol, byzantine))
 
 
-def take_own_machine(options: dict[str, Any]) -> Any:
+def take_own_machine(options: Any) -> Any:
     """Removes the option `machine` and returns it, if it is a state machine of the user's own. Else None."""
     return options.pop("machine") if callable(options.get("machine")) else None
 
 
 def option_text(name: str, value: Any) -> str:
     """Converts an option's value to the text that the core parses."""
+    value = with_unit(value)
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, str | PathLike):
@@ -83,7 +95,7 @@ def option_text(name: str, value: Any) -> str:
 
 
 def option_choices(name: str, value: Any) -> str | list[str]:
-    """Converts an option for a campaign: one fixed value, or a list of values to draw from."""
+    """Converts an option for a campaign or a sweep: one value, or a list of values."""
     if isinstance(value, list | tuple | set | frozenset | range):
         return [option_text(name, one) for one in value]
     return option_text(name, value)

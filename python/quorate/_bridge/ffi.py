@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Literal, cast
 
@@ -47,7 +47,7 @@ def to_ns(seconds: Seconds) -> int:
         if (status := lib.qrt_duration_to_ns(c_text(seconds), place)) < 0:
             raise error_of(status)
         return int(place[0])
-    ns = float(seconds) * 1e9
+    ns = to_seconds(seconds) * 1e9
     if ns != ns:
         raise RangeError("a time in seconds must be a number, not nan")
     if abs(ns) >= 9.2e18:
@@ -57,7 +57,16 @@ def to_ns(seconds: Seconds) -> int:
 
 def to_seconds(seconds: Seconds) -> float:
     """Converts seconds, which may be text with a unit, to a number."""
-    return to_ns(seconds) / 1e9 if isinstance(seconds, str) else float(seconds)
+    if isinstance(seconds, str):
+        return to_ns(seconds) / 1e9
+    return float(seconds.total_seconds() if hasattr(seconds, "total_seconds") else seconds)
+
+
+def with_unit(value: Any) -> Any:
+    """A timedelta as text with a unit. Any other value stays as it is."""
+    if isinstance(value, type) or not hasattr(value, "total_seconds"):
+        return value
+    return f"{value.total_seconds()!r}s"
 
 
 def encode(text: str | bytes | bytearray | memoryview) -> bytes:
@@ -71,6 +80,16 @@ def encode(text: str | bytes | bytearray | memoryview) -> bytes:
         return bytes(text)
     message = f"a value is text or bytes, not {type(text).__name__}: {text!r}"
     raise WrongTypeError(message)
+
+
+def encode_value(value: str | bytes | float) -> bytes:
+    """The bytes of a value that is proposed or stored. A number becomes its text, as in Lua."""
+    if not isinstance(value, str | bytes | bool | type):
+        if hasattr(value, "__index__"):
+            return b"%d" % value.__index__()
+        if hasattr(value, "__float__"):
+            return repr(float(value)).encode()
+    return encode(value)  # type: ignore[arg-type]
 
 
 def c_text(text: str | bytes | bytearray | memoryview) -> bytes:
@@ -162,20 +181,29 @@ def of_file(path: str | os.PathLike[str]) -> Iterator[None]:
         raise type(error)(f"{name}: {error}") from None
 
 
-def warn() -> None:
-    """Issues the core's pending warning, if any, at the user's own line. The core warns of values that are
-    valid but unlikely, such as 1000 for a time in seconds.
+def warn(text: str = "") -> None:
+    """Issues a warning at the user's own line: `text`, or the core's pending warning, if any. The core warns
+    of values that are valid but unlikely, such as 1000 for a time in seconds.
     """
-    text = lib.qrt_last_warning()
-    if text == ffi.NULL:
-        return
+    if not text:
+        if (pending := lib.qrt_last_warning()) == ffi.NULL:
+            return
+        text = text_at(pending)
     import sys
     import warnings
 
     level, frame = 1, sys._getframe()
     while frame.f_back and frame.f_globals.get("__name__", "").partition(".")[0] == "quorate":
         level, frame = level + 1, frame.f_back
-    warnings.warn(text_at(text), stacklevel=level)
+    warnings.warn(text, stacklevel=level)
+
+
+def hint(name: str, known: Iterable[str], owner: str = "") -> str:
+    """The end of a message about an unknown name: what was probably meant, or "". See qrt_hint_for."""
+    typed, names = (text.encode("utf-8", "replace") for text in (name, " ".join(known)))
+    return text_at(
+        lib.qrt_hint_for(owner.encode(), typed, names, False) if owner else lib.qrt_hint(typed, names)
+    )
 
 
 class Handle:

@@ -5,11 +5,12 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from quorate._bridge.ffi import with_unit
 from quorate.errors import ParseError, RangeError, WrongTypeError
 
 
 def written(data: Any) -> str:
-    """Writes data as JSON text. NumPy's numbers count as numbers."""
+    """Writes data as JSON text. NumPy's numbers count as numbers, and a timedelta as a time."""
     try:
         return json.dumps(data, default=_number, allow_nan=False)
     except (TypeError, RecursionError) as error:
@@ -18,7 +19,9 @@ def written(data: Any) -> str:
         raise RangeError(f"JSON cannot hold nan, inf, or a value that holds itself: {data!r:.200}") from None
 
 
-def _number(value: Any) -> int | float:
+def _number(value: Any) -> int | float | str:
+    if isinstance(text := with_unit(value), str):
+        return text
     if not isinstance(value, type) and hasattr(value, "__index__"):
         return int(value)
     if not isinstance(value, type) and hasattr(value, "__float__"):

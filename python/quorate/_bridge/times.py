@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from quorate._bridge.arrays import InputArray, OutputArray
-from quorate._bridge.ffi import c_text, check, ffi, lib
+from quorate._bridge.ffi import c_text, check, ffi, lib, to_ns
 from quorate.errors import ArgumentError, WrongTypeError
 
 Time = Any  # a number, or a datetime or duration of Python, NumPy or pandas
@@ -22,6 +22,8 @@ _EPOCH = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
 
 def time_ns(time: Time, unit: str = "s") -> int:
     """Converts one time."""
+    if isinstance(time, str) and time[-1:].isalpha():  # it has a unit of its own
+        return to_ns(time)
     if not isinstance(time, int | float):
         moment = _datetime_ns(time)
         if moment is not None:

@@ -7,7 +7,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from quorate._bridge.convert import node_id, whole
+from quorate._bridge.convert import NodeName, whole
 from quorate._bridge.ffi import NEVER, Seconds, c_text, ffi, lib, to_ns, to_seconds
 from quorate._cluster.event_loop import Turns, close, until_done
 from quorate._cluster.key_transactions import AwaitableKeyTransaction, start_reads, transact_later
@@ -16,10 +16,13 @@ from quorate._cluster.workload import Workload
 from quorate.errors import QuorateError, WaitTimeout
 
 if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
     from quorate._cluster.client import Client, Value
-    from quorate._cluster.cluster import Cluster, Work
+    from quorate._cluster.cluster import Cluster, Nodes, Work
     from quorate._results.results import CheckResult, Committed, Elected, LoadReport, Transaction
     from quorate._runs.campaigns import Campaign, CampaignResult
+    from quorate.types import WorkloadFields
 
 T = TypeVar("T")
 STEPS = 5000  # events of a simulated cluster in one turn
@@ -72,12 +75,12 @@ class AwaitableCluster:
             if not made or done >= count:
                 return done
 
-    async def wait_leader(self, timeout: Seconds | None = None, other_than: int | None = None) -> int:
+    async def wait_leader(self, timeout: Seconds | None = None, other_than: NodeName | None = None) -> int:
         """Runs until there is a leader, and returns its id. With `other_than`, waits for a
         different leader.
         """
         c = self._cluster
-        condition = "leader" if other_than is None else f"leader != {int(other_than)}"
+        condition = "leader" if other_than is None else f"leader != {c._id(other_than)}"
         try:
             await self._run(c._deadline(timeout), c_text(condition))
         except WaitTimeout:
@@ -86,13 +89,13 @@ class AwaitableCluster:
         return c._require_leader()
 
     async def propose(
-        self, value: str | bytes, node: int | None = None, timeout: Seconds | None = None
+        self, value: Value, node: NodeName | None = None, timeout: Seconds | None = None
     ) -> Committed:
         """Proposes a value and waits until it is committed."""
         return await self._cluster.propose_later(value, node).aio.result(timeout)
 
     async def propose_many(
-        self, values: Iterable[str | bytes], node: int | None = None, timeout: Seconds | None = None
+        self, values: Iterable[Value], node: NodeName | None = None, timeout: Seconds | None = None
     ) -> list[Committed]:
         """Proposes all values at once and waits until each has ended. Returns the results in the order of the
         values."""
@@ -106,13 +109,13 @@ class AwaitableCluster:
                 outcomes.append(error)
         return all_committed(outcomes)
 
-    async def elect(self, node: int | None = None, timeout: Seconds | None = None) -> Elected:
+    async def elect(self, node: NodeName | None = None, timeout: Seconds | None = None) -> Elected:
         """Requests an election and waits until the node knows the leader."""
         return await self._cluster.elect_later(node).aio.result(timeout)
 
-    async def transfer(self, to: int | None = None, timeout: Seconds | None = None) -> int:
+    async def transfer(self, to: NodeName | None = None, timeout: Seconds | None = None) -> int:
         """Transfers leadership and waits until there is a leader. Returns the new leader's id."""
-        node, leader = node_id(to), ffi.new("uint16_t *")
+        node, leader = self._cluster._id(to), ffi.new("uint16_t *")
         deadline = self._cluster._deadline(timeout)
         await self._turns.reach(
             deadline, lambda _: self._turns.work(lib.qrt_cluster_transfer, node, deadline, leader)
@@ -134,15 +137,15 @@ class AwaitableCluster:
         self._cluster._nodes = list(range(1, max(node, len(self._cluster._nodes)) + 1))
         return node
 
-    async def promote(self, *nodes: int, timeout: Seconds | None = None) -> None:
+    async def promote(self, *nodes: Nodes, timeout: Seconds | None = None) -> None:
         """Gives learners a vote, as soon as they have caught up."""
         await self._change(lib.QRT_CHANGE_PROMOTE, nodes, timeout)
 
-    async def remove(self, *nodes: int, timeout: Seconds | None = None) -> None:
+    async def remove(self, *nodes: Nodes, timeout: Seconds | None = None) -> None:
         """Removes members permanently."""
         await self._change(lib.QRT_CHANGE_REMOVE, nodes, timeout)
 
-    async def _change(self, what: int, nodes: tuple[int, ...], timeout: Seconds | None) -> int:
+    async def _change(self, what: int, nodes: tuple[Nodes, ...], timeout: Seconds | None) -> int:
         (ids, count, node), deadline = (
             self._cluster._change_arguments(nodes),
             self._cluster._deadline(timeout),
@@ -153,9 +156,9 @@ class AwaitableCluster:
         )
         return int(node[0])
 
-    async def load(self, workload: Workload | None = None, **fields: Any) -> LoadReport:
+    async def load(self, workload: Workload | None = None, **fields: Unpack[WorkloadFields]) -> LoadReport:
         """Starts a workload's clients and waits until they are done."""
-        workload = Workload(**fields) if workload is None else workload
+        workload = Workload._with(workload, fields)
         workload.must_end()
         self._cluster.load(workload, wait=False)
         await self._run(NEVER, b"idle")
@@ -165,9 +168,9 @@ class AwaitableCluster:
         self,
         work: Work,
         *,
-        refuse: Iterable[int] = (),
-        read_only: Iterable[int] = (),
-        coordinator: int | None = None,
+        refuse: Nodes = (),
+        read_only: Nodes = (),
+        coordinator: NodeName | None = None,
         timeout: Seconds | None = None,
     ) -> Transaction:
         """Runs a transaction: all participants commit, or no participant does."""

@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import quorate
-from quorate._bridge.ffi import Seconds, bytes_at, c_text, encode, ffi, lib
+from quorate._bridge.ffi import Seconds, bytes_at, c_text, encode_value, ffi, lib
+from quorate._bridge.hinted import Hinted
 from quorate._cluster.key_transactions import KeyTransaction, start_reads, transact
 from quorate._cluster.pending import Pending
 from quorate.errors import NotFoundError, QuorateError
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from quorate._cluster.cluster import Cluster
 
 T = TypeVar("T")
-Value = str | bytes
+Value = str | bytes | float  # a number is stored as its text
 
 
 class KeyValue:
@@ -90,10 +91,11 @@ class KeyValue:
         return self._submit("scan", _pairs, start, limit_text, end, read)
 
 
-class Client(KeyValue):
+class Client(KeyValue, Hinted):
     """Sends operations to the cluster's state machine and waits for the answer, in the cluster's time.
 
-    Keys and values are text (UTF-8) or bytes. Reads take `read`, the guarantee: "linearizable" (the default),
+    Keys and values are text (UTF-8) or bytes; a number is stored as its text.
+    Reads take `read`, the guarantee: "linearizable" (the default),
     "leased", "follower", "stale" or "cached" (docs/guides/reads.md). Every call takes `timeout` in seconds
     (default: the cluster's option). It raises FailedError if the operation was certainly not executed, and
     UnknownOutcome if it may have been; the client is then busy until it knows. Other errors: NoLeaderError,
@@ -102,6 +104,8 @@ class Client(KeyValue):
     ``client.start("put", key, value)`` sends without waiting and returns a :class:`quorate.Pending`, so that
     several clients can have operations under way at once.
     """
+
+    _owner = "client"
 
     def __init__(self, cluster: Cluster, id: int) -> None:
         self.cluster = cluster
@@ -153,7 +157,11 @@ class Client(KeyValue):
         expected: Value | None = None,
         read: str | None = None,
     ) -> Pending[T]:
-        parts = [encode(key), encode(value), encode(expected) if expected is not None else None]
+        parts = [
+            encode_value(key),
+            encode_value(value),
+            encode_value(expected) if expected is not None else None,
+        ]
         held = [ffi.from_buffer("uint8_t[]", part) if part is not None else ffi.NULL for part in parts]
         command = ffi.new("qrt_command *")
         command.operation = getattr(lib, f"QRT_{operation.upper()}")
@@ -216,7 +224,7 @@ class Client(KeyValue):
 
     def start_call(self, command: Value, *, read: bool | str = False) -> Pending[bytes]:
         """Like :meth:`call`, but returns a :class:`quorate.Pending` without waiting."""
-        data = encode(command)
+        data = encode_value(command)
         how = "linearizable" if read is True else read or None
         ticket = ffi.new("uint64_t *")
         self.cluster._call(lib.qrt_client_read_raw, self.id, _read_mode(how), data, len(data), ticket)

@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager, nullcontext
 from functools import partial
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any
 from weakref import ref
 
 import quorate
 from quorate import plain
-from quorate._bridge.convert import node_id, option_array, several, whole, with_byzantine
+from quorate._bridge.convert import NodeName, listed, node_id, option_array, several, whole, with_byzantine
 from quorate._bridge.ffi import (
     NEVER,
     Handle,
@@ -22,6 +22,7 @@ from quorate._bridge.ffi import (
     bytes_at,
     c_text,
     encode,
+    encode_value,
     error_of,
     ffi,
     lib,
@@ -30,13 +31,13 @@ from quorate._bridge.ffi import (
     to_seconds,
     warn,
 )
-from quorate._bridge.json import written
+from quorate._bridge.hinted import Hinted
 from quorate._bridge.progress import Progress
 from quorate._cluster import run_report
-from quorate._cluster.client import Client, client_class
+from quorate._cluster.client import Client, Value, client_class
 from quorate._cluster.faults import Faults
 from quorate._cluster.pending import Pending, PendingTransaction, all_committed, committed, elected
-from quorate._cluster.plan import Plan, directive
+from quorate._cluster.plan import Plan, typed_directive
 from quorate._results.balances import ShardBalance
 from quorate._results.catalogue import Table
 from quorate._results.display import report_html
@@ -53,23 +54,24 @@ from quorate.errors import (
 if TYPE_CHECKING:
     import asyncio
 
+    from typing_extensions import Unpack
+
     from quorate._cluster.awaitables import AwaitableCluster
     from quorate._cluster.repairs import Repair
     from quorate._cluster.versioned import Merge
     from quorate._cluster.workload import Workload
-    from quorate._models.mixture import GaussianMixture
     from quorate._results.diagnosis import Diagnosis
     from quorate._results.history import History
     from quorate._results.results import CheckResult, Committed, Elected, LoadReport, Transaction
-    from quorate._results.status import Status
+    from quorate._results.status import NodeStatus, Status
     from quorate._results.trace import Trace
     from quorate._user.machine import MachineFactory, Machines
     from quorate._user.node import Node
     from quorate._user.scripts import Scripts
+    from quorate.types import ClusterOptions, ProtocolName, WorkloadFields
 
-Option: TypeAlias = "Seconds | tuple[Seconds, Seconds] | GaussianMixture | quorate.Topology | dict[str, Any]"
-
-Work = Mapping[int, str | bytes] | Iterable[int]  # the participants of a transaction, with their tasks
+Nodes = NodeName | Iterable[NodeName]
+Work = Mapping[Any, Value] | Nodes  # the participants of a transaction, with their tasks
 _step = lib.qrt_cluster_step  # looked up once, because 100 events take only as long as ten Python calls
 _STEPS_PER_CALL = 10000  # events in one call of C, which takes a few milliseconds
 _HOUR = 3600 * 10**9  # of virtual time: the limit of a wait without a timeout, as in the core
@@ -77,7 +79,25 @@ _STEPS_WITH_USER_CODE = 100  # fewer, because a user's machine or protocol may b
 _LOG_COLUMNS = ("index", "term", "committed", "says")
 
 
-class Cluster(Faults):
+class _WithOptions:
+    """The signature of Cluster, with every option as a keyword, for ``help`` and for editors that look at the
+    running program. It is made on demand, because `inspect` is slow to load.
+    """
+
+    def __get__(self, instance: object, cls: type) -> Any:
+        from inspect import Parameter, Signature, signature
+
+        if instance is not None or cls is not Cluster:
+            return None
+        _, *own, rest = signature(Cluster.__init__).parameters.values()
+        names = {option["name"]: None for p in quorate.protocols() for option in quorate.options(p["name"])}
+        new = [name for name in names if name not in [parameter.name for parameter in own]]
+        return Signature(
+            [*own, *(Parameter(name, Parameter.KEYWORD_ONLY, default=...) for name in new), rest]
+        )
+
+
+class Cluster(Faults, Hinted):
     """A running cluster of `nodes` members with the given `protocol`.
 
     >>> with q.Cluster("raft", nodes=5, seed=7) as c:
@@ -96,7 +116,9 @@ class Cluster(Faults):
 
     Each fault has a method, such as ``crash`` or ``loss``; ``q.verbs()`` lists them. Without `link`, a link
     fault applies to every link. With ``link=(1, 2)`` it applies to messages from n1 to n2, and with
-    ``both=True`` in both directions. Link faults last until ``heal()``.
+    ``both=True`` in both directions. Link faults last until ``heal()``. A fault begins now, or `at` a time
+    from now, and `for_` ends it after a time. A node is its number, its name ("n1"), "leader" or "follower";
+    a fault also takes a list of nodes.
 
     Raises OptionError for an unknown option (the message names the nearest one), WrongTypeError and
     RangeError for a bad value, and NotFoundError for an unknown protocol, machine or bug. Threads can share a
@@ -104,6 +126,8 @@ class Cluster(Faults):
     end of a ``with`` block, frees it.
     """
 
+    __signature__ = _WithOptions()
+    _owner = "cluster"
     _handle: Handle
     _user_code: Machines | Scripts | None  # the user's code that C calls back
     _timeout_ns: int
@@ -116,7 +140,7 @@ class Cluster(Faults):
 
     def __init__(
         self,
-        protocol: str | type[Node] = "raft",
+        protocol: ProtocolName | type[Node] = "raft",
         *,
         nodes: int = 3,
         seed: int = 1,
@@ -124,7 +148,7 @@ class Cluster(Faults):
         machine: str | MachineFactory = "kv",
         repair: str | Repair = "none",
         byzantine: Mapping[int, type[Node]] | None = None,
-        **options: Option | quorate.Merge,
+        **options: Unpack[ClusterOptions],
     ) -> None:
         protocol = with_byzantine(protocol, byzantine)
         given: dict[str, Any] = {"nodes": nodes, "seed": seed, "runtime": runtime, **options}
@@ -171,16 +195,6 @@ class Cluster(Faults):
         cluster._user_code = machines
         cluster._adopt(handle)
         return cluster
-
-    if not TYPE_CHECKING:  # a type checker must still report unknown names
-
-        def __getattr__(self, name: str) -> Any:
-            """Gives a hint for a misspelt name, or for a method that only a client has."""
-            known = " ".join(n for n in dir(self) if n[0] != "_")
-            hint = text_at(lib.qrt_hint(encode(name), encode(known)))
-            if hasattr(Client, name):
-                hint = f"; a client has: c.client().{name}(..)"
-            raise AttributeError(f"a cluster has no {name!r}{hint}", name=name)
 
     def __repr__(self) -> str:
         if self._handle.closed:
@@ -305,12 +319,12 @@ class Cluster(Faults):
         except NoLeaderError:
             return None
 
-    def wait_leader(self, timeout: Seconds | None = None, other_than: int | None = None) -> int:
+    def wait_leader(self, timeout: Seconds | None = None, other_than: NodeName | None = None) -> int:
         """Runs until there is a leader, and returns its id. With `other_than`, waits for a different leader.
 
         Raises NoLeaderError, with the reason, after `timeout`.
         """
-        condition = "leader" if other_than is None else f"leader != {int(other_than)}"
+        condition = "leader" if other_than is None else f"leader != {self._id(other_than)}"
         deadline = self._deadline(timeout)
         while True:
             try:
@@ -327,7 +341,7 @@ class Cluster(Faults):
         """The leader's id. Raises NoLeaderError, with the reason, if there is no leader."""
         return self._number(lib.qrt_cluster_leader, "uint16_t")
 
-    def elect(self, node: int | None = None, timeout: Seconds | None = None) -> Elected:
+    def elect(self, node: NodeName | None = None, timeout: Seconds | None = None) -> Elected:
         """Requests an election at `node` (default: any running node) and runs until that node knows the
         leader.
 
@@ -336,13 +350,13 @@ class Cluster(Faults):
         """
         return self.elect_later(node).result(timeout)
 
-    def elect_later(self, node: int | None = None) -> Pending[Elected]:
+    def elect_later(self, node: NodeName | None = None) -> Pending[Elected]:
         """Requests an election without waiting; ``result()`` or ``await`` gets the outcome."""
         ticket = ffi.new("uint64_t *")
-        self._call(lib.qrt_cluster_elect, node_id(node), ticket)
+        self._call(lib.qrt_cluster_elect, self._id(node), ticket)
         return Pending(self, int(ticket[0]), elected)
 
-    def transfer(self, to: int | None = None, timeout: Seconds | None = None) -> int:
+    def transfer(self, to: NodeName | None = None, timeout: Seconds | None = None) -> int:
         """Transfers leadership to node `to` (default: the node that can take over first) and runs until there
         is a leader. Returns the new leader's id.
 
@@ -352,31 +366,32 @@ class Cluster(Faults):
         cannot transfer leadership.
         """
         leader = ffi.new("uint16_t *")
-        self._call_until_done(lib.qrt_cluster_transfer, node_id(to), self._deadline(timeout), leader)
+        self._call_until_done(lib.qrt_cluster_transfer, self._id(to), self._deadline(timeout), leader)
         return int(leader[0])
 
     # --- proposals ---
 
     def propose(
-        self, value: str | bytes, node: int | None = None, timeout: Seconds | None = None
+        self, value: Value, node: NodeName | None = None, timeout: Seconds | None = None
     ) -> Committed:
         """Proposes a value (at `node`, or at the leader as soon as there is one) and runs until it is
-        committed.
+        committed. A number is proposed as its text.
 
         Raises NoLeaderError (never proposed), NotLeaderError (`node` does not lead), NodeDownError,
         FailedError (certainly not committed), UnknownOutcome (may be committed, now or later), TooLargeError.
         """
         return self.propose_later(value, node).result(timeout)
 
-    def propose_later(self, value: str | bytes, node: int | None = None) -> Pending[Committed]:
+    def propose_later(self, value: Value, node: NodeName | None = None) -> Pending[Committed]:
         """Proposes without waiting; ``result()`` or ``await`` gets the outcome."""
-        data = encode(value)
+        data = encode_value(value)
         ticket = ffi.new("uint64_t *")
-        self._call(lib.qrt_cluster_propose, node_id(node), data, len(data), ticket)
+        self._call(lib.qrt_cluster_propose, self._proposer(node), data, len(data), ticket)
+        warn()
         return Pending(self, int(ticket[0]), committed)
 
     def propose_many(
-        self, values: Iterable[str | bytes], node: int | None = None, timeout: Seconds | None = None
+        self, values: Iterable[Value], node: NodeName | None = None, timeout: Seconds | None = None
     ) -> list[Committed]:
         """Proposes all values at once and runs until each has ended. Returns the results in the order of the
         values.
@@ -397,12 +412,19 @@ class Cluster(Faults):
                 progress.update(i + 1)
         return all_committed(outcomes)
 
-    def _start_proposals(self, values: Iterable[str | bytes], node: int | None) -> list[Pending[Committed]]:
-        data = [encode(value) for value in several("propose_many takes a list of values", values)]
+    def _start_proposals(self, values: Iterable[Value], node: NodeName | None) -> list[Pending[Committed]]:
+        data = [encode_value(value) for value in several("propose_many takes a list of values", values)]
         first = ffi.new("uint64_t *")
         sizes = ffi.new("uint32_t[]", [len(d) for d in data])
-        self._call(lib.qrt_cluster_propose_many, node_id(node), b"".join(data), sizes, len(data), first)
+        self._call(
+            lib.qrt_cluster_propose_many, self._proposer(node), b"".join(data), sizes, len(data), first
+        )
+        warn()
         return [Pending(self, int(first[0]) + i, committed) for i in range(len(data))]
+
+    def _proposer(self, node: NodeName | None) -> int:
+        """0 is the leader, as soon as there is one."""
+        return 0 if isinstance(node, str) and node == "leader" else self._id(node)
 
     # --- atomic commit ---
 
@@ -410,9 +432,9 @@ class Cluster(Faults):
         self,
         work: Work,
         *,
-        refuse: Iterable[int] = (),
-        read_only: Iterable[int] = (),
-        coordinator: int | None = None,
+        refuse: Nodes = (),
+        read_only: Nodes = (),
+        coordinator: NodeName | None = None,
         timeout: Seconds | None = None,
     ) -> Transaction:
         """Runs a transaction: all participants commit, or no participant does.
@@ -432,9 +454,9 @@ class Cluster(Faults):
         self,
         work: Work,
         *,
-        refuse: Iterable[int] = (),
-        read_only: Iterable[int] = (),
-        coordinator: int | None = None,
+        refuse: Nodes = (),
+        read_only: Nodes = (),
+        coordinator: NodeName | None = None,
     ) -> Pending[Transaction]:
         """Starts a transaction without waiting; ``result()`` or ``await`` gets the outcome."""
         return PendingTransaction(self, self._begin_transaction(work, refuse, read_only, coordinator))
@@ -443,12 +465,12 @@ class Cluster(Faults):
         return quorate.Transaction.from_report(self._handle.json(lib.qrt_cluster_transaction, ticket))
 
     def _begin_transaction(
-        self, work: Work, refuse: Iterable[int], read_only: Iterable[int], coordinator: int | None
+        self, work: Work, refuse: Nodes, read_only: Nodes, coordinator: NodeName | None
     ) -> int:
-        votes = {node_id(n): lib.QRT_VOTE_NO for n in refuse}
-        votes.update({node_id(n): lib.QRT_VOTE_READ_ONLY for n in read_only})
-        given = work if isinstance(work, Mapping) else dict.fromkeys(work, b"")
-        parts = {node_id(n): encode(what) for n, what in given.items()}
+        votes = {self._id(n): lib.QRT_VOTE_NO for n in listed(refuse)}
+        votes.update({self._id(n): lib.QRT_VOTE_READ_ONLY for n in listed(read_only)})
+        given = work if isinstance(work, Mapping) else dict.fromkeys(map(self._id, listed(work)), b"")
+        parts = {self._id(n): encode_value(what) for n, what in given.items()}
         parts.update({n: b"" for n in votes if n not in parts})
         kept = [
             (n, votes.get(n, lib.QRT_VOTE_YES), ffi.new("uint8_t[]", what), len(what))
@@ -456,7 +478,7 @@ class Cluster(Faults):
         ]
         ticket = ffi.new("uint64_t *")
         array = ffi.new("qrt_participant[]", kept)
-        self._call(lib.qrt_cluster_transact, node_id(coordinator), array, len(kept), ticket)
+        self._call(lib.qrt_cluster_transact, self._id(coordinator), array, len(kept), ticket)
         return int(ticket[0])
 
     # --- clients ---
@@ -465,13 +487,15 @@ class Cluster(Faults):
         """Makes a client with its own id, links and session; see :class:`quorate.Client`."""
         return self._client(self, self._number(lib.qrt_client_new, "uint16_t"))
 
-    def load(self, workload: Workload | None = None, *, wait: bool = True, **fields: Any) -> LoadReport:
+    def load(
+        self, workload: Workload | None = None, *, wait: bool = True, **fields: Unpack[WorkloadFields]
+    ) -> LoadReport:
         """Starts a workload's clients and, with `wait`, runs until they are done.
 
-        ``c.load(clients=4)`` is short for a Workload with these fields. The report covers all workloads so
-        far.
+        ``c.load(clients=4, duration=2)`` is short for a Workload with these fields. The report covers all
+        workloads so far.
         """
-        workload = quorate.Workload(**fields) if workload is None else workload
+        workload = quorate.Workload._with(workload, fields)
         if wait:
             workload.must_end()
         self._call(lib.qrt_cluster_load, encode(workload.to_json()))
@@ -495,11 +519,17 @@ class Cluster(Faults):
 
     def apply(self, plan: Plan | str) -> None:
         """Starts a fault plan, given as a :class:`quorate.Plan` or as JSON. Its times count from now."""
-        text = plan.to_json() if isinstance(plan, Plan) else plan
+        text = (plan._to_use() if len(plan) else plan.to_json()) if isinstance(plan, Plan) else plan
         self._call(lib.qrt_cluster_plan, c_text(text))
+        warn()
 
     def _fault(self, verb: str, /, *given: Any, **fields: Any) -> None:
-        self._call(lib.qrt_cluster_fault, encode(written(directive(verb, fields, given))))
+        try:
+            self._call(lib.qrt_cluster_fault, encode(typed_directive(verb, fields, given, self._pointer)))
+        except (ArgumentError, RangeError, NotFoundError) as error:  # the boundary completes other errors
+            if str(error).startswith("directive:") and "did you mean" not in str(error):
+                error.args = (f"{error}{text_at(lib.qrt_example(b'cluster', encode(verb), False))}",)
+            raise
         warn()
 
     # --- members ---
@@ -531,14 +561,14 @@ class Cluster(Faults):
         self._nodes = list(range(1, max(node, len(self._nodes)) + 1))
         return node
 
-    def promote(self, *nodes: int, timeout: Seconds | None = None) -> None:
+    def promote(self, *nodes: Nodes, timeout: Seconds | None = None) -> None:
         """Makes learners voters, as soon as they have caught up. Several change at once, by joint consensus.
 
         Raises the errors of :meth:`add`.
         """
         self._change(lib.QRT_CHANGE_PROMOTE, nodes, timeout)
 
-    def remove(self, *nodes: int, timeout: Seconds | None = None) -> None:
+    def remove(self, *nodes: Nodes, timeout: Seconds | None = None) -> None:
         """Removes members permanently. A leader transfers its leadership first. Removed nodes keep running,
         without a vote.
 
@@ -546,11 +576,11 @@ class Cluster(Faults):
         """
         self._change(lib.QRT_CHANGE_REMOVE, nodes, timeout)
 
-    def _change_arguments(self, nodes: tuple[int, ...]) -> tuple[Any, int, Any]:
-        ids = [node_id(node) for node in nodes]
+    def _change_arguments(self, nodes: tuple[Nodes, ...]) -> tuple[Any, int, Any]:
+        ids = [self._id(node) for some in nodes for node in listed(some)]
         return ffi.new("uint16_t[]", ids), len(ids), ffi.new("uint16_t *")
 
-    def _change(self, what: int, nodes: tuple[int, ...], timeout: Seconds | None) -> int:
+    def _change(self, what: int, nodes: tuple[Nodes, ...], timeout: Seconds | None) -> int:
         (ids, count, node), deadline = self._change_arguments(nodes), self._deadline(timeout)
         self._call_until_done(lib.qrt_cluster_change, what, ids, count, deadline, node)
         return int(node[0])
@@ -677,7 +707,7 @@ class Cluster(Faults):
 
     # --- the data of one node ---
 
-    def value(self, node: int, key: str | bytes | int = "") -> str | None:
+    def value(self, node: NodeName, key: str | bytes | int = "") -> str | None:
         """Reads a key, or the only value, from one node's state machine. Returns None if there is no value.
         Other nodes may have applied more.
 
@@ -685,39 +715,46 @@ class Cluster(Faults):
         decision. The cluster does not run. Raises NodeDownError if the node is down.
         """
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
-        name = encode(str(key) if isinstance(key, int) else key)
+        name, node = encode_value(key), self._id(node)
         with self._handle.held():
             try:
-                self._call(lib.qrt_cluster_value, node_id(node), name, len(name), data, size)
+                self._call(lib.qrt_cluster_value, node, name, len(name), data, size)
             except NotFoundError:
                 if node in (n["node"] for n in self._handle.json(lib.qrt_cluster_status)["nodes"]):
                     return None
                 raise
             return bytes_at(data[0], int(size[0])).decode("utf-8", "surrogateescape")
 
-    def log(self, node: int, first: int = 0, last: int = 0) -> Table:
+    def log(self, node: NodeName, first: int = 0, last: int = 0) -> Table:
         """The log of one node from entry `first` to `last` (0: all), or the decisions that it knows.
 
         Each row has index, term, committed, kind, says ("put x = 1"), operation, key and value. The cluster
         does not run. Raises NodeDownError if the node is down.
         """
-        report = self._handle.json(lib.qrt_cluster_log, node_id(node), first, last)
+        report = self._handle.json(lib.qrt_cluster_log, self._id(node), first, last)
         return Table(report["entries"], _LOG_COLUMNS)
 
-    def state(self, node: int) -> Any:
+    def state(self, node: NodeName) -> Any:
         """A copy of a node's ``self.state`` in a protocol of your own. For a built-in protocol, the fields of
         :meth:`inspect`. Raises NodeDownError if the node is down.
         """
         if not self._has_user_protocol:
-            return dict(self._handle.json(lib.qrt_cluster_inspect, node_id(node)))
+            return dict(self._handle.json(lib.qrt_cluster_inspect, self._id(node)))
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
         with self._handle.held():
-            self._call(lib.qrt_cluster_state, node_id(node), data, size)
+            self._call(lib.qrt_cluster_state, self._id(node), data, size)
             return plain.decode(bytes_at(data[0], int(size[0])))
 
-    def inspect(self, node: int) -> dict[str, str]:
-        """The protocol's own fields of one running node. Raises NodeDownError, NotFoundError."""
-        return dict(self._handle.json(lib.qrt_cluster_inspect, node_id(node)))
+    def node(self, node: NodeName) -> NodeStatus:
+        """The state of one node now: ``c.node(1).term``, ``c.node("leader").commit``. A running node also has
+        the fields of :meth:`inspect`, with numbers as numbers. Raises NotFoundError.
+        """
+        report = self._handle.json(lib.qrt_cluster_node, self._id(node))
+        return quorate.NodeStatus.from_report({**report, "suspects": tuple(report["suspects"])})
+
+    def inspect(self, node: NodeName) -> dict[str, str]:
+        """The protocol's own fields of one running node, as text. Raises NodeDownError, NotFoundError."""
+        return dict(self._handle.json(lib.qrt_cluster_inspect, self._id(node)))
 
     def balance(self, by: str = "load") -> ShardBalance:
         """The load, keys and bytes of each shard and node, and the moves that would even them out.
@@ -752,6 +789,9 @@ class Cluster(Faults):
         with self._handle.held():
             while self._call(function, *args) == lib.QRT_MORE:
                 pass
+
+    def _id(self, node: NodeName | None) -> int:
+        return node_id(node, self._handle)
 
     def _number(self, function: Any, ctype: str) -> int:
         """Calls a function of the core that writes one number."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from quorate._bridge.ffi import Seconds, bytes_at, encode, ffi, lib
+from quorate._bridge.ffi import Seconds, bytes_at, encode_value, ffi, lib
 from quorate._cluster.pending import Pending
 from quorate.errors import Conflict, QuorateError, WrongTypeError
 
@@ -27,10 +27,10 @@ class _ReadWriteSet:
         self._writes: dict[bytes, bytes | None] = {}
 
     def __setitem__(self, key: Value, value: Value) -> None:
-        self._writes[encode(key)] = encode(value)
+        self._writes[encode_value(key)] = encode_value(value)
 
     def __delitem__(self, key: Value) -> None:
-        self._writes[encode(key)] = None
+        self._writes[encode_value(key)] = None
 
     def _is_unread(self, name: bytes) -> bool:
         return name not in self._writes and name not in self._reads
@@ -68,7 +68,7 @@ class KeyTransaction(_ReadWriteSet):
 
     def get(self, key: Value) -> str | None:
         """The value of a key as text; None if the key is absent."""
-        name = encode(key)
+        name = encode_value(key)
         if self._is_unread(name):
             self._reads[name] = self._client.get_bytes(name, self._timeout)
         return self._value(name)
@@ -92,7 +92,7 @@ class AwaitableKeyTransaction(_ReadWriteSet):
 
     async def get(self, key: Value) -> str | None:
         """The value of a key as text; None if the key is absent."""
-        name = encode(key)
+        name = encode_value(key)
         if self._is_unread(name):
             self._reads[name] = await self._client.aio.get_bytes(name, self._timeout)
         return self._value(name)
@@ -109,7 +109,7 @@ def start_reads(client: Client, keys: Iterable[Value]) -> Pending[list[str | Non
     """Starts `Client.get_many` without waiting."""
     if isinstance(keys, str | bytes):
         raise WrongTypeError(f"get_many takes a list of keys: write [{keys!r}]")
-    return _start(client, [(lib.QRT_READ, encode(key), None, None) for key in keys])
+    return _start(client, [(lib.QRT_READ, encode_value(key), None, None) for key in keys])
 
 
 def transact(client: Client, work: Callable[[KeyTransaction], T], timeout: Seconds | None) -> T:

@@ -7,7 +7,21 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 import quorate
-from quorate._bridge.ffi import Seconds, c_text, encode, file_text, lib, library_text, of_file, to_ns
+from quorate._bridge.ffi import (
+    Seconds,
+    c_text,
+    encode,
+    error_of,
+    ffi,
+    file_text,
+    lib,
+    library_text,
+    of_file,
+    text_at,
+    to_ns,
+    warn,
+)
+from quorate._bridge.hinted import Hinted
 from quorate._bridge.json import written
 from quorate._results.display import html_table
 from quorate.errors import QuorateError
@@ -15,7 +29,10 @@ from quorate.errors import QuorateError
 if TYPE_CHECKING:
     from pathlib import Path
 
+    from typing_extensions import Unpack
+
     from quorate._user.node import Node
+    from quorate.types import Delay, Fields, ProtocolName, Verb
 
 _DIRECTIVES_MAX = 65536  # directives of a plan; the core refuses more
 
@@ -26,6 +43,18 @@ def directive(verb: str, fields: Mapping[str, Any], given: Iterable[Any] = ()) -
     """
     whole = {"do": verb, **{name.rstrip("_"): plain(value) for name, value in fields.items()}}
     return {**whole, "given": plain(given)} if given else whole
+
+
+def typed_directive(
+    verb: str, fields: Mapping[str, Any], given: Iterable[Any], cluster: Any = ffi.NULL
+) -> str:
+    """The JSON of the directive that a user's call means. Warns of likely mistakes."""
+    text = lib.qrt_call_directive(encode(written(directive(verb, fields, given))), cluster)
+    if text == ffi.NULL:
+        raise error_of(lib.qrt_last_status(cluster), cluster)
+    found = text_at(text)
+    warn()
+    return found
 
 
 def plain(value: Any) -> Any:
@@ -50,8 +79,9 @@ def _canonical(directives: list[dict[str, Any]]) -> list[dict[str, Any]]:
     return list(json.loads(text)["directives"])
 
 
-class Plan:
-    """An immutable list of directives; every verb returns a longer plan.
+class Plan(Hinted):
+    """An immutable list of directives. `at`, `after`, `every` and `during` return a longer plan, so keep
+    their result.
 
     >>> plan = (
     ...     Plan()
@@ -65,7 +95,12 @@ class Plan:
     """
 
     # _parts holds the earlier plan and the added directives, so that adding one takes constant time.
-    __slots__ = ("_count", "_last", "_parts")
+    # _unused_after: the plan that this one was made from, until this one is used. _dropped: a plan that was
+    # made from this one was never used, so its directive was probably meant for this one.
+    __slots__ = ("_count", "_dropped", "_last", "_parts", "_unused_after")
+
+    _owner = "plan"
+    _unused_after: Plan | None
 
     _parts: tuple[Plan | None, list[dict[str, Any]]]
 
@@ -75,10 +110,12 @@ class Plan:
 
     def _set_directives(self, directives: list[dict[str, Any]]) -> None:
         self._parts, self._count = (None, directives), len(directives)
+        self._dropped, self._unused_after = False, None
         self._last = max((d["id"] for d in directives), default=0)  # the highest id so far
 
     @property
     def _directives(self) -> list[dict[str, Any]]:
+        self._unused_after = None
         before, added = self._parts
         if before is None:
             return added
@@ -93,36 +130,46 @@ class Plan:
     def __reduce__(self) -> tuple[Any, ...]:
         return Plan, (self._directives,)
 
+    def __del__(self) -> None:
+        if (shorter := getattr(self, "_unused_after", None)) is not None:
+            shorter._dropped = True
+
+    def _to_use(self) -> str:
+        """The JSON, for a run. Warns if a directive that was meant for this plan was lost."""
+        if self._dropped:
+            warn("a directive for this plan was lost: a plan never changes, so write plan = plan.at(..)")
+        return self.to_json()
+
     # --- building ---
 
-    def at(self, time: Seconds, verb: str, **fields: Any) -> Plan:
+    def at(self, time: Seconds, verb: Verb, *given: Any, **fields: Unpack[Fields]) -> Plan:
         """Adds a directive that takes effect once, `time` seconds after the plan is applied."""
-        return self._add({"at": time}, verb, fields)
+        return self._add({"at": time}, verb, fields, given)
 
-    def after(self, time: Seconds, verb: str, **fields: Any) -> Plan:
+    def after(self, time: Seconds, verb: Verb, *given: Any, **fields: Unpack[Fields]) -> Plan:
         """Adds a directive that takes effect once, `time` seconds after the previous directive began."""
-        return self._add({"after": time}, verb, fields)
+        return self._add({"after": time}, verb, fields, given)
 
     def every(
         self,
-        period: Seconds,
-        verb: str,
-        *,
+        period: Delay,
+        verb: Verb,
+        *given: Any,
         start: Seconds | None = None,
         until: Seconds | None = None,
-        **fields: Any,
+        **fields: Unpack[Fields],
     ) -> Plan:
         """Adds a directive that repeats every `period`, from `start` (default: one period) until `until`
         (default: no end).
         """
-        return self._add({"every": period, "start": start, "until": until}, verb, fields)
+        return self._add({"every": period, "start": start, "until": until}, verb, fields, given)
 
-    def during(self, begin: Seconds, end: Seconds, verb: str, **fields: Any) -> Plan:
+    def during(self, begin: Seconds, end: Seconds, verb: Verb, *given: Any, **fields: Unpack[Fields]) -> Plan:
         """Adds a directive that takes effect at `begin` and is undone at `end`."""
-        return self._add({"during": [begin, end]}, verb, fields)
+        return self._add({"during": [begin, end]}, verb, fields, given)
 
-    def _add(self, when: dict[str, Any], verb: str, fields: dict[str, Any]) -> Plan:
-        return self._extended([{**when, **directive(verb, fields)}])
+    def _add(self, when: dict[str, Any], verb: str, fields: Mapping[str, Any], given: Iterable[Any]) -> Plan:
+        return self._extended([{**when, **json.loads(typed_directive(verb, fields, given))}])
 
     def _extended(self, more: list[dict[str, Any]]) -> Plan:
         """The plan with these directives added; the core checks only the new ones."""
@@ -134,7 +181,8 @@ class Plan:
         except QuorateError:
             return Plan([*self._directives, *more])  # the error names the place in the whole plan
         longer = object.__new__(Plan)
-        longer._parts = (self, read)
+        longer._parts, longer._dropped = (self, read), self._dropped
+        longer._unused_after, self._unused_after = self, None
         longer._count, longer._last = self._count + len(read), self._last + len(read)
         return longer
 
@@ -146,7 +194,7 @@ class Plan:
     @classmethod
     def draw(
         cls,
-        protocol: str | type[Node] = "raft",
+        protocol: ProtocolName | type[Node] = "raft",
         nodes: int = 5,
         seed: int = 1,
         duration: Seconds = 10.0,

@@ -1,46 +1,94 @@
 """The methods that faults.py makes at run time, for type checkers; written by bindings/verbs.py."""
 
 from collections.abc import Iterable
+from typing import Literal, overload
+
+from typing_extensions import Unpack
 
 from quorate._bridge.ffi import Seconds
-from quorate._cluster.client import Client
-
-Node = int | str  # an id, or "leader", "follower", "random", "all", "majority", "minority"
-End = int | str | Client  # a node's id, "any", or a client
-Link = tuple[End, End]  # from, to
-Delay = Seconds | dict[str, object]  # seconds, or a distribution: {"uniform": [a, b]}
+from quorate.types import Delay, End, Link, Nodes, When, WhenAndHowLong
 
 class Verbs:
     def crash(
         self,
-        node: Node,
-        disk: str = "unsynced",
+        node: Nodes,
+        disk: Literal["kept", "unsynced", "wiped", "damaged", "gone", "lost"] = "unsynced",
         effect: int | None = None,
         *,
         guarded: bool = False,
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
-    def restart(self, node: Node) -> None: ...
-    def pause(self, node: Node) -> None: ...
-    def resume(self, node: Node) -> None: ...
+    def restart(self, node: Nodes, **when: Unpack[When]) -> None: ...
+    def pause(self, node: Nodes, **when: Unpack[WhenAndHowLong]) -> None: ...
+    def resume(self, node: Nodes, **when: Unpack[When]) -> None: ...
+    @overload
     def partition(
         self,
-        groups: str | Iterable[Iterable[int]],
+        groups: str | Iterable[Nodes] | None = None,
         *,
-        shape: str | None = None,
-        node: Node | None = None,
+        shape: Literal["halves", "one", "leader", "ring", "bridge", "candidate"] | None = None,
+        node: Nodes | None = None,
         one_way: bool = False,
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
-    def isolate(self, node: Node) -> None: ...
-    def cut(self, link: Link, *, one_way: bool = False, from_: End = "any", to: End = "any") -> None: ...
-    def reconnect(
+    @overload
+    def partition(
         self,
-        link: Link,
+        a: Nodes,
+        b: Nodes,
+        /,
+        *more: Nodes,
+        shape: Literal["halves", "one", "leader", "ring", "bridge", "candidate"] | None = None,
+        node: Nodes | None = None,
+        one_way: bool = False,
+        **when: Unpack[WhenAndHowLong],
+    ) -> None: ...
+    def isolate(self, node: Nodes, **when: Unpack[WhenAndHowLong]) -> None: ...
+    @overload
+    def cut(
+        self,
+        link: Link | None = None,
         *,
         one_way: bool = False,
         from_: End = "any",
         to: End = "any",
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
-    def heal(self) -> None: ...
+    @overload
+    def cut(
+        self,
+        a: End,
+        b: End = "any",
+        /,
+        *,
+        one_way: bool = False,
+        from_: End = "any",
+        to: End = "any",
+        **when: Unpack[WhenAndHowLong],
+    ) -> None: ...
+    @overload
+    def reconnect(
+        self,
+        link: Link | None = None,
+        *,
+        one_way: bool = False,
+        from_: End = "any",
+        to: End = "any",
+        **when: Unpack[When],
+    ) -> None: ...
+    @overload
+    def reconnect(
+        self,
+        a: End,
+        b: End = "any",
+        /,
+        *,
+        one_way: bool = False,
+        from_: End = "any",
+        to: End = "any",
+        **when: Unpack[When],
+    ) -> None: ...
+    def heal(self, **when: Unpack[When]) -> None: ...
     def loss(
         self,
         probability: float,
@@ -49,6 +97,7 @@ class Verbs:
         both: bool = False,
         from_: End = "any",
         to: End = "any",
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
     def delay(
         self,
@@ -58,6 +107,7 @@ class Verbs:
         both: bool = False,
         from_: End = "any",
         to: End = "any",
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
     def reorder(
         self,
@@ -68,6 +118,7 @@ class Verbs:
         both: bool = False,
         from_: End = "any",
         to: End = "any",
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
     def duplicate(
         self,
@@ -78,6 +129,7 @@ class Verbs:
         both: bool = False,
         from_: End = "any",
         to: End = "any",
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
     def corrupt(
         self,
@@ -87,12 +139,27 @@ class Verbs:
         both: bool = False,
         from_: End = "any",
         to: End = "any",
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
-    def lose(self, message: str | int) -> None: ...
-    def postpone(self, message: str | int, delay: Seconds) -> None: ...
-    def skew(self, node: Node, offset: Seconds = 0.0, drift: float = 0.0) -> None: ...
-    def slow(self, node: Node, delay: Seconds) -> None: ...
-    def lie(self, node: Node, probability: float, *, to: End = "any", from_: Node | None = None) -> None: ...
+    def lose(self, message: str | int, **when: Unpack[When]) -> None: ...
+    def postpone(self, message: str | int, delay: Seconds, **when: Unpack[When]) -> None: ...
+    def skew(
+        self,
+        node: Nodes,
+        offset: Seconds = 0.0,
+        drift: float = 0.0,
+        **when: Unpack[WhenAndHowLong],
+    ) -> None: ...
+    def slow(self, node: Nodes, delay: Seconds, **when: Unpack[WhenAndHowLong]) -> None: ...
+    def lie(
+        self,
+        node: Nodes,
+        probability: float,
+        *,
+        to: End = "any",
+        from_: Nodes | None = None,
+        **when: Unpack[WhenAndHowLong],
+    ) -> None: ...
     def bandwidth(
         self,
         rate: int,
@@ -101,12 +168,13 @@ class Verbs:
         both: bool = False,
         from_: End = "any",
         to: End = "any",
+        **when: Unpack[WhenAndHowLong],
     ) -> None: ...
-    def fill_disk(self, node: Node) -> None: ...
-    def free_disk(self, node: Node = "all") -> None: ...
-    def leak(self, node: Node, within: Seconds = 10.0) -> None: ...
-    def hog(self, node: Node, within: Seconds = 10.0) -> None: ...
-    def wear(self, node: Node, within: Seconds = 10.0) -> None: ...
-    def relieve(self, node: Node = "all") -> None: ...
-    def move(self, slot: str | int, to: int) -> None: ...
-    def cancel(self) -> None: ...
+    def fill_disk(self, node: Nodes, **when: Unpack[WhenAndHowLong]) -> None: ...
+    def free_disk(self, node: Nodes = "all", **when: Unpack[When]) -> None: ...
+    def leak(self, node: Nodes, within: Seconds = 10.0, **when: Unpack[WhenAndHowLong]) -> None: ...
+    def hog(self, node: Nodes, within: Seconds = 10.0, **when: Unpack[WhenAndHowLong]) -> None: ...
+    def wear(self, node: Nodes, within: Seconds = 10.0, **when: Unpack[WhenAndHowLong]) -> None: ...
+    def relieve(self, node: Nodes = "all", **when: Unpack[When]) -> None: ...
+    def move(self, slot: str | int, to: int, **when: Unpack[When]) -> None: ...
+    def cancel(self, **when: Unpack[When]) -> None: ...

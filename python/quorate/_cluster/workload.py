@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
+from typing import Any
 
 from quorate._bridge.ffi import Seconds
 from quorate._bridge.json import read, written
-from quorate.errors import RangeError
+from quorate.errors import RangeError, WrongTypeError
 
 
 class Standard(int):
@@ -17,7 +18,8 @@ class Standard(int):
 @dataclass(frozen=True)
 class Workload:
     """A load for a cluster: `clients` clients run `operations` operations in all (0: until ``stop_load``;
-    default: 2,000, in a sweep until the run's end), overlapping in time.
+    default: 2,000, in a sweep until the run's end), overlapping in time. With a `duration`, they begin
+    operations until that time has passed; `operations` then limits them only if you give it.
 
     `mix` gives each operation's weight, such as ``{"get": .5, "put": .3, "cas": .2}``; None: the machine's
     own mix. Keys are drawn from `keys` names, uniformly or with the Zipf-like exponent `key_skew`; values
@@ -55,6 +57,14 @@ class Workload:
     transactions: str | None = None
     commands: Sequence[str] | None = None
     queries: Sequence[str] | None = None
+    duration: Seconds | None = None
+
+    @classmethod
+    def _with(cls, workload: Workload | None, fields: Mapping[str, Any]) -> Workload:
+        """The workload, or the default one, with these fields."""
+        if workload is not None and not isinstance(workload, Workload):
+            raise WrongTypeError(f"a load takes a Workload, or its fields by name, not {workload!r:.60}")
+        return cls(**{**(vars(workload) if workload else {}), **fields})
 
     def to_json(self) -> str:
         """The workload as JSON, without the fields that have their default."""
@@ -68,7 +78,7 @@ class Workload:
 
     def must_end(self) -> None:
         """Raises RangeError if the workload never ends, so that no call waits for it forever."""
-        if self.operations == 0:
+        if self.operations == 0 and self.duration is None:
             raise RangeError("this workload never ends: pass wait=False, and end it with stop_load()")
 
     @classmethod

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 import quorate
-from quorate._bridge.convert import node_id, whole
+from quorate._bridge.convert import NodeName, node_id, whole
 from quorate._bridge.ffi import Handle, c_text, encode, error_of, ffi, lib, library_text
 from quorate._bridge.json import written
 from quorate._cluster.client import Client, KeyValue
@@ -44,7 +44,7 @@ class Remote(KeyValue, Cluster):
         """Applies one directive of a plan now: ``r.fault("pause", node=2)``; see :class:`quorate.Plan`."""
         self._fault(verb, **fields)
 
-    def last_events(self, node: int, count: int = 50) -> list[NodeEvent]:
+    def last_events(self, node: NodeName, count: int = 50) -> list[NodeEvent]:
         """The last events of a node's own trace, at most 2,000."""
         last = whole("last_events takes a number of events", count)
         events = self._ask(node, ask="trace", last=last)["events"]
@@ -64,13 +64,13 @@ class Remote(KeyValue, Cluster):
         self._call_until_done(lib.qrt_backup, c_text(os.fspath(file)), progress)
         return read_backup(file)
 
-    def stop(self, node: int) -> None:
+    def stop(self, node: NodeName) -> None:
         """Stops a node after its pending writes are on disk. Returns when its process has ended."""
         self._ask(node, ask="stop")
 
-    def _ask(self, node: int, **question: Any) -> Any:
+    def _ask(self, node: NodeName, **question: Any) -> Any:
         """Sends a request to one node, and returns its JSON answer."""
-        return self._handle.json(lib.qrt_node_ask, node_id(node), encode(written(question)))
+        return self._handle.json(lib.qrt_node_ask, self._id(node), encode(written(question)))
 
 
 def connect(file: Path, key: Path | None = None) -> Remote:
@@ -93,7 +93,7 @@ def connect(file: Path, key: Path | None = None) -> Remote:
 
 def serve(
     file: Path,
-    node: int,
+    node: NodeName,
     *,
     machine: MachineFactory | None = None,
     key: Path | None = None,

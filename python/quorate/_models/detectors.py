@@ -17,7 +17,7 @@ from typing import Any
 
 from quorate._bridge.arrays import InputArray, OutputArray
 from quorate._bridge.convert import option_array
-from quorate._bridge.ffi import NEVER, Handle, bytes_at, c_text, error_of, ffi, lib, warn
+from quorate._bridge.ffi import NEVER, Handle, Seconds, bytes_at, c_text, error_of, ffi, lib, to_seconds, warn
 from quorate._bridge.times import Time, time_ns, times_ns
 from quorate._models.mixture import GaussianMixture
 from quorate.errors import ArgumentError
@@ -303,10 +303,10 @@ class MixtureDetector(Detector):
         )
 
 
-def phi(elapsed: float, mean: float, deviation: float | None = None) -> float:
+def phi(elapsed: Seconds, mean: Seconds, deviation: Seconds | None = None) -> float:
     """Computes phi after `elapsed` time of silence. Intervals are normally distributed if you give a
     `deviation`, otherwise exponentially.
     """
     if deviation is None:
-        return float(lib.qrt_phi_exponential(elapsed, mean))
-    return float(lib.qrt_phi_normal(elapsed, mean, deviation))
+        return float(lib.qrt_phi_exponential(to_seconds(elapsed), to_seconds(mean)))
+    return float(lib.qrt_phi_normal(*map(to_seconds, (elapsed, mean, deviation))))

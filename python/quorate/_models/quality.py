@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import several
-from quorate._bridge.ffi import NEVER, Handle, check, ffi, lib, warn
+from quorate._bridge.ffi import NEVER, Handle, Seconds, check, ffi, lib, to_seconds, warn
 from quorate._bridge.times import Time, same_zones, time_ns, times_ns
 from quorate._models.detectors import Detector
 from quorate._results.catalogue import Table
@@ -186,10 +186,10 @@ def _read(meter: Handle, end: int) -> Quality:
     return _quality(place)
 
 
-def nfd_quality(interval: float, shift: float, loss: float, delay_mean: float) -> Quality:
+def nfd_quality(interval: Seconds, shift: Seconds, loss: float, delay_mean: Seconds) -> Quality:
     """Computes the quality of service of NFD-S with losses and exponentially distributed delays (Chen, Toueg
     and Aguilera, 2002, theorem 5).
     """
     place = ffi.new("qrt_quality *")
-    check(lib.qrt_nfd_quality(interval, shift, loss, delay_mean, place))
+    check(lib.qrt_nfd_quality(to_seconds(interval), to_seconds(shift), loss, to_seconds(delay_mean), place))
     return _quality(place)

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
+from quorate._bridge.convert import node_id
 from quorate._bridge.ffi import c_text, error_of, ffi, lib, text_at
 from quorate.errors import ArgumentError, RangeError
 
@@ -34,10 +35,10 @@ class Quorum:
         """The size of a quorum that decides (writes)."""
         return self.write
 
-    def met(self, members: Iterable[int], *, phase: str = "write") -> bool:
+    def met(self, members: Iterable[int | str], *, phase: str = "write") -> bool:
         """Whether these nodes (ids from 1) form a quorum to "write" or to "read"."""
         flags, place = bytearray(self.nodes), ffi.new("bool *")
-        for member in members:
+        for member in (node_id(one) if isinstance(one, str) else one for one in members):
             if not 1 <= member <= self.nodes:
                 raise RangeError(f"there is no node {member} among {self.nodes}; ids count from 1")
             flags[member - 1] = 1

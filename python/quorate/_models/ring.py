@@ -10,13 +10,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
 from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at
 from quorate._results.catalogue import Table
 from quorate._results.display import html_table
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from quorate.types import RingOptions
 
 _CIRCLE = 2.0**64
 _NUMBER_MASK = 2**64 - 1
@@ -76,7 +81,7 @@ class Ring:
         nodes: Iterable[str] | Mapping[str, float] = (),
         *,
         zones: Mapping[str, str] | None = None,
-        **options: Any,
+        **options: Unpack[RingOptions],
     ) -> None:
         given = option_array({name: value for name, value in options.items() if value is not None})
         self._adopt(Handle.make("ring", lib.qrt_ring_free, lib.qrt_ring_new, given, len(given)))

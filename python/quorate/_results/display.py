@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, ClassVar, TypeVar, cast
 
 from quorate._bridge.ffi import lib, library_text, shown
+from quorate._bridge.hinted import Hinted
 
 R = TypeVar("R", bound="Report")
 
@@ -32,7 +33,7 @@ def _plain(value: Any) -> object:
     return value.item() if hasattr(value, "item") else getattr(value, "__dict__", None)
 
 
-class Report:
+class Report(Hinted):
     """The base of result dataclasses. The core formats each as a report of its `kind`.
 
     A field that the core adds to the report becomes an attribute without any change here.

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, c_text, checked_path, encode, ffi, lib, of_file, to_seconds
+from quorate._bridge.hinted import Hinted
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
 from quorate._results.explanation import Explanation
@@ -80,7 +81,7 @@ class HistoryVerdict(Report, kind="history"):
         return super()._repr_html_() + self.picture
 
 
-class History:
+class History(Hinted):
     """The requests and answers of clients: a snapshot from ``cluster.history()``, or a history of your own.
 
     :meth:`parse` and :meth:`load` read EDN, JSON, Jepsen's log lines, or Quorate's JSON, and detect the

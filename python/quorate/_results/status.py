@@ -11,7 +11,11 @@ from quorate._results.display import Report
 
 @dataclass(frozen=True)
 class NodeStatus(Report, kind="node"):
-    """The state of one node: its role ("leader", "follower", "down", ...), log and counters."""
+    """The state of one node: its role ("leader", "follower", "down", ...), log and counters. You can pass it
+    wherever a node is expected.
+    """
+
+    _owner = "node"
 
     node: int
     up: bool
@@ -46,6 +50,15 @@ class NodeStatus(Report, kind="node"):
     restarts: int = 0  # how often it was started again, with transport "ipc" or "tcp"
     part: str = "voter"  # or "learner"; "": it was removed, or not yet added
     removed: bool = False  # a deployed node that is no longer a member
+
+    def __index__(self) -> int:
+        return self.node
+
+    def __getitem__(self, name: str) -> Any:
+        """A field by its name, also one such as "n2.match"."""
+        return vars(self)[name]
+
+    __iter__ = None  # `__getitem__` must not make it look like a list of nodes
 
     @property
     def state(self) -> str:

@@ -23,12 +23,14 @@ from quorate.errors import ArgumentError, WrongTypeError
 if TYPE_CHECKING:
     import numpy
     import pandas
+    from typing_extensions import Unpack
 
     from quorate._cluster.awaitables import AwaitableCampaign
     from quorate._runs.seed_run import PropertyFunction
     from quorate._runs.user_runs import OwnRuns
     from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
+    from quorate.types import CampaignOptions, ProtocolName
 
 Run = dict[str, Any]  # a failing run's file: versions, options, profile, workload, plan, seed, hash
 
@@ -301,12 +303,12 @@ def campaign_spec(protocol: str, seeds: int | range, fields: Mapping[str, Any]) 
 def list_plan(plan: Plan | str | Mapping[str, Any]) -> dict[str, Any]:
     """Converts a plan in any accepted form to a JSON object."""
     if isinstance(plan, Plan):
-        return dict(json.loads(plan.to_json()))
+        return dict(json.loads(plan._to_use()))
     return dict(json.loads(Plan.from_json(plan).to_json()) if isinstance(plan, str) else plan)
 
 
 def campaign(
-    protocol: str | type[Node] = "raft",
+    protocol: ProtocolName | type[Node] = "raft",
     seeds: int | range = 1000,
     *,
     nodes: int | None = None,
@@ -322,7 +324,7 @@ def campaign(
     properties: Iterable[PropertyFunction] = (),
     executor: Executor | None = None,
     byzantine: Mapping[int, type[Node]] | None = None,
-    **options: Any,
+    **options: Unpack[CampaignOptions],
 ) -> CampaignResult:
     """Runs that many seeds (or a range of them) and judges every run. Each has at least `events` events, and
     faults drawn inside the protocol's fault model (with `outside`, beyond it).

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable, Mapping
 from contextlib import nullcontext
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.convert import option_text, several, take_own_machine
 from quorate._bridge.extras import need
@@ -18,6 +18,11 @@ from quorate._results.display import report_html, report_text
 from quorate._runs.campaigns import list_plan
 from quorate._user.machine import Machines
 from quorate.errors import ArgumentError
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from quorate.types import CompareOptions, ProtocolName
 
 # The rows of the DataFrame, each with its path in a protocol's report.
 _ROWS = {
@@ -74,7 +79,7 @@ def _lookup(report: Mapping[str, Any], path: str) -> Any:
 
 
 def compare(
-    protocols: Iterable[str],
+    protocols: Iterable[ProtocolName],
     *,
     nodes: int = 5,
     seed: int = 1,
@@ -82,7 +87,7 @@ def compare(
     operations: int = 400,
     plan: Plan | str | Mapping[str, Any] | None = None,
     workload: Workload | Mapping[str, Any] | None = None,
-    **options: Any,
+    **options: Unpack[CompareOptions],
 ) -> Comparison:
     """Compares the costs of protocols.
 

@@ -12,10 +12,10 @@ import traceback
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from quorate._bridge.convert import several, with_byzantine
-from quorate._bridge.ffi import encode, ffi, lib, library_text, shown
+from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, shown
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
@@ -28,6 +28,11 @@ from quorate._user.node import Node
 from quorate._user.scripts import Scripts, node_of
 from quorate._user.shared_watch import SharedWatch
 from quorate.errors import UnsupportedError, WrongTypeError
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from quorate.types import ExploreOptions, ProtocolName
 
 
 @dataclass(frozen=True)
@@ -78,9 +83,9 @@ class Exploration(Report, kind="exploration"):
 
 
 def explore(
-    protocol: str | type[Node],
+    protocol: ProtocolName | type[Node],
     *,
-    proposals: Iterable[str] = (),
+    proposals: Iterable[str | float] = (),
     anywhere: bool | None = None,
     nodes: int = 3,
     crashes: int = 0,
@@ -95,13 +100,13 @@ def explore(
     fixed_coins: bool = False,
     bug: str | None = None,
     memory: int = 1 << 30,
-    seconds: float = 0,
+    seconds: Seconds = 0,
     jobs: int | None = None,
     save: str | Path | None = None,
     invariants: Iterable[Callable[[dict[int, Any]], object]] = (),
     ordered: bool = False,
     byzantine: Mapping[int, type[Node]] | None = None,
-    **options: Any,
+    **options: Unpack[ExploreOptions],
 ) -> Exploration:
     """Tries every order in which messages, proposals, crashes and timeouts can meet, with the protocol's real
     code: paxos, benor, 2pc, 3pc or raft. Any message may be late, lost or repeated. In 3pc, a timer fires
@@ -130,7 +135,10 @@ def explore(
     """
     spec = {
         "protocol": protocol,
-        "proposals": several("explore takes a list of proposals", proposals),
+        "proposals": [
+            str(one) if type(one) in (int, float) else one
+            for one in several("explore takes a list of proposals", proposals)
+        ],
         "anywhere": anywhere,
         "nodes": nodes,
         "crashes": crashes,

@@ -9,10 +9,10 @@ from concurrent.futures import Executor, ThreadPoolExecutor
 from itertools import groupby, product
 from math import nan
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from quorate._bridge.arrays import InputArray
-from quorate._bridge.convert import option_text, several, with_byzantine
+from quorate._bridge.convert import option_choices, option_text, several, with_byzantine
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, encode, ffi, lib, view
 from quorate._bridge.json import written
@@ -32,6 +32,9 @@ from quorate.errors import ArgumentError, OptionError, WrongTypeError
 if TYPE_CHECKING:
     import numpy
     import pandas
+    from typing_extensions import Unpack
+
+    from quorate.types import Options, ProtocolName
 
 Measure = str | Callable[[Cluster], Any]
 Row = tuple[int, int, list[float]]  # the row's number, trace hash and values
@@ -291,7 +294,7 @@ class SweepResult:
 
 
 def sweep(
-    protocol: str | type[Node] = "raft",
+    protocol: ProtocolName | type[Node] = "raft",
     *,
     over: Mapping[str, Iterable[Any]] | None = None,
     seeds: int | range = 100,
@@ -304,7 +307,7 @@ def sweep(
     executor: Executor | None = None,
     save: str | Path | None = None,
     byzantine: Mapping[int, type[Node]] | None = None,
-    **options: Any,
+    **options: Unpack[Options],
 ) -> SweepResult:
     """Measures runs: every combination of the axes in `over`, on the same seeds, each for `time` seconds of
     virtual time. Operations that end in the first `warmup` seconds do not count. An axis is an option,
@@ -328,7 +331,7 @@ def sweep(
             raise WrongTypeError(f"a measure is a name or a function of the cluster, not {one!r:.60}")
     axes = {name: several(f"over takes a list for {name!r}", values) for name, values in (over or {}).items()}
     if byzantine is not None:
-        options["byzantine"] = byzantine
+        cast(Any, options)["byzantine"] = byzantine
     spec = _spec(protocol, axes, seeds, time, options)
     if warmup:
         spec["warmup"] = warmup
@@ -372,7 +375,12 @@ def _spec(
     return {
         "protocol": protocol if isinstance(protocol, str) else protocol.__name__,
         "over": {name: [axis_text(name, value) for value in values] for name, values in over.items()},
-        "options": {name: axis_text(name, value) for name, value in options.items()},
+        "options": {  # the core judges a list
+            name: (option_choices if isinstance(value, list | tuple | set | range) else axis_text)(
+                name, value
+            )
+            for name, value in options.items()
+        },
         "seeds": len(numbers),
         "first": numbers.start,
         "time": time,
@@ -411,7 +419,7 @@ def _run_in_executor(
 
 
 def curve(
-    protocol: str | type[Node] = "raft",
+    protocol: ProtocolName | type[Node] = "raft",
     *,
     clients: Iterable[int] | None = None,
     rates: Iterable[float] | None = None,

@@ -24,7 +24,7 @@ from collections.abc import Callable, Generator, Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.convert import several, whole
 from quorate._bridge.progress import Progress
@@ -45,6 +45,11 @@ from quorate.errors import (
     UnknownOutcome,
     UnsupportedError,
 )
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from quorate.types import ProtocolName, SoakOptions
 
 FAULTS = (
     "kill", "pause", "cut", "loss", "corrupt", "delay", "reorder", "duplicate", "bandwidth", "skew",
@@ -109,7 +114,7 @@ def choose_faults(text: str | None, protocol: str = "raft") -> tuple[str, ...]:
     return chosen
 
 
-def _directive(choose: random.Random, nodes: list[int], fault: str) -> tuple[str, dict[str, Any]]:
+def _directive(choose: random.Random, nodes: list[int], fault: str) -> tuple[Any, dict[str, Any]]:
     """Draws the verb and the fields for one fault of a round."""
     node, other = choose.sample(nodes, 2)
     if fault == "cut":
@@ -400,14 +405,14 @@ def plan_soak(
 def soak(
     rounds: int = 100,
     *,
-    protocol: str = "raft",
+    protocol: ProtocolName = "raft",
     faults: Iterable[str] | None = None,
     transport: str = "tcp",
     nodes: int = 5,
     clients: int = 8,
     seed: int = 1,
     capture: str | None = None,
-    **options: Any,
+    **options: Unpack[SoakOptions],
 ) -> Soak:
     """Kills the processes of a live cluster and injects faults, for `rounds` rounds, under the load of
     `clients`.
@@ -424,7 +429,7 @@ def soak(
     Raises UnsupportedError if this build has no live runtime, and RangeError for a fault outside the
     protocol's model.
     """
-    plan = plan_soak(rounds, protocol, faults, transport, nodes, clients, seed, capture, options)
+    plan = plan_soak(rounds, protocol, faults, transport, nodes, clients, seed, capture, dict(options))
     with Cluster(**plan.options) as c, closing(plan.steps(c)) as steps:
         waited: Any = None
         try:

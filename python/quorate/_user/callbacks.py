@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from quorate._bridge.ffi import encode, lib
+from quorate._bridge.ffi import encode, hint, lib
 
 _TRACEBACKS_MAX = 100
 _PACKAGE = os.path.dirname(os.path.dirname(__file__))
@@ -99,4 +99,11 @@ def explain(method: str, error: BaseException) -> str:
     frames = traceback.extract_tb(error.__traceback__)
     last = [frame for frame in frames if not _is_library(frame.filename)][-1:]
     where = f" ({last[0].filename.rsplit('/', 1)[-1]}, line {last[0].lineno}: {last[0].line})" if last else ""
-    return f"{method}() raised {type(error).__name__}: {error}{where}"
+    return f"{method}() raised {type(error).__name__}: {error}{_meant(error)}{where}"
+
+
+def _meant(error: BaseException) -> str:
+    """A hint for a name that a node lacks, such as `broadcast`."""
+    if not isinstance(error, AttributeError) or not error.name or not hasattr(error.obj, "_scripts"):
+        return ""
+    return hint(error.name, (name for name in dir(error.obj) if name[0] != "_"))

@@ -8,7 +8,7 @@ import json
 from typing import Any
 
 from quorate import plain
-from quorate._bridge.ffi import bytes_at, encode, ffi, lib, text_at
+from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, text_at, warn
 from quorate._user import watchdog
 from quorate._user.byzantine import classes_of
 from quorate._user.callbacks import Callbacks, explain
@@ -17,6 +17,7 @@ from quorate._user.node import OPERATIONS, Node, how_text
 from quorate._user.randomness import NodeRandom
 from quorate.errors import WrongTypeError
 
+_HANDLERS = ("on_start", "on_message", "on_timer", "on_propose")
 _CALLBACKS = ("create", "destroy", "save", "load", "describe", "start", "message", "timer", "propose")
 
 _nodes: dict[int, Node] = {}  # the nodes of all clusters in this process, by their number in C
@@ -46,6 +47,7 @@ class Scripts(Callbacks):
         self._handle = ffi.new_handle(self)
         self.byzantine = classes_of(kind.byzantine)
         self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name)]
+        _warn_of_unheard(kind, self.operations)
         self._ids: list[int] = []
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
@@ -124,12 +126,26 @@ def _overrides(kind: type[Node], handler: str) -> bool:
 
 
 def _serves(kind: type[Node], operation: str) -> bool:
-    """Whether the class implements a register operation. A method of that name without a parameter `ticket`
-    is the class's own, for example for a kind of message.
+    """Whether the class implements a register operation. A method of that name with other parameters is the
+    class's own, for example for a kind of message. So is `on_write(sender, message)` if there are no reads.
     """
     if _overrides(kind, "on_propose") or not _overrides(kind, operation):
         return False
-    return "ticket" in inspect.signature(getattr(kind, operation)).parameters
+    parameters = inspect.signature(getattr(kind, operation)).parameters
+    fits = len(parameters) == len(inspect.signature(getattr(Node, operation)).parameters)
+    return "ticket" in parameters or (fits and (operation == "on_read" or _serves(kind, "on_read")))
+
+
+def _warn_of_unheard(kind: type[Node], operations: list[str]) -> None:
+    """Warns of a method that looks like a handler, and that nothing calls. A protocol that does nothing
+    violates no property.
+    """
+    missing = [name for name in _HANDLERS if not _overrides(kind, name)]
+    for name in dir(kind):
+        if name.startswith("on_") and not hasattr(Node, name) and (meant := hint(name, missing)):
+            warn(f"{kind.__name__} has {name}, which Quorate never calls{meant}")
+    if "on_propose" in missing and _overrides(kind, "on_read") and not operations:
+        warn(f"{kind.__name__} takes no requests: on_read of a register has one parameter, the ticket")
 
 
 def _judged_by(kind: type[Node], operations: list[str]) -> str:

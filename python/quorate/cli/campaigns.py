@@ -12,6 +12,7 @@ from quorate._bridge.ffi import checked_path, file_text
 from quorate._cluster.plan import Plan
 from quorate._runs import campaigns
 from quorate._runs.captures import is_capture, replay_capture
+from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_option,
@@ -31,12 +32,7 @@ LOOKED_AT = 1_000_000  # events that the replay of a capture records, to show th
 
 
 def campaign_arguments(sub: Parser) -> None:
-    sub.add_argument(
-        "--protocol",
-        metavar="P",
-        default="raft",
-        help="see `quorate protocols`, or FILE.py[:CLASS], one of your own (default: raft)",
-    )
+    flags.add_protocol(sub, "see `quorate protocols`, or FILE.py[:CLASS], one of your own (default: raft)")
     sub.add_argument(
         "--property",
         metavar="FUNCTION",
@@ -155,7 +151,9 @@ def explore_arguments(sub: Parser) -> None:
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
     sub.add_argument("--save", metavar="DIR", nargs="?", const=".", help="write a violating run's file there")
-    sub.add_argument("--seconds", metavar="S", type=float, default=0, help="time budget (default: no limit)")
+    sub.add_argument(
+        "--seconds", metavar="S", type=flags.seconds, default=0, help="time budget (default: no limit)"
+    )
     sub.add_argument(
         "--memory", metavar="BYTES", type=int, default=1 << 30, help="memory budget (default: 1 GiB)"
     )
@@ -211,7 +209,7 @@ def replay_arguments(sub: Parser) -> None:
         "--bug", metavar="B", help="of a capture: switch on a bug, and show the first step that differs"
     )
     sub.add_argument("--last", metavar="K", type=int, help="of a capture: print its last K events first")
-    sub.add_argument("--id", metavar="N", type=int, help="with --last: those of node N only")
+    sub.add_argument("--id", metavar="N", type=flags.node, help="with --last: those of node N only")
     add_picture(sub, "what is violated or differs")
 
 

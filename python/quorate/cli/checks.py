@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 
 import quorate as q
+from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_picture,
@@ -41,7 +42,7 @@ def check_arguments(sub: Parser) -> None:
     first = "the first value (default: nil; rw-register infers it); any: unknown"
     sub.add_argument("--initial", metavar="V", help=first)
     sub.add_argument(
-        "--seconds", type=float, default=60.0, help="processor time for each history (default: 60)"
+        "--seconds", type=flags.seconds, default=60.0, help="processor time for each history (default: 60)"
     )
     sub.add_argument("--memory", type=int, default=0, help="budget in bytes (default: 256 MiB)")
 

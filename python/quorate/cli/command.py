@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import sys
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple, NoReturn
 
@@ -23,19 +24,35 @@ class Parser(argparse.ArgumentParser):
         """Refuses unknown arguments here, in the command's own parser, so that the hint can name its nearest
         flag.
         """
+        flags = [flag for action in self._actions for flag in action.option_strings]
+        if (
+            "--seeds" in flags
+            and "--seed" not in flags
+            and any(w.split("=")[0] == "--seed" for w in args or ())
+        ):
+            print("quorate: warning: --seed is short for --seeds, the number of seeds", file=sys.stderr)
         given, rest = super().parse_known_args(args, namespace)
         if rest:
-            flags = [flag for action in self._actions for flag in action.option_strings]
-            self.error(f"unrecognized arguments: {' '.join(rest)}{hint(rest[0].split('=')[0], flags)}")
+            word = next((one for one in rest if one.startswith("--")), rest[0]).split("=")[0]
+            self.error(f"unrecognized arguments: {' '.join(rest)}{_flag_hint(word, flags)}")
         return given, rest
 
 
-def hint(word: str, known: Iterable[str]) -> str:
-    """Suggests the nearest known word, as the end of a message. Returns "" if no word is near."""
-    from difflib import get_close_matches
+def _flag_hint(word: str, flags: list[str]) -> str:
+    """Suggests a flag, or --option for an option of clusters."""
+    from quorate._results.catalogue import options, protocols
 
-    near = get_close_matches(word, known, 1)
-    return f"; did you mean {near[0]!r}?" if near else ""
+    name = word.lstrip("-").replace("-", "_")
+    if "--option" in flags and any(name == o["name"] for p in protocols() for o in options(p["name"])):
+        return f"; an option of the clusters is given as --option {name}=VALUE"
+    return hint(word, [flag for flag in flags if flag.startswith("--")])
+
+
+def hint(word: str, known: Iterable[str]) -> str:
+    """Suggests the known word that was probably meant, as the end of a message, or returns ""."""
+    from quorate._bridge import ffi
+
+    return ffi.hint(word, known)
 
 
 class Command(NamedTuple):

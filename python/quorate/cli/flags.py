@@ -9,6 +9,28 @@ from quorate.cli.command import Parser
 from quorate.errors import ArgumentError
 
 
+def node(text: str) -> int:
+    """The type of a flag that takes a node: 2, or n2."""
+    return int(text.removeprefix("n"))
+
+
+def seconds(text: str) -> float:
+    """The type of a flag that takes a time: seconds, or a number with a unit."""
+    from quorate._bridge.ffi import to_seconds
+
+    try:
+        return float(text)
+    except ValueError:
+        return to_seconds(text)  # its error is a TypeError, which argparse reports
+
+
+def add_protocol(sub: Parser, text: str) -> None:
+    """Adds a protocol, which may be given with or without --protocol."""
+    either = sub.add_mutually_exclusive_group()
+    either.add_argument("protocol", metavar="P", nargs="?", default=argparse.SUPPRESS, help=text)
+    either.add_argument("--protocol", metavar="P", default="raft", help="the same")
+
+
 def add_option(sub: Parser, text: str) -> None:
     """Adds --option NAME=VALUE, which may be repeated."""
     sub.add_argument("--option", metavar="NAME=VALUE", action="append", default=[], help=text)
@@ -63,9 +85,9 @@ def add_key(sub: Parser) -> None:
 def add_timeout(sub: Parser) -> None:
     """Adds --config, --key and --timeout."""
     add_key(sub)
-    sub.add_argument("--timeout", metavar="S", type=float, help="seconds (default: the file's `timeout`)")
+    sub.add_argument("--timeout", metavar="S", type=seconds, help="seconds (default: the file's `timeout`)")
 
 
 def add_node_id(sub: Parser) -> None:
     """Adds --id N, which is required."""
-    sub.add_argument("--id", metavar="N", type=int, required=True, help="which node")
+    sub.add_argument("--id", metavar="N", type=node, required=True, help="which node")

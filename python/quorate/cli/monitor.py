@@ -7,6 +7,7 @@ from typing import Any
 
 import quorate as q
 from quorate._bridge.json import read
+from quorate.cli import flags
 from quorate.cli.client import Answer, client_command
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
@@ -40,7 +41,7 @@ def status(remote: q.Remote, arguments: argparse.Namespace) -> Answer:
 def health_arguments(sub: Parser) -> None:
     add_key(sub)
     sub.add_argument(
-        "--id", metavar="N", type=int, help="also check that this node answers and follows the leader"
+        "--id", metavar="N", type=flags.node, help="also check that this node answers and follows the leader"
     )
 
 

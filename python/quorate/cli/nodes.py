@@ -11,6 +11,7 @@ from typing import NoReturn
 
 import quorate as q
 from quorate._deploy.remote import node_command
+from quorate.cli import flags
 from quorate.cli.client import Answer, client_command
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
@@ -79,19 +80,24 @@ def member_arguments(sub: Parser) -> None:
     sub.add_argument(
         "whom", metavar="ENDPOINT|ID", nargs="?", help="the address of the new node; the node to remove"
     )
-    sub.add_argument("--id", metavar="N", type=int, help="for add: the new node's number (default: the next)")
+    sub.add_argument(
+        "--id", metavar="N", type=flags.node, help="for add: the new node's number (default: the next)"
+    )
 
 
 def member(arguments: argparse.Namespace) -> int:
     """Replaces this process by quorate-node, which asks the cluster and updates the cluster file."""
-    _exec_node_program(
-        "member", arguments, [arguments.what] + [arguments.whom] * (arguments.whom is not None), "id"
-    )
+    which = [] if arguments.whom is None else [arguments.whom]
+    if arguments.what == "remove":
+        which = [one.removeprefix("n") if one[1:].isdigit() else one for one in which]
+    _exec_node_program("member", arguments, [arguments.what, *which], "id")
 
 
 def wait_arguments(sub: Parser) -> None:
     add_key(sub)
-    sub.add_argument("--timeout", metavar="S", type=float, help="seconds; then exit with 4 (default: 60)")
+    sub.add_argument(
+        "--timeout", metavar="S", type=flags.seconds, help="seconds; then exit with 4 (default: 60)"
+    )
 
 
 def wait(arguments: argparse.Namespace) -> int:
@@ -109,7 +115,9 @@ def _exec_node_program(verb: str, arguments: argparse.Namespace, words: list[str
 
 def transfer_arguments(sub: Parser) -> None:
     add_timeout(sub)
-    sub.add_argument("--id", metavar="N", type=int, help="which node (default: the first that is ready)")
+    sub.add_argument(
+        "--id", metavar="N", type=flags.node, help="which node (default: the first that is ready)"
+    )
 
 
 @client_command

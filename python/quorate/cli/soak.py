@@ -15,6 +15,7 @@ from quorate._soak.soak import FAULTS, choose_faults
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
     add_option,
+    add_protocol,
 )
 from quorate.cli.output import EXIT, NOT_DONE, check_data, show
 from quorate.errors import (
@@ -27,9 +28,7 @@ NAMED = ("protocol", "transport", "nodes", "clients", "seed", "capture")
 
 def soak_arguments(sub: Parser) -> None:
     sub.add_argument("--rounds", metavar="R", type=int, default=100, help="how many (default: 100)")
-    sub.add_argument(
-        "--protocol", metavar="P", default="raft", help="see `quorate protocols` (default: raft)"
-    )
+    add_protocol(sub, "see `quorate protocols` (default: raft)")
     add_option(sub, "option of the cluster, see `quorate options P`; repeatable")
     sub.add_argument("--transport", choices=("ipc", "tcp"), default="tcp", help="default: tcp")
     sub.add_argument("--nodes", metavar="N", type=int, default=5, help="processes (default: 5)")

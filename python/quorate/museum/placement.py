@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from typing import Any
 
 from quorate._models.ring import Ring
 
@@ -18,6 +19,6 @@ def last_come(naive: bool, seed: int) -> bool:
     bits = draw.choice((16, 20, 24, 32))
     names = [f"n{draw.randrange(10**6)}-{i}" for i in range(draw.randint(3, 12))]
     other = draw.sample(names, len(names))
-    bug = "ring-order-dependent" if naive else "none"
+    bug: Any = "ring-order-dependent" if naive else "none"
     with Ring(names, bits=bits, bug=bug) as one, Ring(other, bits=bits, bug=bug) as two:
         return one.fingerprint != two.fingerprint

@@ -1,4 +1,5 @@
 /* What users read, as JSON: the verdicts of a check, the table of nodes, one node's fields, a workload's figures. */
+#include "base/text.h"
 #include "check/linear/committed.h"
 #include "cluster/json/availability.h"
 #include "cluster/json/evidence.h"
@@ -426,6 +427,27 @@ const char *report_inspect(struct cluster *c, uint16_t node, struct error *e) {
         report_no_state(c, node, e);
         return NULL;
     }
+    return dump_value(root, &c->text, 15);
+}
+
+/* The fields of the status prevail. */
+static void typed_field(void *context, const char *name, const char *text) {
+    json_error_t ignored;
+    if (json_object_get(context, name)) return;
+    json_t *value = text_to_json(text, strlen(text), JSON_DECODE_ANY, &ignored);
+    bool typed = json_is_integer(value) || json_is_boolean(value);
+    json_object_set_new(context, name, typed ? json_incref(value) : words_value(text));
+    json_decref(value);
+}
+
+const char *report_node(struct cluster *c, uint16_t node, struct error *e) {
+    struct shard_roles roles[FAULT_NODES_MAX + 1];
+    struct error ignored;
+    uint16_t place = cluster_place(c, node, e);
+    if (!place) return NULL;
+    cluster_shard_roles(c, roles);
+    json_t *root = node_value(c, place, c->config.shards.count ? &roles[place] : NULL);
+    if (!cluster_refuses(c, FEATURE_NODE_STATE, &ignored)) c->class->inspect(c->runtime, place, typed_field, root);
     return dump_value(root, &c->text, 15);
 }
 

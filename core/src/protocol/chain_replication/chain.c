@@ -593,6 +593,7 @@ static const struct protocol_campaign campaign = {
 
 const struct protocol protocol_chain_replication = {
     .name = "chain-replication",
+    .synonyms = "chain craq",
     .summary = "a chain of servers: writes enter at its head, its tail answers (van Renesse and Schneider 2004)",
     .judged_by = "replicated-log acknowledged-log",
     .options = {"chain-replication", option_specs},

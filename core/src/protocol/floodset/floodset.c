@@ -18,6 +18,7 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "protocol/draw.h"
 #include "protocol/floodset/rounds.h"
 #include "protocol/shared/decisions.h"
@@ -32,8 +33,11 @@ enum floodset_timer { TIMER_RUN = 0, TIMER_LISTEN = 2 };
 /* detail of QRT_KIND_NOTE: term is the round, index the instance, peer the sender */
 enum floodset_note { NOTE_LATE = 1, NOTE_VOID = 2 };
 
+enum floodset_order { ORDER_BYTES = 0, ORDER_NUMBERS = 1 };
+
 struct floodset_options {
     int64_t faults, bound, max_waiting;
+    int32_t order;
 };
 
 struct run {           /* an instance under way */
@@ -74,8 +78,23 @@ static void flood(struct floodset *s, const struct run *run) {
     outbox_timer(s->base.out, TIMER_RUN + (uint32_t)(run - s->runs), rounds_left(&run->rounds, s->now));
 }
 
-static void merge(struct run *run, struct bytes value) {
-    if (run->has_value && bytes_compare(value, bytes_in(&run->value)) >= 0) return;
+/* The order is total: numbers come before other values, and the bytes decide between equal numbers. */
+static bool is_less(const struct floodset_options *o, struct bytes a, struct bytes b) {
+    double x = 0, y = 0;
+    if (o->order == ORDER_NUMBERS) {
+        bool first = text_number(a.data, a.size, &x), second = text_number(b.data, b.size, &y);
+        if (first != second) return first;
+        if (first && (x < y || x > y)) return x < y;
+    }
+    return bytes_compare(a, b) < 0;
+}
+
+static bool misorders(const void *options, struct bytes less, struct bytes greater) {
+    return !is_less(options, less, greater);
+}
+
+static void merge(const struct floodset *s, struct run *run, struct bytes value) {
+    if (run->has_value && !is_less(&s->options, value, bytes_in(&run->value))) return;
     run->has_value = true;
     buffer_clear(&run->value);
     buffer_append(&run->value, value.data, value.size);
@@ -88,7 +107,7 @@ static struct run *begin(struct floodset *s, uint64_t instance, const struct byt
     run->has_value = false;
     rounds_begin(&run->rounds, s->now, s->options.bound, rounds_wanted(s));
     if (instance > s->highest) s->highest = instance;
-    if (value) merge(run, *value);
+    if (value) merge(s, run, *value);
     flood(s, run);
     return run;
 }
@@ -153,7 +172,7 @@ static void on_flood(struct floodset *s, const struct message *m) {
     if (rounds_late(&run->rounds, f->round))
         outbox_note(s->base.out, QRT_KIND_NOTE, NOTE_LATE, m->from, f->round, f->instance, 0, 0);
     else if (f->knows)
-        merge(run, f->value);
+        merge(s, run, f->value);
 }
 
 /* ---- after a restart ---- */
@@ -351,6 +370,8 @@ static const struct option_spec option_specs[] = {
            "longest delay of a message; a round lasts twice as long"),
     OPTION(max_waiting, OPTION_INTEGER, 1, 1048576, "65536",
            "waiting proposals at one node before it refuses more"),
+    {"order", OPTION_CHOICE, offsetof(struct floodset_options, order), 0, 0, "bytes", "bytes|numbers",
+     "how values are compared: byte by byte, so that 10 is less than 9; or as numbers, which come before other values"},
     {0},
 };
 #undef OPTION
@@ -384,6 +405,7 @@ const struct protocol protocol_floodset = {
     .judged_by = "consensus",
     .leaderless = true,
     .values = true,
+    .misorders = misorders,
     .options = {"floodset", option_specs},
     .options_size = sizeof(struct floodset_options),
     .model = &model,
@@ -397,6 +419,6 @@ const struct protocol protocol_floodset = {
     .fits = floodset_fits,
     .invariants = floodset_invariants,
     .log = &(const struct protocol_log){.entry = decisions_entry},
-    .deployment = &(const struct protocol_deployment){.agreed = "faults"},
+    .deployment = &(const struct protocol_deployment){.agreed = "faults order"},
     .campaign = &campaign,
 };

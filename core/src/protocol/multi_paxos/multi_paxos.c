@@ -430,6 +430,7 @@ static const struct protocol_campaign campaign = {
 
 const struct protocol protocol_multi_paxos = {
     .name = "multi-paxos",
+    .synonyms = "chubby vr vsr viewstamped viewstamped-replication",
     .summary = "Paxos as a replicated store, whose leader needs only a quorum that it reaches (Lamport 2001, Ng 2023)",
     .judged_by = "replicated-log",
     .options = {"multi-paxos", option_specs},

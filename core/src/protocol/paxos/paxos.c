@@ -269,6 +269,7 @@ static const struct protocol_untimed untimed = {
 
 const struct protocol protocol_paxos = {
     .name = "paxos",
+    .synonyms = "synod basic-paxos single-paxos classic-paxos single-decree-paxos",
     .summary = "single decrees by ballots: proposers, acceptors, learners (Lamport 1998, 2001)",
     .judged_by = "consensus",
     .leaderless = true,

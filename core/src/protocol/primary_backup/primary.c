@@ -402,6 +402,7 @@ static const struct protocol_pictures pictures = {
 
 const struct protocol protocol_primary_backup = {
     .name = "primary-backup",
+    .synonyms = "pb master-slave leader-follower primary-secondary",
     .summary = "a primary and its backups, their views granted by a majority (Alsberg and Day 1976; PacificA 2008)",
     .judged_by = "acknowledged-log",
     .options = {"primary-backup", option_specs},

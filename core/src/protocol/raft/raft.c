@@ -521,6 +521,7 @@ static const struct protocol_campaign campaign = {
 
 const struct protocol protocol_raft = {
     .name = "raft",
+    .synonyms = "etcd consul zab zookeeper",
     .summary = "a replicated log under one elected leader (Ongaro and Ousterhout 2014)",
     .judged_by = "replicated-log",
     .options = {"raft", option_specs},

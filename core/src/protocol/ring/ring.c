@@ -287,6 +287,7 @@ static const struct protocol_campaign campaign = {
 
 const struct protocol protocol_ring = {
     .name = "ring",
+    .synonyms = "chang-roberts lcr",
     .summary = "election on a ring: the highest id that is up (Chang and Roberts 1979); needs a bound on delays",
     .judged_by = "election leaders",
     .leaderless = true,

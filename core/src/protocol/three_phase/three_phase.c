@@ -225,6 +225,7 @@ static const struct protocol_untimed untimed = {
 
 const struct protocol protocol_three_phase = {
     .name = "3pc",
+    .synonyms = "three-phase three-phase-commit 3-phase-commit",
     .summary = "three-phase commit with its termination protocol: no blocking, given a bound on delays (Skeen 1981)",
     .judged_by = "atomic-commit",
     .leaderless = true,

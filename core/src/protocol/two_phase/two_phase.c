@@ -303,6 +303,7 @@ static const struct protocol_untimed untimed = {
 
 const struct protocol protocol_two_phase = {
     .name = "2pc",
+    .synonyms = "two-phase two-phase-commit 2-phase-commit tpc xa",
     .summary =
         "two-phase commit: presumed nothing, abort or commit; participant-initiated (Gray 1978; Mohan et al. 1986)",
     .judged_by = "atomic-commit",

@@ -399,6 +399,7 @@ static const struct protocol_campaign campaign = {
 
 const struct protocol protocol_versions = {
     .name = "versions",
+    .synonyms = "dynamo riak cassandra leaderless eventual vector-clocks",
     .summary = "a store that takes writes at any node, and keeps concurrent ones as siblings (Dynamo, 2007)",
     .judged_by = "versioned",
     .leaderless = true,

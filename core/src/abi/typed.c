@@ -1,0 +1,54 @@
+/* What front ends need for the names and arguments that users type. */
+#include "cluster/typed.h"
+
+#include <string.h>
+
+#include "abi/cluster.h"
+#include "cluster/calls.h"
+
+#define NAMES_MAX 512
+
+static _Thread_local struct buffer text;
+
+QRT_API const char *qrt_hint_for(const char *owner, const char *name, const char *known, bool lua) {
+    const char *names[NAMES_MAX];
+    struct buffer list = {0};
+    size_t count = 0;
+    char *rest;
+    buffer_printf(&list, "%s", known ? known : "");
+    for (char *one = strtok_r(buffer_text(&list), " ", &rest); one && count < NAMES_MAX;
+         one = strtok_r(NULL, " ", &rest))
+        names[count++] = one;
+    buffer_clear(&text);
+    calls_hint(owner ? owner : "", name ? name : "", names, count, lua, &text);
+    buffer_free(&list);
+    return buffer_text(&text);
+}
+
+QRT_API const char *qrt_hint(const char *name, const char *known) {
+    return qrt_hint_for(NULL, name, known, false);
+}
+
+QRT_API const char *qrt_example(const char *owner, const char *name, bool lua) {
+    buffer_clear(&text);
+    if (owner && name) calls_example(owner, name, lua, &text);
+    return buffer_text(&text);
+}
+
+QRT_API qrt_status qrt_node_number(const char *name, qrt_cluster *c, uint16_t *node) {
+    struct error e = {0};
+    if (!name || !node) return handle_null(c, "name and node");
+    if (!c) return typed_node(NULL, name, node, &e) ? last_error_set(&e) : QRT_OK;
+    ENTER(c);
+    return handle_leave(&c->handle, typed_node(c->cluster, name, node, &c->handle.error));
+}
+
+QRT_API const char *qrt_call_directive(const char *json, qrt_cluster *c) {
+    struct error e = {0};
+    if (!json) return handle_null(c, "call_json"), NULL;
+    buffer_clear(&text);
+    if (!c) return typed_directive(NULL, bytes_text(json), &text, &e) ? (last_error_set(&e), NULL) : buffer_text(&text);
+    ENTER_OR_NULL(c);
+    qrt_status status = typed_directive(c->cluster, bytes_text(json), &text, &c->handle.error);
+    return handle_text(&c->handle, status ? NULL : buffer_text(&text));
+}

@@ -1,0 +1,186 @@
+/* See typed.h. Warnings are given here and not by the reader of directives, because that also reads stored plans, whose
+ * times have lost their units. */
+#include "cluster/typed.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/option.h"
+#include "base/text.h"
+#include "fault/fields.h"
+#include "fault/time.h"
+
+static bool is_role(const char *word) {
+    return word && (!strcmp(word, "leader") || !strcmp(word, "follower"));
+}
+
+static qrt_status first_follower(struct cluster *c, uint16_t *node, struct error *e) {
+    uint16_t leader;
+    if (cluster_leader(c, &leader, e)) return e->status;
+    cluster_look(c);
+    for (uint16_t place = 1; place <= c->config.options.nodes; place++) {
+        *node = cluster_number(c, place);
+        if (*node && *node != leader && *cluster_part(c, place) && cluster_view(c, place).up) return QRT_OK;
+    }
+    return error_set(e, QRT_EDOWN, "there is no follower: only the leader, n%u, is up", leader);
+}
+
+qrt_status typed_node(struct cluster *c, const char *name, uint16_t *node, struct error *e) {
+    if (c && is_role(name)) return *name == 'l' ? cluster_leader(c, node, e) : first_follower(c, node, e);
+    int64_t number = node_name_number(name);
+    if (number < 0)
+        return error_set(e, QRT_ETYPE, "a node is a whole number, not '%.60s'; a name such as \"n1\"%s works too", name,
+                         c ? ", \"leader\" or \"follower\"" : "");
+    if (number < 1 || number >= QRT_CLIENT)
+        return error_set(e, QRT_ERANGE, "there is no node %.60s; ids count from 1", name);
+    *node = (uint16_t)number;
+    return QRT_OK;
+}
+
+/* ---- short forms ---- */
+
+/* `for` is a keyword in both languages, and `from` in Python. */
+static void drop_underscore(json_t *call, const char *typed, const char *name) {
+    json_t *value = json_object_get(call, typed);
+    if (!value || json_object_get(call, name)) return;
+    json_object_set(call, name, value);
+    json_object_del(call, typed);
+}
+
+/* partition([1, 2], [3]), cut(1, 2) and cut(1) give the parts of the first field one by one. */
+static void gather(json_t *call, const struct field *first) {
+    json_t *given = json_object_get(call, "given");
+    size_t count = json_array_size(given);
+    bool lists = json_is_array(json_array_get(given, 0));
+    if (first->type == FIELD_LINK && !lists && count == 1) json_array_append_new(given, json_string("any"));
+    if ((first->type == FIELD_GROUPS && lists && count > 1) || (first->type == FIELD_LINK && !lists && count))
+        json_object_set_new(call, "given", json_pack("[O]", given));
+}
+
+/* The value of a verb's field, given by place or by name; NULL: it is not given. */
+static json_t *value_of(const json_t *call, const struct verb *verb, size_t i) {
+    json_t *placed = verb->takes[i].by_name ? NULL : json_array_get(json_object_get(call, "given"), i);
+    return placed ? placed : json_object_get(call, verb->takes[i].field->name);
+}
+
+/* crash(1, 2) could mean two nodes, a moment, or a duration. */
+static qrt_status check_second(const json_t *call, const struct verb *verb, struct error *e) {
+    const json_t *second = json_array_get(json_object_get(call, "given"), 1);
+    const struct takes *next = &verb->takes[1];
+    const char *word = json_string_value(second);
+    int64_t ns;
+    if (!second || strcmp(verb->takes[0].field->name, "node")) return QRT_OK;
+    if (next->field && !next->by_name && next->field->type != FIELD_CHOICE) return QRT_OK;
+    if (!fault_time(second, &ns) && !(word && node_name_number(word) >= 0)) return QRT_OK;
+    return error_set(e, QRT_ETYPE,
+                     "'%s' takes several nodes as one list, [1, 2] (in Lua { 1, 2 }), and times by name: 'at' says "
+                     "when%s",
+                     verb->word, verb->undo ? ", 'for_' how long" : "");
+}
+
+/* ---- roles ---- */
+
+static bool is_now(const json_t *call) {
+    static const char *const times[] = {"at", "after", "every", "during"};
+    for (size_t i = 0; i < sizeof times / sizeof *times; i++)
+        if (json_object_get(call, times[i]) && !json_is_null(json_object_get(call, times[i]))) return false;
+    return true;
+}
+
+/* Whether the runtime finds the leader itself, when the directive fires. */
+static bool knows_roles(const struct field *f, const json_t *value) {
+    return (f->type == FIELD_NODE && f->low == FAULT_LEADER) || (f->type == FIELD_GROUPS && json_is_string(value)) ||
+           f->type == FIELD_CHOICE;
+}
+
+static bool names_nodes(const struct field *f) {
+    return f->type == FIELD_NODE || f->type == FIELD_NODES || f->type == FIELD_ID || f->type == FIELD_END ||
+           f->type == FIELD_LINK || f->type == FIELD_GROUPS;
+}
+
+/* Replaces each role in the value by the name of the node that has it now. */
+static qrt_status resolve_roles(struct cluster *c, json_t *value, struct error *e) {
+    char name[8];
+    uint16_t node;
+    for (size_t i = 0; i < json_array_size(value); i++)
+        if (resolve_roles(c, json_array_get(value, i), e)) return e->status;
+    if (!is_role(json_string_value(value))) return QRT_OK;
+    if (typed_node(c, json_string_value(value), &node, e)) return e->status;
+    text_format(name, sizeof name, "n%u", node);
+    json_string_set(value, name);
+    return QRT_OK;
+}
+
+/* ---- warnings ---- */
+
+static void warn_of_time(const char *name, const json_t *value) {
+    if (json_is_object(value)) value = json_object_iter_value(json_object_iter((json_t *)(uintptr_t)value));
+    if (json_is_array(value)) value = json_array_get(value, 0); /* of a distribution */
+    option_warn_of_seconds(name, json_number_value(value));
+}
+
+static void warn_of_no_leader(struct cluster *c, const struct verb *verb, const json_t *value) {
+    const char *word = json_string_value(value);
+    if (!word || strcmp(word, "leader") || cluster_leading(c)) return;
+    warning_set("'%s' does nothing, because there is no leader now: call wait_leader() first", verb->word);
+}
+
+/* A live node may not have received the previous fault yet, so only simulated nodes are judged. */
+static void warn_of_state(struct cluster *c, const struct verb *verb, const json_t *value) {
+    int64_t node = json_is_string(value) ? node_name_number(json_string_value(value)) : json_integer_value(value);
+    if (c->config.options.runtime == RUNTIME_LIVE || node < 1 || node > c->config.options.nodes) return;
+    struct node_view v = cluster_view(c, (uint16_t)node);
+    if (verb->code == FAULT_RESTART && v.up)
+        warning_set("'restart' does nothing, because n%d has not crashed: %s", (int)node,
+                    v.paused ? "resume ends its pause" : "crash it first");
+    if (verb->code == FAULT_RESUME && !v.up)
+        warning_set("'resume' does nothing, because n%d has crashed: restart brings it back", (int)node);
+}
+
+static void warn_of_one_group(struct cluster *c, const json_t *groups) {
+    size_t named = json_array_size(json_array_get(groups, 0));
+    if (json_array_size(groups) == 1 && named && (int64_t)named + 1 < c->config.options.nodes)
+        warning_set("the partition has one group, so each other node is alone: give the others as a second group");
+}
+
+/* c is NULL unless the fault begins now. */
+static qrt_status read_field(struct cluster *c, const struct verb *verb, const struct field *f, json_t *value,
+                             struct error *e) {
+    bool time = f->type == FIELD_DELAY || f->type == FIELD_SPREAD || f->type == FIELD_TIME || f->type == FIELD_SPAN;
+    if (time && !fault_strains(verb->code)) warn_of_time(f->name, value);
+    if (!c) return QRT_OK;
+    if (f->type == FIELD_NODE) warn_of_state(c, verb, value);
+    if (f->type == FIELD_GROUPS) warn_of_one_group(c, value);
+    if (!knows_roles(f, value)) return names_nodes(f) ? resolve_roles(c, value, e) : QRT_OK;
+    warn_of_no_leader(c, verb, value);
+    return QRT_OK;
+}
+
+static qrt_status read_call(struct cluster *c, json_t *call, struct error *e) {
+    const char *word = json_string_value(json_object_get(call, "do"));
+    const struct verb *verb = word ? verb_named(word) : NULL;
+    drop_underscore(call, "for_", "for");
+    drop_underscore(call, "from_", "from");
+    if (!verb || !verb->takes[0].field) return QRT_OK;
+    gather(call, verb->takes[0].field);
+    qrt_status status = check_second(call, verb, e);
+    for (size_t i = 0; !status && i < VERB_TAKES_MAX && verb->takes[i].field; i++) {
+        json_t *value = value_of(call, verb, i);
+        if (value) status = read_field(is_now(call) ? c : NULL, verb, verb->takes[i].field, value, e);
+    }
+    return status;
+}
+
+qrt_status typed_directive(struct cluster *c, struct bytes text, struct buffer *out, struct error *e) {
+    json_error_t error;
+    json_t *call = text_to_json(text.data, text.size, JSON_REJECT_DUPLICATES, &error);
+    if (!call) return error_set(e, QRT_EPARSE, "a call is JSON; column %d: %s", error.column, error.text);
+    qrt_status status = read_call(c, call, e);
+    char *directive = status ? NULL : text_of_json(call, JSON_COMPACT);
+    if (directive) buffer_append(out, directive, strlen(directive));
+    if (status) warning_take();
+    free(directive);
+    json_decref(call);
+    return status;
+}

@@ -1,0 +1,11 @@
+/* What a user types in a call: names of nodes, short forms of arguments, and what is valid but probably a mistake. */
+#pragma once
+
+#include "cluster/cluster.h"
+
+/* The number of the node "n3", or of the node that is the "leader" or the first "follower" now. Without a cluster (c is
+ * NULL) there are no roles. */
+qrt_status typed_node(struct cluster *c, const char *name, uint16_t *node, struct error *e);
+/* Appends the directive that the call of a verb means (qrt_call_directive), and may set a warning. c is NULL if the
+ * directive is for a plan. Other mistakes are left to the reader of directives. */
+qrt_status typed_directive(struct cluster *c, struct bytes call, struct buffer *out, struct error *e);

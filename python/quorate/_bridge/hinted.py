@@ -1,0 +1,23 @@
+"""Hints for unknown attributes."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, ClassVar
+
+from quorate._bridge.ffi import hint
+
+
+class Hinted:
+    """The base of classes that answer an unknown attribute with what was probably meant."""
+
+    __slots__ = ()
+    _owner: ClassVar[str] = ""  # what the core calls it, if it has examples of its calls
+
+    if not TYPE_CHECKING:  # a type checker must still report unknown names
+
+        def __getattr__(self, name: str) -> Any:
+            ending = "" if name[:1] == "_" else hint(name, (n for n in dir(self) if n[0] != "_"), self._owner)
+            what = f"a {self._owner}" if self._owner else f"'{type(self).__name__}' object"
+            raise AttributeError(
+                f"{what} has no {'' if self._owner else 'attribute '}{name!r}{ending}", name=name
+            )
