@@ -76,11 +76,11 @@ class SeedRun:
         self._end(handle, self._scripts)
 
     @classmethod
-    def ended(cls, handle: Handle, code: Scripts | Machines | None) -> SeedRun:
-        """Wraps a cluster whose run has ended. `code` holds your own nodes or state machines."""
+    def ended(cls, handle: Handle, scripts: Scripts | Machines | None) -> SeedRun:
+        """Wraps a cluster whose run has ended. `scripts` holds your own nodes or state machines."""
         run = cls.__new__(cls)
-        run._scripts = code if isinstance(code, Scripts) else None
-        run._end(handle, code)
+        run._scripts = scripts if isinstance(scripts, Scripts) else None
+        run._end(handle, scripts)
         run.seed = int(run.cluster.status().options["seed"])
         return run
 
