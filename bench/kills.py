@@ -98,6 +98,7 @@ def main(words: list[str]) -> None:
         with tempfile.TemporaryDirectory() as folder:
             protocol = protocols[turn % len(protocols)]
             total += kills(protocol, min(KILLS_A_FOLDER, count - done), Path(folder), seed + done)
+        print(f"{protocol}, seed {seed + done}: ok", flush=True)
     print(f"{total.pop('kills')} kills; all {total.pop('acknowledged keys')} acknowledged keys were read")
     for name, times in sorted(total.items()):
         print(f"{times} of them left {name} unfinished")

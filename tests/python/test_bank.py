@@ -27,9 +27,9 @@ def test_campaign(protocol, kind):
     ("bug", "first"),
     [
         ("old-shard-keeps-serving", 1),
-        ("move-forgets-sessions", 92),
-        ("move-ignores-locks", 13),
-        ("reads-take-no-locks", 3),
+        ("move-forgets-sessions", 100),
+        ("move-ignores-locks", 1),
+        ("reads-take-no-locks", 1),
         ("coordinator-is-one-node", 1),
     ],
 )

@@ -145,7 +145,9 @@ def test_a_slot_moves_on_when_its_first_shard_is_lost():
 
 
 @both
-@pytest.mark.parametrize(("keys", "size", "retry"), [(1, 250_000, 30), (1, 250_000, 0.1), (50, 10_000, 0.1)])
+@pytest.mark.parametrize(
+    ("keys", "size", "retry"), [(1, 250_000, "30s"), (1, 250_000, "100ms"), (50, 10_000, "100ms")]
+)
 def test_what_is_slow_is_sent_once(protocol, keys, size, retry):
     c, _ = cluster(protocol, keys, size, election_timeout="20s", client_retry=retry, timeout=60)
     c.run(10)
