@@ -4,6 +4,7 @@ stay.
 
 from __future__ import annotations
 
+import contextlib
 from collections.abc import Callable
 
 import pytest
@@ -59,9 +60,10 @@ def test_a_full_majority_acknowledges_nothing(options: dict[str, object]) -> Non
         c.fill_disk(first)
         c.fill_disk(second)
         until(c, lambda status: all(status.nodes[n - 1].disk["full"] for n in (first, second)))
-        c.run(0.5)  # the leader learns of it
         with pytest.raises(q.FullError, match=rf"the disks of n{first}, n{second} are full: make room there"):
-            c.propose("refused", timeout=2)
+            for _ in range(int(PATIENCE)):
+                with contextlib.suppress(q.UnknownOutcome):  # until the leader has learned of it
+                    pytest.fail(f"acknowledged: {c.propose('refused', timeout=1)}")
         assert client.get("k", timeout=PATIENCE) == "v"
         c.crash(first)
         c.restart(first)
