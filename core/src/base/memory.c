@@ -94,6 +94,7 @@ void *mem_reach_more(void *p, size_t *count, size_t *capacity, size_t need, size
 
 bool text_lists(const char *list, const char *word) {
     size_t length = strlen(word);
+    if (!length) return !*list;
     for (const char *at = list; (at = strstr(at, word)); at += length)
         if ((at == list || at[-1] == ' ') && (at[length] == 0 || at[length] == ' ')) return true;
     return false;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/csv.h"
 #include "base/hash.h"
 #include "base/pool.h"
 #include "base/real.h"
@@ -742,38 +743,31 @@ const char *sweep_report(struct sweep *s) {
                   (json_int_t)s->seeds, "first", (json_int_t)s->first, "rows", (json_int_t)s->rows, "done",
                   (json_int_t)done, "hash", hash_value(hash), "seconds", (double)(s->ended - s->started) / 1e9,
                   "unsaved", words_value(s->file.why), "points", points_value(s));
+    json_t *own = json_array();
+    for (size_t i = 0; i < s->columns; i++)
+        if (s->measures[i].measure == MEASURES) json_array_append_new(own, json_string(s->names[i]));
+    json_object_set_new(root, "own", own);
     add_build(root);
     return dump_value(root, &s->text, 17);
-}
-
-/* Quoted where it has to be (RFC 4180). */
-static void print_cell(struct buffer *out, const char *text) {
-    bool quoted = strpbrk(text, ",\"\r\n");
-    if (quoted) buffer_append(out, "\"", 1);
-    for (; *text; text++) {
-        if (*text == '"') buffer_append(out, "\"", 1);
-        buffer_append(out, text, 1);
-    }
-    if (quoted) buffer_append(out, "\"", 1);
 }
 
 const char *sweep_csv(struct sweep *s) {
     struct buffer *out = &s->text;
     buffer_clear(out);
     for (size_t i = 0; i < s->axis_count; i++) {
-        print_cell(out, s->axes[i].name);
+        csv_print_text(out, s->axes[i].name);
         buffer_append(out, ",", 1);
     }
     buffer_printf(out, "seed");
     for (size_t i = 0; i < s->columns; i++) {
         buffer_append(out, ",", 1);
-        print_cell(out, s->names[i]);
+        csv_print_text(out, s->names[i]);
     }
     for (uint64_t row = 0; row < s->rows; row++) {
         if (!s->hashes[row]) continue;
         buffer_append(out, "\n", 1);
         for (size_t i = 0; i < s->axis_count; i++) {
-            print_cell(out, axis_label(s, row / s->seeds, i));
+            csv_print_text(out, axis_label(s, row / s->seeds, i));
             buffer_append(out, ",", 1);
         }
         buffer_printf(out, "%" PRIu64, s->first + row % s->seeds);

@@ -4,19 +4,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/csv.h"
 #include "base/text.h"
 #include "history/events.h"
 #include "history/text.h"
 
-enum { COLUMNS = 32, HEADING_MAX = 4096, HEADING_LINES = 20 }; /* people put a title and empty rows above the heading */
+enum { COLUMNS = 32 };
 
 /* Columns whose cells are compared with each other. */
 enum group { GROUP_NONE, GROUP_KEYS, GROUP_VALUES, GROUPS };
 
 struct row {
-    const uint8_t *at, *end;
-    char part; /* the separator of cells */
-    struct buffer cells;
+    struct csv csv;
+    struct buffer heading;
     struct bytes names[COLUMNS]; /* of the heading; empty: the column is ignored */
     enum group groups[COLUMNS];
     bool result[COLUMNS]; /* where "ok" may say how an operation ended, beside numbers */
@@ -30,29 +30,6 @@ struct row {
     const uint8_t *origin;              /* and the cell that it was made from */
 };
 
-/* The next cell without its quotes and the blanks around it, in `cells`; false: the row has no more. */
-static bool cell_take(struct row *r, bool *more) {
-    bool quoted = false;
-    if (!*more) return false;
-    buffer_clear(&r->cells);
-    while (r->at < r->end && *r->at == ' ') r->at++;
-    for (; r->at < r->end; r->at++) {
-        uint8_t c = *r->at;
-        if (!quoted && (c == (uint8_t)r->part || c == '\n')) break;
-        if (c != '"') {
-            buffer_append(&r->cells, &c, 1);
-        } else if (quoted && r->at + 1 < r->end && r->at[1] == '"') {
-            buffer_append(&r->cells, r->at++, 1);
-        } else {
-            quoted = !quoted;
-        }
-    }
-    while (r->cells.size && strchr(" \r", r->cells.data[r->cells.size - 1])) r->cells.size--;
-    *more = r->at < r->end && *r->at == (uint8_t)r->part;
-    if (r->at < r->end) r->at++;
-    return true;
-}
-
 static enum group group_of(enum role role) {
     if (role == ROLE_KEY) return GROUP_KEYS;
     return role == ROLE_VALUE || role == ROLE_RESULT || role == ROLE_EXPECTED || role == ROLE_FOUND ? GROUP_VALUES
@@ -60,13 +37,15 @@ static enum group group_of(enum role role) {
 }
 
 /* A heading must name the function, and either the process and the type, or the start and the end. */
-static bool heading_take(struct row *r, struct buffer *names) {
+static bool heading_take(void *row, struct csv *csv) {
+    struct row *r = row;
+    struct buffer *names = &r->heading;
     size_t starts[COLUMNS];
-    bool more = true, has[ROLES + 1] = {false};
+    bool has[ROLES + 1] = {false};
     buffer_clear(names);
-    for (r->count = 0; cell_take(r, &more);) {
+    for (r->count = 0; csv_cell(csv);) {
         if (r->count == COLUMNS) return false;
-        struct bytes name = bytes_of(buffer_text(&r->cells), r->cells.size);
+        struct bytes name = bytes_of(csv->cell.data, csv->cell.size);
         enum role role = column_find(name).role;
         has[role] = true;
         starts[r->count] = names->size;
@@ -81,37 +60,24 @@ static bool heading_take(struct row *r, struct buffer *names) {
     return whole ? has[ROLE_FUNCTION] || has[ROLE_TYPE] : has[ROLE_FUNCTION] && has[ROLE_PROCESS] && has[ROLE_TYPE];
 }
 
-/* Finds the heading, and the separator of its cells. */
-static bool heading_find(struct row *r, struct bytes text, struct buffer *names) {
-    const uint8_t *line = text.data, *end = line + text.size;
-    for (int i = 0; i < HEADING_LINES && line < end; i++) {
-        size_t most = (size_t)(end - line) < HEADING_MAX ? (size_t)(end - line) : HEADING_MAX;
-        const uint8_t *next = memchr(line, '\n', most);
-        for (const char *part = ",;\t|"; next && *part; part++) {
-            *r = (struct row){.at = line, .end = next, .part = *part, .cells = r->cells};
-            if (!heading_take(r, names)) continue;
-            r->at = next + 1;
-            r->end = end;
-            return true;
-        }
-        if (!next) return false;
-        line = next + 1;
-    }
-    return false;
+static void row_free(struct row *r) {
+    csv_close(&r->csv);
+    buffer_free(&r->heading);
 }
 
-/* A number as JSON has it; one with a decimal comma gets a point. */
-static bool is_number(struct buffer *cell, char part) {
-    uint8_t *p = cell->data, *end = p + cell->size, *comma = NULL;
+/* A number as JSON has it; one with a decimal comma gets a point. Between commas, "1,2" is text. */
+static bool is_number(struct row *r, size_t column) {
+    struct buffer *cell = &r->csv.cell;
+    uint8_t *p = cell->data, *end = p + cell->size;
     if (p < end && (*p == '-' || *p == '+')) p++;
     if (p == end || *p < '0' || *p > '9') return false;
-    for (; p < end; p++) {
-        if (*p == ',' && part != ',' && !comma)
-            comma = p;
-        else if (!*p || !strchr("0123456789.eE+-", *p))
-            return false;
-    }
-    if (comma) *comma = '.';
+    for (; p < end; p++)
+        if (!*p || !strchr("0123456789.,eE+-", *p)) return false;
+    if (!memchr(cell->data, ',', cell->size)) return true;
+    bool compared = r->groups[column] != GROUP_NONE, grouped = memchr(cell->data, '.', cell->size);
+    if (csv_decimal_mark(bytes_of(cell->data, cell->size)) != ',' || (compared && grouped)) return false;
+    if (r->csv.separator == ',') return false;
+    csv_plain_number(cell, ',');
     return true;
 }
 
@@ -223,9 +189,9 @@ static void list_print(struct row *r, size_t column, struct bytes cell, struct b
 }
 
 static void cell_print(struct row *r, size_t column, struct buffer *out) {
-    struct buffer *cell = &r->cells;
+    struct buffer *cell = &r->csv.cell;
     uint8_t first = cell->data[0];
-    bool number = first < 'A' && is_number(cell, r->part), form = first == '[' || first == '(' || first == '{';
+    bool number = first < 'A' && is_number(r, column), form = first == '[' || first == '(' || first == '{';
     struct bytes text = bytes_of(cell->data, cell->size);
     if (r->groups[column] != GROUP_NONE && !form)
         value_print(r, column, text, false, true, out);
@@ -243,18 +209,18 @@ static void cell_print(struct row *r, size_t column, struct buffer *out) {
 
 /* Prints a row as one event on its line; prints nothing for an empty row. */
 static void row_print(struct row *r, struct buffer *out) {
-    bool more = true, any = false;
-    const uint8_t *cell = r->at;
-    for (size_t i = 0; cell_take(r, &more); i++, cell = r->at) {
-        if (i >= r->count && r->cells.size)
+    bool any = false;
+    const uint8_t *cell = r->csv.at;
+    for (size_t i = 0; csv_cell(&r->csv); i++, cell = r->csv.at) {
+        if (i >= r->count && r->csv.cell.size)
             r->refuse = "this row has more cells than the heading: quote a cell that has the separator in it";
-        bool empty = i >= r->count || !r->names[i].size || (!r->cells.size && !(any && r->moment[i]));
+        bool empty = i >= r->count || !r->names[i].size || (!r->csv.cell.size && !(any && r->moment[i]));
         if (empty) continue;
         if (out->size <= r->sought) r->origin = cell;
         buffer_append(out, any ? ", " : "{", any ? 2 : 1);
         unicode_quote(out, r->names[i]);
         buffer_append(out, ": ", 2);
-        if (r->cells.size)
+        if (r->csv.cell.size)
             cell_print(r, i, out);
         else
             buffer_append(out, "null", 4);
@@ -268,14 +234,6 @@ static void lines_print(const uint8_t *from, const uint8_t *to, struct buffer *o
         if (*from == '\n') buffer_append(out, "\n", 1);
 }
 
-/* Excel on a Mac ends lines with a carriage return alone, where it is asked to. */
-static struct bytes line_ends_fix(struct bytes text, struct buffer *fixed) {
-    if (!text.size || memchr(text.data, '\n', text.size) || !memchr(text.data, '\r', text.size)) return text;
-    buffer_append(fixed, text.data, text.size);
-    for (uint8_t *p = fixed->data; (p = memchr(p, '\r', (size_t)(fixed->data + fixed->size - p)));) *p = '\n';
-    return bytes_of(fixed->data, fixed->size);
-}
-
 /* What begins with a bracket is EDN or JSON, whatever its strings contain. */
 static bool is_bracketed(struct bytes text) {
     uint32_t i = 0;
@@ -286,18 +244,20 @@ static bool is_bracketed(struct bytes text) {
 }
 
 /* From the row after the heading on; starts again when it turns out late that a group is text. */
-static qrt_status rows_print(struct row *r, struct bytes lines, struct buffer *out, struct error *e) {
-    const uint8_t *first = r->at;
+static qrt_status rows_print(struct row *r, struct buffer *out, struct error *e) {
+    struct bytes lines = r->csv.text;
+    const uint8_t *first = r->csv.at;
     do {
         r->again = false;
-        r->at = first;
+        r->csv.at = first;
         buffer_clear(out);
         lines_print(lines.data, first, out);
-        while (r->at < r->end && !r->again) {
-            const uint8_t *line = r->at;
+        while (!r->again && csv_row(&r->csv)) {
+            const uint8_t *line = r->csv.at;
             row_print(r, out);
+            if (r->csv.unclosed) r->refuse = "a quotation mark opens a cell in this row, and is never closed";
             if (r->refuse && !r->again) return history_error(e, lines, line, "%s", r->refuse);
-            lines_print(line, r->at, out);
+            lines_print(line, r->csv.at, out);
         }
     } while (r->again);
     return QRT_OK;
@@ -307,13 +267,10 @@ qrt_status table_decode(struct bytes *text, struct buffer *room, bool *found, st
     *found = false;
     if (is_bracketed(*text)) return QRT_OK;
     struct row r = {0};
-    struct buffer names = {0}, out = {0}, fixed = {0};
-    struct bytes lines = line_ends_fix(*text, &fixed);
-    *found = heading_find(&r, lines, &names);
-    qrt_status status = *found ? rows_print(&r, lines, &out, e) : QRT_OK;
-    buffer_free(&names);
-    buffer_free(&fixed);
-    buffer_free(&r.cells);
+    struct buffer out = {0};
+    *found = csv_open(&r.csv, *text, heading_take, &r);
+    qrt_status status = *found ? rows_print(&r, &out, e) : QRT_OK;
+    row_free(&r);
     if (!*found || status != QRT_OK) {
         buffer_free(&out);
         return status;
@@ -331,15 +288,11 @@ void table_error_move(struct bytes table, struct bytes json, struct error *e) {
     if (sscanf(e->text, "line %zu, column %zu: %n", &line, &column, &words) != 2 || !words || column == 1) return;
     for (; line > 1 && offset < json.size; offset++) line -= json.data[offset] == '\n';
     struct row r = {0};
-    struct buffer names = {0}, out = {0}, fixed = {0};
-    struct bytes lines = line_ends_fix(table, &fixed);
+    struct buffer out = {0};
     struct error first = *e;
-    bool found = heading_find(&r, lines, &names);
     r.sought = offset + column - 1;
-    if (found && rows_print(&r, lines, &out, NULL) == QRT_OK && r.origin)
-        history_error(e, lines, r.origin, "%s", first.text + words);
-    buffer_free(&names);
+    if (csv_open(&r.csv, table, heading_take, &r) && rows_print(&r, &out, NULL) == QRT_OK && r.origin)
+        history_error(e, r.csv.text, r.origin, "%s", first.text + words);
     buffer_free(&out);
-    buffer_free(&fixed);
-    buffer_free(&r.cells);
+    row_free(&r);
 }

@@ -4,8 +4,7 @@
  *   process,type,f,value,time          {"process": 0, "type": "invoke", "f": "write", "value": 1, "time": 0.5}
  *   0,invoke,write,1,0.5
  *
- * Commas, semicolons, tabs or bars separate the columns, whichever the heading has. Unless the separator is a comma, a
- * number may have a decimal comma. Quotes are as in RFC 4180.
+ * base/csv.h reads the cells. Unless the separator is a comma, a number may have a decimal comma.
  *
  * A table does not say what is text. Keys are numbers where all of them are, as a program prints numbers: 1.10 and 007
  * are text, and then so is every other key. The same holds for what is written, expected and returned, together. */

@@ -1,79 +1,133 @@
-/* A sample of jitter from a column of a CSV file (RFC 4180). It is read once, so that runs, their files and workers
+/* A sample of jitter from a column of a CSV file (base/csv.h). It is read once, so that runs, their files and workers
  * on other machines have the values and need no file. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/csv.h"
 #include "base/file.h"
+#include "base/option.h"
 #include "base/text.h"
+#include "base/unicode.h"
 #include "runtime/network.h"
 
 #define CSV_BYTES_MAX (UINT64_C(256) << 20)
 
-/* Takes the next cell, without its quotes and the spaces around it; true: its line has more. */
-static bool take_cell(const char **at, struct buffer *cell) {
-    const char *c = *at + strspn(*at, " \t");
-    buffer_clear(cell);
-    for (bool quoted = false; *c && (quoted || (*c != ',' && *c != '\n')); c++) {
-        if (*c == '"' && !(quoted && c[1] == '"'))
-            quoted = !quoted;
-        else
-            buffer_append(cell, c += *c == '"', 1);
-    }
-    while (cell->size && strchr(" \t\r", cell->data[cell->size - 1])) cell->size--;
-    *at = *c ? c + 1 : c;
-    return *c == ',';
+struct column {
+    struct csv csv;
+    const char *path, *name;
+    size_t place, width;    /* of the column in the heading; the cells of the heading */
+    const uint8_t *row;     /* where the current row begins */
+    char mark;              /* the column's decimal mark; 0: no cell has shown it yet */
+    const uint8_t *unclear; /* the first row whose mark may also group thousands, */
+    char unclear_mark;      /* and that mark */
+};
+
+static bool is_name(const struct column *c) {
+    const char *cell = (const char *)c->csv.cell.data, *name = c->name;
+    for (; *name && text_lower(*cell) == text_lower(*name); name++) cell++;
+    return !*name && !*cell;
 }
 
-/* Takes the first line. */
-static bool find_column(const char **at, const char *name, struct buffer *cell, size_t *column) {
-    bool found = false, more = true;
-    for (size_t i = 0; more; i++) {
-        more = take_cell(at, cell);
-        if (found || strcmp(buffer_text(cell), name)) continue;
-        found = true;
-        *column = i;
+/* The name counts in any case of its letters, but a cell that has it exactly comes first. */
+static bool is_heading(void *column, struct csv *csv) {
+    struct column *c = column;
+    int best = 0;
+    for (c->width = 0; csv_cell(csv); c->width++) {
+        int fit = is_name(c) + !strcmp(buffer_text(&csv->cell), c->name);
+        if (fit <= best) continue;
+        best = fit;
+        c->place = c->width;
     }
-    return found;
+    return best;
 }
 
-/* Empty cells are left out: tools write them for lost probes. A number is in the network's unit; other text has its
- * own. */
-static qrt_status read_cells(const char *at, const char *path, size_t column, json_t *sample, struct error *e) {
-    struct buffer cell = {0};
-    qrt_status status = QRT_OK;
-    for (size_t line = 2, i = 0; *at && !status;) {
-        bool more = take_cell(&at, &cell);
-        if (i == column && cell.size) {
-            char *end;
-            double number = text_real(buffer_text(&cell), &end);
-            if (end == buffer_text(&cell) || !(number >= 0) ||
-                json_array_append_new(sample, *end ? json_string(buffer_text(&cell)) : json_real(number)))
-                status = error_set(e, QRT_EPARSE, "network: %.200s, line %zu: '%.40s' is not a time of 0 or more", path,
-                                   line, buffer_text(&cell));
+static qrt_status refuse_row(const struct column *c, const char *cell, const char *why, struct error *e) {
+    size_t line = 1;
+    for (const uint8_t *at = c->csv.text.data; at < c->row; at++) line += *at == '\n';
+    return error_set(e, QRT_EPARSE, "network: %.200s, line %zu: %s%.40s%s%s", c->path, line, *cell ? "'" : "", cell,
+                     *cell ? "' " : "", why);
+}
+
+/* Whether a number such as 1,250 may be a thousand and more. A program with decimal points quotes such a cell, or
+ * separates cells by commas; one with decimal commas writes 1.250 between semicolons. */
+static bool may_group(const struct csv *csv, char mark) {
+    const char *cell = (const char *)csv->cell.data;
+    size_t before = strspn(cell, "0123456789");
+    if (before < 1 || before > 3 || *cell == '0' || cell[before] != mark) return false;
+    return strspn(cell + before + 1, "0123456789") == 3 && (mark == '.' || (csv->quoted && csv->separator != ';'));
+}
+
+/* A point is a decimal point unless the column has decimal commas, and then the file is refused. */
+static qrt_status take_mark(struct column *c, struct error *e) {
+    char mark = csv_decimal_mark(bytes_of(c->csv.cell.data, c->csv.cell.size));
+    if (!mark) return QRT_OK;
+    if ((c->mark && mark != c->mark) || (c->unclear && mark != c->unclear_mark))
+        return refuse_row(c, buffer_text(&c->csv.cell),
+                          "does not fit the rows above it: the column has both points and commas; save it without "
+                          "separators of thousands",
+                          e);
+    if (!may_group(&c->csv, mark)) {
+        c->mark = mark;
+    } else if (!c->unclear) {
+        c->unclear = c->row;
+        c->unclear_mark = mark;
+    }
+    csv_plain_number(&c->csv.cell, mark);
+    return QRT_OK;
+}
+
+/* A number is in the network's unit; other text has its own. */
+static qrt_status take_time(struct column *c, json_t *sample, struct error *e) {
+    char *end;
+    int64_t ns;
+    if (take_mark(c, e)) return e->status;
+    const char *cell = buffer_text(&c->csv.cell);
+    double number = text_real(cell, &end);
+    bool time = end != cell && number >= 0 && (!*end || !option_parse_duration(cell, &ns, &(struct error){0}));
+    if (time && !json_array_append_new(sample, *end ? json_string(cell) : json_real(number))) return QRT_OK;
+    return refuse_row(c, cell, "is not a time of 0 or more", e);
+}
+
+/* Empty cells are left out: tools write them for lost probes. So is a heading that comes again. */
+static qrt_status read_cells(struct column *c, json_t *sample, struct error *e) {
+    while (csv_row(&c->csv)) {
+        c->row = c->csv.at;
+        for (size_t i = 0; csv_cell(&c->csv); i++) {
+            if (c->csv.unclosed) return refuse_row(c, "", "a quotation mark opens a cell, and is never closed", e);
+            if (!c->csv.cell.size) continue;
+            if (i >= c->width)
+                return refuse_row(c, "",
+                                  "this row has more cells than the heading: quote a cell that has the separator in "
+                                  "it, such as a number with a decimal comma",
+                                  e);
+            if (i == c->place && !is_name(c) && take_time(c, sample, e)) return e->status;
         }
-        i = more ? i + 1 : 0;
-        line += !more;
     }
-    buffer_free(&cell);
-    return status;
+    if (c->mark || c->unclear_mark != ',') return QRT_OK;
+    c->row = c->unclear;
+    return refuse_row(
+        c, "", "the comma may be a decimal comma, or separate thousands: save the column with decimal points", e);
 }
 
 static qrt_status read_column(json_t *jitter, json_t *sample, struct error *e) {
-    const char *path, *name;
-    struct buffer text = {0}, cell = {0};
-    size_t column = 0;
-    if (json_unpack(jitter, "{s:s, s:s !}", "csv", &path, "column", &name))
+    struct column c = {0};
+    struct buffer file = {0}, room = {0};
+    struct bytes text;
+    if (json_unpack(jitter, "{s:s, s:s !}", "csv", &c.path, "column", &c.name))
         return error_set(e, QRT_ETYPE, "network: 'jitter' from a file is {\"csv\": its path, \"column\": a name}");
-    qrt_status status = file_read(path, CSV_BYTES_MAX, &text, e);
-    const char *first = buffer_text(&text), *at = strncmp(first, "\xef\xbb\xbf", 3) ? first : first + 3;
-    int heading = (int)strcspn(first, "\r\n");
-    if (!status && !find_column(&at, name, &cell, &column))
-        status = error_set(e, QRT_ENOTFOUND, "network: %.200s has no column '%.60s'; its first line is: %.*s", path,
-                           name, heading < 120 ? heading : 120, first);
-    if (!status) status = read_cells(at, path, column, sample, e);
-    buffer_free(&text);
-    buffer_free(&cell);
+    qrt_status status = file_read(c.path, CSV_BYTES_MAX, &file, e);
+    if (!status) status = unicode_decode(bytes_of(buffer_text(&file), file.size), &room, &text, e);
+    if (!status && csv_open(&c.csv, text, is_heading, &c)) {
+        status = read_cells(&c, sample, e);
+    } else if (!status) {
+        int heading = (int)strcspn((const char *)text.data, "\r\n");
+        status = error_set(e, QRT_ENOTFOUND, "network: %.200s has no column '%.60s'; its first line is: %.*s", c.path,
+                           c.name, heading < 120 ? heading : 120, (const char *)text.data);
+    }
+    csv_close(&c.csv);
+    buffer_free(&file);
+    buffer_free(&room);
     return status;
 }
 

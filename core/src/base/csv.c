@@ -1,0 +1,160 @@
+/* See csv.h. */
+#include "base/csv.h"
+
+#include "base/text.h"
+#include "base/unicode.h"
+
+enum { HEADING_MAX = 4096, HEADING_LINES = 20 };
+
+/* ---- cells ---- */
+
+static bool is_blank(const struct csv *c, uint8_t byte) {
+    return byte == ' ' || byte == '\r' || (byte == '\t' && c->separator != '\t');
+}
+
+bool csv_row(struct csv *c) {
+    return c->more = c->at < c->text.data + c->text.size;
+}
+
+/* Only a cell that begins with a quotation mark can span lines, so a stray mark does not hide the rows after it. */
+bool csv_cell(struct csv *c) {
+    const uint8_t *end = c->text.data + c->text.size;
+    bool inside = false;
+    if (!c->more) return false;
+    buffer_clear(&c->cell);
+    while (c->at < end && is_blank(c, *c->at)) c->at++;
+    c->quoted = c->at < end && *c->at == '"';
+    for (; c->at < end; c->at++) {
+        uint8_t byte = *c->at;
+        if (byte == '\n' ? !inside || !c->quoted : !inside && byte && byte == (uint8_t)c->separator) break;
+        if (byte != '"')
+            *buffer_extend(&c->cell, 1) = byte;
+        else if (inside && c->at + 1 < end && c->at[1] == '"')
+            *buffer_extend(&c->cell, 1) = *c->at++;
+        else
+            inside = !inside;
+    }
+    while (c->cell.size && is_blank(c, c->cell.data[c->cell.size - 1])) c->cell.size--;
+    c->unclosed |= inside && c->quoted;
+    c->more = c->at < end && *c->at != '\n';
+    if (c->at < end) c->at++;
+    buffer_text(&c->cell);
+    return true;
+}
+
+/* ---- the heading ---- */
+
+/* Excel on a Mac ends lines with a carriage return alone, where it is asked to. */
+static bool has_returns_only(struct bytes text) {
+    return text.size && !memchr(text.data, '\n', text.size) && memchr(text.data, '\r', text.size);
+}
+
+/* Windows-1252 is Latin-1, except for the characters from 0x80 to 0x9f. */
+static struct bytes normalised(struct bytes text, bool returns, struct buffer *room) {
+    static const uint16_t windows[32] = {0x20ac, 0x81,   0x201a, 0x192,  0x201e, 0x2026, 0x2020, 0x2021,
+                                         0x2c6,  0x2030, 0x160,  0x2039, 0x152,  0x8d,   0x17d,  0x8f,
+                                         0x90,   0x2018, 0x2019, 0x201c, 0x201d, 0x2022, 0x2013, 0x2014,
+                                         0x2dc,  0x2122, 0x161,  0x203a, 0x153,  0x9d,   0x17e,  0x178};
+    bool utf8 = unicode_is_utf8(text);
+    if (utf8 && !returns) return text;
+    buffer_clear(room);
+    for (uint32_t i = 0; i < text.size; i++) {
+        uint8_t byte = text.data[i];
+        if (utf8 || byte < 0x80)
+            *buffer_extend(room, 1) = returns && byte == '\r' ? '\n' : byte;
+        else
+            unicode_append(room, byte < 0xa0 ? windows[byte - 0x80] : byte);
+    }
+    return bytes_of(room->data, room->size);
+}
+
+static bool line_is_heading(struct csv *c, struct bytes line, csv_heading_fn *is_heading, void *context) {
+    static const char separators[] = ",;\t|"; /* its final zero stands for a heading of one cell */
+    for (size_t i = 0; i < sizeof separators; i++) {
+        if (separators[i] && !memchr(line.data, separators[i], line.size)) continue;
+        c->text = line;
+        c->at = line.data;
+        c->separator = separators[i];
+        if (csv_row(c) && is_heading(context, c)) return true;
+    }
+    return false;
+}
+
+/* Only the beginning of the text is converted until it has a heading, because most histories are no tables. */
+bool csv_open(struct csv *c, struct bytes text, csv_heading_fn *is_heading, void *context) {
+    *c = (struct csv){0};
+    bool returns = has_returns_only(text), found = false;
+    uint32_t lines = 0;
+    for (uint32_t at = 0; !found && lines < HEADING_LINES && at < text.size; lines++) {
+        size_t most = text.size - at < HEADING_MAX ? text.size - at : HEADING_MAX;
+        const uint8_t *line = text.data + at, *next = memchr(line, returns ? '\r' : '\n', most);
+        if (!next && most == HEADING_MAX) return false;
+        if (!next) next = line + most;
+        found =
+            line_is_heading(c, normalised(bytes_of(line, (size_t)(next - line)), false, &c->room), is_heading, context);
+        at = (uint32_t)(next + 1 - text.data);
+    }
+    if (!found) return false;
+    c->text = normalised(text, returns, &c->room);
+    c->unclosed = false;
+    for (c->at = c->text.data; lines && c->at < c->text.data + c->text.size; c->at++) lines -= *c->at == '\n';
+    return true;
+}
+
+void csv_close(struct csv *c) {
+    buffer_free(&c->cell);
+    buffer_free(&c->room);
+}
+
+/* ---- numbers ---- */
+
+/* The length of the sign, digits, points and commas with which a cell begins. */
+static uint32_t number_length(struct bytes cell) {
+    uint32_t i = cell.size && (cell.data[0] == '-' || cell.data[0] == '+');
+    while (i < cell.size && (text_is_digit((char)cell.data[i]) || cell.data[i] == '.' || cell.data[i] == ',')) i++;
+    return i;
+}
+
+/* The last mark is the decimal one. Any before it must be of the other kind, and group three digits. */
+char csv_decimal_mark(struct bytes cell) {
+    uint32_t last = number_length(cell);
+    while (last && text_is_digit((char)cell.data[last - 1])) last--;
+    if (!last || (cell.data[last - 1] != '.' && cell.data[last - 1] != ',')) return 0;
+    uint8_t mark = cell.data[--last];
+    for (uint32_t i = 0; i < last; i++)
+        if (cell.data[i] == mark || (cell.data[i] == (mark == '.' ? ',' : '.') && (last - i) % 4)) return 0;
+    return (char)mark;
+}
+
+void csv_plain_number(struct buffer *cell, char mark) {
+    size_t length = number_length(bytes_of(cell->data, cell->size)), kept = 0;
+    for (size_t i = 0; i < cell->size; i++) {
+        uint8_t byte = cell->data[i];
+        if (i >= length || (byte != '.' && byte != ','))
+            cell->data[kept++] = byte;
+        else if (byte == (uint8_t)mark)
+            cell->data[kept++] = '.';
+    }
+    cell->size = kept;
+}
+
+/* ---- writing ---- */
+
+static bool is_formula(const char *text) {
+    char *end;
+    const char *first = text + strspn(text, " ");
+    if (!*first || !strchr("=+-@\t\r", *first)) return false;
+    text_real(first, &end);
+    return *end || !(text_is_digit(first[1]) || first[1] == '.'); /* a number with a sign stays a number */
+}
+
+void csv_print_text(struct buffer *out, const char *text) {
+    bool quoted = strpbrk(text, ",;\t\"\r\n"); /* some spreadsheets split at semicolons and tabs too */
+    if (quoted) buffer_append(out, "\"", 1);
+    if (is_formula(text)) buffer_append(out, "'", 1);
+    for (; *text; text++) {
+        if (*text == '"') buffer_append(out, "\"", 1);
+        buffer_append(out, text, 1);
+    }
+    if (quoted) buffer_append(out, "\"", 1);
+}
