@@ -107,6 +107,14 @@ def detector() -> str:
         return _drawn(c, lambda: (c.crash(leader), c.wait_leader(other_than=leader)), 0.001)
 
 
+def plot() -> str:
+    with q.Cluster("raft", nodes=5, seed=7) as c:
+        c.apply(q.Plan().during(1, 2, "crash", node="leader").during(3, 4, "partition", shape="leader"))
+        c.load(clients=8, operations=0, think="5ms", timeout="100ms", wait=False)
+        c.run(5)
+        return c.plot_svg()
+
+
 DIAGRAMS = {
     "raft": raft,
     "raft-election": raft_election,
@@ -120,6 +128,7 @@ DIAGRAMS = {
     "two-phase-commit-blocked": blocked,
     "three-phase-commit": three_phase_commit,
     "detector": detector,
+    "plot": plot,
 }
 
 

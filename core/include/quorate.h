@@ -9,7 +9,7 @@
  *                     Transactions; Faults; Verdicts; The trace
  *   More of clusters  Looking into nodes; Leaders, members, snapshots; Nodes started by hand
  *   Your own code     State machines of your own; Protocols of your own
- *   Many runs         Histories; Campaigns; Failing runs; Sweeps; Captures; Comparisons and benchmarks
+ *   Many runs         Histories; Plots; Campaigns; Failing runs; Sweeps; Captures; Comparisons and benchmarks
  *   No cluster        Placement; Quorum rules; Failure detectors
  *   Other languages   For bindings
  *
@@ -551,6 +551,9 @@ QRT_API void qrt_trace_free(qrt_trace **t);
 QRT_API const qrt_columns *qrt_trace_columns(const qrt_trace *t);                    /* lives as long as t */
 QRT_API size_t qrt_trace_line(const qrt_trace *t, size_t i, char *out, size_t size); /* event i as a line of text */
 
+/* The same line of any event, without its trace. */
+QRT_API size_t qrt_event_line(const qrt_event *event, char *out, size_t size);
+
 /* The texts and pictures below belong to t, and live until the next such call.
  *
  * A space-time diagram (SVG) of at most 300 events around the event of that number. UINT64_MAX: around the first
@@ -870,6 +873,28 @@ QRT_API qrt_status qrt_history_verdict(qrt_history *h, qrt_verdict *verdict);
  *   reasons. picture: the worst anomaly as SVG. exact: false if "ok" rests on cycles alone, and may be wrong. */
 QRT_API const char *qrt_history_report(qrt_history *h);
 
+/* What the history holds, for the report "operations": {"operations","clients","seconds" (null: it has no times),
+ * "faults","functions": [{"f","ok","failed","unknown","pending","p50","p99","max"}]} */
+QRT_API const char *qrt_history_summary(qrt_history *h);
+
+/* --- Plots ------------------------------------------------------------------------------------ */
+
+/* Throughput and latency over time, with faults and leaders (docs/guides/plots.md): of the whole run if both times are
+ * 0, else between them. QRT_ERANGE: they are no part of the run. It does not depend on the option `record`.
+ *   {"title","from","to","missing" (what is not known of this run, and why; ""),
+ *    "faults": [{"fault" ("crash"),"says" ("crash n3"),"nodes","start","end","duration","ongoing"}],
+ *    "leaders": [{"node","term","shard" (only with shards),"start","end","duration","ongoing"}],
+ *    "times": the middles of equal steps; "throughput": {outcome: [operations a second that ended in each step]};
+ *    null: none, also in the steps beside it, and the outcome is not "ok",
+ *    "percentiles": {"p50","p99"}: of the successes that began in each step; null for fewer than five,
+ *    "latency": {outcome: {"time","latency"}}: single operations, without those that others would cover}
+ *   The outcomes are "ok", "failed" and "unknown". What is ongoing has the end of the run as its "end". The fields
+ *   "labels", "colours", "scale" and "strips" are the layout. The lists of faults and leaders are reports of these kinds.
+ * The faults of a history are the entries of its nemesis. If it has no times, an event counts as a second. */
+QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to_ns);
+QRT_API const char *qrt_history_plot(qrt_history *h, int64_t from_ns, int64_t to_ns);
+QRT_API const char *qrt_plot_svg(const char *plot_json); /* draws such a plot; thread-local */
+
 /* --- Campaigns -------------------------------------------------------------------------------- */
 
 typedef struct qrt_campaign qrt_campaign; /* many seeds; each runs a cluster under its own faults and is checked */
@@ -1001,7 +1026,7 @@ QRT_API qrt_status qrt_sweep_enter(qrt_sweep *s, qrt_cluster *run, const double 
  * the next two return NULL while the sweep runs. */
 QRT_API const double *qrt_sweep_values(qrt_sweep *s, size_t *rows, size_t *columns, const uint64_t **hashes);
 /* {"protocol","over":[{"name","values"}],"columns":[..],"seeds","first","rows","done","hash","version","commit",
- *  "seconds","unsaved","points":[{"options":{..},"medians":{column:[median, low, high]}}]}
+ *  "seconds","unsaved","own" (the caller's columns),"points":[{"options":{..},"medians":{column:[median, low, high]}}]}
  *   low, high: the 95 % confidence interval of the median; null for fewer than 6 seeds. A measure that a run lacks, for
  *   example because it never had a leader, counts as larger than all others. */
 QRT_API const char *qrt_sweep_report(qrt_sweep *s);
@@ -1038,6 +1063,7 @@ QRT_API qrt_status qrt_replay_trace(qrt_replay *r, qrt_trace **out);
  *     "clients"|"nodes", "operations", "ok", "failed", "unknown", "pending", "whole"}, or null
  *   text: the whole report in words */
 QRT_API const char *qrt_replay_report(qrt_replay *r);
+QRT_API const char *qrt_replay_plot(qrt_replay *r); /* of a finished replay, as qrt_cluster_plot */
 
 /* --- Comparisons and benchmarks --------------------------------------------------------------- */
 

@@ -6,6 +6,7 @@ local livenode = require "quorate.livenode"
 local machine = require "quorate.machine"
 local pending = require "quorate.pending"
 local plan = require "quorate.plan"
+local plot = require "quorate.plot"
 local results = require "quorate.results"
 local scripts = require "quorate.node"
 local versioned = require "quorate.versioned"
@@ -23,6 +24,7 @@ local step = primitives._step
 local Cluster = {
    rollback = primitives._rollback, history = primitives._history, measures = primitives._measures,
    inspect = primitives._inspect, under_way = primitives._under_way,
+   plot = plot.plot, faults = plot.faults, leaders = plot.leaders,
    apply = function(self, given) return self:_plan(plan.text(given)) end,
    elect_later = function(self, at) return pending.new(self, results.elected, self:_elect(at)) end,
    load_report = function(self) return results.as("load", self:_load_report()) end,

@@ -1,9 +1,11 @@
 --- Histories: the requests and answers of clients, and whether they are linearizable, or isolated.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local plot = require "quorate.plot"
 local results = require "quorate.results"
 
 results.kind "history".__index = arguments.guard {
+   to_json = results.to_json,
    --- The operation that fits no order, and the one that it contradicts. nil: no violation.
    explain = function(v) return results.explanation(v.isolation or "linearizability", v.explained) end,
 }
@@ -11,6 +13,8 @@ results.kind "history".__index = arguments.guard {
 local History = {
    edn = function(history) return history:_print "edn" end,
    json = function(history) return history:_print "json" end,
+   to_json = function(history) return history:_print "json" end,
+   plot = plot.plot, faults = plot.faults,
 }
 
 function History:save(path)
@@ -42,7 +46,7 @@ end
 metatable.__len = primitives._count
 
 function metatable.__tostring(history)
-   return string.format("<History of %d operations>", #history)
+   return core.report_text("operations", history:_summary())
 end
 
 local history = { parse = core.history_parse }

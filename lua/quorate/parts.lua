@@ -146,6 +146,7 @@ end
 
 local Quorum = {}
 Quorum.__index = Quorum
+Quorum.to_json = require "quorate.results".to_json
 
 function Quorum:met(ids, phase)
    need(phase == nil or phase == "read" or phase == "write", "a phase is \"read\" or \"write\", not %s", phase)

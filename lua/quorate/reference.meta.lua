@@ -102,6 +102,9 @@
 ---@field check fun(self, named: { seconds: number?, memory: integer? }?): quorate.CheckResult?, string?, string? beyond these limits (60 s, 256 MiB) a property is "unknown"
 ---@field history fun(self): quorate.History of all clients
 ---@field status fun(self): quorate.Status
+---@field plot fun(self, path: string?, named: { between: quorate.Seconds[]? }?): true|string?, string?, string? saves the plot as SVG; without a path, returns its text
+---@field faults fun(self): table[] fault, says, nodes, start, end, duration, ongoing
+---@field leaders fun(self): table[] node, term, shard, start, end, duration, ongoing
 ---@field measures fun(self): table<string, number> the measurements of sweeps
 ---@field balance fun(self, by: string?): quorate.ShardBalance?, string?, string? load, keys and bytes of shards and nodes, and the moves that would even out `by`
 ---@field diagnose fun(self): quorate.Diagnosis?, string?, string? faults that the nodes observe
@@ -178,6 +181,9 @@
 ---@field check fun(self, model: string?, named: { initial: string?, isolation: string?, seconds: number?, memory: integer? }?): quorate.HistoryVerdict?, string?, string? whether it is linearizable, or isolated; default: "kv"
 ---@field edn fun(self): string for Jepsen's tools
 ---@field json fun(self): string
+---@field to_json fun(self): string the same
+---@field plot fun(self, path: string?, named: { between: quorate.Seconds[]? }?): true|string?, string?, string? saves the plot as SVG; without a path, returns its text
+---@field faults fun(self): table[] those of its nemesis
 ---@field save fun(self, path: string): true?, string?, string? EDN if the name ends in .edn, otherwise JSON
 
 ---@class quorate.Ring

@@ -3,9 +3,18 @@ local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
+local plot = require "quorate.plot"
+local results = require "quorate.results"
 
 local captured = { -- the metatable of a replay of a capture
    __tostring = function(replay) return replay.text end,
+   __index = {
+      plot = plot.plot, faults = plot.faults, leaders = plot.leaders, to_json = results.to_json,
+      _plot = function(replay, from, to)
+         arguments.need(from == 0 and to == 0, "a capture is plotted whole: leave out `between`")
+         return replay._plotted
+      end,
+   },
 }
 
 local function is_capture(given)
@@ -26,6 +35,7 @@ local function replay_capture(folder, bug, record)
    end
    local report = made:_report()
    report.ok, report.trace = report.verdict == "ok", made:_trace()
+   report._plotted = made:_plot()
    return setmetatable(report, captured)
 end
 

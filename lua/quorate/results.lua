@@ -6,10 +6,45 @@ local results = {}
 
 local kinds = {}
 
+--- A result's data: without private fields and handles, and with a null for each number that is not finite.
+local function json_of(value)
+   if type(value) == "string" then
+      return core.json_encode(utf8.len(value) and value or core.shown(value), true)
+   elseif type(value) == "boolean" or type(value) == "number" and math.abs(value + 0.0) < math.huge then
+      return core.json_encode(value, true)
+   elseif type(value) ~= "table" then
+      return "null"
+   end
+   local parts, names, last = {}, {}, 0
+   for name, one in next, value do
+      local kept = type(one) ~= "function" and type(one) ~= "userdata" and not tostring(name):find "^_"
+      names[#names + 1] = kept and name or nil
+      last = math.max(last, math.type(name) == "integer" and name > 0 and name or math.huge)
+   end
+   if last <= #names + 2 then -- a list; the ends of an interval may be nil
+      for i = 1, last do
+         parts[i] = json_of(value[i])
+      end
+      return "[" .. table.concat(parts, ",") .. "]"
+   end
+   table.sort(names, function(a, b) return tostring(a) < tostring(b) end)
+   for i, name in ipairs(names) do
+      parts[i] = json_of(tostring(name)) .. ":" .. json_of(value[name])
+   end
+   return "{" .. table.concat(parts, ",") .. "}"
+end
+
+--- The method `to_json` of every result.
+function results.to_json(result)
+   arguments.is(result, "table", "to_json is called with a colon, as result:to_json(); it got a")
+   return json_of(result)
+end
+
 --- The metatable of all reports of a kind.
 function results.kind(kind)
    kinds[kind] = kinds[kind] or {
       __tostring = function(report) return core.report_text(kind, report) end,
+      __index = { to_json = results.to_json },
    }
    return kinds[kind]
 end
@@ -97,10 +132,10 @@ results.kind "transaction".__index = function(transaction, key)
    for _, p in ipairs(field and transaction.participants or {}) do
       found[p.node] = p[field] ~= 0 and p[field] or nil
    end
-   return field and found
+   return field and found or key == "to_json" and results.to_json or nil
 end
 
-local Check = {}
+local Check = { to_json = results.to_json }
 
 --- Default: the property that a replay's bug is known for, otherwise the first violated one.
 function Check:explain(name)

@@ -25,6 +25,16 @@ function Result:csv()
    return self._sweep:_csv()
 end
 
+--- The result, and under `runs` each column.
+function Result:to_json()
+   local data = arguments.copy(self)
+   data.runs = {}
+   for _, name in ipairs(self.columns) do
+      data.runs[name] = self:column(name)
+   end
+   return results.to_json(data)
+end
+
 local metatable = results.kind "sweep"
 metatable.__index = arguments.guard(Result)
 

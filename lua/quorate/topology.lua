@@ -1,9 +1,10 @@
 --- A simulated network for the option `network`: a table of its fields, checked, with the values of a CSV file.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local results = require "quorate.results"
 
-local Topology = {}
-local metatable = { __index = Topology, __name = "quorate.Topology" }
+local Topology = { to_json = results.to_json }
+local metatable = { __index = Topology, __name = "quorate.Topology", __tostring = results.kind "network".__tostring }
 
 --- The nodes of these regions and all others, as the groups of a partition.
 function Topology:apart(...)

@@ -20,13 +20,13 @@ def test_progress_is_one_quiet_line():
 
 
 def test_first_hour():
-    """No cell fails; tables, diagrams and the plot are there."""
+    """No cell fails; tables, diagrams and the plots are there."""
     notebook = nbformat.read(NOTEBOOK, as_version=4)
     nbclient.NotebookClient(notebook, timeout=120, kernel_name="python3").execute()
     shown = [o["data"] for c in notebook.cells for o in c.get("outputs", []) if "data" in o]
     assert sum("<table" in d.get("text/html", "") for d in shown) >= 5
     assert sum("image/svg+xml" in d for d in shown) >= 2
-    assert sum("image/png" in d for d in shown) == 1
+    assert sum("image/png" in d for d in shown) == 3
     printed = "".join(
         o["text"] for c in notebook.cells for o in c.get("outputs", []) if o["output_type"] == "stream"
     )

@@ -28,6 +28,7 @@ TABLE: dict[str, str] = {
     "protocol/versions": "base protocol protocol/shared machine placement",
     "shard": "base protocol machine history placement",
     "report": "base trace check",
+    "plot": "base trace history fault report",
     "client": "base protocol history machine shard",
     "check": "base trace",
     "check/linear": "base history check",

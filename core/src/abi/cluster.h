@@ -6,6 +6,7 @@
 #include "campaign/sweep.h"
 #include "cluster/cluster.h"
 
+struct plot_source;
 struct view_run;
 struct own_machine; /* a user's state machine: machine.c */
 struct own_script;  /* a user's protocol: script.c */
@@ -75,3 +76,6 @@ qrt_status play_page(uint16_t nodes, struct bytes *page, struct error *e);
 qrt_trace *trace_snapshot(const struct trace *from, const struct cluster *c, uint64_t bad);
 /* Sets the capture from which the run can be replayed, for details that events do not hold. */
 void trace_of_capture(qrt_trace *t, const char *folder, const char *bug);
+/* plot.c: the JSON of a plot, in `out`; NULL on error. */
+const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to, struct buffer *out, struct error *e);
+void abi_title(const struct cluster *c, char *out, size_t size); /* its protocol, size and seed */

@@ -8,6 +8,7 @@
 #include "check/transactions/store.h"
 #include "cluster/json/values.h"
 #include "cluster/versioned.h"
+#include "plot/plot.h"
 #include "view/anomaly.h"
 
 struct qrt_history {
@@ -75,6 +76,17 @@ QRT_API const char *qrt_history_print(qrt_history *h, const char *format) {
         error_set(&h->handle.error, QRT_EINVAL, "histories are printed as 'edn' or 'json', not '%s'",
                   format ? format : "");
     return handle_text(&h->handle, text);
+}
+
+QRT_API const char *qrt_history_summary(qrt_history *h) {
+    ENTER_OR_NULL(h);
+    return handle_text(&h->handle, dump_value(plot_summary(&h->history), &h->text, 15));
+}
+
+QRT_API const char *qrt_history_plot(qrt_history *h, int64_t from_ns, int64_t to_ns) {
+    ENTER_OR_NULL(h);
+    struct plot_source source = {.title = "", .history = &h->history};
+    return handle_text(&h->handle, abi_plot(&source, from_ns, to_ns, &h->text, &h->handle.error));
 }
 
 static json_t *number_value(bool there, uint64_t number) {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "abi/cluster.h"
+#include "plot/plot.h"
 #include "replay/replay.h"
 
 struct qrt_replay {
@@ -9,6 +10,7 @@ struct qrt_replay {
     struct capture_replay *replay;
     char *folder, *bug; /* bug NULL: as it was captured */
     bool begun;
+    struct buffer plot;
 };
 
 static void replay_end(struct handle *h) {
@@ -16,6 +18,7 @@ static void replay_end(struct handle *h) {
     capture_replay_free(r->replay);
     free(r->folder);
     free(r->bug);
+    buffer_free(&r->plot);
 }
 
 QRT_API qrt_status qrt_replay_new(qrt_replay **out, const char *folder, const char *bug) {
@@ -71,9 +74,24 @@ QRT_API qrt_status qrt_replay_verdict(qrt_replay *r, qrt_verdict *verdict) {
     return handle_leave(&r->handle, QRT_OK);
 }
 
+static bool is_done(qrt_replay *r) {
+    if (!r->replay->done)
+        error_set(&r->handle.error, QRT_EINVAL, "the replay is still running; call qrt_replay_run until it is done");
+    return r->replay->done;
+}
+
 QRT_API const char *qrt_replay_report(qrt_replay *r) {
     ENTER_OR_NULL(r);
-    if (r->replay->done) return handle_text(&r->handle, capture_replay_report(r->replay));
-    error_set(&r->handle.error, QRT_EINVAL, "the replay is still running; call qrt_replay_run until it is done");
-    return handle_text(&r->handle, NULL);
+    return handle_text(&r->handle, is_done(r) ? capture_replay_report(r->replay) : NULL);
+}
+
+QRT_API const char *qrt_replay_plot(qrt_replay *r) {
+    ENTER_OR_NULL(r);
+    char title[128];
+    if (!is_done(r)) return handle_text(&r->handle, NULL);
+    abi_title(r->replay->cluster, title, sizeof title);
+    struct plot_source source = {title, capture_replay_history(r->replay), &r->replay->replay->kept,
+                                 .missing =
+                                     "of the faults, only crashes are shown: a capture has no record of the others"};
+    return handle_text(&r->handle, abi_plot(&source, 0, 0, &r->plot, &r->handle.error));
 }

@@ -193,6 +193,10 @@ QRT_API size_t qrt_trace_line(const qrt_trace *t, size_t i, char *out, size_t si
     return trace_print(trace_at(&t->trace, t->columns.first + i), out, size);
 }
 
+QRT_API size_t qrt_event_line(const qrt_event *event, char *out, size_t size) {
+    return event && out && size ? trace_print(event, out, size) : 0;
+}
+
 /* The event in focus. By default: the first violation, else the last election of a leader, else the last event. */
 static uint64_t focus_of(const qrt_trace *t, uint64_t around) {
     if (around != UINT64_MAX) return around;

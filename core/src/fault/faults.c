@@ -55,6 +55,7 @@ struct condition { /* an active condition */
     uint16_t leader; /* FAULT_SOLO: the node that the runtime named */
     uint64_t random;
     uint64_t freed[SIM_NODE_WORDS]; /* fills and strains: the nodes that were freed of it since */
+    size_t record;                  /* in the log; FAULT_LOG_MAX: the log was full */
 };
 
 struct link {     /* a link condition, in the form that is consulted for each message */
@@ -94,6 +95,8 @@ struct faults {
     uint32_t (*held)[2];        /* [0..nodes]: how many timed crashes and pauses hold that node */
     struct condition *standing; /* in the order in which they began */
     size_t standing_count, standing_capacity;
+    struct fault_log log;
+    int64_t now; /* of the latest moment; only for the log */
 };
 
 static uint64_t draw_bits(uint64_t bits, enum draw use, uint64_t position) {
@@ -293,20 +296,24 @@ static bool names_node(const struct directive *d) {
     return d->shape == FAULT_SOLO || d->shape == FAULT_RUNNER;
 }
 
-static void cut_shape(struct faults *f, const struct directive *d, uint64_t random, uint16_t leader) {
-    uint16_t ids[SIM_NODES_MAX], n = shuffled_nodes(ids, f->nodes, random);
+uint16_t fault_sides(const struct directive *d, uint64_t random, uint16_t leader, uint16_t nodes, uint8_t *group_of) {
+    uint16_t ids[SIM_NODES_MAX], n = shuffled_nodes(ids, nodes, random);
     uint16_t alone = names_node(d) ? leader : d->node ? d->node : ids[0];
     uint16_t bridge = d->shape == FAULT_BRIDGE ? alone : 0, rest = (uint16_t)(bridge ? n - 1 : n);
     uint16_t half = (uint16_t)((rest + (draw_bits(random, DRAW_BIT, 0) & 1)) / 2);
-    uint8_t group_of[SIM_NODES_MAX + 1] = {0};
-    if (names_node(d) && !leader) return;
     for (uint16_t i = 0, placed = 0; i < n; i++) {
         if (d->shape == FAULT_HALVES || (bridge && ids[i] != bridge))
             group_of[ids[i]] = placed++ < half ? 1 : 2;
         else
             group_of[ids[i]] = ids[i] == alone ? 1 : 2;
     }
-    cut_groups(f, group_of, d->one_way, bridge);
+    return bridge;
+}
+
+static void cut_shape(struct faults *f, const struct directive *d, uint64_t random, uint16_t leader) {
+    uint8_t group_of[SIM_NODES_MAX + 1] = {0};
+    if (names_node(d) && !leader) return;
+    cut_groups(f, group_of, d->one_way, fault_sides(d, random, leader, f->nodes, group_of));
 }
 
 static void cut_partition(struct faults *f, const struct directive *d, const struct condition *c) {
@@ -388,7 +395,33 @@ static void faults_refresh(struct faults *f) {
     f->calm = !any_cut && !any_slow && f->link_count == 0;
 }
 
+static size_t log_add(struct faults *f, const struct directive *d, uint64_t random) {
+    struct fault_log *log = &f->log;
+    if (log->count == FAULT_LOG_MAX) return FAULT_LOG_MAX;
+    log->records = mem_grow(log->records, &log->capacity, log->count + 1, sizeof *log->records);
+    struct fault_record *r = &log->records[log->count];
+    *r = (struct fault_record){.since = f->now,
+                               .until = INT64_MAX,
+                               .random = random,
+                               .delay = d->delay,
+                               .probability = d->probability,
+                               .rate = d->rate,
+                               .nodes = f->nodes,
+                               .node = d->node,
+                               .from = d->from,
+                               .to = d->to,
+                               .verb = d->verb,
+                               .target = d->target,
+                               .shape = d->shape,
+                               .one_way = d->one_way,
+                               .both = d->both,
+                               .skews = d->offset_ns || d->drift_ppm < 0 || d->drift_ppm > 0};
+    memcpy(r->group_of, d->group_of, sizeof r->group_of);
+    return log->count++;
+}
+
 static void standing_remove(struct faults *f, size_t at) {
+    if (f->standing[at].record < FAULT_LOG_MAX) f->log.records[f->standing[at].record].until = f->now;
     item_release(f, f->standing[at].item);
     f->standing_count--;
     memmove(&f->standing[at], &f->standing[at + 1], (f->standing_count - at) * sizeof *f->standing);
@@ -522,6 +555,7 @@ static bool begin(struct faults *f, const struct moment *m, struct fault_action 
     if (ends) moment_push(f, (struct moment){end, m->id, m->number, m->item, 0, true});
     bool needs_leader = d.verb == FAULT_PARTITION && names_node(&d);
     *action = (struct fault_action){d, random, m->number, !is_node_verb(d.verb) && !needs_leader, m->item};
+    size_t record = !is_node_verb(d.verb) || fault_moves(d.verb) ? log_add(f, &d, random) : FAULT_LOG_MAX;
     if (d.verb == FAULT_HEAL)
         heal(f);
     else if (d.verb == FAULT_CANCEL)
@@ -529,7 +563,7 @@ static bool begin(struct faults *f, const struct moment *m, struct fault_action 
     else if (d.verb == FAULT_FREE || d.verb == FAULT_RELIEVE)
         free_nodes(f, &d, random);
     else if (!is_node_verb(d.verb))
-        standing_add(f, (struct condition){m->item, m->number, m->time, !ends, 0, random, {0}});
+        standing_add(f, (struct condition){m->item, m->number, m->time, !ends, 0, random, {0}, record});
     schedule_worst(f, m, &d, random);
     return true;
 }
@@ -563,6 +597,7 @@ static bool finish(struct faults *f, const struct moment *m, struct fault_action
 bool faults_take(struct faults *f, int64_t now, struct fault_action *action) {
     while (f->moment_count && f->moments[0].time <= now) {
         struct moment m = moment_pop(f);
+        f->now = m.time;
         bool due = m.ends ? finish(f, &m, action) : m.worst ? kill(f, &m, action) : begin(f, &m, action);
         item_release(f, m.item);
         if (due) return true;
@@ -587,6 +622,7 @@ void faults_partition(struct faults *f, const struct fault_action *action, uint1
     struct condition *c = item == NO_ITEM ? NULL : standing_find(f, item, action->number);
     if (!c) return;
     c->leader = leader <= f->nodes ? leader : 0;
+    if (c->record < FAULT_LOG_MAX) f->log.records[c->record].leader = c->leader;
     faults_refresh(f);
 }
 
@@ -659,6 +695,7 @@ void faults_free(struct faults *f) {
     free(f->items);
     free(f->moments);
     free(f->standing);
+    free(f->log.records);
     free(f);
 }
 
@@ -670,10 +707,15 @@ struct faults *faults_clone(const struct faults *f) {
     copy->items = mem_copy_array(f->items, f->item_count, &copy->item_capacity, sizeof *f->items);
     copy->moments = mem_copy_array(f->moments, f->moment_count, &copy->moment_capacity, sizeof *f->moments);
     copy->standing = mem_copy_array(f->standing, f->standing_count, &copy->standing_capacity, sizeof *f->standing);
+    copy->log = fault_log_copy(&f->log);
     return copy;
 }
 
 /* Questions. */
+
+const struct fault_log *faults_log(const struct faults *f) {
+    return &f->log;
+}
 
 bool faults_calm(const struct faults *f) {
     return f->calm;

@@ -11,7 +11,7 @@
  * later holds. A node stays down (paused) until the last crash (pause) with an end that hit it has ended. */
 #pragma once
 
-#include "fault/plan.h"
+#include "fault/log.h"
 
 struct faults;
 
@@ -57,6 +57,9 @@ bool faults_take(struct faults *f, int64_t now, struct fault_action *action);
  * out has room for `nodes`. */
 uint16_t fault_targets(const struct directive *d, uint64_t random, uint16_t nodes, uint16_t leader, const bool *suits,
                        uint16_t *out);
+/* Divides the nodes as a shape does, other than groups and ring: fills group_of with 1 and 2. Returns the node that is
+ * the bridge, or 0. */
+uint16_t fault_sides(const struct directive *d, uint64_t random, uint16_t leader, uint16_t nodes, uint8_t *group_of);
 /* Reports that the runtime carried out an action on this node, or that the node was already down or paused. If the
  * crash or pause has an end, that end comes as one action for each reported node. For a directive that names node ids,
  * it comes even without a report. */
@@ -98,3 +101,4 @@ bool faults_steps_coming(const struct faults *f); /* the same for the steps of a
 /* Resolves a partition shape into cuts: leader 0 unknown, then nothing is cut. Called by the runtime for
  * actions whose shape wants the leader (they come with applied = false); harmless for others. */
 void faults_partition(struct faults *f, const struct fault_action *action, uint16_t leader);
+const struct fault_log *faults_log(const struct faults *f);

@@ -403,6 +403,8 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
         if (!op->result.data && unread && !s->mute) s->mute = at->line;
     }
     order_watch(s, v, time);
+    if (op->outcome == HISTORY_UNKNOWN && (is_there(&v->time) || (uint64_t)op->invoke_ns == op->invoke_order))
+        history_gave_up(op, time);
     if (op->outcome != HISTORY_UNKNOWN) {
         op->return_order = at->position;
         op->return_ns = time;
@@ -439,11 +441,32 @@ static void labels_match(struct history_operation *op, const struct event *v, ui
         op->function = HISTORY_TRANSACTION;
 }
 
+/* An entry without a time gets that of the event before it, or its position if the history has no times. */
+static void nemesis_take(struct events *s, const struct event *v, const struct event_place *at, int64_t end) {
+    struct bytes value = is_there(&v->value) ? v->value.text : bytes_text("");
+    bool after = s->timed && s->time_last != INT64_MIN;
+    int64_t time = at->timed ? at->time : after ? s->time_last : (int64_t)at->position;
+    if (name_of(&v->function).size)
+        history_add_nemesis(s->history, (struct nemesis_entry){name_of(&v->function), value, time, end});
+}
+
+bool events_take_nemesis(struct events *s, const struct event *v) {
+    struct event_place at = {.position = s->base + s->count};
+    int64_t end;
+    if (!bytes_equal(name_of(&v->process), bytes_text("nemesis"))) return false;
+    at.timed = time_of(s, &(struct event){.time = v->start}, &at.time);
+    nemesis_take(s, v, &at, time_of(s, &(struct event){.time = v->end}, &end) ? end : INT64_MAX);
+    return true;
+}
+
 qrt_status events_take(struct events *s, const struct edn_reader *r, const struct event *v, struct error *e) {
     enum event_type type = type_of(v);
     struct event_place at = place_of(s, v);
     uint32_t process = 0;
-    if (!has_client(v, type)) return QRT_OK;
+    if (!has_client(v, type)) {
+        if (is_there(&v->process)) nemesis_take(s, v, &at, INT64_MAX);
+        return QRT_OK;
+    }
     if (s->gathers) {
         at.begins = type == TYPE_INVOKE;
         s->places = mem_grow(s->places, &s->place_capacity, s->place_count + 1, sizeof *s->places);
@@ -456,7 +479,10 @@ qrt_status events_take(struct events *s, const struct edn_reader *r, const struc
     size_t number = callers_at(&s->callers, process)->open;
     bool open = number != SIZE_MAX, named = process >= HISTORY_NAMED;
     if (open && type != TYPE_INVOKE) labels_match(&s->history->operations[number], v, &function);
-    if (!function && type == TYPE_INFO && named && !open) return QRT_OK; /* one more nemesis */
+    if (!function && type == TYPE_INFO && named && !open) { /* one more nemesis */
+        nemesis_take(s, v, &at, INT64_MAX);
+        return QRT_OK;
+    }
     if (!function && (type == TYPE_INVOKE || is_there(&v->function) || !open)) return function_error(r, v, e);
     if (type == TYPE_NONE)
         return edn_error(e, r, v->type.kind ? v->type.text.data : v->at,

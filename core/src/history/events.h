@@ -65,9 +65,10 @@ struct events {
     struct edn_reader start; /* before the first event */
     struct callers callers;
     struct buffer scratch, words;
-    size_t first;   /* operation of this text */
-    uint64_t base;  /* position of its first event */
-    uint32_t count; /* of events so far, including those that are not operations */
+    size_t first;         /* operation of this text */
+    size_t first_nemesis; /* entry of this text */
+    uint64_t base;        /* position of its first event */
+    uint32_t count;       /* of events so far, including those that are not operations */
 
     char line_break;        /* a line feed; a carriage return if the text has no line feed */
     const uint8_t *line_at; /* the beginning of the line that was counted last */
@@ -84,6 +85,7 @@ struct events {
     bool gathers;                                /* events become places, not operations */
     struct event_place *places;
     size_t place_count, place_capacity;
+    size_t gathered_nemesis;         /* how many entries of the nemesis the history had when the places were complete */
     const struct event_place *place; /* of the event that is read, when it is known */
 
     /* The columns of the previous event; the next event usually has the same. */
@@ -103,6 +105,8 @@ struct events {
 
 /* Takes one event, of which r reads the forms. */
 qrt_status events_take(struct events *s, const struct edn_reader *r, const struct event *v, struct error *e);
+/* Takes a whole operation if it belongs to the nemesis; false: it belongs to a client. */
+bool events_take_nemesis(struct events *s, const struct event *v);
 /* Takes one map that is a whole operation (whole.c). */
 qrt_status whole_take(struct events *s, const struct edn_reader *r, struct event *v, struct error *e);
 /* Whether a value is a list of operations, such as [[:r :x nil] [:append :y 1]]. */

@@ -95,6 +95,7 @@ void history_init(struct history *h) {
 void history_free(struct history *h) {
     free(h->operations);
     free(h->names);
+    free(h->nemesis);
     chunk_release(h->arena);
     *h = (struct history){0};
 }
@@ -105,6 +106,7 @@ void history_clone(struct history *to, const struct history *from) {
     to->capacity = from->count;
     to->names = mem_copy(from->names, from->name_count * sizeof *from->names);
     to->name_capacity = from->name_count;
+    to->nemesis = mem_copy_array(from->nemesis, from->nemesis_count, &to->nemesis_capacity, sizeof *from->nemesis);
     to->sink = (struct history_sink){0};
     struct chunk *shared = from->arena;
     if (shared) __atomic_add_fetch(&shared->references, 1, __ATOMIC_RELAXED);
@@ -114,6 +116,13 @@ size_t history_append(struct history *h, const struct history_operation *op) {
     h->operations = mem_grow(h->operations, &h->capacity, h->count + 1, sizeof *h->operations);
     h->operations[h->count] = *op;
     return h->count++;
+}
+
+void history_add_nemesis(struct history *h, struct nemesis_entry entry) {
+    entry.function = history_copy(h, entry.function);
+    entry.value = history_copy(h, entry.value);
+    h->nemesis = mem_grow(h->nemesis, &h->nemesis_capacity, h->nemesis_count + 1, sizeof *h->nemesis);
+    h->nemesis[h->nemesis_count++] = entry;
 }
 
 size_t history_invoke(struct history *h, const struct history_operation *op) {
@@ -151,6 +160,7 @@ void history_return(struct history *h, size_t number, enum history_outcome outco
         op->return_ns = time_ns;
         op->return_order = order;
     }
+    if (outcome == HISTORY_UNKNOWN) history_gave_up(op, time_ns);
     if (h->sink.returned) h->sink.returned(h->sink.context, number, op, time_ns);
 }
 

@@ -57,6 +57,7 @@ struct history_operation {
     uint16_t flags;                      /* enum history_flag, together */
     int64_t invoke_ns, return_ns;        /* INT64_MAX: open to the end */
     int64_t late_ns;                     /* how long after its scheduled time the busy client began it */
+    int64_t waited_ns;                   /* how long the client waited before an unknown outcome; 0: not known */
     uint64_t invoke_order, return_order; /* positions in the file or run; UINT64_MAX: open */
     struct bytes key;                    /* empty for a plain register */
     struct bytes value;                  /* argument: value put, written, appended, or cas's new value */
@@ -88,6 +89,11 @@ static inline struct bytes history_told(const struct history_operation *op) {
     return op->result.data && op->outcome != HISTORY_FAILED ? op->result : op->value;
 }
 
+struct nemesis_entry {            /* of a file: the nemesis injects faults, and is not a client */
+    struct bytes function, value; /* as they are written there; empty for nil */
+    int64_t time_ns, end_ns;      /* end_ns INT64_MAX: the entry is an event, and not a whole operation */
+};
+
 /* Callbacks that run after each call of history_invoke and history_return. */
 struct history_sink {
     void (*invoked)(void *context, size_t number, const struct history_operation *op);
@@ -106,6 +112,8 @@ struct history {
     struct bytes unread; /* the file's ignored columns, separated by commas */
     struct bytes *names; /* of the clients from HISTORY_NAMED on */
     size_t name_count, name_capacity;
+    struct nemesis_entry *nemesis; /* in the order of the file */
+    size_t nemesis_count, nemesis_capacity;
     struct history_sink sink;
 };
 

@@ -22,6 +22,7 @@ static void events_begin(struct events *s) {
     s->index_falls = s->time_falls = s->contradicted = s->unpaired = false;
     s->index_last = s->time_last = s->latest_begin = INT64_MIN;
     s->history->count = s->first;
+    s->history->nemesis_count = s->first_nemesis;
     s->answered = false;
     s->mute = s->rows = 0;
     callers_free(&s->callers);
@@ -48,6 +49,7 @@ static qrt_status places_gather(struct events *s, const struct event_syntax *syn
     s->gathers = true;
     qrt_status status = syntax->read_all(s, e);
     s->gathers = false;
+    s->gathered_nemesis = s->history->nemesis_count;
     return status;
 }
 
@@ -55,6 +57,7 @@ static qrt_status places_gather(struct events *s, const struct event_syntax *syn
 static qrt_status places_read(struct events *s, const struct event_syntax *syntax, struct error *e) {
     qrt_status status = QRT_OK;
     events_begin(s);
+    s->history->nemesis_count = s->gathered_nemesis; /* its entries have no places, and stay as they were read */
     for (size_t i = 0; i < s->place_count && status == QRT_OK; i++) {
         s->place = &s->places[i];
         status = syntax->read_one(s, s->place->at, e);
@@ -189,6 +192,7 @@ static qrt_status columns_judge(struct events *s, struct error *e) {
 qrt_status events_read(struct history *h, const struct edn_reader *start, const struct event_syntax *syntax, bool whole,
                        struct error *e) {
     struct events s = {.history = h, .start = *start, .first = h->count, .base = h->order, .whole = whole};
+    s.first_nemesis = h->nemesis_count;
     s.line_break = memchr(start->whole.data, '\n', start->whole.size) ? '\n' : '\r';
     qrt_status status = events_order(&s, syntax, e);
     if (s.wholes && s.fractions) {

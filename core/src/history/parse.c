@@ -180,13 +180,14 @@ static qrt_status packed_refuse(struct bytes file, struct error *e) {
 
 /* After an error h is as it was. */
 static qrt_status form_parse(struct history *h, struct bytes text, bool table, struct error *e) {
-    size_t count = h->count, names = h->name_count;
+    size_t count = h->count, names = h->name_count, nemesis = h->nemesis_count;
     uint64_t order = h->order;
     struct bytes unread = h->unread;
     qrt_status status = table ? json_parse(h, text, e) : text_parse(h, text, e);
     if (status == QRT_OK) return QRT_OK;
     h->count = count;
     h->name_count = names;
+    h->nemesis_count = nemesis;
     h->order = order;
     h->unread = unread;
     return status;

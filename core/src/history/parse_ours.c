@@ -14,7 +14,8 @@
  *
  * What came out of another tool's file has more: a process with a name, and "says", words with spaces between them: the
  * fields whose text is not a string but another EDN form, "blind", "after", "stale" and "uninvoked" (enum
- * history_flag). */
+ * history_flag). After "order", the list "nemesis" has that file's entries of the nemesis: f, value, invoke_ns and, for
+ * a whole operation, return_ns. "late_ns" and "waited_ns" of an operation are left out where they are 0. */
 #include "history/callers.h"
 #include "history/edn.h"
 #include "history/text.h"
@@ -33,11 +34,13 @@ enum field {
     EXPECTED,
     RESULT,
     SAYS,
+    LATE_NS,
+    WAITED_NS,
     FIELDS
 };
-static const char *const field_names[FIELDS] = {"process",      "f",         "outcome",   "status", "invoke_order",
-                                                "return_order", "invoke_ns", "return_ns", "key",    "value",
-                                                "expected",     "result",    "says"};
+static const char *const field_names[FIELDS] = {"process",      "f",         "outcome",   "status",  "invoke_order",
+                                                "return_order", "invoke_ns", "return_ns", "key",     "value",
+                                                "expected",     "result",    "says",      "late_ns", "waited_ns"};
 
 struct parse {
     struct history *history;
@@ -159,6 +162,8 @@ static qrt_status operation_take(struct parse *p, struct error *e) {
     if (status == QRT_OK) status = order_read(p, &to, e);
     if (status == QRT_OK) status = number_read(p, INVOKE_NS, 0, &to.invoke_ns, e);
     if (status == QRT_OK) status = number_read(p, RETURN_NS, INT64_MAX, &to.return_ns, e);
+    if (status == QRT_OK) status = number_read(p, LATE_NS, 0, &to.late_ns, e);
+    if (status == QRT_OK) status = number_read(p, WAITED_NS, 0, &to.waited_ns, e);
     if (status == QRT_OK) status = text_read(p, KEY, &to.key, e);
     if (status == QRT_OK) status = text_read(p, VALUE, &to.value, e);
     if (status == QRT_OK) status = text_read(p, EXPECTED, &to.expected, e);
@@ -172,6 +177,16 @@ static qrt_status operation_take(struct parse *p, struct error *e) {
     if (to.invoke_order >= p->history->order) p->history->order = to.invoke_order + 1;
     history_append(p->history, &to);
     return QRT_OK;
+}
+
+static qrt_status nemesis_take(struct parse *p, struct error *e) {
+    struct nemesis_entry entry = {0};
+    qrt_status status = number_read(p, INVOKE_NS, 0, &entry.time_ns, e);
+    if (status == QRT_OK) status = number_read(p, RETURN_NS, INT64_MAX, &entry.end_ns, e);
+    if (status == QRT_OK) status = text_read(p, FUNCTION, &entry.function, e);
+    if (status == QRT_OK) status = text_read(p, VALUE, &entry.value, e);
+    if (status == QRT_OK && entry.function.size) history_add_nemesis(p->history, entry);
+    return status;
 }
 
 /* The fields of the object that the reader is inside of. */
@@ -192,8 +207,9 @@ static qrt_status fields_read(struct parse *p, struct error *e) {
     }
 }
 
-/* Operations until the reader's end. */
-static qrt_status operations_read(struct parse *p, struct edn_reader *r, struct error *e) {
+/* Operations, or entries of the nemesis, until the reader's end. */
+static qrt_status objects_read(struct parse *p, struct edn_reader *r, qrt_status take(struct parse *, struct error *),
+                               struct error *e) {
     for (;;) {
         struct edn_reader inside;
         struct edn_form other;
@@ -206,7 +222,7 @@ static qrt_status operations_read(struct parse *p, struct edn_reader *r, struct 
                              p->history->count - p->first);
         p->reader = &inside;
         status = fields_read(p, e);
-        if (status == QRT_OK) status = operation_take(p, e);
+        if (status == QRT_OK) status = take(p, e);
         if (status != QRT_OK) return status;
         edn_leave(r, &inside);
     }
@@ -222,6 +238,10 @@ static qrt_status rest_read(struct parse *p, struct edn_reader *r, struct error 
         if (!r->opened) return edn_error(e, r, name.text.data, "something follows the end of the history");
         status = edn_next(r, &value, e);
         if (status != QRT_OK) return status;
+        if (edn_is(&name, "\"nemesis\"") && value.kind == EDN_SEQUENCE) {
+            struct edn_reader entries = edn_inside(r, &value);
+            if ((status = objects_read(p, &entries, nemesis_take, e))) return status;
+        }
         bool order = edn_is(&name, "\"order\"") && edn_number(&value, 0, &next) && next > 0 && next <= INT64_MAX / 4;
         if (order && p->base + (uint64_t)next > p->history->order) p->history->order = p->base + (uint64_t)next;
     }
@@ -233,11 +253,11 @@ qrt_status history_parse_ours(struct history *h, struct edn_reader *r, struct er
     enum edn_kind kind;
     qrt_status status = edn_enter(r, &inside, &kind, e);
     if (status == QRT_OK && kind == EDN_SEQUENCE) {
-        status = operations_read(&p, &inside, e);
+        status = objects_read(&p, &inside, operation_take, e);
         edn_leave(r, &inside);
         if (status == QRT_OK) status = rest_read(&p, r, e);
     } else if (status == QRT_OK) {
-        status = operations_read(&p, r, e);
+        status = objects_read(&p, r, operation_take, e);
     }
     callers_free(&p.callers);
     buffer_free(&p.scratch);

@@ -56,8 +56,21 @@ static void operation_print(struct buffer *out, const struct history *h, const s
     buffer_printf(out, ", \"invoke_order\": %" PRIu64 ", \"invoke_ns\": %" PRId64, op->invoke_order, op->invoke_ns);
     if (op->return_order != UINT64_MAX) buffer_printf(out, ", \"return_order\": %" PRIu64, op->return_order);
     if (op->return_ns != INT64_MAX) buffer_printf(out, ", \"return_ns\": %" PRId64, op->return_ns);
+    if (op->late_ns) buffer_printf(out, ", \"late_ns\": %" PRId64, op->late_ns);
+    if (op->waited_ns) buffer_printf(out, ", \"waited_ns\": %" PRId64, op->waited_ns);
     says_print(out, op->flags);
     buffer_append(out, "}", 1);
+}
+
+static void nemesis_print(struct buffer *out, const struct history *h) {
+    for (size_t i = 0; i < h->nemesis_count; i++) {
+        const struct nemesis_entry *entry = &h->nemesis[i];
+        buffer_printf(out, "%s\n{\"invoke_ns\": %" PRId64, i ? "," : ", \"nemesis\": [", entry->time_ns);
+        if (entry->end_ns != INT64_MAX) buffer_printf(out, ", \"return_ns\": %" PRId64, entry->end_ns);
+        field_print(out, "f", entry->function);
+        field_print(out, "value", entry->value);
+        buffer_printf(out, i + 1 < h->nemesis_count ? "}" : "}\n]");
+    }
 }
 
 void history_print_json(const struct history *h, struct buffer *out) {
@@ -66,5 +79,7 @@ void history_print_json(const struct history *h, struct buffer *out) {
         buffer_printf(out, i ? ",\n" : "\n");
         operation_print(out, h, &h->operations[i]);
     }
-    buffer_printf(out, "\n], \"order\": %" PRIu64 "}\n", h->order);
+    buffer_printf(out, "\n], \"order\": %" PRIu64, h->order);
+    nemesis_print(out, h);
+    buffer_printf(out, "}\n");
 }

@@ -24,6 +24,12 @@ struct bytes history_kept(struct bytes value, char room[64]);
 /* Appends an operation whose text is already the history's own. */
 size_t history_append(struct history *h, const struct history_operation *op);
 
+void history_add_nemesis(struct history *h, struct nemesis_entry entry); /* copies its text */
+
+static inline void history_gave_up(struct history_operation *op, int64_t time_ns) {
+    if (time_ns < op->invoke_ns || __builtin_sub_overflow(time_ns, op->invoke_ns, &op->waited_ns)) op->waited_ns = 0;
+}
+
 static inline bool is_read(const struct history_operation *op) {
     return op->function == HISTORY_GET || op->function == HISTORY_READ;
 }

@@ -111,6 +111,10 @@ static qrt_status places_take(struct events *s, const struct edn_reader *r, stru
 qrt_status whole_take(struct events *s, const struct edn_reader *r, struct event *v, struct error *e) {
     qrt_status status = objects_open(s, r, v, e);
     if (!is_there(&v->function)) v->function = v->type;
+    if (status == QRT_OK && s->gathers && events_take_nemesis(s, v)) {
+        s->rows++;
+        return QRT_OK;
+    }
     if (status != QRT_OK || s->gathers) return status == QRT_OK ? places_take(s, r, v, e) : status;
     if (!is_there(&v->key) && (event_is_transaction(r, &v->value) || event_is_transaction(r, &v->result)))
         v->function = (struct edn_form){EDN_ATOM, bytes_text(":txn")};

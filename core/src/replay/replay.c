@@ -102,7 +102,7 @@ bool capture_rerun(const char *folder, const char *bug, const struct onlooker *o
     return same;
 }
 
-static const struct history *history_of(const struct capture_replay *r) {
+const struct history *capture_replay_history(const struct capture_replay *r) {
     return r->of_nodes ? &r->replay->history.history : &r->clients.history;
 }
 
@@ -135,7 +135,7 @@ static bool judge_history(struct capture_replay *r, int64_t slice_ns) {
     if (!r->linear) {
         if (!r->of_nodes && !captured_history_read(&r->clients, slice_ns ? HISTORY_SLICE : SIZE_MAX)) return false;
         struct linear_options options = {.model = model, .seconds = CHECK_SECONDS};
-        r->linear = linear_new(history_of(r), &options);
+        r->linear = linear_new(capture_replay_history(r), &options);
     }
     return linear_step(r->linear, slice_ns ? slice_ns : INT64_MAX);
 }
@@ -195,7 +195,7 @@ static json_t *notes_value(const struct replay *r) {
 
 /* If the history ends early, only a violation is certain; "ok" becomes "unknown". */
 static void judge_clients(const struct capture_replay *r, const struct linear_result *result, struct property *p) {
-    const struct history *h = history_of(r);
+    const struct history *h = capture_replay_history(r);
     const char *end = history_end(r);
     p->verdict = result->verdict;
     p->evidence = evidence_of_operations(result->judged);
@@ -217,7 +217,7 @@ static bool linearizability(const struct capture_replay *r, struct property *p) 
         snprintf(p->text, sizeof p->text, "%s", why);
     else
         judge_clients(r, linear_result(r->linear), p);
-    return why || history_end(r) || history_of(r)->count;
+    return why || history_end(r) || capture_replay_history(r)->count;
 }
 
 static json_t *property_value(const struct property *p) {
@@ -332,10 +332,10 @@ static void say_properties(struct buffer *out, const struct capture_replay *r) {
     }
     if (linearizability(r, &history)) say_property(out, &history);
     if (!r->replay->unsent) say_why(out, r, p, count);
-    if (history_of(r)->count) {
+    if (capture_replay_history(r)->count) {
         size_t of[4];
-        history_outcomes(history_of(r), of);
-        buffer_printf(out, "%zu client operations%s: %zu ok, %zu failed, %zu unknown", history_of(r)->count,
+        history_outcomes(capture_replay_history(r), of);
+        buffer_printf(out, "%zu client operations%s: %zu ok, %zu failed, %zu unknown", capture_replay_history(r)->count,
                       r->of_nodes ? ", as the nodes received and answered them" : "", of[HISTORY_OK],
                       of[HISTORY_FAILED], of[HISTORY_UNKNOWN]);
         if (of[HISTORY_PENDING]) buffer_printf(out, ", %zu pending", of[HISTORY_PENDING]);
@@ -373,9 +373,9 @@ static json_t *summary_value(const struct capture_replay *r, uint64_t steps, uin
 static json_t *history_value(const struct capture_replay *r) {
     size_t of[4];
     if (!r->of_nodes && !captured_history_there(&r->clients)) return json_null();
-    history_outcomes(history_of(r), of);
+    history_outcomes(capture_replay_history(r), of);
     return json_pack("{s:s, s:I, s:I, s:I, s:I, s:I, s:b}", "of", r->of_nodes ? "nodes" : "clients", "operations",
-                     (json_int_t)history_of(r)->count, "ok", (json_int_t)of[HISTORY_OK], "failed",
+                     (json_int_t)capture_replay_history(r)->count, "ok", (json_int_t)of[HISTORY_OK], "failed",
                      (json_int_t)of[HISTORY_FAILED], "unknown", (json_int_t)of[HISTORY_UNKNOWN], "pending",
                      (json_int_t)of[HISTORY_PENDING], "whole", !history_end(r));
 }

@@ -26,3 +26,5 @@ const char *capture_replay_report(struct capture_replay *r);
 /* Replays the capture again, only for an onlooker. False: the capture has changed, or is gone. */
 bool capture_rerun(const char *folder, const char *bug, const struct onlooker *onlooker);
 void capture_replay_free(struct capture_replay *r);
+/* What the clients captured, or else what the nodes received and answered. */
+const struct history *capture_replay_history(const struct capture_replay *r);

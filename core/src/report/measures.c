@@ -42,10 +42,20 @@ static void median_cell(struct sheet *s, const char *name, const json_t *median)
         w[i] = json_is_number(value) ? figure_words(name, value) : (struct words){"never"};
     }
     bool sure = json_is_number(json_array_get(median, 1)) || json_is_number(json_array_get(median, 2));
+    for (size_t i = 1; i < 3; i++) { /* the median's unit holds for the ends too */
+        char *unit = strchr(w[i].text, ' ');
+        if (unit && strchr(w[0].text, ' ') && !strcmp(unit, strchr(w[0].text, ' '))) *unit = 0;
+    }
     if (sure)
         sheet_cell(s, "%s (%s to %s)", w[0].text, w[1].text, w[2].text);
     else
         sheet_cell(s, "%s", w[0].text);
+}
+
+/* The label of an axis that shows a measure; the report is its name. */
+void write_measure(struct sheet *s, const json_t *name) {
+    const char *unit = figure_unit(text_of(name));
+    sheet_line(s, "%s (%s)", text_of(name), !*unit ? "per run" : !strcmp(unit, "share") ? "share of operations" : unit);
 }
 
 void write_sweep(struct sheet *s, const json_t *r) {

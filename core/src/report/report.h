@@ -14,6 +14,8 @@ report_writer write_committed, write_elected, write_transaction, write_ballot, w
 report_writer write_check, write_property, write_history, write_not_judged, write_raised;             /* check.c */
 report_writer write_status, write_node_status, write_busiest;                                         /* status.c */
 report_writer write_campaign, write_violation;                                                        /* campaign.c */
-report_writer write_exploration;                          /* exploration.c */
-report_writer write_comparison, write_sweep, write_grade; /* measures.c */
-report_writer write_balance, draw_balance;                /* balance.c */
+report_writer write_faults, write_leaders, write_operations;                                          /* timeline.c */
+report_writer write_network;                                                                          /* network.c */
+report_writer write_exploration;                                         /* exploration.c */
+report_writer write_comparison, write_sweep, write_measure, write_grade; /* measures.c */
+report_writer write_balance, draw_balance;                               /* balance.c */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "check/evidence.h"
 #include "quorate.h"
 
@@ -87,19 +88,53 @@ struct words pending_words(const json_t *counts) {
     return w;
 }
 
-struct words figure_words(const char *name, const json_t *value) {
-    static const char times[] = "leaderless first_leader p50 p99 p999 max unavailable";
-    struct words w = {""};
+static double three_digits(double x) {
+    char text[32];
+    text_format(text, sizeof text, "%.3g", x);
+    return text_real(text, NULL);
+}
+
+struct words cell_real(double x) {
+    struct words w;
+    x = three_digits(x);
+    text_format(w.text, sizeof w.text, x > -1e15 && x < 1e15 ? "%.15g" : "%.3g", x);
+    return w;
+}
+
+struct words cell_seconds(double seconds) {
+    struct words w;
+    double size = three_digits(seconds < 0 ? -seconds : seconds);
+    int unit = size == 0 || size >= 1 ? 0 : size >= 1e-3 ? 1 : 2;
+    text_format(w.text, sizeof w.text, "%s %s", cell_real(seconds * (double[]){1, 1e3, 1e6}[unit]).text,
+                (const char *[]){"s", "ms", "us"}[unit]);
+    return w;
+}
+
+struct words cell_share(double share) {
+    struct words w;
+    int digits = 3;
+    do text_format(w.text, sizeof w.text, "%.*g %%", digits++, 100 * share);
+    while (share < 1 && digits < 10 && !strcmp(w.text, "100 %"));
+    return w;
+}
+
+const char *figure_unit(const char *name) {
     if (strchr(name, '.')) name = strchr(name, '.') + 1; /* "put.p99" */
+    if (*name && text_lists("leaderless first_leader p50 p99 p999 max unavailable", name)) return "s";
+    return !strcmp(name, "availability") ? "share" : !strcmp(name, "goodput") ? "ops/s" : "";
+}
+
+struct words figure_words(const char *name, const json_t *value) {
+    struct words w = {""};
     if (json_is_string(value))
         text_format(w.text, sizeof w.text, "%s", json_string_value(value));
-    else if (json_is_number(value) && *name && text_lists(times, name))
-        w = seconds_words(json_number_value(value));
-    else if (json_is_number(value) && !strcmp(name, "availability"))
-        text_format(w.text, sizeof w.text, "%.4g %%", 100 * json_number_value(value));
+    else if (json_is_number(value) && !strcmp(figure_unit(name), "s"))
+        w = cell_seconds(json_number_value(value));
+    else if (json_is_number(value) && !strcmp(figure_unit(name), "share"))
+        w = cell_share(json_number_value(value));
     else if (json_is_integer(value))
         text_format(w.text, sizeof w.text, "%lld", json_integer_value(value));
     else if (json_is_real(value))
-        text_format(w.text, sizeof w.text, "%.4g", json_real_value(value));
+        w = cell_real(json_real_value(value));
     return w;
 }

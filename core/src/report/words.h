@@ -25,5 +25,12 @@ struct words rate_words(double rate);       /* "10681", "0.31" */
 struct words node_words(long long node);    /* "n3", "client 2"; "" for 0 */
 /* ", 3 pending", or "" if no operation is under way. */
 struct words pending_words(const json_t *counts);
-/* A figure by its name in a report: times as above, shares in percent, others as they are; "" for null. */
+/* For tables, with three significant digits: "12300", "0.0123"; "1.74 ms"; "12.3 %". A share below 1 gets as many
+ * digits as it needs to stay below 100 %. */
+struct words cell_real(double x);
+struct words cell_seconds(double seconds);
+struct words cell_share(double share);
+/* The unit of a figure, by its name: "s", "share", "ops/s"; "" for a count. */
+const char *figure_unit(const char *name);
+/* A figure in a table, by its name: as above, and counts in full; "" for null. */
 struct words figure_words(const char *name, const json_t *value);

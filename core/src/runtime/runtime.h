@@ -5,7 +5,7 @@
 #include "base/ledger.h"
 #include "capture/write.h"
 #include "client/client.h"
-#include "fault/plan.h"
+#include "fault/log.h"
 #include "node/host.h"
 #include "runtime/condition.h"
 #include "runtime/network.h"
@@ -235,6 +235,7 @@ struct runtime_class {
     qrt_status (*advise)(void *runtime, uint16_t node, uint8_t act, struct error *e);
     const struct trace *(*trace)(void *runtime);
     const struct history *(*history)(void *runtime);
+    struct fault_log (*fault_log)(void *runtime); /* a copy; the caller frees its records */
     void (*counts)(void *runtime, struct runtime_counts *counts);
     uint64_t (*fingerprint)(void *runtime);
     /* Whether it began with an earlier cluster's data, so that its history has no known beginning. NULL: never. */

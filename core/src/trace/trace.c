@@ -26,6 +26,7 @@ void trace_init(struct trace *t, uint64_t keep) {
 void trace_free(struct trace *t) {
     for (size_t i = 0; i < t->kept_count; i++) block_release(t->kept[i]);
     free(t->kept);
+    free(t->landmarks);
     if (t->block) block_release(t->block);
     *t = (struct trace){0};
 }
@@ -35,6 +36,7 @@ void trace_clone(struct trace *to, const struct trace *from) {
     to->sink = (struct trace_sink){0};
     to->block = block_new(from->block->first);
     memcpy(to->block->events, from->block->events, from->count % TRACE_BLOCK * sizeof(qrt_event));
+    to->landmarks = mem_copy_array(from->landmarks, from->landmark_count, &to->landmark_capacity, sizeof(qrt_event));
     to->kept = mem_copy_array(from->kept, from->kept_count, &to->kept_capacity, sizeof *from->kept);
     for (size_t i = 0; i < from->kept_count; i++) __atomic_add_fetch(&from->kept[i]->references, 1, __ATOMIC_RELAXED);
 }
@@ -48,8 +50,26 @@ static void forget_oldest(struct trace *t) {
     t->kept_count = blocks;
 }
 
+static void keep_landmarks(struct trace *t, size_t count) {
+    const uint64_t kinds = KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(RESUME) | KIND(ROLE);
+    for (const qrt_event *e = t->block->events; count--; e++) {
+        if (__builtin_expect(!(kinds >> e->kind & 1), 1) || t->landmark_count == LANDMARKS_MAX) continue;
+        t->landmarks = mem_grow(t->landmarks, &t->landmark_capacity, t->landmark_count + 1, sizeof *e);
+        t->landmarks[t->landmark_count++] = *e;
+    }
+}
+
+qrt_event *trace_landmarks(const struct trace *t, size_t *count) {
+    struct trace copy = *t;
+    copy.landmarks = mem_copy_array(t->landmarks, t->landmark_count, &copy.landmark_capacity, sizeof(qrt_event));
+    if (!t->passing) keep_landmarks(&copy, t->count % TRACE_BLOCK);
+    *count = copy.landmark_count;
+    return copy.landmarks;
+}
+
 void trace_block_full(struct trace *t) {
     if (t->passing) return;
+    keep_landmarks(t, TRACE_BLOCK);
     t->hash = hash_long(t->block->events, sizeof t->block->events, t->hash);
     if (t->keep == 0) {
         t->block->first = t->count;

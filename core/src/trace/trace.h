@@ -7,7 +7,9 @@
  *
  * The hash covers the fixed record bytes of all events since the run began, block by block, chained; it is the
  * same whatever is recorded and however a run is cut into steps. Blocks are immutable once full and shared by
- * reference between a trace and its clones, so that fork() copies one block at most. */
+ * reference between a trace and its clones, so that fork() copies one block at most.
+ *
+ * Landmarks are the few events that say which nodes were up and which led. They are kept whatever is recorded. */
 #pragma once
 
 #include <stdbool.h>
@@ -46,6 +48,8 @@ struct trace {
     uint64_t keep;             /* how many events to keep; 0 none, UINT64_MAX all */
     struct trace_block **kept; /* full blocks, oldest first */
     size_t kept_count, kept_capacity;
+    qrt_event *landmarks; /* of all full blocks */
+    size_t landmark_count, landmark_capacity;
     bool passing; /* events only go to the sink: nothing is hashed or kept */
     struct trace_sink sink;
 };
@@ -66,6 +70,10 @@ uint64_t trace_hash_at(const struct trace *t, uint64_t count, struct trace_so_fa
 uint64_t trace_first(const struct trace *t);
 /* The event of that number, NULL when it is not kept. */
 const qrt_event *trace_at(const struct trace *t, uint64_t number);
+
+#define LANDMARKS_MAX 131072 /* later ones are not kept */
+/* A copy of the events start, crash, pause, resume and role of the whole run. The caller frees it. */
+qrt_event *trace_landmarks(const struct trace *t, size_t *count);
 
 /* Returns the record of the next event. Write every field in place, then call trace_filled. */
 static inline qrt_event *trace_next(struct trace *t) {

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 from quorate._bridge.ffi import Seconds, to_ns
 from quorate._cluster.cluster import Cluster
 from quorate._results.catalogue import options as options_of
+from quorate._results.display import Result
 from quorate.errors import ArgumentError, FailedError, NoLeaderError, RangeError, UnsupportedError
 
 if TYPE_CHECKING:
@@ -25,7 +26,7 @@ _UNBATCHED = {"max_in_flight": 4096}
 
 
 @dataclass(frozen=True)
-class Work:
+class Work(Result):
     """The work of the busiest node for one operation under load, and the goodput of the clients.
 
     `seconds` is processor time, `messages` counts those sent and received, and `goodput` is in operations a
@@ -43,7 +44,7 @@ class Work:
 
 
 @dataclass(frozen=True)
-class Fit:
+class Fit(Result):
     """The result of :func:`fit`.
 
     `options` make a simulated cluster behave as the live one did: ``q.Cluster("raft", **fit.options)``.

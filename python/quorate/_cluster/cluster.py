@@ -41,6 +41,7 @@ from quorate._cluster.plan import Plan, typed_directive
 from quorate._results.balances import ShardBalance
 from quorate._results.catalogue import Table
 from quorate._results.display import report_html
+from quorate._results.plots import Between, Led, plot_of
 from quorate.errors import (
     ArgumentError,
     NoLeaderError,
@@ -97,7 +98,7 @@ class _WithOptions:
         )
 
 
-class Cluster(Faults, Hinted):
+class Cluster(Faults, Led, Hinted):
     """A running cluster of `nodes` members with the given `protocol`.
 
     >>> with q.Cluster("raft", nodes=5, seed=7) as c:
@@ -630,6 +631,9 @@ class Cluster(Faults, Hinted):
         Needs the whole trace recorded.
         """
         return dict(self._handle.json(lib.qrt_cluster_measures))
+
+    def _plot_json(self, between: Between | None) -> str:
+        return plot_of(self._handle, lib.qrt_cluster_plot, between)
 
     def diagnose(self) -> Diagnosis:
         """Faults that the nodes observe: dead, cut off, slow, full or skewed nodes, and faulty links with

@@ -8,6 +8,7 @@ from typing import Any
 
 from quorate._bridge.ffi import encode, lib, library_text
 from quorate._bridge.json import read, written
+from quorate._results.display import report_html, report_text
 from quorate.errors import ArgumentError, NotFoundError
 
 
@@ -69,6 +70,12 @@ class Topology:
 
     def __hash__(self) -> int:
         return hash(self._text)
+
+    def __str__(self) -> str:
+        return report_text("network", read(self._text))
+
+    def _repr_html_(self) -> str:
+        return report_html("network", read(self._text))
 
     def __repr__(self) -> str:
         return f"<Topology {self._text:.200}{'...' if len(self._text) > 200 else ''}>"

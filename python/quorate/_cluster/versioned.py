@@ -9,13 +9,14 @@ from typing import Any, TypeAlias
 from quorate._bridge.ffi import Seconds, encode
 from quorate._cluster.client import Client, Value, _strings
 from quorate._cluster.pending import Pending
+from quorate._results.display import Result
 from quorate.errors import Conflict, QuorateError
 
 Merge: TypeAlias = Callable[[Sequence[str]], str]
 
 
 @dataclass(frozen=True)
-class Siblings:
+class Siblings(Result):
     """The values of a key in a versioned store.
 
     `values` were written concurrently; the latest comes first. An absent key has no values. A write with this

@@ -20,6 +20,7 @@ from quorate._bridge.convert import option_array
 from quorate._bridge.ffi import NEVER, Handle, Seconds, bytes_at, c_text, error_of, ffi, lib, to_seconds, warn
 from quorate._bridge.times import Time, time_ns, times_ns
 from quorate._models.mixture import GaussianMixture
+from quorate._results.display import Result
 from quorate.errors import ArgumentError
 
 __all__ = [
@@ -39,7 +40,7 @@ __all__ = [
 
 
 @dataclass(frozen=True)
-class Opinions:
+class Opinions(Result):
     """A detector's opinions at many times, as read-only arrays with one entry for each time.
 
     `suspicion` has type float64. `suspected` says whether the peer is suspected.
@@ -165,6 +166,12 @@ class Detector:
         with self._handle.held():  # the bytes are valid only until the detector's next call
             self._handle.call(lib.qrt_detector_save, data, size)
             return bytes_at(data[0], size[0])
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {**vars(self), "_handle": self.save()}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        vars(self).update(state, _handle=Detector.load(state["_handle"])._handle)
 
     @staticmethod
     def load(saved: bytes, *, unit: str = "s") -> Detector:

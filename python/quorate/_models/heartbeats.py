@@ -9,11 +9,12 @@ from typing import Any
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.ffi import Seconds, check, ffi, lib, to_seconds
 from quorate._bridge.times import times_ns
+from quorate._results.display import Result
 from quorate.errors import ArgumentError
 
 
 @dataclass(frozen=True)
-class Network:
+class Network(Result):
     """The loss and the delays of a network, in seconds. `interval` is the time between the measured
     heartbeats.
     """
@@ -25,7 +26,7 @@ class Network:
 
 
 @dataclass(frozen=True)
-class Heartbeats:
+class Heartbeats(Result):
     """The heartbeat settings that :func:`nfd_configure` chose, in seconds.
 
     If clocks agree, use ``q.NfdSDetector(interval=h.interval, shift=h.shift)``. Otherwise use

@@ -41,6 +41,9 @@ class GaussianMixture:
         mixture itself."""
         return self._handle.text(lib.qrt_mixture_text)
 
+    def __reduce__(self) -> tuple[Any, ...]:
+        return GaussianMixture.from_json, (self.to_json(),)
+
     @staticmethod
     def from_json(text: str) -> GaussianMixture:
         """Reads a mixture from the text of :meth:`to_json`."""

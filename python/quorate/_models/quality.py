@@ -13,11 +13,12 @@ from quorate._bridge.ffi import NEVER, Handle, Seconds, check, ffi, lib, to_seco
 from quorate._bridge.times import Time, same_zones, time_ns, times_ns
 from quorate._models.detectors import Detector
 from quorate._results.catalogue import Table
+from quorate._results.display import Result
 from quorate.errors import ArgumentError, WrongTypeError
 
 
 @dataclass(frozen=True)
-class Quality:
+class Quality(Result):
     """The quality of service of a detector (Chen, Toueg and Aguilera, 2002). Times are seconds.
 
     `detection` is the time to detect the crash (T_D), `recurrence` the time between mistakes (T_MR), and

@@ -11,11 +11,12 @@ from dataclasses import dataclass, field
 
 from quorate._bridge.convert import node_id
 from quorate._bridge.ffi import c_text, error_of, ffi, lib, text_at
+from quorate._results.display import Result
 from quorate.errors import ArgumentError, RangeError
 
 
 @dataclass(frozen=True)
-class Quorum:
+class Quorum(Result):
     """A quorum rule over `nodes` nodes; the result of :func:`quorum`.
 
     `read` and `write` are the sizes of its smallest read and write quorums. It tolerates any `crashes`

@@ -16,7 +16,7 @@ from quorate._bridge.arrays import InputArray, OutputArray, StringArray
 from quorate._bridge.convert import option_array, several
 from quorate._bridge.ffi import Handle, c_text, check, encode, error_of, ffi, lib, text_at
 from quorate._results.catalogue import Table
-from quorate._results.display import html_table
+from quorate._results.display import Result, html_table
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -30,7 +30,7 @@ _slot = lib.qrt_ring_slot
 
 
 @dataclass(frozen=True)
-class Balance:
+class Balance(Result):
     """How evenly a ring spreads keys, computed exactly from its arcs.
 
     A node's load is its share divided by its fair share. `sigma_over_mu` is the standard deviation of the
@@ -50,7 +50,7 @@ class Balance:
 
 
 @dataclass(frozen=True)
-class Move:
+class Move(Result):
     """Keys at positions `first` to `last` (of 2**64, both inclusive) leave `source` for `target`."""
 
     first: int
@@ -64,7 +64,7 @@ class Move:
         return (self.last - self.first + 1) / _CIRCLE
 
 
-class Ring:
+class Ring(Result):
     """Consistent hashing with virtual nodes (Karger and others, 1997).
 
     `nodes` are names, or names with weights. Options: dialect ("xxh3", "md5-index", "libmemcached",
@@ -83,7 +83,9 @@ class Ring:
         zones: Mapping[str, str] | None = None,
         **options: Unpack[RingOptions],
     ) -> None:
-        given = option_array({name: value for name, value in options.items() if value is not None})
+        self._options = {name: value for name, value in options.items() if value is not None}
+        self._zones: dict[str, str] = {}
+        given = option_array(self._options)
         self._adopt(Handle.make("ring", lib.qrt_ring_free, lib.qrt_ring_new, given, len(given)))
         self.add_many(nodes, zones=zones)
 
@@ -116,11 +118,13 @@ class Ring:
         )
         texts, zone_texts = StringArray(names), StringArray((zones or {}).get(n, "") for n in names)
         self._handle.call(lib.qrt_ring_add, texts.pointer, weights.pointer, zone_texts.pointer, len(names))
+        self._zones.update({name: zones[name] for name in names if zones and zones.get(name)})
         self._names = ()
 
     def remove(self, node: str) -> None:
         """Removes a node. Its keys move to other nodes; all other keys stay. Raises NotFoundError."""
         self._handle.call(lib.qrt_ring_remove, c_text(node))
+        self._zones.pop(node, None)
         self._names = ()
 
     @property
@@ -244,7 +248,24 @@ class Ring:
         place = ffi.new("qrt_ring **")
         self._handle.call(lib.qrt_ring_clone, place)
         twin._adopt(Handle(place, lib.qrt_ring_free))
+        twin._options, twin._zones = self._options, dict(self._zones)
         return twin
+
+    def _fields(self) -> Any:
+        return {"nodes": self.nodes, "zones": self._zones, "options": self._options, "slots": self.slots}
+
+    def __getstate__(self) -> Any:
+        return self._fields()
+
+    def __setstate__(self, state: Mapping[str, Any]) -> None:
+        """Adds the nodes in the order of their slots. A stand-in keeps each free slot until all are there."""
+        weights = state["nodes"]
+        names = [f"\1free slot {i}" if name is None else name for i, name in enumerate(state["slots"])]
+        nodes = {name: weights.get(name, 1.0) for name in names}
+        Ring.__init__(self, nodes, zones=state["zones"], **state["options"])
+        for name in names:
+            if name not in weights:
+                self.remove(name)
 
     @property
     def fingerprint(self) -> int:

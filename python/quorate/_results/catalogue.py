@@ -6,26 +6,30 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
+from quorate._bridge.extras import need
 from quorate._bridge.ffi import c_text, lib, library_text, text_at
-from quorate._results.display import html_table, text_table
+from quorate._results.display import Result, html_table, report_html, report_text, text_table
 
 
-def _shown(value: object) -> str:
-    """Formats a cell. Numbers are rounded for reading: 2,174,790 and 0.661."""
-    if isinstance(value, float):
-        return f"{value:,.0f}" if abs(value) >= 1000 else f"{value:.3g}"
-    return "" if value is None else str(value)
-
-
-class Table(list[dict[str, Any]]):
+class Table(list[dict[str, Any]], Result):
     """A list of dicts that prints as a table of some of their fields."""
 
     def __init__(self, rows: list[dict[str, Any]], header: tuple[str, ...]) -> None:
         super().__init__(rows)
         self._header = header
 
-    def _cells(self) -> list[list[str]]:
-        return [[_shown(row.get(h)) for h in self._header] for row in self]
+    def _fields(self) -> Any:
+        return list(self)
+
+    def to_pandas(self) -> Any:
+        """The rows as a DataFrame."""
+        need("pandas")
+        import pandas
+
+        return pandas.DataFrame(list(self))
+
+    def _cells(self) -> list[list[object]]:
+        return [["" if row.get(h) is None else row[h] for h in self._header] for row in self]
 
     def __str__(self) -> str:
         return text_table(self._cells(), self._header)
@@ -49,12 +53,26 @@ class Table(list[dict[str, Any]]):
 class Options(Table):
     """Options; the help text of a choice also lists the choices."""
 
-    def _cells(self) -> list[list[str]]:
+    def _cells(self) -> list[list[object]]:
         choices = [str(row.get("choices") or "").replace("|", ", ") for row in self]
         return [
             [*cells[:-1], f"{cells[-1]} ({those})"] if those else cells
             for cells, those in zip(super()._cells(), choices, strict=True)
         ]
+
+
+class Intervals(Table):
+    """Faults or leaders, as the core prints them."""
+
+    def __init__(self, rows: list[dict[str, Any]], kind: str) -> None:
+        super().__init__(rows, ())
+        self._kind = kind
+
+    def __str__(self) -> str:
+        return report_text(self._kind, self)
+
+    def _repr_html_(self) -> str:
+        return report_html(self._kind, self)
 
 
 def protocols() -> Table:

@@ -1,4 +1,4 @@
-"""Prints results. The core turns a result's data into text, or into HTML for notebooks."""
+"""Writes results as JSON, and prints them. The core turns their data into text, or into HTML."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from quorate._bridge.ffi import lib, library_text, shown
 from quorate._bridge.hinted import Hinted
 
 R = TypeVar("R", bound="Report")
+_INFINITY = float("inf")
 
 
 def report_text(kind: str, report: object) -> str:
@@ -33,7 +34,38 @@ def _plain(value: Any) -> object:
     return value.item() if hasattr(value, "item") else getattr(value, "__dict__", None)
 
 
-class Report(Hinted):
+class Result:
+    """The base of results: each can be pickled, and written as JSON."""
+
+    def _fields(self) -> Any:
+        """What :meth:`to_json` writes."""
+        return {name: value for name, value in vars(self).items() if not name.startswith("_")}
+
+    def to_json(self) -> str:
+        """The result as JSON text. A number that is not finite becomes null, and bytes become text."""
+        return json.dumps(_json_data(self), allow_nan=False)
+
+
+def _json_data(value: Any) -> Any:
+    """Converts a value to the types that JSON has."""
+    if isinstance(value, Result):
+        return _json_data(value._fields())
+    if isinstance(value, float):
+        return value if abs(value) < _INFINITY else None
+    if value is None or isinstance(value, str | int):
+        return value
+    if isinstance(value, bytes):
+        return value.decode("utf-8", "backslashreplace")
+    if hasattr(value, "tolist"):  # arrays, and NumPy's numbers
+        return _json_data(value.tolist())
+    if isinstance(value, Mapping):
+        return {str(_json_data(name)): _json_data(one) for name, one in value.items()}
+    if isinstance(value, Iterable):
+        return [_json_data(one) for one in value]
+    return str(value)
+
+
+class Report(Result, Hinted):
     """The base of result dataclasses. The core formats each as a report of its `kind`.
 
     A field that the core adds to the report becomes an attribute without any change here.
@@ -74,4 +106,9 @@ def html_table(rows: Iterable[Sequence[object]], header: Sequence[str], caption:
 
 
 def _table(rows: Iterable[Sequence[object]], header: Sequence[str]) -> dict[str, Any]:
-    return {"header": list(header), "rows": [[shown(cell) for cell in row] for row in rows]}
+    return {"header": list(header), "rows": [[_cell(cell) for cell in row] for row in rows]}
+
+
+def _cell(value: object) -> object:
+    """The core rounds real numbers; everything else is text."""
+    return value if isinstance(value, float) and abs(value) < _INFINITY else shown(value)

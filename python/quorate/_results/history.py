@@ -12,8 +12,9 @@ from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, c_text, checked_path, encode, ffi, lib, of_file, to_seconds
 from quorate._bridge.hinted import Hinted
 from quorate._bridge.progress import Progress
-from quorate._results.display import Report
+from quorate._results.display import Report, report_html, report_text
 from quorate._results.explanation import Explanation
+from quorate._results.plots import Between, Plotted, plot_of
 
 if TYPE_CHECKING:
     import pandas
@@ -81,7 +82,7 @@ class HistoryVerdict(Report, kind="history"):
         return super()._repr_html_() + self.picture
 
 
-class History(Hinted):
+class History(Plotted, Hinted):
     """The requests and answers of clients: a snapshot from ``cluster.history()``, or a history of your own.
 
     :meth:`parse` and :meth:`load` read EDN, JSON, Jepsen's log lines, or Quorate's JSON, and detect the
@@ -114,6 +115,16 @@ class History(Hinted):
     def json(self) -> str:
         """The history in Quorate's own JSON, which reads back to exactly the same history."""
         return self._handle.text(lib.qrt_history_print, b"json")
+
+    def to_json(self) -> str:
+        """The same as :meth:`json`."""
+        return self.json()
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _unpickled, (self.json(),)
+
+    def _plot_json(self, between: Between | None) -> str:
+        return plot_of(self._handle, lib.qrt_history_plot, between)
 
     def save(self, path: str | Path) -> None:
         """Writes the history to a file: EDN if the name ends in .edn, otherwise JSON."""
@@ -193,6 +204,20 @@ class History(Hinted):
 
     def __repr__(self) -> str:
         return "<History, closed>" if self._handle.closed else f"<History of {len(self)} operations>"
+
+    def __str__(self) -> str:
+        if self._handle.closed:
+            return repr(self)
+        return report_text("operations", self._handle.json(lib.qrt_history_summary))
+
+    def _repr_html_(self) -> str:
+        if self._handle.closed:
+            return report_html("text", {"text": repr(self)})
+        return report_html("operations", self._handle.json(lib.qrt_history_summary))
+
+
+def _unpickled(text: str) -> History:
+    return History.parse(text)
 
 
 class AwaitableHistory:

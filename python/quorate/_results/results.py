@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from quorate._results.display import Report
+from quorate._results.display import Report, Result
 from quorate._results.explanation import Explanation, Property
 
 
@@ -208,7 +208,7 @@ class NodeEvent(Report, kind="text"):
 
 
 @dataclass(frozen=True)
-class NewKey:
+class NewKey(Result):
     """A key that :func:`quorate.keygen` made: its owner's `name`, the `public` key, and the `file` with the
     secret.
     """

@@ -12,7 +12,7 @@ from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, ffi, lib, shown, text_at, to_ns, view
 from quorate._results.ballots import Ballot
 from quorate._results.catalogue import Table
-from quorate._results.display import html_table
+from quorate._results.display import Result, html_table
 from quorate._results.pictures import PICTURES, converted
 from quorate._results.results import NodeEvent
 from quorate.errors import ArgumentError
@@ -41,7 +41,7 @@ CELL_EVENTS = 5000  # the most events in a page that a notebook shows
 CELL = "grid-area:1/1;height:700px;"  # the page covers the picture, which shows if scripts are blocked
 
 
-class Trace:
+class Trace(Result):
     """An immutable snapshot of the recorded events.
 
     ``trace["time"]`` and the like are read-only NumPy arrays of shape ``(len(trace),)`` over the trace's own
@@ -50,7 +50,8 @@ class Trace:
     depends on the kind: see quorate.h. Without NumPy they are memoryviews. `first` is the number of the first
     event that is kept.
 
-    There is no close(): the memory is freed with the trace and the last array over it.
+    There is no close(): the memory is freed with the trace and the last array over it. A pickled trace
+    keeps its columns, its lines and the diagram of ``svg()``.
     """
 
     def __init__(self, handle: Handle, own: Callbacks | None = None) -> None:
@@ -68,7 +69,7 @@ class Trace:
 
     def __iter__(self) -> Iterator[NodeEvent]:
         """The kept events, oldest first. Each prints as its line; ``t["time"]`` and the like are faster."""
-        kinds, first = self.kinds, self._columns.first
+        kinds, first = self.kinds, self.first
         columns = [self.column(name) for name in ("time", "node", "kind", "peer", "term", "index")]
         for i, (time, node, kind, peer, term, index) in enumerate(zip(*columns, strict=True)):
             yield NodeEvent(first + i, time / 1e9, node, kinds[kind], peer, term, index, self.line(i))
@@ -77,6 +78,9 @@ class Trace:
         """One column as a read-only memoryview. Raises KeyError for an unknown name."""
         if name not in COLUMNS:
             raise KeyError(f"a trace has no column {name!r}; there are {', '.join(COLUMNS)}")
+        return self._memory(name)
+
+    def _memory(self, name: str) -> memoryview:
         form, _ = COLUMNS[name]
         size = self._count * ffi.sizeof(f"{_CTYPES[form]}")
         return view(self._handle, getattr(self._columns, name), size, form)
@@ -155,9 +159,12 @@ class Trace:
         """The i-th kept event as a line of text."""
         if not -self._count <= i < self._count:
             raise IndexError(f"the trace holds {self._count} events; there is no number {i}")
+        return self._line(i % self._count)
+
+    def _line(self, i: int) -> str:
         out = ffi.new("char[]", LINE_SIZE)
         with self._handle.held() as pointer:
-            lib.qrt_trace_line(pointer, i % self._count, out, LINE_SIZE)
+            lib.qrt_trace_line(pointer, i, out, LINE_SIZE)
         return text_at(out)
 
     def lines(self, start: int = 0, stop: int | None = None) -> Iterator[str]:
@@ -258,6 +265,15 @@ class Trace:
         Needs the whole trace recorded; empty if the protocol replicates and decides nothing.
         """
         return Table(self._handle.json(lib.qrt_trace_agreement), ("time", "same"))
+
+    def _fields(self) -> Any:
+        return {"first": self.first, "kinds": self.kinds, **{name: self.column(name) for name in COLUMNS}}
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        from quorate._results.kept_trace import KeptTrace
+
+        columns = {name: bytes(self.column(name)) for name in COLUMNS}
+        return KeptTrace, (self.first, columns, self.svg() if self._count else "")
 
     def _repr_svg_(self) -> str:
         return self.svg()

@@ -122,6 +122,12 @@ class CampaignResult(Report, kind="campaign"):
         failed = {"violations": [v._data() for v in self.violations], "stuck": stuck}
         return {**vars(self), **failed, "report": None, "_rows": None}
 
+    def _fields(self) -> Any:
+        return self.report
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {**vars(self), "_rows": bytes(self._rows)}
+
     @property
     def ok(self) -> bool:
         """Whether no seed violated a property or got stuck, and the checkers could judge every event."""

@@ -11,11 +11,13 @@ from typing import Any
 from quorate._bridge.ffi import Handle, c_text, ffi, lib
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
+from quorate._results.plots import Between, Led
 from quorate._results.trace import Trace
+from quorate.errors import ArgumentError
 
 
 @dataclass(frozen=True, repr=False)
-class CaptureReplay(Report, kind="text"):
+class CaptureReplay(Report, Led, kind="text"):
     """The result of replaying a capture. ``print`` shows a full report.
 
     `verdict` is "ok", "violated" (a property), "differs" (a step did something else) or "unknown" (neither,
@@ -56,6 +58,13 @@ class CaptureReplay(Report, kind="text"):
 
     def _data(self) -> Mapping[str, Any]:
         return self.report
+
+    _fields = _data
+
+    def _plot_json(self, between: Between | None) -> str:
+        if between is not None:
+            raise ArgumentError("a capture is plotted whole: leave out `between`, and zoom with set_xlim")
+        return str(vars(self)["_plot"])
 
     __repr__ = Report.__str__
 
@@ -103,5 +112,6 @@ def capture_report(handle: Handle) -> CaptureReplay:
             "verdicts": {entry["name"]: entry["verdict"] for entry in report["properties"]},
             "trace": Trace(Handle(place, lib.qrt_trace_free)),
             "report": report,
+            "_plot": handle.text(lib.qrt_replay_plot),
         }
     )

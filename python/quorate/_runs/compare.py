@@ -14,7 +14,7 @@ from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
-from quorate._results.display import report_html, report_text
+from quorate._results.display import Result, report_html, report_text
 from quorate._runs.campaigns import list_plan
 from quorate._user.machine import Machines
 from quorate.errors import ArgumentError
@@ -51,8 +51,11 @@ _ROWS = {
 }
 
 
-class Comparison(dict[str, dict[str, Any]]):
+class Comparison(dict[str, dict[str, Any]], Result):
     """One report for each protocol, by its name. Prints as a table with one column for each protocol."""
+
+    def _fields(self) -> Any:
+        return dict(self)
 
     def __str__(self) -> str:
         return report_text("comparison", list(self.values()))

@@ -14,7 +14,7 @@ from typing import Any
 
 from quorate._bridge.ffi import checked_path
 from quorate._cluster.plan import Plan
-from quorate._results.display import Report
+from quorate._results.display import Report, Result
 from quorate._runs.campaigns import Campaign, list_plan
 from quorate._runs.seed_run import PropertyFunction, names_of
 from quorate._runs.twice import enough
@@ -26,7 +26,7 @@ from quorate.errors import ArgumentError, NotFoundError
 
 
 @dataclass(frozen=True)
-class Points:
+class Points(Result):
     """The points for one property: `points` of `of`.
 
     A property earns its points if it `held` on all `seeds` that could have violated it, and there was at

@@ -12,6 +12,7 @@ from typing import Any
 from quorate._bridge.ffi import Handle, encode, lib
 from quorate._bridge.json import written
 from quorate._cluster.cluster import Cluster
+from quorate._results.display import Result
 from quorate._results.trace import Trace
 from quorate._user.callbacks import explain
 from quorate._user.machine import Machines
@@ -23,7 +24,7 @@ PropertyFunction = Callable[["SeedRun"], Any]
 
 
 @dataclass(frozen=True)
-class Decision:
+class Decision(Result):
     """A decision of a node, in ``run.decisions``.
 
     `value` is the argument of ``decide()``, or its hash if another process decided. `time` is in seconds.
@@ -38,7 +39,7 @@ class Decision:
 
 
 @dataclass(frozen=True)
-class Entered:
+class Entered(Result):
     """A state that a node entered, in ``run.entered``. A node reports it by ``note("state")``."""
 
     time: float

@@ -20,7 +20,9 @@ from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
-from quorate._results.display import report_html, report_text
+from quorate._results.catalogue import options as options_of, protocols as built_in
+from quorate._results.display import Result, report_html, report_text
+from quorate._results.plot_axes import literal
 from quorate._runs.campaigns import list_plan
 from quorate._runs.executors import ranges, spread
 from quorate._runs.user_runs import OwnRuns
@@ -157,7 +159,7 @@ class Rows:
             handle.call(lib.qrt_sweep_enter, run.pointer, values.pointer, values.count)
 
 
-class SweepResult:
+class SweepResult(Result):
     """What a sweep measured: one row for each run, in the order of the options and then of the seeds.
 
     ``result["leaderless"]`` is a column. ``result.median("leaderless")`` has one number for each combination
@@ -168,6 +170,7 @@ class SweepResult:
 
     def __init__(self, handle: Handle) -> None:
         self._handle = handle
+        self._csv: str | None = None  # only after pickling, when there is no handle
         self.report: dict[str, Any] = handle.json(lib.qrt_sweep_report)
         self.over: dict[str, list[str]] = {axis["name"]: axis["values"] for axis in self.report["over"]}
         self.columns: list[str] = self.report["columns"]
@@ -175,14 +178,22 @@ class SweepResult:
         self.hash: str = self.report["hash"]
         self.version: str = self.report["version"]
         self.commit: str = self.report["commit"]
+        _, values, width = table_of(handle)
+        self._values = view(handle, values, len(self) * width * 8, "d")
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {**vars(self), "_handle": None, "_values": bytes(self._values), "_csv": self.to_csv()}
+
+    def _fields(self) -> Any:
+        """The report, and under "runs" each column, with a value for each run."""
+        values, width = memoryview(self._values).cast("B").cast("d"), len(self.columns)
+        return {**self.report, "runs": {name: values[i::width] for i, name in enumerate(self.columns)}}
 
     def _table(self) -> numpy.ndarray[Any, Any]:
         need("numpy")
         import numpy
 
-        _, values, width = table_of(self._handle)
-        flat = numpy.frombuffer(view(self._handle, values, len(self) * width * 8, "d"))
-        return flat.reshape(len(self), width)
+        return numpy.frombuffer(self._values).reshape(len(self), len(self.columns))
 
     def _column_number(self, name: str) -> int:
         if name not in self.columns:
@@ -233,7 +244,7 @@ class SweepResult:
 
     def to_csv(self, path: str | Path | None = None) -> str:
         """The rows of :meth:`to_pandas` as CSV text. With a path, also writes them to that file."""
-        text = self._handle.text(lib.qrt_sweep_csv)
+        text = self._csv or self._handle.text(lib.qrt_sweep_csv)
         if path is not None:
             Path(path).write_text(text, encoding="utf-8")
         return text
@@ -258,10 +269,11 @@ class SweepResult:
         *others, (last, values) = self.over.items()
         for chosen in product(*(range(len(texts)) for _, texts in others)):
             label = ", ".join(f"{o} {texts[i]}" for (o, texts), i in zip(others, chosen, strict=True))
-            places = self.median(against)[chosen] if against else values
-            [line] = ax.plot(places, middle[chosen], "o-", label=label)
+            places = self.median(against)[chosen] if against else list(map(literal, values))
+            [line] = ax.plot(places, middle[chosen], "o-", label=literal(label))
             ax.fill_between(places, low[chosen], high[chosen], alpha=0.2, color=line.get_color())
-        ax.set(xlabel=against or last, ylabel=name)
+        across = self._measure_label(against) if against else self._option_label(last)
+        ax.set(xlabel=across, ylabel=self._measure_label(name))
         if others:
             ax.legend()
         return ax
@@ -277,11 +289,22 @@ class SweepResult:
         ax = ax or pyplot.gca()
         image = ax.imshow(self.median(name), aspect="auto", origin="lower")
         (rows, row_values), (columns, column_values) = self.over.items()
-        ax.set_xticks(range(len(column_values)), column_values)
-        ax.set_yticks(range(len(row_values)), row_values)
-        ax.set(xlabel=columns, ylabel=rows)
-        ax.figure.colorbar(image, ax=ax, label=name)
+        ax.set_xticks(range(len(column_values)), list(map(literal, column_values)))
+        ax.set_yticks(range(len(row_values)), list(map(literal, row_values)))
+        ax.set(xlabel=self._option_label(columns), ylabel=self._option_label(rows))
+        ax.figure.colorbar(image, ax=ax, label=self._measure_label(name))
         return ax
+
+    def _measure_label(self, name: str) -> str:
+        """The name of a measure with its unit. The unit of your own function is not known."""
+        return literal(name if name in self.report["own"] else report_text("measure", name))
+
+    def _option_label(self, name: str) -> str:
+        """The name of an option, with its unit if its values do not have one."""
+        units = {"workload.rate": "ops/s", "workload.think": "s", "workload.timeout": "s"}
+        units |= {row["name"]: row["unit"] for one in built_in() for row in options_of(one["name"])}
+        plain = any(value[-1:].isdigit() for value in self.over[name])
+        return literal(f"{name} ({units[name]})" if units.get(name) and plain else name)
 
     def __str__(self) -> str:
         return report_text("sweep", self.report)

@@ -20,6 +20,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from quorate._results.display import Result
 from quorate._runs.seed_run import SeedRun
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, ScriptError
@@ -28,7 +29,7 @@ _IN_CHILD = "QUORATE_TWICE"
 
 
 @dataclass(frozen=True)
-class Twice:
+class Twice(Result):
     """The result of :func:`twice`. It is true if both runs were the `same`.
 
     `hashes` are their trace hashes. If they differ, `event` is the number of the first event that differs,

@@ -33,6 +33,7 @@ from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
 from quorate._results.catalogue import fault_model, protocols
+from quorate._results.display import Result
 from quorate._results.results import CheckResult, LoadReport
 from quorate._runs.captures import CaptureReplay, replay_capture
 from quorate.errors import (
@@ -192,7 +193,7 @@ LOOK = 0.001  # seconds between two polls of a condition
 
 
 @dataclass(frozen=True)
-class Soak:
+class Soak(Result):
     """The result of :func:`soak`.
 
     `result` is the check of the whole run, and `load` the clients' report. `outages` has, for each round, the

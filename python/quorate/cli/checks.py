@@ -84,7 +84,7 @@ def _is_pipe(path: str) -> bool:
     return stat.S_ISFIFO(mode) or (stat.S_ISCHR(mode) and path in ("/dev/stdin", "/dev/fd/0"))
 
 
-def _load(path: str) -> q.History:
+def load_history(path: str) -> q.History:
     """Reads a history from a file, a Jepsen test's folder, a pipe such as ``<(gunzip -c x.gz)``, or standard
     input.
     """
@@ -108,7 +108,7 @@ def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: s
     is then None.
     """
     try:
-        with _load(path) as history:
+        with load_history(path) as history:
             verdict = history.check(
                 model, initial, arguments.seconds, arguments.memory, isolation=arguments.isolation
             )

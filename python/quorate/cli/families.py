@@ -26,6 +26,9 @@ FAMILIES = {
         "view": "show a failing or captured run as a page in the browser",
         "shrink": "reduce a failing run to the few faults that cause the failure",
     }),
+    "plots": ("see a run over time", {
+        "plot": "draw throughput, latency, faults and leaders of a saved run or a history, as SVG",
+    }),
     "checks": ("check histories and your own protocols", {
         "check": "check whether histories are linearizable, or isolated",
         "grade": "grade a protocol written as a Python class, with points for each property",

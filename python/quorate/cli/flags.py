@@ -39,11 +39,11 @@ def add_option(sub: Parser, text: str) -> None:
 def add_picture(sub: Parser, text: str) -> None:
     """Adds --picture FILE; `text` says what the diagram shows."""
     sub.add_argument(
-        "--picture", metavar="FILE", type=_svg, help=f"write the space-time diagram of {text} as SVG"
+        "--picture", metavar="FILE", type=svg_name, help=f"write the space-time diagram of {text} as SVG"
     )
 
 
-def _svg(name: str) -> str:
+def svg_name(name: str) -> str:
     """Refuses a picture's name whose ending promises another format than SVG."""
     if os.path.splitext(name)[1].lower() in (".png", ".jpg", ".jpeg", ".gif", ".webp", ".pdf"):
         raise argparse.ArgumentTypeError(f"a picture is SVG, which {name} does not say: name it .svg")

@@ -41,6 +41,7 @@ _WORK = {
     "view": """local c = assert(q.replay(run))
    assert(c:check())
    return c.trace:html()""",
+    "plot": "return assert(assert(q.replay(run)):_plot(0, 0))",
     "shrink": "return assert(q.shrink(run, nil, { keep = more }))",
 }
 
@@ -57,8 +58,8 @@ def is_lua(path: str | Path) -> bool:
 
 
 def repeated(arguments: argparse.Namespace, what: str, more: str | None = None) -> tuple[str, dict[str, Any]]:
-    """Repeats a run in Lua; `what` is "replay", "view" or "shrink". Returns the resulting text, and the
-    report of its last check. Raises Lua's error message.
+    """Repeats a run in Lua; `what` is "replay", "view", "plot" or "shrink". Returns the resulting text, and
+    the report of its last check. Raises Lua's error message.
     """
     with tempfile.TemporaryDirectory() as folder:
         program, answer = Path(folder, "again.lua"), Path(folder, "answer")

@@ -297,6 +297,14 @@ static const struct trace *trace_of(void *runtime) {
     return &l->trace;
 }
 
+static struct fault_log fault_log(void *runtime) {
+    struct live *l = runtime;
+    pthread_mutex_lock(&l->fault_mutex);
+    struct fault_log copy = fault_log_copy(faults_log(l->faults));
+    pthread_mutex_unlock(&l->fault_mutex);
+    return copy;
+}
+
 static const struct history *history_of(void *runtime) {
     struct live *l = runtime;
     history_free(&l->history);
@@ -384,6 +392,7 @@ const struct runtime_class live_class = {
     .advise = advise,
     .trace = trace_of,
     .history = history_of,
+    .fault_log = fault_log,
     .counts = counts,
     .fingerprint = fingerprint,
     .inherited = live_inherited,

@@ -153,6 +153,10 @@ static const struct trace *trace_of(void *runtime) {
     return &((struct sim *)runtime)->trace;
 }
 
+static struct fault_log fault_log(void *runtime) {
+    return fault_log_copy(faults_log(((struct sim *)runtime)->faults));
+}
+
 static const struct history *history_of(void *runtime) {
     return &((struct sim *)runtime)->history;
 }
@@ -196,6 +200,7 @@ const struct runtime_class sim_class = {
     .advise = advise,
     .trace = trace_of,
     .history = history_of,
+    .fault_log = fault_log,
     .counts = counts,
     .fingerprint = fingerprint,
     .overhear = sim_overhear,

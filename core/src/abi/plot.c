@@ -1,0 +1,52 @@
+/* Plots across the ABI. Those of histories and captures are with their handles. */
+#include "plot/plot.h"
+
+#include <stdlib.h>
+
+#include "abi/cluster.h"
+#include "cluster/json/values.h"
+
+const char *abi_plot(const struct plot_source *source, int64_t from, int64_t to, struct buffer *out, struct error *e) {
+    json_t *plot = plot_value(source, from, to, e);
+    if (plot && source->now && json_string_length(json_object_get(plot, "missing")))
+        warning_set("%s", json_string_value(json_object_get(plot, "missing")));
+    return plot ? dump_value(plot, out, 15) : NULL;
+}
+
+void abi_title(const struct cluster *c, char *out, size_t size) {
+    const struct cluster_options *o = &c->config.options;
+    size_t used = text_format(out, size, "%s, %lld %s", c->config.protocol->name, (long long)o->nodes,
+                              o->nodes == 1 ? "node" : "nodes");
+    if (c->config.shards.count) used += text_format(out + used, size - used, ", %u shards", c->config.shards.count);
+    if (o->runtime == RUNTIME_LIVE)
+        text_format(out + used, size - used, ", live");
+    else
+        text_format(out + used, size - used, ", seed %llu", (unsigned long long)o->seed);
+}
+
+QRT_API const char *qrt_cluster_plot(qrt_cluster *c, int64_t from_ns, int64_t to_ns) {
+    ENTER_OR_NULL(c);
+    struct cluster *k = c->cluster;
+    char title[128];
+    cluster_look(k);
+    abi_title(k, title, sizeof title);
+    struct fault_log log = k->class->fault_log(k->runtime);
+    struct plot_source source = {title, cluster_history(k), cluster_trace(k), &log, cluster_now(k)};
+    if (!source.now) source.now = 1;
+    if (k->remote)
+        source.missing = "faults and leaders are missing: a client does not see the events of nodes that run elsewhere";
+    else if (source.trace->passing)
+        source.missing = "crashes, pauses and leaders are missing: the nodes only count their events; use record=last";
+    const char *text = abi_plot(&source, from_ns, to_ns, &k->text, &c->handle.error);
+    free(log.records);
+    return handle_text(&c->handle, text);
+}
+
+QRT_API const char *qrt_plot_svg(const char *plot_json) {
+    static _Thread_local struct buffer text;
+    struct error e = {0};
+    if (!plot_json) return last_error_null("plot_json"), NULL;
+    buffer_clear(&text);
+    if (plot_svg(plot_json, &text, &e)) return last_error_set(&e), NULL;
+    return buffer_text(&text);
+}

@@ -1,0 +1,32 @@
+/* The engine's log of the conditions that it has applied, for plots. The trace says only that a directive fired; the
+ * log also has its targets, its strength and its end. No verdict, hash or fingerprint depends on the log. */
+#pragma once
+
+#include "fault/plan.h"
+
+#define FAULT_LOG_MAX 65536 /* records; later firings are not logged */
+#define FAULT_LOG_NODES 31  /* the groups of a partition are logged for this many nodes */
+
+struct fault_record {     /* one firing; most fields are those of its directive */
+    int64_t since, until; /* until INT64_MAX: the engine has not removed it */
+    uint64_t random;      /* for fault_targets and fault_sides */
+    struct distribution delay;
+    double probability;
+    int64_t rate;
+    uint16_t nodes, leader; /* of the cluster at that time; leader: only for a shape that names a node */
+    uint16_t node, from, to;
+    uint8_t verb, target, shape;
+    bool one_way, both, skews; /* skews: it has an offset or a drift */
+    uint8_t group_of[FAULT_LOG_NODES + 1];
+};
+
+struct fault_log { /* in the order of the firings */
+    struct fault_record *records;
+    size_t count, capacity;
+};
+
+static inline struct fault_log fault_log_copy(const struct fault_log *from) {
+    struct fault_log copy = *from;
+    copy.records = mem_copy_array(from->records, from->count, &copy.capacity, sizeof *from->records);
+    return copy;
+}

@@ -1,0 +1,73 @@
+/* What happened over time: the faults and the leaders of a run, and the operations of a history. */
+#include <string.h>
+
+#include "report/report.h"
+#include "report/words.h"
+
+static void write_header(struct sheet *s, const char *const *names, size_t count) {
+    for (size_t i = 0; i < count; i++) sheet_cell(s, "%s", names[i]);
+}
+
+static void write_times(struct sheet *s, const json_t *row) {
+    static const char *const names[] = {"start", "end", "duration"};
+    for (size_t i = 0; i < 3; i++) {
+        if (i == 1 && has(row, "ongoing"))
+            sheet_cell(s, "ongoing");
+        else if (has(row, "untimed"))
+            sheet_cell(s, i < 2 ? "event %lld" : "%lld events", whole_at(row, names[i]));
+        else
+            sheet_cell(s, "%s", cell_seconds(real_at(row, names[i])).text);
+    }
+}
+
+void write_faults(struct sheet *s, const json_t *rows) {
+    size_t i;
+    json_t *row;
+    if (!json_array_size(rows)) return sheet_line(s, "no faults");
+    sheet_table(s, 4);
+    write_header(s, (const char *const[]){"fault", "start", "end", "duration"}, 4);
+    json_array_foreach(rows, i, row) {
+        sheet_cell(s, "%s", text_at(row, "says"));
+        write_times(s, row);
+    }
+    sheet_table_end(s, true);
+}
+
+void write_leaders(struct sheet *s, const json_t *rows) {
+    static const char *const header[] = {"shard", "leader", "term", "start", "end", "duration"};
+    size_t i, skip = !has(json_array_get(rows, 0), "shard");
+    json_t *row;
+    if (!json_array_size(rows)) return sheet_line(s, "no leaders");
+    sheet_table(s, 6 - skip);
+    write_header(s, header + skip, 6 - skip);
+    json_array_foreach(rows, i, row) {
+        if (!skip) sheet_cell(s, "%lld", whole_at(row, "shard"));
+        sheet_cell(s, "%s", node_words(whole_at(row, "node")).text);
+        sheet_cell(s, "%lld", whole_at(row, "term"));
+        write_times(s, row);
+    }
+    sheet_table_end(s, true);
+}
+
+static const char *plural(long long count) {
+    return count == 1 ? "" : "s";
+}
+
+void write_operations(struct sheet *s, const json_t *r) {
+    static const char *const header[] = {"operation", "ok", "failed", "unknown", "pending", "p50", "p99", "max"};
+    long long operations = whole_at(r, "operations"), clients = whole_at(r, "clients"), faults = whole_at(r, "faults");
+    size_t i, columns = has(r, "seconds") ? 8 : 5;
+    json_t *row;
+    char more[64] = "";
+    if (has(r, "seconds")) text_format(more, sizeof more, " in %s", cell_seconds(real_at(r, "seconds")).text);
+    if (faults)
+        text_format(more + strlen(more), sizeof more - strlen(more), ", with %lld fault%s", faults, plural(faults));
+    sheet_line(s, "a history of %lld operation%s by %lld client%s%s", operations, plural(operations), clients,
+               plural(clients), more);
+    if (!operations) return;
+    sheet_table(s, columns);
+    write_header(s, header, columns);
+    json_array_foreach(json_object_get(r, "functions"), i, row) for (size_t k = 0; k < columns; k++)
+        sheet_cell(s, "%s", figure_words(header[k], json_object_get(row, k ? header[k] : "f")).text);
+    sheet_table_end(s, true);
+}
