@@ -215,3 +215,26 @@ def test_a_run_with_a_network_can_be_shrunk():
     found = q.campaign("raft", 20, jobs=1, bug="vote-before-sync", network=network, events=1000).violations[0]
     with q.replay(q.shrink(found.run)) as again:
         assert again.check().verdict == "violated"
+
+
+@pytest.mark.parametrize("protocol", ["raft", "multi-paxos", "primary-backup"])
+def test_advice_on_the_election_timeout_agrees_with_a_sweep(protocol):
+    """A timeout is too short if runs with it lack a leader for long. The advised one is not."""
+    trips = {"virginia": {"ireland": 70, "tokyo": 160}, "ireland": {"tokyo": 215}}
+    world = q.Topology({"virginia": [1], "ireland": [2], "tokyo": [3]}, trips, unit="ms")
+    advised = set()
+
+    def advice(c):
+        notes = [note for note in c.check().notes if "election timeout is too short" in note]
+        advised.update(note.split("use at least ")[1] for note in notes)
+        return len(notes)
+
+    def swept(timeouts):
+        over, measure = {"election_timeout": timeouts}, ["leaderless", advice]
+        return q.sweep(protocol, over=over, network=world, seeds=3, time=10, measure=measure, jobs=1)
+
+    result = swept(["40ms", "70ms", "150ms", "300ms", "600ms"])
+    assert list(result.median("advice")) == list(result.median("leaderless") > 2) and advised
+    assert not result["advice"][-6:].any() and result["advice"][result["leaderless"] > 3].all()
+    result = swept([time.replace(" ", "") for time in advised])
+    assert not result["advice"].any() and result["leaderless"].max() < 2

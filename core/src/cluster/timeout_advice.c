@@ -1,4 +1,8 @@
-/* Compares a cluster's election timeout with the delays of messages in its trace. */
+/* Compares a cluster's election timeout with the delays of messages in its trace.
+ *
+ * Sweeps show that elections fail where the timeout is about the round trip to a quorum or less, and that they never
+ * fail at twice a slow round trip. In between it depends on the protocol and the network, so there the run decides: the
+ * timeout is too short if the cluster lacked a leader without a fault. */
 #include "cluster/timeout_advice.h"
 
 #include <stdlib.h>
@@ -10,16 +14,22 @@
 #define PLACES 4096   /* size of the table of messages in flight */
 #define MESSAGES 1000 /* at most this many delays are measured */
 #define LEAST 20      /* with fewer delays there is no advice */
-#define FIT 4         /* round trips in an election timeout; fewer, and votes come too late */
-#define ADVISED 10
+#define ENOUGH 2      /* slow round trips in a timeout that is never too short */
+#define ADVISED 3
+#define FIRST_ELECTION 8 /* slow round trips that it may take, after the longest timeout */
 
-/* The median delay between nodes; 0: too few delays are known. */
-static int64_t one_way(const struct trace *t) {
+struct round_trips { /* between nodes: twice the lower quartile, the median and the 90th percentile of delays */
+    int64_t fast, usual, slow;
+};
+
+/* Zeros: too few delays are known. */
+static struct round_trips round_trips_of(const struct trace *t) {
     struct sent {
         uint64_t link;
         int64_t at;
     } *under_way = mem_zero(PLACES, sizeof *under_way);
-    int64_t *took = mem_alloc(MESSAGES * sizeof *took), median = 0;
+    int64_t *took = mem_alloc(MESSAGES * sizeof *took);
+    struct round_trips trips = {0};
     size_t count = 0;
     uint64_t first = trace_first(t);
     if (t->count - first > EVENTS) first = t->count - EVENTS;
@@ -32,11 +42,11 @@ static int64_t one_way(const struct trace *t) {
     }
     if (count >= LEAST) {
         times_sort(took, count);
-        median = took[count / 2];
+        trips = (struct round_trips){2 * took[count / 4], 2 * took[count / 2], 2 * took[count * 9 / 10]};
     }
     free(took);
     free(under_way);
-    return median;
+    return trips;
 }
 
 /* 0: the protocol has no such option. */
@@ -58,13 +68,41 @@ const char *timeout_between_nodes(const struct cluster *c, int64_t *ns) {
     return NULL;
 }
 
+/* Whether the first group, before the first fault, waited longer than `patience` for a leader, or lost its leader for
+ * longer than `timeout`. */
+static bool lacked_leader(const struct cluster *c, const struct trace *t, int64_t timeout, int64_t patience) {
+    size_t count;
+    qrt_event *landmarks = trace_landmarks(t, &count);
+    struct fault_log log = c->class->fault_log(c->runtime);
+    int64_t calm = log.count ? log.records->since : cluster_now(c), since = 0;
+    uint16_t leader = 0;
+    bool lacked = false;
+    for (const qrt_event *e = landmarks; count-- && e->time <= calm; e++) {
+        if (e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_PAUSE) calm = e->time;
+        if (e->kind != QRT_KIND_ROLE || e->group > 1) continue;
+        if (e->detail == QRT_ROLE_LEADER) {
+            lacked |= !leader && e->time - since > patience;
+            leader = e->node;
+            patience = timeout;
+        } else if (e->node == leader) {
+            leader = 0;
+            since = e->time;
+        }
+    }
+    free(landmarks);
+    free(log.records);
+    return lacked || (!leader && calm - since > patience);
+}
+
 bool timeout_advice_note(const struct cluster *c, const struct trace *t, char *text, size_t size) {
-    int64_t election = duration_named(c, "election_timeout");
+    int64_t election = duration_named(c, "election_timeout"), spread = duration_named(c, "election_spread");
     int64_t timeout = election ? election : c->config.protocol->versioned ? duration_named(c, "peer_timeout") : 0;
-    int64_t round_trip = timeout ? 2 * one_way(t) : 0;
-    if (round_trip * (election ? FIT : 1) <= timeout) return false;
-    text_format(text, size, "%s is too short: %.4g ms, and a round trip takes %.3g ms; use at least %.4g ms",
-                election ? "the election timeout" : "peer_timeout", (double)timeout / 1e6, (double)round_trip / 1e6,
-                (double)(round_trip * (election ? ADVISED : 2)) / 1e6);
+    struct round_trips trips = timeout ? round_trips_of(t) : (struct round_trips){0};
+    int64_t patience = timeout + (spread ? spread : timeout) + FIRST_ELECTION * trips.slow;
+    if (timeout >= (election ? ENOUGH * trips.slow : trips.usual)) return false;
+    if (election && timeout > trips.fast && !lacked_leader(c, t, timeout, patience)) return false;
+    text_format(text, size, "%s is too short: %.4g ms, and a round trip takes up to %.4g ms; use at least %.0f ms",
+                election ? "the election timeout" : "peer_timeout", (double)timeout / 1e6, (double)trips.slow / 1e6,
+                (double)(ADVISED * trips.slow) / 1e6 + 0.5);
     return true;
 }
