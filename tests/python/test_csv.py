@@ -43,6 +43,7 @@ def test_a_heading_in_windows_1252(tmp_path):
         ("host,late\na,1\nb,1,25\n", "line 3: this row has more cells"),
         ('host,late\na,7\nb,"1,250"\n', "line 3: the comma may be a decimal comma"),
         ("host;late\na;1,25\nb;1.250\n", "line 3: '1.250' does not fit"),
+        ("host;late\na;1\nTotal:;1\n", "line 3: 'Total:' is a summary"),
         ("late\n1,2,3\n", "line 2: '1,2,3' is not a time"),
         ('title\nhost,late\n"a,1\nb,2\n', "line 3: a quotation mark"),
     ],

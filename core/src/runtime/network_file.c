@@ -89,6 +89,14 @@ static qrt_status take_time(struct column *c, json_t *sample, struct error *e) {
     return refuse_row(c, cell, "is not a time of 0 or more", e);
 }
 
+/* Spreadsheets put sums and means below a column, and name them in the row's first cell. */
+static bool is_summary(const struct buffer *cell) {
+    char word[12] = "";
+    for (size_t i = 0; cell->size < sizeof word && i < cell->size && cell->data[i] != ':'; i++)
+        word[i] = text_lower((char)cell->data[i]);
+    return text_lists("total totals sum subtotal average mean median", word);
+}
+
 /* Empty cells are left out: tools write them for lost probes. So is a heading that comes again. */
 static qrt_status read_cells(struct column *c, json_t *sample, struct error *e) {
     while (csv_row(&c->csv)) {
@@ -96,6 +104,9 @@ static qrt_status read_cells(struct column *c, json_t *sample, struct error *e) 
         for (size_t i = 0; csv_cell(&c->csv); i++) {
             if (c->csv.unclosed) return refuse_row(c, "", "a quotation mark opens a cell, and is never closed", e);
             if (!c->csv.cell.size) continue;
+            if (!i && c->place && is_summary(&c->csv.cell))
+                return refuse_row(c, buffer_text(&c->csv.cell), "is a summary, and not a measurement: delete the row",
+                                  e);
             if (i >= c->width)
                 return refuse_row(c, "",
                                   "this row has more cells than the heading: quote a cell that has the separator in "
