@@ -215,7 +215,7 @@ def test_a_snapshot_goes_from_one_release_to_another(tmp_path: Path, protocol: s
                 r.put(f"k{i}", "x" * 100_000, timeout=PATIENCE)
             mixed.start(3)
             assert eventually(lambda: (nodes := r.status().nodes)[2].applied == nodes[0].applied > 40)
-            assert r.status().nodes[2].first > 30
+            assert eventually(lambda: r.status().nodes[2].first > 30)
             assert not any(n.other_version for n in r.status().nodes)
     finally:
         mixed.close()
