@@ -26,16 +26,46 @@ rawset(coroutine, "wrap", function(f)
    end
 end)
 
+local warned = {}
+
+local function warn_once(format, ...)
+   local text = string.format("quorate: warning: " .. format .. "\n", ...)
+   if not warned[text] then
+      warned[text] = true
+      io.stderr:write(text)
+   end
+end
+
 -- Actions.
 
-function Base:send(to, message, named)
+local NAMED <const> = {
+   send = { at_once = true }, send_all = { at_once = true }, reply = { term = true, index = true },
+   decide = { ballot = true, outcome = true }, become = { term = true, leader = true },
+   note = { detail = true, peer = true, term = true, index = true, link = true, value = true },
+}
+local NOTHING <const> = {}
+
+--- The named arguments of an action. Warns of a name that the action ignores.
+local function named_for(action, named)
+   for name in next, named or NOTHING do
+      if not NAMED[action][name] then
+         warn_once("%s has no argument '%s'%s", action, name, arguments.hint("", name, NAMED[action]))
+      end
+   end
+   return named or NOTHING
+end
+
+function Base:send(to, message, named, surplus)
+   if surplus ~= nil then
+      core.at_most(4, "send", "", self, to, message, named, surplus)
+   end
    arguments.need(to ~= nil, "send takes a node and a message; send_all reaches them all")
-   local how = named and named.at_once and send_now or send
+   local how = named and named_for("send", named).at_once and send_now or send
    how(self, to, encode(message, "the message"))
 end
 
 function Base:send_all(message, named)
-   local how = named and named.at_once and send_now or send
+   local how = named and named_for("send_all", named).at_once and send_now or send
    how(self, nil, encode(message, "the message"))
 end
 
@@ -72,7 +102,8 @@ function Base:reply(ticket, text, named)
    if (text == nil or type(text) == "boolean") and is_register(self) then -- the answer to an operation
       status, text = text and OK or text == nil and core.status.enotfound or core.status.ecas, nil
    end
-   answer(self, ticket, status, nil, named and named.term or 0, named and named.index or 0, text or "")
+   named = named_for("reply", named)
+   answer(self, ticket, status, nil, named.term or 0, named.index or 0, text or "")
 end
 
 function Base:fail(ticket, text)
@@ -89,7 +120,8 @@ local function named_bytes(value)
 end
 
 function Base:decide(instance, value, named)
-   self:_decide(instance, named and named.ballot or 0, named and named.outcome or 0, named_bytes(value))
+   named = named_for("decide", named)
+   self:_decide(instance, named.ballot or 0, named.outcome or 0, named_bytes(value))
 end
 
 function Base:hash(value)
@@ -97,13 +129,13 @@ function Base:hash(value)
 end
 
 function Base:note(kind, fields)
-   local f = fields or {}
+   local f = named_for("note", fields)
    note(self, core.kind[kind] or arguments.misuse("there is no kind of event '%s'", kind), f.detail or 0, f.peer,
       f.term or 0, f.index or 0, f.link or 0, f.value or 0)
 end
 
 function Base:become(role, fields)
-   local f = fields or {}
+   local f = named_for("become", fields)
    note(self, core.kind.role, core.role[role] or arguments.misuse("there is no role '%s'", role), f.leader,
       f.term or 0, 0, 0, 0)
 end
@@ -118,21 +150,13 @@ function Base:wall()
    return self:_wall() / 1e9
 end
 
+local bare_send = Base.send -- most steps call it, so it looks for a surplus argument itself
 arguments.guard(Base, nil, { session = 1, sequence = 1 })
+Base.send = bare_send
 
 -- Handlers.
 
-local warned = {}
-
 -- A protocol with a misspelt handler does nothing, and so violates nothing.
-local function warn_once(format, ...)
-   local text = string.format("quorate: warning: " .. format .. "\n", ...)
-   if not warned[text] then
-      warned[text] = true
-      io.stderr:write(text)
-   end
-end
-
 local function unheard(own, handler, what)
    warn_once("%s, and %s has no %s: is its name misspelt?", what, own.name or "the protocol", handler)
 end

@@ -48,15 +48,19 @@ class Watched(Cluster):
     _fixture: Clusters
 
     def _fault(self, verb: str, /, *given: Any, **fields: Any) -> None:
-        named = {field["name"]: value for field, value in zip(verbs()[verb]["fields"], given, strict=False)}
+        taken = verbs()[verb]["fields"]
+        in_parts = len(given) > 1 and taken and taken[0]["type"] in ("link", "groups")  # as in cut(1, 2)
+        values = (given,) if in_parts else given
+        named = {field["name"]: value for field, value in zip(taken, values, strict=False)}
         if self._fixture.happens(self.now, directive(verb, named | fields)):
             super()._fault(verb, *given, **fields)
 
     def apply(self, plan: Plan | str) -> None:
         """Starts a plan, without the directives that this run leaves out."""
-        directives = list(Plan.from_json(plan) if isinstance(plan, str) else plan)
+        directives = list(Plan.from_json(plan._to_use() if isinstance(plan, Plan) else plan))
         kept = [d for d in directives if self._fixture.happens(self.now, d)]
-        super().apply(Plan(kept))
+        if kept or not directives:  # the core warns of an empty plan
+            super().apply(Plan(kept))
 
     def fork(self) -> Cluster:
         """Forks the cluster. The copy is judged too."""

@@ -123,7 +123,8 @@ SPREADS = {  # of a link, in ms: its options or a plan's delay, and the time for
 def flights(plan: q.Plan | None = None, **options: object) -> tuple[np.ndarray, int]:
     """The ms for which each message was under way, and how many were sent."""
     with q.Cluster("raft", nodes=3, seed=1, check=False, election_timeout="1s", **options) as c:
-        c.apply(plan or q.Plan())
+        if plan:
+            c.apply(plan)
         c.run(200)
         t = c.trace
         kinds = {name: t["kind"] == number for number, name in t.kinds.items()}

@@ -74,7 +74,7 @@ static const struct {
     {"status", "info describe show summary health endpoint_status endpoint_health print dump term roles followers "
                "alive is_up is_alive overview"},
     {"measures", "stats statistics report results throughput availability"},
-    {"nodes", "n size count servers peers replicas members processes cluster_size node_count"},
+    {"nodes", "node n size count servers peers replicas members processes cluster_size node_count"},
     {"members", "member_list membership configuration voters"},
     {"node", "id server peer replica member process target victim"},
     {"log", "logs entries wal"},

@@ -297,7 +297,8 @@ def _round(
     """One round: injects faults, kills, restarts and writes. Returns the seconds without an acknowledged
     write or answer.
     """
-    c.apply(plan)
+    if plan:
+        c.apply(plan)
     began = c.now
     seen = _kill(c, victims)
     yield lambda form: form(c).run_until(seen, every=LOOK)
