@@ -1,8 +1,8 @@
 """What it takes to plot a run.
 
 ``python bench/plot.py [OPERATIONS]`` (default: 1000000). A simulated Raft cluster serves that many operations
-while its leader crashes and is cut off. Times are processor time. "PNG" includes importing matplotlib, making
-the figure, and rendering it.
+while its leader crashes and is cut off. Times are processor time. "PNG" includes making the figure and
+rendering it. A program imports matplotlib once, so that has a line of its own.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable
+from importlib import import_module
 from pathlib import Path
 
 import quorate as q
@@ -32,6 +33,7 @@ def main(operations: int) -> None:
         c.apply(plan)
         c.load(clients=64, operations=operations, timeout="200ms")
         print(f"{len(c.history())} operations, {len(c.faults())} faults")
+        timed("import matplotlib", lambda: import_module("matplotlib.pyplot"))
         timed("cluster, PNG", lambda: c.plot(Path(folder, "plot.png")))
         timed("cluster, SVG", c.plot_svg)
         timed("history, axes", c.history().plot)

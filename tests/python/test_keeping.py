@@ -100,10 +100,11 @@ def test_what_was_pickled_still_works():
 def test_tables_have_three_significant_digits():
     measures = ["leaderless", "messages", "bytes", "p99", "goodput"]
     sweep = q.sweep(over={"nodes": [3, 5]}, seeds=6, time=0.5, workload={}, measure=measures, jobs=1)
-    rows = str(sweep).splitlines()[2:-1]
+    rows = str(sweep).splitlines()[1:-1]
     numbers = re.findall(r"\d[\d.e+]*", " ".join(rows))
     assert len(numbers) > 20 and max(len(n.replace(".", "").strip("0")) for n in numbers) == 3
     assert not any("e" in n for n in numbers)
+    assert max(map(len, rows)) <= 100 and all(name in str(sweep) for name in measures)
 
 
 def test_a_history_and_a_topology_have_a_display():

@@ -5,6 +5,8 @@
 #include "report/report.h"
 #include "report/words.h"
 
+#define CELL_WIDTH 100 /* characters in a notebook's cell; further measures go into another table */
+
 void write_grade(struct sheet *s, const json_t *r) {
     size_t i;
     json_t *p;
@@ -34,22 +36,59 @@ void write_grade(struct sheet *s, const json_t *r) {
     sheet_line(s, "%lld events in %s", whole_at(r, "events"), seconds_words(real_at(r, "seconds")).text);
 }
 
-/* A median with its interval, if it has one: [median, low, high]. Null means that the event never happened. */
-static void median_cell(struct sheet *s, const char *name, const json_t *median) {
+/* A median with its interval, if it has one that says more: [median, low, high]. Null means that the event never happened. */
+static struct words median_words(const char *name, const json_t *median) {
     struct words w[3];
     for (size_t i = 0; i < 3; i++) {
         const json_t *value = json_array_get(median, i);
         w[i] = json_is_number(value) ? figure_words(name, value) : (struct words){"never"};
     }
     bool sure = json_is_number(json_array_get(median, 1)) || json_is_number(json_array_get(median, 2));
+    if (!sure || (!strcmp(w[0].text, w[1].text) && !strcmp(w[0].text, w[2].text))) return w[0];
     for (size_t i = 1; i < 3; i++) { /* the median's unit holds for the ends too */
         char *unit = strchr(w[i].text, ' ');
         if (unit && strchr(w[0].text, ' ') && !strcmp(unit, strchr(w[0].text, ' '))) *unit = 0;
     }
-    if (sure)
-        sheet_cell(s, "%s (%s to %s)", w[0].text, w[1].text, w[2].text);
-    else
-        sheet_cell(s, "%s", w[0].text);
+    struct words all;
+    text_format(all.text, sizeof all.text, "%s (%s to %s)", w[0].text, w[1].text, w[2].text);
+    return all;
+}
+
+/* The width of a sweep's column, with its gap. part: "options" or "medians". */
+static size_t column_width(const json_t *r, const char *part, const char *name) {
+    size_t i, width = strlen(name);
+    json_t *point;
+    json_array_foreach(json_object_get(r, "points"), i, point) {
+        const json_t *value = json_object_get(json_object_get(point, part), name);
+        size_t length = json_is_string(value) ? json_string_length(value) : strlen(median_words(name, value).text);
+        if (length > width) width = length;
+    }
+    return width + 2;
+}
+
+/* The options, and the measures from `first` on that fit beside them. Returns the next measure. */
+static size_t write_medians(struct sheet *s, const json_t *r, size_t first) {
+    const json_t *over = json_object_get(r, "over"), *columns = json_object_get(r, "columns");
+    size_t i, k, width = 0, end = first;
+    json_t *axis, *point;
+    json_array_foreach(over, i, axis) width += column_width(r, "options", text_at(axis, "name"));
+    for (; end < json_array_size(columns); end++) {
+        width += column_width(r, "medians", text_of(json_array_get(columns, end)));
+        if (end > first && width > CELL_WIDTH + 2) break;
+    }
+    sheet_table(s, json_array_size(over) + end - first);
+    json_array_foreach(over, i, axis) sheet_cell(s, "%s", text_at(axis, "name"));
+    for (k = first; k < end; k++) sheet_cell(s, "%s", text_of(json_array_get(columns, k)));
+    json_array_foreach(json_object_get(r, "points"), i, point) {
+        const json_t *options = json_object_get(point, "options"), *medians = json_object_get(point, "medians");
+        json_array_foreach(over, k, axis) sheet_cell(s, "%s", text_at(options, text_at(axis, "name")));
+        for (k = first; k < end; k++) {
+            const char *name = text_of(json_array_get(columns, k));
+            sheet_cell(s, "%s", median_words(name, json_object_get(medians, name)).text);
+        }
+    }
+    sheet_table_end(s, true);
+    return end;
 }
 
 /* The label of an axis that shows a measure; the report is its name. */
@@ -59,21 +98,12 @@ void write_measure(struct sheet *s, const json_t *name) {
 }
 
 void write_sweep(struct sheet *s, const json_t *r) {
-    const json_t *over = json_object_get(r, "over"), *columns = json_object_get(r, "columns");
     long long missing = whole_at(r, "rows") - whole_at(r, "done");
-    size_t i, k;
-    json_t *axis, *name, *point;
+    size_t next = 0;
     sheet_line(s, "%s, %lld seeds each: medians, with 95 %% intervals", text_at(r, "protocol"), whole_at(r, "seeds"));
     if (missing) sheet_line(s, "%lld of %lld runs are missing", missing, whole_at(r, "rows"));
-    sheet_table(s, json_array_size(over) + json_array_size(columns));
-    json_array_foreach(over, i, axis) sheet_cell(s, "%s", text_at(axis, "name"));
-    json_array_foreach(columns, i, name) sheet_cell(s, "%s", text_of(name));
-    json_array_foreach(json_object_get(r, "points"), i, point) {
-        const json_t *options = json_object_get(point, "options"), *medians = json_object_get(point, "medians");
-        json_array_foreach(over, k, axis) sheet_cell(s, "%s", text_at(options, text_at(axis, "name")));
-        json_array_foreach(columns, k, name) median_cell(s, text_of(name), json_object_get(medians, text_of(name)));
-    }
-    sheet_table_end(s, true);
+    do next = write_medians(s, r, next);
+    while (next < json_array_size(json_object_get(r, "columns")));
     sheet_line(s, "hash %s", text_at(r, "hash"));
 }
 
