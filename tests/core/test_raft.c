@@ -469,6 +469,26 @@ static void test_raft_answers_proposals_that_do_not_commit(void **state) {
     finish(n);
 }
 
+/* A leader of an older term may lead again, and count its rounds from the start. An answer to its old request must not
+ * confirm one of these. */
+static void test_raft_echoes_no_round_of_an_older_term(void **state) {
+    (void)state;
+    struct net *n = cluster(3, plain_raft, 0);
+    struct message newer = append_message(5, 0, 0, 0), older = append_message(3, 0, 0, 0);
+    struct message chunk = {.kind = WIRE_SNAPSHOT_CHUNK};
+    older.as.append_request.round = 7;
+    chunk.as.snapshot_chunk =
+        (struct wire_snapshot_chunk){.term = 3, .index = 1, .index_term = 1, .total = 9, .round = 7};
+    net_inject(n, 1, &newer, 2);
+    net_inject(n, 1, &older, 2);
+    assert_int_equal(newest(n).as.append_reply.success, 0);
+    assert_int_equal(newest(n).as.append_reply.round, 0);
+    net_inject(n, 1, &chunk, 2);
+    assert_int_equal(newest(n).kind, WIRE_SNAPSHOT_REPLY);
+    assert_int_equal(newest(n).as.snapshot_reply.round, 0);
+    finish(n);
+}
+
 /* 6.4: a read waits for a heartbeat round that began after the read arrived; earlier rounds do not count. */
 static void test_raft_read_waits_for_its_round(void **state) {
     (void)state;
@@ -634,6 +654,7 @@ int main(void) {
         cmocka_unit_test(test_raft_window_is_bounded_in_bytes),
         cmocka_unit_test(test_raft_heartbeat_finds_what_was_lost),
         cmocka_unit_test(test_raft_answers_proposals_that_do_not_commit),
+        cmocka_unit_test(test_raft_echoes_no_round_of_an_older_term),
         cmocka_unit_test(test_raft_read_waits_for_its_round),
         cmocka_unit_test(test_raft_read_waits_for_the_first_commit_of_the_term),
         cmocka_unit_test(test_raft_restart_brings_the_log_back),

@@ -82,7 +82,7 @@ void raft_on_append_request(struct raft *r, const struct message *m) {
     const struct wire_append_request *q = &m->as.append_request;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, !is_sound(q))) return;
     if (!raft_follow(r, q->term, m->from)) {
-        if (q->term < r->term) answer(r, m->from, (struct wire_append_reply){.round = q->round});
+        if (q->term < r->term) answer(r, m->from, (struct wire_append_reply){0}); /* no round: see read.c */
         return;
     }
     uint64_t previous = q->previous_index;

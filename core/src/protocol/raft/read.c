@@ -8,7 +8,8 @@
  *
  * A round is a number that every append request carries and every answer echoes. Reads that come while a round is under
  * way share the next one. Rounds are numbered within a term, and answers of other terms are ignored, so that no late
- * answer can confirm a round that began after it was sent.
+ * answer can confirm a round that began after it was sent. An answer has the follower's term. So the answer to a
+ * request of an older term echoes no round: its sender may lead again.
  *
  * A follower lets the leader do 1 and 2, and does 3 itself. It requests a read index (WIRE_READ_POINT), one request at
  * a time, and reads that arrive meanwhile share the next request. An answer is valid only for the reads that arrived

@@ -449,7 +449,7 @@ void raft_on_snapshot_chunk(struct raft *r, const struct message *m) {
     const struct wire_snapshot_chunk *q = &m->as.snapshot_chunk;
     if (outbox_rejects(r->out, m, QRT_DROP_CORRUPT, !is_sound(q))) return;
     if (!raft_follow(r, q->term, m->from)) {
-        if (q->term < r->term) reply_chunk(r, m->from, q->index, 0, q->round, false);
+        if (q->term < r->term) reply_chunk(r, m->from, q->index, 0, 0, false); /* no round: see read.c */
         return;
     }
     /* 5: what our log already holds needs no snapshot; a leader's snapshot is committed. */
