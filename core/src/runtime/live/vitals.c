@@ -6,8 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/memory_left.h"
 #include "runtime/live/hosting.h"
-#include "runtime/live/memory.h"
 #include "runtime/vitals.h"
 
 #define WINDOW_NS 500000000 /* processor use is averaged over this, so that a burst is not an overload */

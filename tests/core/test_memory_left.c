@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "runtime/live/memory.h"
+#include "base/memory_left.h"
 #include "support/folder.h"
 
 static void put(const char *name, const char *text) {

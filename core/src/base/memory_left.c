@@ -1,4 +1,4 @@
-#include "runtime/live/memory.h"
+#include "base/memory_left.h"
 
 #include <fcntl.h>
 #include <limits.h>
