@@ -112,7 +112,19 @@ local function parameters_of(class, over)
    return parameters
 end
 
+local function result_of(made)
+   local report = made:_report()
+   report._sweep = made
+   return results.as("sweep", report)
+end
+
 local sweep = {}
+
+--- The rows that a sweep of any release has saved. `axes`: their order, if the file does not record it.
+function sweep.load(file, named)
+   arguments.is(file, "string", "load_sweep takes the name of a file, not a")
+   return results.through(result_of, core.sweep_load(file, arguments.named(named, "load_sweep", "axes").axes))
+end
 
 function sweep.run(given, progress)
    arguments.is(given, "table", "sweep takes its arguments by name, { over = { delay = { \"1ms\", \"5ms\" } } }, not a")
@@ -162,9 +174,7 @@ function sweep.run(given, progress)
    if not done then
       return nil, why, what
    end
-   local report = made:_report()
-   report._sweep = made
-   return results.as("sweep", report)
+   return result_of(made)
 end
 
 --- Goodput and latency for each number of `clients`, or each of the `rates`.

@@ -1,6 +1,7 @@
 """Sweeps: options times seeds; the same table from threads, processes, other workers, and in pieces."""
 
 import json
+import pickle
 import re
 import subprocess
 import sys
@@ -75,6 +76,74 @@ def test_what_was_interrupted_goes_on(swept, tmp_path):
     assert len(file.read_text().splitlines()) == 1 + 6 * 8
     with pytest.raises(q.ForeignError, match="does not belong to this sweep"):
         q.sweep("raft", measure=["leaderless"], save=file, **FIELDS)
+
+
+UNSORTED = {"over": {"nodes": [1, 3, 5], "delay": ["1ms", "5ms"]}, "seeds": range(7, 9), "time": 0.5}
+
+
+def test_a_saved_sweep_is_loaded_as_it_was_measured(tmp_path):
+    file = tmp_path / "rows"
+    swept = q.sweep(measure=["messages", leaderless], save=file, **UNSORTED)
+    loaded = q.SweepResult.load(file)
+    assert loaded.to_pandas().equals(swept.to_pandas()) and loaded.to_csv() == swept.to_csv()
+    assert (loaded.hash, loaded.seeds, loaded.over) == (swept.hash, swept.seeds, swept.over)
+    assert (loaded.median("messages") == swept.median("messages")).all() and "medians" in str(loaded)
+
+
+def test_an_interrupted_sweep_is_loaded_without_its_missing_rows(tmp_path):
+    file = tmp_path / "rows"
+    whole = q.sweep(save=file, jobs=1, **UNSORTED).to_pandas()
+    lines = file.read_text().splitlines(keepends=True)
+    file.write_text(text := "".join([lines[0], lines[6], lines[1], lines[4], lines[7][:9]]))
+    loaded = q.SweepResult.load(file)
+    assert loaded.to_pandas().equals(whole.iloc[[0, 3, 5]].reset_index(drop=True))
+    assert len(loaded) == len(loaded["leaderless"]) == 3 and file.read_text() == text
+    assert pickle.loads(pickle.dumps(loaded)).to_pandas().equals(loaded.to_pandas())
+    file.write_text(lines[0])
+    assert len(q.SweepResult.load(file).to_pandas()) == 0
+
+
+def test_a_sweep_of_an_earlier_release_is_loaded_but_not_continued(tmp_path):
+    file = tmp_path / "rows"
+    swept = q.sweep(save=file, **UNSORTED)
+    head, rows = file.read_text().split("\n", 1)
+    earlier = {"format": 1, "quorate": "0.2.0", "sweep": json.loads(head)["sweep"]}
+    file.write_text(f"{json.dumps(earlier)}\n{rows}")
+    loaded = q.SweepResult.load(file, axes=["nodes", "delay"])
+    assert loaded.to_csv() == swept.to_csv() and loaded.version == "0.2.0"
+    with pytest.warns(UserWarning, match="read as delay, nodes; .*axes="):
+        assert len(q.SweepResult.load(file)) == len(swept)
+    with pytest.raises(q.ArgumentError, match="each of the 2 axes"):
+        q.SweepResult.load(file, axes=["nodes", "nodes"])
+    with pytest.raises(q.ForeignError, match=r"SweepResult\.load"):
+        q.sweep(save=file, **UNSORTED)
+
+
+def test_a_sweep_is_not_continued_with_its_axes_in_another_order(tmp_path):
+    q.sweep(save=tmp_path / "rows", **UNSORTED)
+    with pytest.raises(q.ForeignError):
+        q.sweep(save=tmp_path / "rows", **{**UNSORTED, "over": dict(reversed(UNSORTED["over"].items()))})
+
+
+HEAD = '{"format":1,"quorate":"0.3.0","sweep":{"measure":["leaderless"],"over":{}}}\n'
+
+
+@pytest.mark.parametrize(
+    ("text", "error"),
+    [
+        ("", q.ParseError),
+        ("[]\n", q.ParseError),
+        (HEAD.replace('"format":1', '"format":2'), q.NewerError),
+        (HEAD.replace('"leaderless"', "7"), q.CorruptError),
+        (HEAD + "0 1 1f 0.5 0.5\n", q.CorruptError),
+        (HEAD + "1 1 1f 0.5\n", q.CorruptError),
+        (HEAD + f"0 1 1f 0.5\n0 {2**60} 1f 0.5\n", q.TooLargeError),
+    ],
+)
+def test_what_is_no_saved_sweep_is_refused(tmp_path, text, error):
+    (tmp_path / "rows").write_text(text)
+    with pytest.raises(error):
+        q.SweepResult.load(tmp_path / "rows")
 
 
 def test_a_saved_sweep_opens_however_its_numbers_are_written(tmp_path):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import runpy
+import shutil
 from pathlib import Path
 
 import pytest
@@ -134,18 +135,19 @@ def test_a_tombstone_waits_for_a_hint(bug):
         assert bug or not holders(c)
 
 
-def test_actors_end_with_their_copy_and_not_with_a_restart():
+def test_actors_end_with_their_copy_and_with_a_restart():
     with store() as c:
         client = client_at(c, FIRST)
         first = client.put(KEY, "a").context
         c.crash(FIRST)
         c.restart(FIRST)
-        assert client.put(KEY, "b", context=first).context == first.replace(":1", ":2")
+        second = client.put(KEY, "b", context=first)
+        assert second.value == "b" and first in second.context and second.context.count(":1") == 2
         c.crash(FIRST, disk="wiped")
         c.restart(FIRST)
         client.put(KEY, "c")
         found = client.get(KEY)
-        assert found.values == ("c", "b") and found.context.count(f"n{FIRST}.") == 2
+        assert found.values == ("c", "b") and found.context.count(f"n{FIRST}.") == 3
         client.delete(KEY)
         c.run(1)
         assert not holders(c) and client.get(KEY, context=found.context) == q.Siblings((), "")
@@ -275,3 +277,54 @@ def test_live():
         client.delete(KEY)
         c.run_until(lambda c: not holders(c), timeout=60, every=0.05)
         assert c.check().ok
+
+
+def test_a_node_takes_a_new_actor_at_every_start():
+    with store(nodes=1, copies=1, read_quorum=1, write_quorum=1) as c:
+        client, context = c.client(), None
+        for starts in (1, 2, 3):
+            for _ in range(2):
+                context = client.put(KEY, "v", context=context).context
+            assert [dot.split(":")[1] for dot in context.split()] == ["2"] * starts
+            c.crash(1)
+            c.restart(1)
+        assert client.get(KEY).values == ("v",) and c.check().ok
+
+
+def on_folder(folder, **options):
+    try:
+        live = {"runtime": "live", "disk": "folder", "timeout": 60, "peer_timeout": 5, "log": "off"}
+        return store(**{"nodes": 3, "data": folder, **live, **options})
+    except q.UnsupportedError as error:
+        pytest.skip(str(error))
+
+
+@pytest.mark.slow
+def test_a_start_from_an_older_copy_of_the_folder_loses_no_write(tmp_path):
+    """The client's context has seen writes that the copy lacks. It must not cover a write that follows."""
+    data, copy = tmp_path / "data", tmp_path / "copy"
+    alone = {"nodes": 1, "copies": 1, "read_quorum": 1, "write_quorum": 1}
+    with on_folder(data, **alone) as c:
+        first = c.client().put(KEY, "first")
+    shutil.copytree(data, copy)
+    with on_folder(data, **alone) as c:
+        second = c.client().put(KEY, "second", context=first.context)
+    with on_folder(copy, **alone) as c:
+        c.client().put(KEY, "unseen")
+        assert set(c.client().put(KEY, "third", context=second.context).values) == {"unseen", "third"}
+
+
+@pytest.mark.slow
+def test_a_folder_is_refused_with_other_nodes_or_copies(tmp_path):
+    with on_folder(tmp_path, copies=2) as c:
+        c.client().put(KEY, "v")
+    record = (tmp_path / "made-with").read_text()
+    for other in ({"nodes": 4, "copies": 2}, {"nodes": 2, "copies": 2}, {"copies": 3}):
+        with pytest.raises(q.ArgumentError, match=r"created with (nodes=3|copies=2), and this cluster has"):
+            on_folder(tmp_path, **other)
+    assert (tmp_path / "made-with").read_text() == record
+    (tmp_path / "made-with").write_text(record.replace("copies = 2\n", ""))  # as 0.3.0 wrote it
+    with on_folder(tmp_path, copies=2, read_quorum=1) as c:
+        assert c.client().get(KEY).value == "v"
+    with pytest.raises(q.ArgumentError, match="created with copies=2"):
+        on_folder(tmp_path, copies=3)

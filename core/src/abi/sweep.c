@@ -49,6 +49,17 @@ QRT_API qrt_status qrt_sweep_new_machine(qrt_sweep **out, const qrt_machine *mac
     return make(out, NULL, machine, spec_json);
 }
 
+QRT_API qrt_status qrt_sweep_load(qrt_sweep **out, const char *path, const char *axes_json) {
+    struct error e = {0};
+    if (!out || !path) return last_error_null("out and path");
+    *out = NULL;
+    struct sweep *s = sweep_load(path, axes_json, &e);
+    if (!s) return last_error_set(&e);
+    *out = handle_new(sizeof **out, HANDLE_SWEEP, sweep_end);
+    (*out)->sweep = s;
+    return QRT_OK;
+}
+
 QRT_API qrt_status qrt_sweep_next(qrt_sweep *s, qrt_cluster **out) {
     if (!out) return handle_null(s, "out");
     *out = NULL;

@@ -30,6 +30,8 @@ struct sweep_run { /* a row that the caller runs */
 struct machine_class;
 struct sweep *sweep_new(struct bytes spec_json, const struct protocol *own, const struct machine_class *machine,
                         struct error *e);
+/* The rows of a file that any release has saved, as of qrt_sweep_load. Such a sweep runs nothing. */
+struct sweep *sweep_load(const char *path, const char *axes_json, struct error *e);
 /* If a sweep has columns of the caller's own, the caller runs the rows. Returns the new cluster of the next missing
  * row; the caller frees it. NULL: no row is missing, or the cluster cannot be set up (see `e`). */
 struct cluster *sweep_next(struct sweep *s, struct sweep_run *run, struct error *e);

@@ -11,23 +11,16 @@
 
 #define READ_MOST (UINT64_C(16) << 30)
 #define COLUMNS_MOST 64
+#define FORMAT 1
 
 /* Equal for the same runs, however many seeds or jobs there are. */
 static json_t *heading(json_t *spec) {
     static const char *const aside[] = {"jobs", "save", "from", "to", "seeds", "first"};
-    json_t *copy = json_copy(spec);
+    json_t *copy = json_copy(spec), *axes = json_array(), *values;
+    const char *name;
+    json_object_foreach(json_object_get(spec, "over"), name, values) json_array_append_new(axes, json_string(name));
     for (size_t i = 0; i < sizeof aside / sizeof *aside; i++) json_object_del(copy, aside[i]);
-    return json_pack("{s:s, s:i, s:o}", "quorate", version_text(), "format", 1, "sweep", copy);
-}
-
-/* The values count, not the text: versions of jansson write one number in several forms, 0.1 and
- * 0.10000000000000001. */
-static bool is_heading(const char *line, const json_t *head) {
-    json_error_t ignored;
-    json_t *found = text_to_json(line, strlen(line), 0, &ignored);
-    bool same = json_equal(found, head);
-    json_decref(found);
-    return same;
+    return json_pack("{s:s, s:i, s:o, s:o}", "quorate", version_text(), "format", FORMAT, "sweep", copy, "axes", axes);
 }
 
 /* False: the line is not a row with that many values. */
@@ -51,40 +44,73 @@ static bool read_row(char *line, size_t columns, sweep_row_fn *row, void *contex
     return true;
 }
 
-/* *whole: the length of the complete lines. */
-static qrt_status read_rows(char *text, const char *path, const json_t *head, size_t columns, sweep_row_fn *row,
-                            void *context, off_t *whole, struct error *e) {
-    char *line = text, *end = strchr(line, '\n');
-    if (end) *end = 0;
-    if (!end || !is_heading(line, head))
-        return error_set(
-            e, QRT_EFOREIGN,
-            "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save to a new file",
-            path, version_text());
-    for (line = end + 1; (end = strchr(line, '\n')); line = end + 1) {
+/* Parses the first line of the text; it stays NULL if that is no JSON. */
+static void read_head(struct sweep_saved *saved) {
+    char *text = buffer_text(&saved->text), *end = strchr(text, '\n');
+    if (!end) return;
+    saved->head = text_to_json(text, (size_t)(end - text), 0, NULL);
+    saved->rows_at = (size_t)(end + 1 - text);
+}
+
+qrt_status sweep_saved_read(struct sweep_saved *saved, const char *path, struct error *e) {
+    *saved = (struct sweep_saved){.path = path};
+    if (file_read(path, READ_MOST, &saved->text, e)) return e->status;
+    read_head(saved);
+    json_int_t format = json_integer_value(json_object_get(saved->head, "format"));
+    const char *version = json_string_value(json_object_get(saved->head, "quorate"));
+    if (!version || format < 1 || !json_is_object(json_object_get(saved->head, "sweep")))
+        return error_set(e, QRT_EPARSE, "%.300s is not a saved sweep: give a file that a sweep wrote with save=", path);
+    if (format == FORMAT) return QRT_OK;
+    return error_set(e, QRT_ENEWER, "%.300s has format %lld, and this version (%s) reads format %d: use Quorate %.40s",
+                     path, (long long)format, version_text(), FORMAT, version);
+}
+
+qrt_status sweep_saved_rows(struct sweep_saved *saved, size_t columns, sweep_row_fn *row, void *context,
+                            struct error *e) {
+    for (char *line = buffer_text(&saved->text) + saved->rows_at, *end; (end = strchr(line, '\n')); line = end + 1) {
         *end = 0;
         if (!read_row(line, columns, row, context))
             return error_set(e, QRT_ECORRUPT,
-                             "%.200s: '%.40s' is not a row of this sweep: remove that line, or the file", path, line);
+                             "%.200s: '%.40s' is not a row of this sweep: remove that line, or the file", saved->path,
+                             line);
+        *end = '\n';
     }
-    *whole = line - text;
     return QRT_OK;
+}
+
+void sweep_saved_free(struct sweep_saved *saved) {
+    buffer_free(&saved->text);
+    json_decref(saved->head);
+}
+
+/* Passes the rows of this sweep's file to `row`, and removes a last line that was cut short. The headings' values
+ * count, not their text: versions of jansson write one number in several forms, 0.1 and 0.10000000000000001. */
+static qrt_status resume(struct sweep_saved *saved, const json_t *head, size_t columns, sweep_row_fn *row,
+                         void *context, struct error *e) {
+    read_head(saved);
+    if (!json_equal(saved->head, head))
+        return error_set(e, QRT_EFOREIGN,
+                         "%.200s does not belong to this sweep, or another version than this one (%s) wrote it: save "
+                         "to a new file; SweepResult.load reads the rows of the old one",
+                         saved->path, version_text());
+    if (sweep_saved_rows(saved, columns, row, context, e)) return e->status;
+    const char *text = buffer_text(&saved->text);
+    if (!truncate(saved->path, strrchr(text, '\n') + 1 - text)) return QRT_OK;
+    return error_set(e, QRT_EIO, "%.300s: %s", saved->path, strerror(errno));
 }
 
 qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec, size_t columns, sweep_row_fn *row,
                            void *context, struct error *e) {
-    struct buffer text = {0};
+    struct sweep_saved saved = {.path = path};
     json_t *head = heading(spec);
     char *line = text_of_json(head, JSON_COMPACT | JSON_SORT_KEYS);
-    off_t whole = 0;
-    qrt_status s = access(path, F_OK) ? QRT_OK : file_read(path, READ_MOST, &text, e);
-    if (!s && text.size) s = read_rows(buffer_text(&text), path, head, columns, row, context, &whole, e);
-    if (!s && text.size && truncate(path, whole)) s = error_set(e, QRT_EIO, "%.300s: %s", path, strerror(errno));
+    qrt_status s = access(path, F_OK) ? QRT_OK : file_read(path, READ_MOST, &saved.text, e);
+    if (!s && saved.text.size) s = resume(&saved, head, columns, row, context, e);
     if (!s) f->file = fopen(path, "ae");
     if (!s && !f->file) s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
-    if (!s && !text.size && (fprintf(f->file, "%s\n", line) < 0 || fflush(f->file)))
+    if (!s && !saved.text.size && (fprintf(f->file, "%s\n", line) < 0 || fflush(f->file)))
         s = error_set(e, QRT_EIO, "%.300s cannot be written: %s", path, strerror(errno));
-    buffer_free(&text);
+    sweep_saved_free(&saved);
     free(line);
     json_decref(head);
     return s;

@@ -1,12 +1,13 @@
 /* Saves each row of a sweep when it is done, so that an interrupted sweep can resume.
  *
- * The first line is JSON, and names the sweep and the version. Each other line is one row: point, seed, hash, values. A
- * last line without a newline was cut short, and is removed. */
+ * The first line is JSON, and names the sweep, the version, and the order of the axes, which numbers the points. Each
+ * other line is one row: point, seed, hash, values. A last line without a newline was cut short, and does not count. */
 #pragma once
 
 #include <jansson.h>
 #include <stdio.h>
 
+#include "base/memory.h"
 #include "base/status.h"
 
 struct sweep_file { /* zeroed: there is no file, and added rows are dropped */
@@ -23,3 +24,16 @@ qrt_status sweep_file_open(struct sweep_file *f, const char *path, json_t *spec,
 void sweep_file_add(struct sweep_file *f, uint64_t point, uint64_t seed, uint64_t hash, const double *values,
                     size_t columns);
 void sweep_file_close(struct sweep_file *f);
+
+struct sweep_saved { /* a file of any release, only to be read */
+    const char *path;
+    struct buffer text;
+    size_t rows_at;
+    json_t *head; /* {"quorate": version, "format", "sweep": the spec, "axes": [names], from 0.4.0 on} */
+};
+
+/* `saved` is to be freed in any case. */
+qrt_status sweep_saved_read(struct sweep_saved *saved, const char *path, struct error *e);
+qrt_status sweep_saved_rows(struct sweep_saved *saved, size_t columns, sweep_row_fn *row, void *context,
+                            struct error *e);
+void sweep_saved_free(struct sweep_saved *saved);

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, cast
 from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import option_choices, option_text, several, with_byzantine
 from quorate._bridge.extras import need
-from quorate._bridge.ffi import Handle, Seconds, encode, ffi, lib, view
+from quorate._bridge.ffi import Handle, Seconds, c_text, encode, ffi, lib, view
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
@@ -178,8 +178,14 @@ class SweepResult(Result):
         self.hash: str = self.report["hash"]
         self.version: str = self.report["version"]
         self.commit: str = self.report["commit"]
-        _, values, width = table_of(handle)
-        self._values = view(handle, values, len(self) * width * 8, "d")
+        hashes, values, width = table_of(handle)
+        rows: int = self.report["rows"]
+        self._values = view(handle, values, rows * width * 8, "d")
+        self._rows: range | list[int] = range(rows)  # the numbers of the rows that have run
+        if len(self) < rows:
+            self._rows = [i for i in range(rows) if hashes[i]]
+            present = b"".join(self._values[i * width : (i + 1) * width] for i in self._rows)
+            self._values = memoryview(present)
 
     def __getstate__(self) -> dict[str, Any]:
         return {**vars(self), "_handle": None, "_values": bytes(self._values), "_csv": self.to_csv()}
@@ -188,6 +194,18 @@ class SweepResult(Result):
         """The report, and under "runs" each column, with a value for each run."""
         values, width = memoryview(self._values).cast("B").cast("d"), len(self.columns)
         return {**self.report, "runs": {name: values[i::width] for i, name in enumerate(self.columns)}}
+
+    @classmethod
+    def load(cls, file: str | Path, *, axes: Iterable[str] | None = None) -> SweepResult:
+        """Reads the rows that a sweep of any release has saved with ``save=``. Runs that an interrupted sweep
+        lacks are left out.
+
+        Files from before 0.4.0 do not record the order of the axes in ``over``. Give it as `axes`; otherwise
+        it is taken as alphabetical, with a warning. Raises StorageError, or another DataError.
+        """
+        order = ffi.NULL if axes is None else encode(written(several("axes takes a list of names", axes)))
+        path = c_text(os.fspath(file))
+        return cls(Handle.make("sweep", lib.qrt_sweep_free, lib.qrt_sweep_load, path, order))
 
     def _table(self) -> numpy.ndarray[Any, Any]:
         need("numpy")
@@ -204,7 +222,7 @@ class SweepResult(Result):
         return self._table()[:, self._column_number(name)]
 
     def __len__(self) -> int:
-        return int(self.report["rows"])
+        return int(self.report["done"])
 
     def _grid(self, name: str, which: int) -> numpy.ndarray[Any, Any]:
         need("numpy")
@@ -231,12 +249,13 @@ class SweepResult(Result):
 
         frame: dict[str, Any] = {}
         categorical: Any = pandas.Categorical
-        together = len(self)  # rows that have the same value
+        rows = numpy.array(self._rows, dtype=int)
+        together = self.report["rows"]  # rows that have the same value
         for name, values in self.over.items():
             together //= len(values)
-            codes = numpy.arange(len(self)) // together % len(values)
+            codes = rows // together % len(values)
             frame[name] = categorical.from_codes(codes, values, ordered=True)
-        frame["seed"] = numpy.arange(len(self)) % len(self.seeds) + self.seeds.start
+        frame["seed"] = rows % len(self.seeds) + self.seeds.start
         frame.update({name: self[name] for name in self.columns})
         made: pandas.DataFrame = pandas.DataFrame(frame)
         made.attrs.update(version=self.version, commit=self.commit, hash=self.hash)

@@ -171,7 +171,8 @@ static void forget_all(struct versions *v) {
 void copies_recall(struct versions *v, struct bytes record) {
     struct reader r = reader_of(record);
     uint8_t kind = read_u8(&r);
-    uint64_t number = read_u64(&r), actor = read_u64(&r);
+    uint64_t number = read_u64(&r);
+    read_u64(&r); /* the actor, which earlier releases use again; see invariant 1 */
     struct bytes key = read_bytes(&r), set = read_bytes(&r);
     bool sound = !r.failed && (kind == RECORD_COPY || kind == RECORD_EMPTY) && key.size <= VERSION_KEY_MAX &&
                  set.size <= SET_MAX && version_set_is_sound(set);
@@ -181,7 +182,7 @@ void copies_recall(struct versions *v, struct bytes record) {
     if (kind == RECORD_EMPTY)
         forget_all(v);
     else
-        keep(v, &p, (struct copy){actor, set});
+        keep(v, &p, (struct copy){0, set});
 }
 
 /* The intact part of a damaged log is an earlier state: its counters were used since, and its values may have been

@@ -9,7 +9,8 @@
  *
  * Invariants
  *  1. No dot is given to two writes. A node counts a key's writes under an actor that it drew for this copy of the key.
- *     The actor is discarded with the copy: with a collected tombstone, a delivered hint, or the disk.
+ *     The actor is discarded with the copy: with a collected tombstone, a delivered hint, or the disk. It is also
+ *     discarded at every start, because a node cannot tell its disk from an older copy that has lower counters.
  *  2. A write is durable at its coordinator before any other node or client hears of it.
  *  3. Siblings enter a node's copy only by a write, or from the copy that another node has at the time of sending
  *     (send_copy). What a read gathers goes to its client alone. The safety of collect.c rests on this.
@@ -64,7 +65,7 @@ struct place {
 };
 
 struct copy {
-    uint64_t actor;   /* invariant 1; 0: this node has coordinated no write to it */
+    uint64_t actor;   /* invariant 1; 0: this node has coordinated no write to it since its start */
     struct bytes set; /* until the next change of any copy */
 };
 

@@ -1,9 +1,10 @@
 /* The settings that a data folder was created with, so that a later cluster on that folder can be checked against them.
  * There are two files beside the nodes' folders:
  *
- *   made-with  protocol, machine, nodes and shards. Another protocol would treat all records as damaged, and store
- *              that. Another machine would save snapshots that the first cannot read. Fewer nodes would acknowledge
- *              writes that the others lack when they return. If an earlier version wrote no such file, it is added.
+ *   made-with  protocol, machine, nodes, shards and copies. Another protocol would treat all records as damaged, and
+ *              store that. Another machine would save snapshots that the first cannot read. Fewer nodes would
+ *              acknowledge writes that the others lack when they return. With other nodes or copies, a versioned store
+ *              would ask nodes that do not have the key. What an earlier version did not write is added.
  *   founders   the number of initial members, if members may change. The logs hold only the changes, and a node that
  *              assumed other initial members could be elected without the latest entries. Nodes that were added start
  *              with the cluster. */
@@ -27,8 +28,9 @@ struct folder_settings {
     unsigned nodes;
     char shards[16], replicas[16]; /* "0": every node has all data */
     char placement[16], witnesses[16];
-    bool marked;   /* with SHARDS_FORMAT */
-    bool replaces; /* a shard's members may have changed */
+    char copies[16]; /* of a versioned store; "": not recorded */
+    bool marked;     /* with SHARDS_FORMAT */
+    bool replaces;   /* a shard's members may have changed */
 };
 
 static void read_shards(struct folder_settings *m, const char *text) {
@@ -47,6 +49,7 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     if (!strcmp(item->key, "replicas")) text_format(m->replicas, sizeof m->replicas, "%s", item->text);
     if (!strcmp(item->key, "placement")) text_format(m->placement, sizeof m->placement, "%s", item->text);
     if (!strcmp(item->key, "witnesses")) text_format(m->witnesses, sizeof m->witnesses, "%s", item->text);
+    if (!strcmp(item->key, "copies")) text_format(m->copies, sizeof m->copies, "%s", item->text);
     if (!strcmp(item->key, "replaces")) m->replaces = true;
     return QRT_OK;
 }
@@ -69,6 +72,12 @@ static void read_settings(const char *folder, struct folder_settings *m) {
     buffer_free(&text);
 }
 
+static unsigned copies_of(const struct live *l) {
+    struct key_quorums any;
+    l->config.protocol->store->quorums(l->config.protocol_options, live_there(l), bytes_text(""), &any);
+    return any.copies;
+}
+
 static struct folder_settings settings_of(const struct live *l) {
     const char *machine = l->config.machine ? l->config.machine->name : "";
     const struct shards *s = &l->config.shards;
@@ -79,6 +88,7 @@ static struct folder_settings settings_of(const struct live *l) {
     text_format(m.placement, sizeof m.placement, "%s",
                 owners_name(s->count ? (uint8_t)l->config.options.placement : 0));
     text_format(m.protocol, sizeof m.protocol, "%s", l->config.protocol->name);
+    if (l->config.protocol->versioned) text_format(m.copies, sizeof m.copies, "%u", copies_of(l));
     if (machine_find(machine)) text_format(m.machine, sizeof m.machine, "%s", machine); /* else it is the user's own */
     return m;
 }
@@ -97,6 +107,7 @@ qrt_status folder_settings_check(const struct live *l, struct error *e) {
     qrt_status status = check(l, "protocol", was.protocol, is.protocol, e);
     if (!status) status = check(l, "machine", was.machine, is.machine, e);
     if (!status && was.nodes) status = check(l, "witnesses", was.witnesses, is.witnesses, e);
+    if (!status) status = check(l, "copies", was.copies, is.copies, e);
     if (!status && was.nodes) status = check(l, "shards", was.shards, is.shards, e);
     if (!status && was.nodes) status = check(l, "placement", was.placement, is.placement, e);
     if (!status && was.nodes && was.replaces != is.replaces)
@@ -114,7 +125,8 @@ qrt_status folder_settings_check_nodes(const struct live *l, struct error *e) {
     unsigned witnesses = runtime_witnesses(&l->config); /* the option `nodes` does not count them */
     snprintf(before, sizeof before, "%u", was.nodes - witnesses);
     snprintf(now, sizeof now, "%u", is - witnesses);
-    bool grows = is > was.nodes && 2 * was.nodes > is && !l->config.shards.count && !witnesses;
+    bool grows =
+        is > was.nodes && 2 * was.nodes > is && !l->config.shards.count && !witnesses && !l->config.protocol->versioned;
     return !was.nodes || grows ? QRT_OK : check(l, "nodes", before, now, e);
 }
 
@@ -123,13 +135,15 @@ void folder_settings_save(const struct live *l) {
     struct buffer text = {0};
     char path[OPTION_TEXT_MAX + 16];
     read_settings(l->config.options.data, &was);
-    if (!strcmp(was.protocol, is.protocol) && was.nodes == is.nodes && (was.marked || !l->config.shards.count)) return;
+    bool whole = !strcmp(was.copies, is.copies) && (was.marked || !l->config.shards.count);
+    if (!strcmp(was.protocol, is.protocol) && was.nodes == is.nodes && whole) return;
     snprintf(path, sizeof path, "%s/" SETTINGS_FILE, l->config.options.data);
     buffer_printf(&text, "protocol = \"%s\"\nmachine = \"%s\"\nnodes = %u\n", is.protocol, is.machine, is.nodes);
     if (l->config.shards.count)
         buffer_printf(&text, "shards = \"%s" SHARDS_FORMAT "\"\nreplicas = %s\nplacement = \"%s\"\n", is.shards,
                       is.replicas, is.placement);
     if (runtime_witnesses(&l->config)) buffer_printf(&text, "witnesses = %s\n", is.witnesses);
+    if (*is.copies) buffer_printf(&text, "copies = %s\n", is.copies);
     if (is.replaces) buffer_printf(&text, "replaces = true\n");
     (void)!file_save(path, text.data, text.size);
     buffer_free(&text);
