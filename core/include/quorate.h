@@ -261,6 +261,9 @@ typedef struct qrt_command {
 /* A client with its own id, links and session. It does one operation at a time; wait for the ticket with
  * qrt_cluster_await_for. With client 0, a live cluster takes any that is free: for threads that share the cluster. */
 QRT_API qrt_status qrt_client_new(qrt_cluster *c, uint16_t *client);
+/* The client's name as an owner of locks, for the value of QRT_ACQUIRE and QRT_RELEASE: "c1". After qrt_connect it is
+ * unique among all connections: "c1@" and 16 random digits. */
+QRT_API const char *qrt_client_owner(qrt_cluster *c, uint16_t client);
 QRT_API qrt_status qrt_client_submit(qrt_cluster *c, uint16_t client, const qrt_command *command, uint64_t *ticket);
 /* For your own state machine: the bytes of a command, through the log (read false) or as a linearizable query (read
  * true). */

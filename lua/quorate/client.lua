@@ -54,7 +54,7 @@ local asked <const> = {} -- reused by all calls: the core reads it at once
 
 local function submit(client, operation, read, key, value, expected)
    if (operation == "acquire" or operation == "release") and (value or "") == "" then
-      value = client.name
+      value = client.owner
    end
    asked.operation, asked.key, asked.value, asked.expected = core.operation[operation], key, value, expected
    return pending.new(client.cluster, CONVERT[operation], client.cluster:_client_read(client.id, read, asked))
@@ -198,5 +198,6 @@ local metatable = {
 --- The client of that id.
 return function(cluster, id)
    local name = "c" .. id - 0x8000 -- client ids count from there
-   return setmetatable({ cluster = cluster, id = id, name = name, _directive_id = name }, metatable)
+   local owner = cluster:_client_owner(id)
+   return setmetatable({ cluster = cluster, id = id, name = name, owner = owner, _directive_id = name }, metatable)
 end

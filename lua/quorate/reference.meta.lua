@@ -124,6 +124,7 @@
 ---@field cluster quorate.Cluster
 ---@field id integer
 ---@field name string
+---@field owner string the default owner of its locks; unique with `connect`
 ---@field get fun(self, key: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string?
 ---@field put fun(self, key: string, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string?
 ---@field delete fun(self, key: string, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? whether the key existed

@@ -793,3 +793,67 @@ def test_nodes_by_hand_are_diagnosed(tmp_path: Path) -> None:
         assert told.returncode == 0 and "n3 is down" in told.stdout, told
     finally:
         hand.close()
+
+
+@contextlib.contextmanager
+def some_nodes(folder: Path, running: int, of: int, more: str = "") -> Iterator[tuple[Path, list[int]]]:
+    """The first nodes of a new cluster without keys; yields its file and their process ids."""
+    nodes = "".join(f'[node.{i}]\nendpoint = "tcp://127.0.0.1:{p}"\n' for i, p in enumerate(ports(of), 1))
+    file = folder / "cluster.toml"
+    file.write_text(f'[cluster]\nname = "a"\nlog = "off"\ntimeout = "{PATIENCE}s"\n{more}\n{nodes}', "utf-8")
+    with contextlib.ExitStack() as stack:
+        pids = []
+        for node in range(1, running + 1):
+            subprocess.run(node_command("format", file, node), check=True, capture_output=True)
+            process = stack.enter_context(subprocess.Popen(node_command("run", file, node)))
+            stack.callback(process.kill)
+            pids.append(process.pid)
+        yield file, pids
+
+
+LOCKS = 'machine = "lock"'
+
+
+def test_a_connection_cannot_release_the_locks_of_another(tmp_path: Path) -> None:
+    with some_nodes(tmp_path, 1, 1, LOCKS) as (file, _), q.connect(file) as a, q.connect(file) as b:
+        mine, theirs = a.client(), b.client()
+        assert mine.name == theirs.name == "c1" and mine.acquire("job")
+        assert not theirs.release("job") and not theirs.start("release", "job").result()
+        assert not a.client().release("job") and mine.release("job")
+        assert mine.acquire("job") and theirs.release("job", mine.owner)
+    with q.Cluster(machine="lock") as c:
+        assert c.client().owner == "c1"
+
+
+def test_a_load_cannot_release_the_locks_of_another_connection(tmp_path: Path) -> None:
+    load = {"clients": 1, "operations": 1, "keys": 1, "timeout": PATIENCE}
+    with some_nodes(tmp_path, 1, 1, LOCKS) as (file, _), q.connect(file) as a, q.connect(file) as b:
+        assert a.load(mix={"acquire": 1}, **load).ok == b.load(mix={"release": 1}, **load).ok == 1
+        assert b.client().acquire("k0") is None
+
+
+def processor_time_of_a_second(pids: list[int]) -> float:
+    """An idle node takes some hundredths. A node that never sleeps takes all that it gets."""
+
+    def used(pid: int) -> float:
+        fields = Path(f"/proc/{pid}/stat").read_text(encoding="ascii").split()
+        return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
+
+    before = sum(map(used, pids))
+    time.sleep(1)
+    return sum(map(used, pids)) - before
+
+
+@pytest.mark.slow
+def test_nodes_that_wait_for_the_others_are_idle(tmp_path: Path) -> None:
+    with some_nodes(tmp_path, 2, 5) as (file, pids), q.connect(file) as r:
+        assert eventually(lambda: all(n.pid for n in r.status().nodes[:2]))
+        assert min(processor_time_of_a_second(pids) for _ in range(2)) < 0.15
+
+
+@pytest.mark.slow
+def test_a_crashed_node_is_idle(tmp_path: Path) -> None:
+    with some_nodes(tmp_path, 1, 1) as (file, pids), q.connect(file) as r:
+        r.put("k", "v")
+        r.crash(1)
+        assert processor_time_of_a_second(pids) < 0.1

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from live_support import PATIENCE, ByHand, eventually
+from live_support import PATIENCE, ByHand, eventually, ports
 from quorate.remote import node_command
 
 # "own": as Debian names a host; "both": as cloud images do.
@@ -57,7 +57,7 @@ def serve(*names: str) -> None:
                 assert eventually(lambda: all(n.up for n in r.status().nodes)), r.status()
                 assert r.get("x") == "2"
             given = re.findall(r'endpoint = "tcp://.*:(\d+)"', hand.file.read_text(encoding="utf-8"))
-            wanted = [name != "localhost" and not name.endswith("-") for name in names]
+            wanted = [name.lower() != "localhost" and not name.endswith("-") for name in names]
             # A node that was killed counts as up until it has been silent for a while.
             assert eventually(lambda: [listens_everywhere(port) for port in given] == wanted)
             told = "listens on every address of this host: the name in tcp://"
@@ -96,7 +96,7 @@ def test_the_name_of_a_cloud_image(tmp_path: Path) -> None:
 
 
 def test_localhost_without_ipv6(tmp_path: Path) -> None:
-    on_a_host(tmp_path, OFF, "-mn", "localhost", "localhost", "both-")
+    on_a_host(tmp_path, OFF, "-mn", "localhost", "LOCALHOST", "both-")
 
 
 def test_a_name_that_nobody_knows(tmp_path: Path) -> None:
@@ -108,3 +108,14 @@ def test_a_name_that_nobody_knows(tmp_path: Path) -> None:
     )
     with q.connect(file) as r:
         assert eventually(lambda: "no address is known for the name in tcp://nobody" in str(r.status()))
+
+
+def test_names_have_no_case(tmp_path: Path) -> None:
+    """A cluster on localhost needs no keys, and two nodes cannot share an endpoint."""
+    file, text = tmp_path / "cluster.toml", '[cluster]\nname = "a"\n[node.1]\nendpoint = "tcp://LocalHost:%d"\n'
+    [port] = ports(1)
+    file.write_text(text % port, encoding="utf-8")
+    subprocess.run(node_command("format", file, 1), check=True, capture_output=True)
+    file.write_text(f'{text % port}[node.2]\nendpoint = "tcp://localhost:{port}"\n', encoding="utf-8")
+    with pytest.raises(q.QuorateError, match="the same endpoint"):
+        q.connect(file)

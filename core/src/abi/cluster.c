@@ -360,6 +360,15 @@ QRT_API qrt_status qrt_client_new(qrt_cluster *c, uint16_t *client) {
     LEAVE(c, cluster_client(c->cluster, client, &c->handle.error));
 }
 
+QRT_API const char *qrt_client_owner(qrt_cluster *c, uint16_t client) {
+    ENTER_OR_NULL(c);
+    char owner[LOCK_OWNER_MAX];
+    uint16_t number = client > QRT_CLIENT ? (uint16_t)(client - QRT_CLIENT) : 0;
+    buffer_clear(&c->cluster->text);
+    buffer_append(&c->cluster->text, owner, lock_owner(number, c->cluster->config.connection, owner));
+    return handle_text(&c->handle, buffer_text(&c->cluster->text));
+}
+
 static qrt_status validate(const qrt_command *m, struct error *e) {
     if ((m->key_size && !m->key) || (m->value_size && !m->value) || (m->expected_size && !m->expected))
         return error_set(e, QRT_EINVAL, "a command's key, value or expected value has a size but is NULL");

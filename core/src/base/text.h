@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 /* vsnprintf, strtod. */
 int text_print(char *out, size_t size, const char *format, va_list args) __attribute__((format(printf, 3, 0)));
@@ -37,3 +38,14 @@ static inline char text_lower(char c) {
 }
 /* If the text at *at begins with the word, skips the word and returns true. */
 bool text_skip(const char **at, const char *word);
+/* Whether the text begins with `start`, whatever the case of their letters. */
+static inline bool text_begins_caseless(const char *text, const char *start) {
+    for (; *start; text++, start++)
+        if (text_lower(*text) != text_lower(*start)) return false;
+    return true;
+}
+/* Whether two endpoints are the same. Names of hosts have no case; paths do. */
+static inline bool text_same_endpoint(const char *a, const char *b) {
+    if (!text_begins_caseless(a, "tcp://")) return !strcmp(a, b);
+    return text_begins_caseless(a, b) && text_begins_caseless(b, a);
+}

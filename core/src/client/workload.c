@@ -586,6 +586,11 @@ static struct bytes draw_delta(struct random *r, struct scratch *s) {
     return scratch_print(s, "%" PRId64, random_chance(r, 0.25) ? -size : size);
 }
 
+size_t lock_owner(uint16_t client, uint64_t connection, char out[LOCK_OWNER_MAX]) {
+    if (!connection) return text_format(out, LOCK_OWNER_MAX, "c%u", client);
+    return text_format(out, LOCK_OWNER_MAX, "c%u@%016" PRIx64, client, connection);
+}
+
 void workload_draw(const struct workload *w, struct random *r, uint16_t client, uint64_t *written,
                    const struct tree *seen, struct workload_draw *draw) {
     struct command *c = &draw->command;
@@ -600,7 +605,7 @@ void workload_draw(const struct workload *w, struct random *r, uint16_t client, 
     case COMMAND_CAS: draw_cas(w, r, client, ++*written, seen, c, &s); break;
     case COMMAND_ADD: c->value = draw_delta(r, &s); break;
     case COMMAND_ACQUIRE:
-    case COMMAND_RELEASE: c->value = scratch_print(&s, "c%u", client); break;
+    case COMMAND_RELEASE: c->value = bytes_of(s.at, lock_owner(client, w->connection, s.at)); break;
     case COMMAND_SCAN:
         c->has_expected = true;
         c->value = scratch_print(&s, "%s", SCAN_LIMIT);

@@ -29,6 +29,7 @@ struct weighted {
 enum workload_transactions { WORKLOAD_SINGLE = 0, WORKLOAD_BANK = 1, WORKLOAD_LISTS = 2 };
 
 struct workload {
+    uint64_t connection;                /* see lock_owner; the cluster sets it */
     char machine[WORKLOAD_MACHINE_MAX]; /* the machine whose commands it draws: "kv", "register", "counter", "lock" */
     uint32_t clients;
     uint64_t operations; /* in all, shared evenly; 0: until stopped */
@@ -77,6 +78,11 @@ uint8_t workload_reading(const struct workload *w, struct random *r);
 
 uint8_t workload_operation(const struct workload *w, struct random *r); /* draws one of the mix */
 uint64_t workload_key(const struct workload *w, struct random *r);      /* draws the number of a key */
+
+/* The owner under which a client (its number, without QRT_CLIENT) takes locks: "c1". On a connection to nodes by hand,
+ * every program has a c1, so the connection's random number follows: "c1@5f0c...". Returns its length. */
+#define LOCK_OWNER_MAX 32
+size_t lock_owner(uint16_t client, uint64_t connection, char out[LOCK_OWNER_MAX]);
 
 /* A drawn command; its bytes point into scratch or into what the client saw. */
 struct workload_draw {

@@ -212,6 +212,7 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     c->config.plan = extras->plan;
     c->config.hosting = extras->hosting;
     c->config.place = extras->place;
+    if (extras->remote) c->config.connection = (uint64_t)c->config.options.seed | 1; /* such a seed is random */
     c->remote = extras->remote;
     c->runtime = c->class->create(&c->config, sink, e);
     c->config.plan = NULL;

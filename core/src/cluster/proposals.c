@@ -444,6 +444,7 @@ qrt_status cluster_load(struct cluster *c, const struct workload *w, struct erro
     if (w->transactions && cluster_transacts(c, retry_ns, e)) return e->status;
     c->workload = *w;
     c->workload.retry_ns = retry_ns;
+    c->workload.connection = c->config.connection;
     w = &c->workload;
     work_begin(c);
     c->loaded = true;

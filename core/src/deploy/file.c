@@ -276,7 +276,7 @@ static qrt_status check_settings(struct deploy_file *f, struct error *e) {
 static bool local_only(const char *endpoint) {
     static const char *const hosts[] = {"ipc://", "tcp://127.", "tcp://localhost:", "tcp://[::1]:", "tcp://::1:"};
     for (size_t i = 0; i < sizeof hosts / sizeof *hosts; i++)
-        if (!strncmp(endpoint, hosts[i], strlen(hosts[i]))) return true;
+        if (text_begins_caseless(endpoint, hosts[i])) return true;
     return false;
 }
 
@@ -284,7 +284,7 @@ static bool local_only(const char *endpoint) {
 static qrt_status check_place(const struct deploy_config *c, uint16_t node, struct error *e) {
     for (uint16_t k = 1; k < node; k++)
         if (deploy_is_member(c, node) && deploy_is_member(c, k) &&
-            !strcmp(c->nodes[node].endpoint, c->nodes[k].endpoint))
+            text_same_endpoint(c->nodes[node].endpoint, c->nodes[k].endpoint))
             return error_set(e, QRT_EINVAL, "node %u and node %u have the same endpoint, %s", c->nodes[k].node,
                              c->nodes[node].node, c->nodes[node].endpoint);
     return QRT_OK;

@@ -28,7 +28,8 @@ struct runtime_config {
     const void *protocol_options; /* owned by the cluster above; outlives the runtime */
     const struct machine_class *machine;
     uint64_t bugs;
-    struct acts *acts; /* simulated: numbers the acts of the bugs (protocol/acts.h); else NULL */
+    uint64_t connection; /* random, if the cluster is only a client of nodes by hand; else 0 */
+    struct acts *acts;   /* simulated: numbers the acts of the bugs (protocol/acts.h); else NULL */
     struct detectors_config watch;
     struct quorum_rule quorum; /* of the members of one group */
     struct shards shards;

@@ -116,6 +116,12 @@ class Client(KeyValue, Hinted):
         """The client's name in plans and histories, such as "c1"."""
         return f"c{self.id - int(lib.QRT_CLIENT)}"
 
+    @property
+    def owner(self) -> str:
+        """The default owner of its locks: its name. With :func:`quorate.connect` a random part follows, so
+        that no other connection has it."""
+        return self.cluster._handle.text(lib.qrt_client_owner, self.id)
+
     def _directive_id(self) -> str:
         return self.name
 
@@ -145,7 +151,7 @@ class Client(KeyValue, Hinted):
         if operation not in _CONVERT:
             raise NotFoundError(f"there is no operation {operation!r}; there are {', '.join(_CONVERT)}")
         if operation in ("acquire", "release") and not value:
-            value = self.name
+            value = self.owner
         return self._submit(operation, _CONVERT[operation], key, value, expected, read)
 
     def _submit(
@@ -186,13 +192,13 @@ class Client(KeyValue, Hinted):
         return self._submit("add", _integer, b"", str(int(delta))).result(timeout)
 
     def acquire(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> int | None:
-        """Takes a lock for `owner` (default: this client). Returns its fencing token, or None if it is
+        """Takes a lock for `owner` (default: the client's own). Returns its fencing token, or None if it is
         held."""
-        return self._submit("acquire", _token, lock, owner or self.name).result(timeout)
+        return self._submit("acquire", _token, lock, owner or self.owner).result(timeout)
 
     def release(self, lock: Value, owner: Value = "", timeout: Seconds | None = None) -> bool:
         """Releases a lock. Returns False if it is free or has another owner."""
-        return self._submit("release", _swapped, lock, owner or self.name).result(timeout)
+        return self._submit("release", _swapped, lock, owner or self.owner).result(timeout)
 
     # --- transactions over several keys ---
 

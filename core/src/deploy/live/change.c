@@ -84,7 +84,7 @@ static bool passes(qrt_status status) {
 /* Whether the member of that number is the one that was to be added, and not another admin's. */
 static bool is_ours(const struct member_change *c, const struct deploy_node *new) {
     const struct deploy_node *there = &c->known->nodes[deploy_place(c->known, new->node)];
-    return !strcmp(there->public_key, new->public_key) && !strcmp(there->endpoint, new->endpoint);
+    return !strcmp(there->public_key, new->public_key) && text_same_endpoint(there->endpoint, new->endpoint);
 }
 
 /* Repeats the request until the cluster shows the node as added or removed. */
@@ -144,7 +144,8 @@ static qrt_status check_file(struct member_change *c, const struct deploy_node *
 static uint16_t added_before(const struct member_change *c, const char *endpoint) {
     for (uint16_t i = 1; i <= c->known->last; i++) {
         const struct deploy_node *n = &c->known->nodes[i];
-        if (deploy_is_member(c->known, i) && !c->file->config.nodes[i].line && !strcmp(n->endpoint, endpoint))
+        if (deploy_is_member(c->known, i) && !c->file->config.nodes[i].line &&
+            text_same_endpoint(n->endpoint, endpoint))
             return n->node;
     }
     return 0;

@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "deploy/live/node.h"
 #include "machine/machine.h"
 #include "runtime/live/log.h"
@@ -118,7 +119,8 @@ static qrt_status refuse_empty(const struct deploy_config *c, struct error *e) {
 /* A cluster may be renamed and keep its data. The node's key, or its address if there are no keys, shows that it is the
  * same cluster. */
 static qrt_status check_owner(const struct deploy_config *c, const struct member *m, struct error *e) {
-    bool same = c->curve ? !strcmp(m->public_key, c->public_key) : !strcmp(m->endpoint, c->nodes[c->self].endpoint);
+    bool same =
+        c->curve ? !strcmp(m->public_key, c->public_key) : text_same_endpoint(m->endpoint, c->nodes[c->self].endpoint);
     if (!*m->cluster || !strcmp(m->cluster, c->cluster) || same) return QRT_OK;
     return error_set(e, QRT_EFOREIGN,
                      "%s/n%u has data of the cluster %s, but the cluster file is for %s: give each cluster its own "

@@ -71,7 +71,8 @@ struct join {
     bool unreached;   /* the log has said that too few peers accept this start */
     /* Since when a second process has asked to be that node. 0: there is no second process; -1: it has been logged. */
     int64_t doubled[FAULT_NODES_MAX + 1];
-    uint64_t parted[FAULT_NODES_MAX + 1]; /* the first entry at which its data differs (lineage.h), or 0 */
+    uint64_t parted[FAULT_NODES_MAX + 1];   /* the first entry at which its data differs (lineage.h), or 0 */
+    uint64_t question[FAULT_NODES_MAX + 1]; /* a hash of its last question while it started, and of the connection */
     /* Guarded by the mutex of struct deploy. */
     enum phase phase;
     struct buffer word; /* the message to all peers */
@@ -87,7 +88,7 @@ struct join {
     /* Used only by the node's thread. */
     int64_t next, spoke[FAULT_NODES_MAX + 1];
     uint8_t unanswered[FAULT_NODES_MAX + 1]; /* questions */
-    uint64_t said[FAULT_NODES_MAX + 1];      /* the edition last sent */
+    uint64_t said[FAULT_NODES_MAX + 1];      /* the edition last sent; 0: ask at once */
 };
 
 /* ---- outgoing messages ------------------------------------------------------------------- */
@@ -284,7 +285,7 @@ static bool same_lineage(const struct live *l, uint16_t node) {
 /* Whether the peer's address differs from the one that we send to, because our cluster file is out of date. */
 static bool is_elsewhere(const struct live *l, uint16_t node, const json_t *o) {
     const char *at = json_string_value(json_object_get(o, "endpoint"));
-    return at && strcmp(at, deploy_of(l)->config->nodes[node].endpoint) != 0;
+    return at && !text_same_endpoint(at, deploy_of(l)->config->nodes[node].endpoint);
 }
 
 /* Handles a process's claim to be that node, with that incarnation. */
@@ -321,11 +322,15 @@ static void hurry(struct actor *a, struct order *o) {
     deploy_of(a->live)->join->next = 0;
 }
 
-/* A process is starting as that node. Asks the node's address at once, to learn whether the previous process is
- * gone. */
-static void look_there(struct live *l, uint16_t node) {
+/* A process is starting as that node. Asks the node's address at once, to learn whether the previous process is gone.
+ * If this node is starting too, its question makes the peer ask again. So then only a new question counts. */
+static void look_there(struct live *l, const struct request *r) {
+    struct join *j = deploy_of(l)->join;
+    uint64_t question = hash_bytes(r->text.data, r->text.size, hash_bytes(r->route, r->route_size, 0));
+    if (j->phase != TAKES_PART && question == j->question[r->node]) return;
+    j->question[r->node] = question;
     pthread_mutex_lock(&deploy_of(l)->mutex);
-    deploy_of(l)->join->hurries[node] = true;
+    j->hurries[r->node] = true;
     pthread_mutex_unlock(&deploy_of(l)->mutex);
     deploy_call(l, hurry);
 }
@@ -414,7 +419,7 @@ static void hear_question(struct live *l, const struct request *r, const json_t 
     json_object_set_new(you, "term", hash_value(heard.reached.term));
     json_object_set_new(you, "index", hash_value(heard.reached.index));
     json_object_set_new(you, "hash", hash_value(heard.reached.hash));
-    if (ours && json_is_true(json_object_get(o, "whole"))) look_there(l, r->node);
+    if (ours && json_is_true(json_object_get(o, "whole"))) look_there(l, r);
     if (ours && !incarnation && is_doubled(l, r->node)) json_object_set_new(you, "doubled", json_true());
     json_object_set_new(answer, "you", you);
     verify_say(l, answer);
@@ -876,11 +881,12 @@ int64_t join_speak(struct actor *a) {
         bool heard = hear_answers(a, i), open = reach_state(&a->sockets, i) == REACH_OPEN;
         pthread_mutex_lock(&h->mutex);
         if (heard) j->open[i] = now;
-        bool mute = is_mute(j, i, open, now), hurries = j->hurries[i];
+        bool mute = is_mute(j, i, open, now);
+        if (j->hurries[i]) j->said[i] = 0;
         j->hurries[i] = false;
         pthread_mutex_unlock(&h->mutex);
         if (heard || j->said[i] != edition) j->unanswered[i] = 0;
-        int64_t pause = hurries ? 0 : waits ? (begins ? ASK_NS : WAIT_NS) << j->unanswered[i] : TELL_NS;
+        int64_t pause = waits ? (begins ? ASK_NS : WAIT_NS) << j->unanswered[i] : TELL_NS;
         if (mute || (j->said[i] == edition && now - j->spoke[i] < pause)) continue;
         if (!control_send(a, h->self, i, (char *)word.data, word.size)) {
             reach_failed(&a->sockets, i); /* retries a refused connection */

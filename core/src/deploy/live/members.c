@@ -20,6 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cluster/json/values.h"
 #include "deploy/live/join.h"
 #include "deploy/live/sessions.h"
@@ -360,7 +361,7 @@ static qrt_status add(struct live *l, uint16_t node, const json_t *asked, struct
         return error_set(e, QRT_EINVAL, "a new member needs an endpoint, and a key if the others have keys");
     if (deploy_refuses(c, node, e)) return e->status;
     for (uint16_t i = 1; i <= c->last; i++)
-        if (deploy_is_member(c, i) && c->nodes[i].node != node && !strcmp(c->nodes[i].endpoint, endpoint))
+        if (deploy_is_member(c, i) && c->nodes[i].node != node && text_same_endpoint(c->nodes[i].endpoint, endpoint))
             return error_set(e, QRT_EINVAL, "n%u already has the address %s: remove that node first", c->nodes[i].node,
                              endpoint);
     text_format(new.endpoint, sizeof new.endpoint, "%s", endpoint);

@@ -13,6 +13,7 @@
  * Keys. A reload applies new keys and roles. When a key is removed, the guard closes that key's connections and no
  * others (runtime/live/net/guard.c), and messages still queued from it are rejected. When a peer's key changes, this
  * node reconnects to it. */
+#include "base/text.h"
 #include "deploy/live/busy.h"
 #include "deploy/live/folder.h"
 #include "deploy/live/join.h"
@@ -405,7 +406,8 @@ static bool same_members(const struct deploy_config *a, const struct deploy_conf
     for (uint16_t i = 1; same && i <= a->last; i++) {
         const struct deploy_node *one = &a->nodes[i], *other = &b->nodes[i];
         bool both = one->node == other->node && *one->endpoint && *other->endpoint;
-        same = !both || (!strcmp(one->endpoint, other->endpoint) && !strcmp(one->bind, other->bind));
+        same =
+            !both || (text_same_endpoint(one->endpoint, other->endpoint) && text_same_endpoint(one->bind, other->bind));
     }
     return same;
 }

@@ -129,11 +129,18 @@ static bool ring_due(struct live_node *n, int64_t time) {
     return any;
 }
 
+/* A crash unsets the timers, but leaves their entries in the queue. Once due, they would keep the thread awake. */
+static void discard_timers(struct live_node *n) {
+    int64_t due;
+    while (alarms_take(&n->actor.alarms, &n->actor.ringing, live_now(n->actor.live), &due)) continue;
+}
+
 /* Fires the timers that are due at the burst's time, or now if no burst has begun. The next burst handles later ones. A
  * timer never fires with a time before it is due: if it were set again from that time, it would be due at once,
  * forever. */
 static bool ring_timers(struct live_node *n) {
     const struct heap *queued = &n->actor.ringing;
+    if (!n->host.up) discard_timers(n);
     if (!n->host.up || !queued->count) return false;
     if (n->actor.journal.clock->open == NEVER) {
         if (queued->keys[0].time > live_now(n->actor.live)) return false;

@@ -31,6 +31,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "protocol/message.h"
 #include "runtime/live/net/auth.h"
 #include "runtime/live/net/guard.h"
@@ -163,6 +164,11 @@ static bool is_loopback(const char *address) {
     return !strncmp(address, "tcp://127.", 10) || !strncmp(address, "tcp://[::1]:", 12);
 }
 
+static bool names_localhost(const char *endpoint) {
+    while (*endpoint && !text_begins_caseless(endpoint, "localhost")) endpoint++;
+    return *endpoint;
+}
+
 /* Binds all addresses that the name has on this host, because peers may use any of them. If all are loopback addresses,
  * it listens on every address of the host instead, unless the name is localhost. */
 static bool listen_on(struct sockets *s, const char *endpoint) {
@@ -174,7 +180,7 @@ static bool listen_on(struct sockets *s, const char *endpoint) {
     if (!found.count) return !zmq_bind(s->inbox, endpoint);
     snprintf(all, sizeof all, "tcp://*%s", strrchr(endpoint, ':'));
     for (size_t i = 0; i < found.count; i++) inside += is_loopback(found.text[i]);
-    s->everywhere = inside == found.count && !strstr(endpoint, "localhost");
+    s->everywhere = inside == found.count && !names_localhost(endpoint);
     if (s->everywhere) return !zmq_bind(s->inbox, all);
     for (size_t i = 0; i < found.count; i++) {
         if (!zmq_bind(s->inbox, found.text[i]))
