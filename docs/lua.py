@@ -49,7 +49,7 @@ KINDS = {
         at_once changes damage detected failed healthy lost_data outside paused play reads_meet removed runs
         tried up wait wide writes_meet ScriptNode.suspected
     """,
-    "string[]": "Cluster.values",
+    "string[]": "axes Cluster.values",
     "number[]": "times weights crashes numbers",
     "number[][]": "samples means covariances",
     "integer[]": "suspects refuse read_only q.keys",

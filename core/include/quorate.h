@@ -93,8 +93,8 @@ typedef enum qrt_status {
     QRT_ENEWER = -42,   /* the data was written by a newer version */
     QRT_EIO = -43,      /* reading, writing or syncing failed */
     /* code: yours or ours */
-    QRT_ESCRIPT = -60, /* a state machine or script of yours raised an error */
-    QRT_ENOMEM = -61,
+    QRT_ESCRIPT = -60,   /* a state machine or script of yours raised an error */
+    QRT_ENOMEM = -61,    /* the budget of memory (option `memory`) is spent; the cluster can still be read */
     QRT_EINTERNAL = -62, /* a bug in Quorate: please report it with the message */
 } qrt_status;
 

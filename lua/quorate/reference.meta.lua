@@ -124,7 +124,7 @@
 ---@field cluster quorate.Cluster
 ---@field id integer
 ---@field name string
----@field owner string the default owner of its locks; unique with `connect`
+---@field owner string
 ---@field get fun(self, key: string, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string?
 ---@field put fun(self, key: string, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string?
 ---@field delete fun(self, key: string, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? whether the key existed
@@ -134,7 +134,7 @@
 ---@field read fun(self, named: { read: any?, timeout: quorate.Seconds? }?): string?, string?, string? of a register or counter
 ---@field write fun(self, value: string, named: { timeout: quorate.Seconds? }?): true?, string?, string? sets a register
 ---@field add fun(self, delta: integer?, named: { timeout: quorate.Seconds? }?): integer?, string?, string? the counter's new value
----@field acquire fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; false: the owner follows
+---@field acquire fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): integer|false?, string?, string? the fencing token; false: the owner follows. The default is `client.owner`
 ---@field release fun(self, lock: string, owner: string?, named: { timeout: quorate.Seconds? }?): boolean?, string?, string? false: it is free or has another owner
 ---@field get_many fun(self, keys: table, named: { timeout: quorate.Seconds? }?): table?, string?, string? the values of keys of any shards at one moment; false for an absent key
 ---@field transact fun(self, work: function): any what `work(t)` returns, or true. `t.a` reads and `t.a = "1"` writes a key, all in one transaction; after a conflict `work` runs again

@@ -162,7 +162,8 @@ class ScriptError(QuorateError, status=-60, name="script"):
 
 
 class OutOfMemory(QuorateError, MemoryError, status=-61, name="no-memory"):  # noqa: N818
-    """There is not enough memory."""
+    """A cluster has reached its budget of memory, or the process has too little left. The message names what
+    grew and what helps. The cluster can still be read."""
 
 
 class InternalError(QuorateError, status=-62, name="internal"):

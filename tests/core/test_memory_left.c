@@ -23,7 +23,7 @@ static void put(const char *name, const char *text) {
     assert_int_equal(fclose(f), 0);
 }
 
-static void test_live_memory_of_the_machine(void **state) {
+static void test_memory_left_of_the_machine(void **state) {
     (void)state;
     assert_int_equal(memory_left(folder), -1);
     put("/proc/meminfo", "MemTotal: 9000 kB\nMemAvailable:    5000 kB\n");
@@ -32,7 +32,7 @@ static void test_live_memory_of_the_machine(void **state) {
 }
 
 /* A unit of systemd, in a slice that has less than the unit may take. */
-static void test_live_memory_of_a_unit(void **state) {
+static void test_memory_left_of_a_unit(void **state) {
     (void)state;
     put("/proc/meminfo", "MemAvailable: 5000 kB\n");
     put("/proc/self/cgroup", "0::/db.slice/quorate@1.service\n");
@@ -51,7 +51,7 @@ static void test_live_memory_of_a_unit(void **state) {
 }
 
 /* In a container the limit is at the root of the tree; the path may be that of the host. */
-static void test_live_memory_of_a_container(void **state) {
+static void test_memory_left_of_a_container(void **state) {
     (void)state;
     put("/proc/self/cgroup", "0::/docker/3f2a\n");
     put("/sys/fs/cgroup/memory.max", "1000000\n");
@@ -61,7 +61,7 @@ static void test_live_memory_of_a_container(void **state) {
     assert_int_equal(memory_left(folder), 600000);
 }
 
-static void test_live_memory_of_version_1(void **state) {
+static void test_memory_left_of_version_1(void **state) {
     (void)state;
     put("/proc/meminfo", "MemAvailable: 5000 kB\n");
     put("/proc/self/cgroup", "9:cpu,cpuacct:/a\n4:memory:/system.slice/quorate.service\n1:name=systemd:/b\n");
@@ -77,10 +77,10 @@ static void test_live_memory_of_version_1(void **state) {
 
 int main(void) {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(test_live_memory_of_the_machine, folder_make, folder_remove),
-        cmocka_unit_test_setup_teardown(test_live_memory_of_a_unit, folder_make, folder_remove),
-        cmocka_unit_test_setup_teardown(test_live_memory_of_a_container, folder_make, folder_remove),
-        cmocka_unit_test_setup_teardown(test_live_memory_of_version_1, folder_make, folder_remove),
+        cmocka_unit_test_setup_teardown(test_memory_left_of_the_machine, folder_make, folder_remove),
+        cmocka_unit_test_setup_teardown(test_memory_left_of_a_unit, folder_make, folder_remove),
+        cmocka_unit_test_setup_teardown(test_memory_left_of_a_container, folder_make, folder_remove),
+        cmocka_unit_test_setup_teardown(test_memory_left_of_version_1, folder_make, folder_remove),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,17 @@ local function collect()
    collectgarbage()
 end
 
+-- At its budget a cluster raises an error, and can still be read; so do a campaign and a sweep.
+function TestMemory:test_budget()
+   local c <close> = q.cluster { memory = "1MiB" }
+   lu.assertErrorMsgContains("the trace takes", c.run, c, "24h")
+   lu.assertTrue(c:check().ok and c:status().nodes[1].up)
+   lu.assertErrorMsgContains("seed 1: the cluster has reached its budget", q.campaign,
+      { seeds = 1, events = 1000000000, options = { memory = "1MiB" } })
+   lu.assertErrorMsgContains("budget of memory", q.sweep,
+      { seeds = 1, memory = "1MiB", workload = { clients = 8 }, time = "1h" })
+end
+
 -- A to-be-closed variable closes at the end of its scope, also when an error leaves it.
 function TestMemory:test_to_be_closed()
    local escaped

@@ -1,11 +1,30 @@
-/* libc functions that wasi-libc lacks, and stubs for functions that need signals. */
+/* libc functions that wasi-libc lacks, and stubs for functions that need signals or /proc. */
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "runtime/memory_budget.h"
+
 /* A page has no Ctrl-C (base/interrupt.h). */
 bool interrupt_seen(void) {
     return false;
+}
+
+/* A page has no budget of memory. */
+void memory_budget_init(struct memory_budget *b, const struct cluster_options *options, bool timed, weigh_fn *weigh,
+                        void *context) {
+    b->step = UINT64_MAX;
+}
+void memory_budget_end(struct memory_budget *b) {}
+bool memory_budget_look(struct memory_budget *b) {
+    return false;
+}
+qrt_status memory_budget_allows(struct memory_budget *b, const uint8_t copies[MEMORY_PARTS], const char *what,
+                                struct error *e) {
+    return QRT_OK;
+}
+qrt_status memory_process_allows(double bytes, const char *what, uint64_t *room, struct error *e) {
+    return QRT_OK;
 }
 
 /* An insertion sort: stable like glibc's, and meant for short lists. */

@@ -245,6 +245,7 @@ QRT_API qrt_status qrt_cluster_judge(qrt_cluster *c, const char *property, const
 
 qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns) {
     if (!runner_step(c->runner, slice_ns)) return QRT_MORE;
+    if (runner_spent(c->runner, &c->handle.error)) return QRT_ENOMEM;
     tell_late(c);
     uint64_t recorded = c->runner->spec.hash, hash = c->runner->result.hash;
     if (!recorded || recorded == hash) return QRT_OK;

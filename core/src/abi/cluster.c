@@ -162,9 +162,9 @@ QRT_API int64_t qrt_cluster_step(qrt_cluster *c, int64_t count) {
                            (long long)count));
     if (cluster_refuses(k, FEATURE_STEP, &c->handle.error)) LEAVE(c, c->handle.error.status);
     cluster_check_reset(k);
-    int64_t done = (int64_t)k->class->step(k->runtime, (uint64_t)count);
-    handle_leave(&c->handle, QRT_OK);
-    return done;
+    uint64_t done;
+    qrt_status s = handle_leave(&c->handle, cluster_step(k, (uint64_t)count, &done, &c->handle.error));
+    return s ? s : (int64_t)done;
 }
 
 QRT_API qrt_status qrt_cluster_leader(qrt_cluster *c, uint16_t *node) {

@@ -11,6 +11,8 @@
 #include "plot/plot.h"
 #include "view/anomaly.h"
 
+#define PRINT_COPIES 3 /* a buffer that has doubled, for lines that are longer than their operations */
+
 struct qrt_history {
     struct handle handle;
     struct history history;
@@ -33,6 +35,9 @@ static void history_end(struct handle *handle) {
 QRT_API qrt_status qrt_cluster_history(qrt_cluster *c, qrt_history **out) {
     ENTER(c);
     if (!out) return handle_leave(&c->handle, error_set(&c->handle.error, QRT_EINVAL, "out must not be NULL"));
+    static const uint8_t copies[MEMORY_PARTS] = {[MEMORY_HISTORY] = 1};
+    if (memory_budget_allows(&c->cluster->budget, copies, "a copy of the history", &c->handle.error))
+        return handle_leave(&c->handle, QRT_ENOMEM);
     *out = handle_new(sizeof **out, HANDLE_HISTORY, history_end);
     history_clone(&(*out)->history, cluster_history(c->cluster));
     if (c->cluster->config.protocol->versioned) (*out)->versioned = c->cluster->config.protocol->name;
@@ -64,9 +69,15 @@ QRT_API size_t qrt_history_count(const qrt_history *h) {
     return h && handle_open(&h->handle, HANDLE_HISTORY) ? h->history.count : 0;
 }
 
+/* copies: what the call needs, in sizes of the history. */
+static qrt_status heed_memory(qrt_history *h, double copies, const char *what, uint64_t *room) {
+    return memory_process_allows(copies * (double)history_memory(&h->history), what, room, &h->handle.error);
+}
+
 QRT_API const char *qrt_history_print(qrt_history *h, const char *format) {
     ENTER_OR_NULL(h);
     const char *text = NULL;
+    if (heed_memory(h, PRINT_COPIES, "the text of this history", NULL)) return handle_text(&h->handle, NULL);
     buffer_clear(&h->text);
     if (format && !strcmp(format, "edn"))
         history_print_edn(&h->history, &h->text), text = buffer_text(&h->text);
@@ -206,6 +217,7 @@ static qrt_status check_transactions(qrt_history *h, const char *model, const ch
     struct transactions_result result;
     const char *remark = NULL;
     qrt_status status = isolation ? isolation_find(isolation, &options.isolation, &remark, &h->handle.error) : QRT_OK;
+    if (status == QRT_OK) status = heed_memory(h, TRANSACTIONS_COPIES, "this check", NULL);
     if (status != QRT_OK) return status;
     if (initial && !strcmp(initial, "'any'")) options.initial = "\"any\"";
     buffer_clear(&h->report);
@@ -271,6 +283,7 @@ static qrt_status check_begin(qrt_history *h, const char *model, const char *ini
                          model);
     qrt_status status = transactions_refuse(h, model);
     if (status == QRT_OK) status = initial_take(h, initial, &options);
+    if (status == QRT_OK) status = heed_memory(h, LINEAR_COPIES, "this check", &options.room);
     if (status == QRT_OK) h->linear = linear_new(&h->history, &options);
     return status;
 }

@@ -14,7 +14,10 @@ _Noreturn void check_failed(const char *fact, const char *file, int line) {
     abort();
 }
 
+_Thread_local uint64_t mem_taken;
+
 static void *require(void *p, size_t size) {
+    mem_taken += size;
     if (p) return p;
     fprintf(stderr, "quorate: out of memory: %zu bytes were refused\n", size);
     abort();

@@ -1,11 +1,14 @@
-/* Memory. Running out of it ends the process with a message: a simulator of whole clusters has no state to
- * save that would be worth a failure path in every function (decided; see docs/internals/design.md). Sizes that come
- * from outside are bounded before they reach these functions. */
+/* Memory. These functions have no failure path: if the system refuses, the process ends with a message. So a run stops
+ * earlier, between two events (runtime/memory_budget.h), and sizes that come from outside are bounded before they reach
+ * these functions. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* The bytes that this thread has allocated, whether they were freed since or not. runtime/memory_budget.c resets it. */
+extern _Thread_local uint64_t mem_taken;
 
 void *mem_alloc(size_t size);                     /* uninitialised; size 0 gives a unique pointer */
 void *mem_zero(size_t count, size_t size);        /* zeroed */

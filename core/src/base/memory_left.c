@@ -2,10 +2,12 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <malloc.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/memory.h"
@@ -82,4 +84,41 @@ int64_t memory_left(const char *root) {
         }
     }
     return left;
+}
+
+/* The pages of the process, by their position in /proc/self/statm. */
+enum pages { PAGES_MAPPED = 0, PAGES_RESIDENT = 1, PAGES_DATA = 5 };
+
+static uint64_t bytes_used(enum pages kind) {
+    int64_t pages = number_in("/proc/self/statm", "", (int)kind);
+    return pages > 0 ? (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+}
+
+static void heed(struct memory_room *room, uint64_t most, uint64_t used) {
+    uint64_t left = most > used ? most - used : 0;
+    if (most < room->most) room->most = most;
+    if (left < room->left) room->left = left;
+}
+
+struct memory_room memory_room(void) {
+    struct memory_room room = {UINT64_C(1) << 60, UINT64_C(1) << 60};
+    struct rlimit limit;
+    int64_t left = memory_left("");
+    uint64_t resident = bytes_used(PAGES_RESIDENT);
+    if (left >= 0) heed(&room, (uint64_t)left + resident, resident);
+    if (!getrlimit(RLIMIT_AS, &limit) && limit.rlim_cur != RLIM_INFINITY)
+        heed(&room, limit.rlim_cur, bytes_used(PAGES_MAPPED));
+    if (!getrlimit(RLIMIT_DATA, &limit) && limit.rlim_cur != RLIM_INFINITY)
+        heed(&room, limit.rlim_cur, bytes_used(PAGES_DATA));
+    return room;
+}
+
+uint64_t memory_reusable(void) {
+#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 33
+    return mallinfo2().fordblks;
+#elif defined(__GLIBC__)
+    return (unsigned)mallinfo().fordblks; /* too low above 4 GiB */
+#else
+    return 0;
+#endif
 }

@@ -58,7 +58,7 @@ struct campaign {
     struct total totals[RUN_PROPERTIES_MAX];
     size_t property_count;
     char error[ERROR_TEXT_MAX]; /* why a seed could not be set up */
-    struct error refused;       /* the same, if the given options are the cause */
+    struct error refused;       /* the same, if the given options or a lack of memory are the cause */
     struct buffer report;
 };
 
@@ -261,6 +261,7 @@ static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *r
     struct runner *r = runner_new(&spec, false, e);
     if (!r) return 0;
     runner_step(r, 0);
+    runner_spent(r, e);
     *result = r->result;
     runner_free(r);
     return result->hash;
@@ -318,7 +319,7 @@ static void work(void *context, uint64_t i) {
     bool differed = seed % TWICE_EVERY == 0 && run_once(c, seed, &second, &e) != hash;
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
     pthread_mutex_lock(&c->pool.lock);
-    if (e.status && c->options) { /* the options conflict with this seed's draws: not the protocol's fault */
+    if (e.status == QRT_ENOMEM || (e.status && c->options)) { /* not the protocol's fault */
         error_set(&c->refused, e.status, "seed %llu: %.400s", (unsigned long long)seed, e.text);
         c->pool.stop = true;
         pthread_mutex_unlock(&c->pool.lock);
@@ -408,6 +409,7 @@ qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct err
     if (!r || r != c->given || r->phase != RUN_DONE)
         return error_set(e, QRT_EINVAL,
                          "only the last run that the campaign returned can be entered, and only after its end");
+    if (runner_spent(r, e)) return QRT_ENOMEM;
     c->given = NULL;
     bool second = c->again;
     if (c->grade && !second) grade_enter(c->grade, place, r);

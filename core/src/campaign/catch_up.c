@@ -9,8 +9,9 @@ bool catch_up_applies(const struct protocol *p) {
     return text_lists(checkers, "replicated-log") || text_lists(checkers, "acknowledged-log");
 }
 
-static void run_for(struct cluster *c, int64_t ns) {
-    c->class->run(c->runtime, cluster_now(c) + ns, NULL, 0);
+/* False: the budget of memory is spent, so time stands still and the run gets no verdict. */
+static bool run_for(struct cluster *c, int64_t ns) {
+    return c->class->run(c->runtime, cluster_now(c) + ns, NULL, 0) != QRT_ENOMEM;
 }
 
 static bool is_member(const struct cluster *c, const struct cluster_seen *s, uint16_t leader, uint16_t node) {
@@ -51,7 +52,7 @@ static bool group_catches_up(struct cluster *c, const struct run_spec *spec, uin
                 (double)patience / 1e9);
             return false;
         }
-        run_for(c, spec->election_timeout / 4);
+        if (!run_for(c, spec->election_timeout / 4)) break;
     }
     return true;
 }
@@ -89,7 +90,7 @@ static bool gains(struct cluster *c, const struct run_spec *spec, uint16_t late,
     c->class->look(c->runtime, 0, &s);
     while (cluster_now(c) < until) {
         uint64_t target = committed(&s);
-        run_for(c, spec->election_timeout);
+        if (!run_for(c, spec->election_timeout)) return true;
         c->class->look(c->runtime, 0, &s);
         if (!s.node[late].up || s.node[late].status.applied >= target) return true;
         *lag = committed(&s) - s.node[late].status.applied;

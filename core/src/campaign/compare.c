@@ -221,9 +221,9 @@ static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
     if (!c) return e->status;
     qrt_status s = load_of(w, c, &w->load, e);
     if (!s) s = cluster_load(c, &w->load, e);
+    if (!s && c->class->run(c->runtime, RUN_MOST, &idle, 0) == QRT_ENOMEM) s = cluster_spent(c, e);
+    if (!s) s = cluster_check(c, 20, 0, 0, e);
     if (!s) {
-        c->class->run(c->runtime, RUN_MOST, &idle, 0);
-        cluster_check(c, 20, 0, 0, e);
         add_history(root, c);
         add_traffic(root, c, &w->tally);
         add_ratios(root, &w->tally);
@@ -345,8 +345,9 @@ static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e)
     json_object_set_new(root, "proposal", probe(c, &plain, c->config.shards.count ? 1 : 0));
     if (c->config.shards.count > 1 && !strcmp(c->config.machine->name, "kv"))
         json_object_set_new(root, "transaction", probe(c, &plain, 2));
+    qrt_status s = cluster_spent(c, e);
     cluster_free(c);
-    return QRT_OK;
+    return s;
 }
 
 qrt_status compare_protocol(struct bytes spec_json, const struct machine_class *machine, struct buffer *report,

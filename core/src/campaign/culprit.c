@@ -142,7 +142,9 @@ bool culprit_step(struct culprit *c, int64_t slice_ns) {
     while (c->stage != STAGE_DONE && stopwatch_ns() < deadline) {
         if (!c->trial) begin_next(c);
         if (!c->trial || !runner_step(c->trial, slice_ns)) continue;
-        if (c->stage == STAGE_WHOLE)
+        if (c->trial->spent) /* it shows nothing, so no act is named */
+            c->stage = STAGE_DONE;
+        else if (c->stage == STAGE_WHOLE)
             end_whole(c);
         else
             end_without(c);

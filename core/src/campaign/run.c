@@ -642,6 +642,7 @@ qrt_status runner_judge(struct runner *r, const char *property, const char *text
     struct run_result *s = &r->result;
     size_t i = 0;
     if (r->phase != RUN_DONE) return error_set(e, QRT_EINVAL, "a run is judged when it is over");
+    if (runner_spent(r, e)) return QRT_ENOMEM;
     if (!*property || strlen(property) >= PROPERTY_NAME_MAX)
         return error_set(e, QRT_ERANGE, "a property's name has 1 to %d bytes", PROPERTY_NAME_MAX - 1);
     while (i < s->property_count && strcmp(s->properties[i], property)) i++;
@@ -704,6 +705,16 @@ static void in_culprit(struct runner *r, int64_t slice_ns) {
     r->phase = RUN_DONE;
 }
 
+static void end_spent(struct runner *r) {
+    r->spent = true;
+    r->phase = RUN_DONE;
+    r->result = (struct run_result){.verdict = RUN_UNKNOWN, .nodes = r->result.nodes, .events = trace_of(r)->count};
+}
+
+qrt_status runner_spent(const struct runner *r, struct error *e) {
+    return r->spent ? cluster_spent(r->cluster, e) : QRT_OK;
+}
+
 bool runner_step(struct runner *r, int64_t slice_ns) {
     int64_t deadline = slice_ns ? stopwatch_ns() + slice_ns : INT64_MAX;
     while (r->phase != RUN_DONE) {
@@ -719,6 +730,7 @@ bool runner_step(struct runner *r, int64_t slice_ns) {
         case RUN_CULPRIT: in_culprit(r, slice_ns); break;
         case RUN_DONE: break;
         }
+        if (cluster_spent(r->cluster, NULL)) end_spent(r);
         if (slice_ns && stopwatch_ns() >= deadline) break;
     }
     return r->phase == RUN_DONE;

@@ -138,6 +138,7 @@ struct runner {
     uint16_t reader; /* the client that probes with a read; 0: not created yet */
     struct run_result result;
     bool answered;                 /* progress was made */
+    bool spent;                    /* it ended at its budget of memory */
     bool passive;                  /* its protocol takes no proposals */
     char waits[PROPERTY_TEXT_MAX]; /* why the run is stuck */
     uint8_t asks;                  /* a set of enum run_question: what the caller judges after the run */
@@ -151,8 +152,10 @@ struct runner *runner_new(struct run_spec *spec, bool keep, struct error *e);
  * they are not); both outlive the run. */
 struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own, bool keep, struct acts *acts,
                                struct error *e);
-/* True when the run is done. Otherwise it returns after about slice_ns of wall time (0: runs to the end). */
+/* True when the run is done. Otherwise it returns after about slice_ns of wall time (0: runs to the end). A run that
+ * reaches its budget of memory is done, and is not judged: its verdict is unknown, and runner_spent has the error. */
 bool runner_step(struct runner *r, int64_t slice_ns);
+qrt_status runner_spent(const struct runner *r, struct error *e);
 /* Adds the caller's verdict on a property to a finished run. text: what violates it; NULL: it holds. It replaces an
  * earlier verdict on that property. */
 qrt_status runner_judge(struct runner *r, const char *property, const char *text, struct error *e);

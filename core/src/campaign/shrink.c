@@ -57,6 +57,7 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
         error_set(e, QRT_EINVAL, "the run is not over, so it cannot be shrunk: run it to its end first");
         return NULL;
     }
+    if (runner_spent(of, e)) return NULL;
     if (of->result.verdict != RUN_VIOLATED && of->result.verdict != RUN_STUCK) {
         error_set(e, QRT_EINVAL,
                   "the run violates nothing and is not stuck, so there is no failure to keep while it is shrunk");

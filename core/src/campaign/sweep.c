@@ -233,6 +233,19 @@ static void keep(struct sweep *s, uint64_t row) {
                    s->columns);
 }
 
+/* Puts the point's options before the text of an error. */
+static void name_point(const struct sweep *s, uint64_t point, struct error *e) {
+    struct error why = *e;
+    size_t at = 0;
+    char where[ERROR_TEXT_MAX / 2] = "";
+    for (size_t i = 0; i < s->axis_count; i++)
+        at += text_format(where + at, sizeof where - at, "%s%s=%s", i ? ", " : "", s->axes[i].name,
+                          axis_label(s, point, i));
+    bool own = why.status == QRT_EOPTION && script_of(s, point);
+    error_set(e, why.status, "%s%s%s%s", where, at ? ": " : "", why.text,
+              own ? " (the axis of a parameter of your protocol is 'protocol.NAME')" : "");
+}
+
 static void work(void *context, uint64_t number) {
     struct sweep *s = context;
     struct census census;
@@ -240,16 +253,16 @@ static void work(void *context, uint64_t number) {
     uint64_t row = s->todo[number];
     double values[SWEEP_COLUMNS_MAX];
     struct cluster *c = begin(s, row, &census, &e);
-    if (c) {
-        c->class->run(c->runtime, s->length_ns, &(struct condition){0}, 0);
-        measure_columns(c, &census, s->warmup_ns, s->measures, s->columns, values);
-    }
+    bool ran = c && !cluster_run(c, s->length_ns, NULL, 0, &e);
+    if (ran) measure_columns(c, &census, s->warmup_ns, s->measures, s->columns, values);
     pthread_mutex_lock(&s->pool.lock);
-    if (c) {
+    if (ran) {
         set_row(s, row, trace_hash(cluster_trace(c)), values);
         keep(s, row);
     } else if (!s->error.status) {
+        name_point(s, row / s->seeds, &e);
         s->error = e;
+        s->pool.stop = e.status == QRT_ENOMEM; /* each further row could take as long to fail */
     }
     pthread_mutex_unlock(&s->pool.lock);
     cluster_free(c);
@@ -450,15 +463,8 @@ static qrt_status try_points(struct sweep *s, struct error *e) {
         if (is_foreign(s, point)) continue;
         struct cluster *c = begin(s, point * s->seeds, &census, e);
         if (!c) {
-            struct error why = *e;
-            size_t at = 0;
-            char where[ERROR_TEXT_MAX / 2] = "";
-            for (size_t i = 0; i < s->axis_count; i++)
-                at += text_format(where + at, sizeof where - at, "%s%s=%s", i ? ", " : "", s->axes[i].name,
-                                  axis_label(s, point, i));
-            bool own = why.status == QRT_EOPTION && script_of(s, point);
-            return error_set(e, why.status, "%s%s%s%s", where, at ? ": " : "", why.text,
-                             own ? " (the axis of a parameter of your protocol is 'protocol.NAME')" : "");
+            name_point(s, point, e);
+            return e->status;
         }
         cluster_free(c);
     }
@@ -678,7 +684,10 @@ qrt_status sweep_run(struct sweep *s, int64_t wait_ns, uint64_t *done, uint64_t 
     qrt_status status = thread_pool_poll(&s->pool, wait_ns, &now_done);
     if (total) *total = s->to - s->from;
     if (done) *done = s->to - s->from - s->pool.tasks + now_done;
-    if (status == QRT_MORE) return status;
+    pthread_mutex_lock(&s->pool.lock);
+    bool stopped = s->pool.stop;
+    pthread_mutex_unlock(&s->pool.lock);
+    if (status == QRT_MORE && !stopped) return status;
     thread_pool_stop(&s->pool);
     if (!s->ended) s->ended = stopwatch_ns();
     return s->error.status ? error_set(e, s->error.status, "%s", s->error.text) : QRT_OK;

@@ -420,6 +420,10 @@ static void atomic_save(const void *state, struct buffer *out) {
     }
 }
 
+static uint64_t atomic_memory(const void *state) {
+    return memory_used(state);
+}
+
 const struct checker atomic_checker = {
     .name = "atomic-commit",
     .kinds = KIND(START) | KIND(CRASH) | KIND(PAUSE) | KIND(TIMER) | KIND(DROP) | KIND(REJECT) | KIND(FAULT) |
@@ -428,6 +432,7 @@ const struct checker atomic_checker = {
     .property_count = PROPERTIES,
     .create = atomic_create,
     .destroy = atomic_destroy,
+    .memory = atomic_memory,
     .clone = atomic_clone,
     .event = atomic_event,
     .measure = atomic_measure,

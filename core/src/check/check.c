@@ -211,6 +211,13 @@ const char *checkers_left_out(const struct checkers *c, size_t i, const char **w
     return NULL;
 }
 
+uint64_t checkers_memory(const struct checkers *c) {
+    uint64_t bytes = 0;
+    for (size_t i = 0; c && i < CHECKERS; i++)
+        if (c->states[i] && registry[i]->memory) bytes += registry[i]->memory(c->states[i]);
+    return bytes;
+}
+
 const void *checkers_state(const struct checkers *c, const struct checker *checker) {
     for (size_t i = 0; c && i < CHECKERS; i++)
         if (registry[i] == checker) return c->states[i];

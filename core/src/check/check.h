@@ -95,8 +95,9 @@ const struct property *checkers_properties(const struct checkers *c, size_t *cou
 /* The i-th property that is left out of the verdict, because this cluster's quorums cannot be counted; NULL after the
  * last. *why gets the reason. */
 const char *checkers_left_out(const struct checkers *c, size_t i, const char **why);
-bool checkers_violated(const struct checkers *c); /* cheap, as is the next */
-size_t checkers_violations(const void *checkers); /* how many properties are violated */
+uint64_t checkers_memory(const struct checkers *c); /* bytes; NULL is allowed */
+bool checkers_violated(const struct checkers *c);   /* cheap, as is the next */
+size_t checkers_violations(const void *checkers);   /* how many properties are violated */
 /* Appends the state that later verdicts depend on: checkers with equal bytes judge all later events alike. False: a
  * checker does not support this. */
 bool checkers_save(const struct checkers *c, struct buffer *out);

@@ -54,6 +54,7 @@ struct checker {
     size_t property_count;
     void *(*create)(const struct check_config *config); /* which outlives the state, and its clones */
     void (*destroy)(void *state);
+    uint64_t (*memory)(const void *state); /* the bytes that grow with the run; NULL: they are few */
     void *(*clone)(const void *state);
     void (*event)(void *state, struct judge *j, const qrt_event *e);
     /* Measures how far the members agreed. NULL in a checker that does not know the replicated values. */

@@ -79,12 +79,17 @@ static struct group *group_of(struct consensus *c, uint16_t number) {
     return &c->groups[number];
 }
 
-static void check_memory(const struct consensus *c, struct judge *j) {
+static uint64_t consensus_memory(const void *state) {
+    const struct consensus *c = state;
     uint64_t taken = ballots_memory(&c->ballots) + c->decision_capacity * sizeof *c->decisions;
     for (size_t i = 0; i < c->group_count; i++)
         taken += c->groups[i].instance_capacity * sizeof(struct instance) +
                  (c->groups[i].proposed_capacity + c->groups[i].places.size + c->groups[i].instance_places.size) * 8;
-    if (taken > c->config->memory) j->spent = true;
+    return taken;
+}
+
+static void check_memory(const struct consensus *c, struct judge *j) {
+    if (consensus_memory(c) > c->config->memory) j->spent = true;
 }
 
 /* ---- what was proposed ---- */
@@ -278,6 +283,7 @@ const struct checker consensus_checker = {
     .property_count = PROPERTIES,
     .create = consensus_create,
     .destroy = consensus_destroy,
+    .memory = consensus_memory,
     .clone = consensus_clone,
     .event = consensus_event,
     .measure = consensus_measure,

@@ -360,6 +360,10 @@ static void *primary_clone(const void *state) {
     return c;
 }
 
+static uint64_t primary_memory(const void *state) {
+    return ((const struct primary *)state)->budget.taken;
+}
+
 const struct checker primary_checker = {
     .name = "acknowledged-log",
     .kinds = KIND(START) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT) | KIND(APPLY) | KIND(RESTORE),
@@ -367,6 +371,7 @@ const struct checker primary_checker = {
     .property_count = PROPERTIES,
     .create = primary_create,
     .destroy = primary_destroy,
+    .memory = primary_memory,
     .clone = primary_clone,
     .event = primary_event,
 };

@@ -914,6 +914,10 @@ static void logs_save(const void *state, struct buffer *out) {
         if (logs->groups[i].tree.budget) group_save(&logs->groups[i], out);
 }
 
+static uint64_t logs_memory(const void *state) {
+    return ((const struct logs *)state)->budget.taken;
+}
+
 const struct checker replicated_log_checker = {
     .name = "replicated-log",
     .kinds = KIND(START) | KIND(CRASH) | KIND(TERM) | KIND(ROLE) | KIND(VOTE) | KIND(APPEND) | KIND(TRUNCATE) |
@@ -923,6 +927,7 @@ const struct checker replicated_log_checker = {
     .property_count = PROPERTIES,
     .create = logs_create,
     .destroy = logs_destroy,
+    .memory = logs_memory,
     .clone = logs_clone,
     .event = logs_event,
     .measure = logs_measure,

@@ -325,6 +325,11 @@ static void on_recovered(struct versioned *c, struct judge *j, const qrt_event *
     }
 }
 
+static uint64_t versioned_memory(const void *state) {
+    const struct versioned *c = state;
+    return (c->writes.capacity + c->actors.capacity + c->copies.capacity + c->keys.capacity) * sizeof(struct write);
+}
+
 static void versioned_event(void *state, struct judge *j, const qrt_event *e) {
     struct versioned *c = state;
     if (j->spent || e->node == 0) return;
@@ -348,8 +353,7 @@ static void versioned_event(void *state, struct judge *j, const qrt_event *e) {
     case VERSION_REPAIRED: break;
     default: on_write(c, j, e); break;
     }
-    size_t items = c->writes.capacity + c->actors.capacity + c->copies.capacity + c->keys.capacity;
-    if (items * sizeof(struct write) > c->config->memory) j->spent = true;
+    if (versioned_memory(c) > c->config->memory) j->spent = true;
 }
 
 /* ---- the interface ---- */
@@ -491,6 +495,7 @@ const struct checker versioned_checker = {
     .property_count = PROPERTIES,
     .create = versioned_create,
     .destroy = versioned_destroy,
+    .memory = versioned_memory,
     .clone = versioned_clone,
     .event = versioned_event,
     .measure = versioned_measure,

@@ -9,7 +9,7 @@
 
 bool capture_has_option(const char *name) {
     static const char *const others[] = {"runtime", "transport",   "curve", "data", "capture", "capture_size",
-                                         "record",  "record_last", "check", "log",  "metrics"};
+                                         "record",  "record_last", "check", "log",  "metrics", "memory"};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
         if (!strcmp(name, others[i])) return false;
     return true;

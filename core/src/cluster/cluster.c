@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/synonyms.h"
+#include "check/transactions/transactions.h"
 #include "cluster/calls.h"
 
 #define LIVE_RECORD_LAST 500000 /* events that a live cluster keeps when nothing is said */
@@ -54,6 +55,25 @@ static void new_checkers(struct cluster *c) {
     uint16_t members[JUDGED_MAX];
     struct check_config judges = cluster_judges(c, members);
     c->checkers = checkers_new(&judges);
+}
+
+/* ---- the budget of memory ---- */
+
+static void weigh(void *cluster, struct memory_use *use) {
+    const struct cluster *c = cluster;
+    if (c->runtime) c->class->weigh(c->runtime, use);
+    use->of[MEMORY_REQUESTS] = c->untold_bytes;
+    use->of[MEMORY_CHECKERS] = checkers_memory(c->checkers);
+}
+
+static void begin_budget(struct cluster *c) {
+    bool own_code = c->config.protocol->user || c->config.machine == &c->machine;
+    c->config.budget = &c->budget;
+    memory_budget_init(&c->budget, &c->config.options, own_code && c->class->step, weigh, c);
+}
+
+qrt_status cluster_spent(const struct cluster *c, struct error *e) {
+    return c->budget.error.status ? error_set(e, QRT_ENOMEM, "%s", c->budget.error.text) : QRT_OK;
 }
 
 /* ---- making one ---- */
@@ -203,6 +223,8 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     if ((extras->protocol || machine) && c->config.options.runtime == RUNTIME_LIVE && check_live_code(c, extras, e))
         goto fail;
     if (extras->one_of_many && cluster_refuses(c, FEATURE_MANY_RUNS, e)) goto fail;
+    begin_budget(c);
+    if (memory_budget_allows(&c->budget, (uint8_t[MEMORY_PARTS]){0}, "another cluster", e)) goto fail;
     if (extras->remote) *c->config.options.capture = 0; /* the nodes write their own captures */
     if (*c->config.options.capture && cluster_capture(c, extras->protocol || machine, extras->hosting, e)) goto fail;
     c->config.launch = extras->launch;
@@ -226,6 +248,7 @@ fail:
 void cluster_free(struct cluster *c) {
     if (!c) return;
     if (c->runtime) c->class->destroy(c->runtime);
+    memory_budget_end(&c->budget);
     checkers_free(c->checkers);
     bounds_free(c->bounds);
     linear_free(c->linear);
@@ -247,11 +270,15 @@ void cluster_free(struct cluster *c) {
 
 struct cluster *cluster_fork(struct cluster *c, struct error *e) {
     if (cluster_refuses(c, FEATURE_FORK, e)) return NULL;
+    static const uint8_t copies[MEMORY_PARTS] = {
+        [MEMORY_CALLS] = 1, [MEMORY_HISTORY] = 1, [MEMORY_MESSAGES] = 1, [MEMORY_CHECKERS] = 1};
+    if (memory_budget_allows(&c->budget, copies, "a fork", e)) return NULL;
     struct cluster *f = mem_copy(c, sizeof *c);
     f->protocol_options = mem_copy(c->protocol_options, c->config.protocol->options_size);
     f->config.protocol_options = f->protocol_options;
     if (c->config.machine == &c->machine) f->config.machine = &f->machine;
     f->machine.name = f->machine_name;
+    begin_budget(f);
     network_ref(f->config.network);
     f->checkers = c->checkers ? checkers_clone(c->checkers) : NULL;
     ledger_clone(&f->proposals, &c->proposals);
@@ -376,8 +403,14 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
                                                       : run_condition(c, &condition, until, slice_ns);
     if (c->closing && (s == QRT_ETIMEOUT || !condition.kind))
         return error_set(e, QRT_ECLOSED, "the cluster was closed while this call waited for it");
+    if (s == QRT_ENOMEM) return cluster_spent(c, e);
     if (s == QRT_ETIMEOUT) describe_timeout(c, &condition, text, e);
     return s;
+}
+
+qrt_status cluster_step(struct cluster *c, uint64_t count, uint64_t *done, struct error *e) {
+    *done = c->class->step(c->runtime, count);
+    return *done < count && c->budget.spent ? cluster_spent(c, e) : QRT_OK;
 }
 
 qrt_status cluster_leader(struct cluster *c, uint16_t *node, struct error *e) {
@@ -401,18 +434,24 @@ void cluster_check_reset(struct cluster *c) {
 }
 
 qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64_t slice_ns, struct error *e) {
-    (void)e;
     enum linear_model model = cluster_linear_model(c);
     cluster_trace(c); /* live: merges what its nodes have written, which feeds the checkers */
     bool inherited = c->class->inherited && c->class->inherited(c->runtime);
+    bool transacted = cluster_transacted(c);
+    if (transacted &&
+        memory_process_allows(TRANSACTIONS_COPIES * (double)history_memory(cluster_history(c)), "this check", NULL, e))
+        return QRT_ENOMEM;
     /* No model explains reads of what an earlier cluster wrote, or a transaction. */
-    if (!model || inherited || cluster_transacted(c)) {
+    if (!model || inherited || transacted) {
         report_check(c, NULL);
         return QRT_OK;
     }
     if (!c->linear) {
         struct linear_options options = {.model = model, .seconds = seconds > 0 ? seconds : 60, .memory = memory};
-        c->linear = linear_new(cluster_history(c), &options);
+        const struct history *h = cluster_history(c);
+        if (memory_process_allows(LINEAR_COPIES * (double)history_memory(h), "this check", &options.room, e))
+            return QRT_ENOMEM;
+        c->linear = linear_new(h, &options);
     }
     if (!linear_step(c->linear, slice_ns ? slice_ns : INT64_MAX)) return QRT_MORE;
     report_check(c, linear_result(c->linear));

@@ -63,6 +63,7 @@ struct cluster {
     uint64_t told[TOLD_KEPT]; /* a ring of the latest tickets whose result was returned: they can be asked again */
     uint64_t told_first, told_next;
     size_t told_bytes;          /* of what they proposed and of their answers */
+    uint64_t untold_bytes;      /* of the proposals whose result was not returned yet */
     struct workload workload;   /* of the last load */
     struct history_tally tally; /* of what clients saw, as of the last report on loads */
     bool retries;               /* the option client_retry was given */
@@ -73,6 +74,7 @@ struct cluster {
     char least[64];             /* the least number that was proposed, if the protocol compares values */
     struct work_before work;
     struct wait_limit patience;
+    struct memory_budget budget;
     struct saving saving;
     struct linear *linear; /* a check under way */
     struct buffer report;  /* JSON of the last complete check */
@@ -123,6 +125,10 @@ struct trace_sink cluster_sink(struct cluster *c, bool live);
 struct cluster *cluster_fork(struct cluster *c, struct error *e);
 
 qrt_status cluster_run(struct cluster *c, int64_t until, const char *condition, int64_t slice_ns, struct error *e);
+/* Carries out `count` events of a simulated cluster, and says how many there were. */
+qrt_status cluster_step(struct cluster *c, uint64_t count, uint64_t *done, struct error *e);
+/* Sets the error with which the budget of memory has stopped a run. QRT_OK: it never has. */
+qrt_status cluster_spent(const struct cluster *c, struct error *e);
 qrt_status cluster_leader(struct cluster *c, uint16_t *node, struct error *e);
 
 /* reasons.c */

@@ -27,12 +27,17 @@ static bool denied(struct cluster *c, struct error *e) {
     return who != 0;
 }
 
+static size_t memory_of(const struct proposal *p) {
+    return sizeof *p + sizeof(struct ticket) + blob_bytes(p->data).size;
+}
+
 static uint64_t add_proposal(struct cluster *c, uint16_t node, uint64_t inner, struct bytes data) {
     struct proposal p = {.inner = inner, .node = node, .made = cluster_now(c), .tried = -1};
     if (data.size) {
         p.data = blob_room(data.size);
         memcpy(p.data->data, data.data, data.size);
     }
+    c->untold_bytes += memory_of(&p);
     c->proposals.record = sizeof p;
     return ledger_add(&c->proposals, &p);
 }
@@ -49,6 +54,7 @@ static void forget_oldest(struct cluster *c) {
 /* Notes that a result was returned, and forgets old results. The newest is kept, whatever its size. */
 static void note_told(struct cluster *c, struct proposal *p, uint64_t ticket, size_t answer) {
     if (p->told) return;
+    c->untold_bytes -= memory_of(p);
     p->told = 1 + blob_bytes(p->data).size + answer;
     if (c->told_next - c->told_first == TOLD_KEPT) forget_oldest(c);
     c->told[c->told_next++ % TOLD_KEPT] = ticket;
@@ -81,7 +87,7 @@ static void warn_of_order(struct cluster *c, struct bytes value) {
     if (lower) text_format(c->least, sizeof c->least, "%.*s", (int)value.size, (const char *)value.data);
 }
 
-qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e) {
+static qrt_status propose(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e) {
     if (cluster_refuses(c, FEATURE_PROPOSALS, e)) return e->status;
     if (node && !cluster_place(c, node, e)) return QRT_ENOTFOUND;
     if (node && cluster_refuses(c, FEATURE_PROPOSALS_AT, e)) return e->status;
@@ -98,6 +104,15 @@ qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, 
     return QRT_OK;
 }
 
+/* Requests take memory even if the cluster never runs. */
+static qrt_status heed_budget(struct cluster *c, struct error *e) {
+    return memory_budget_spent(&c->budget, &mem_taken) ? cluster_spent(c, e) : QRT_OK;
+}
+
+qrt_status cluster_propose(struct cluster *c, uint16_t node, struct bytes data, uint64_t *ticket, struct error *e) {
+    return heed_budget(c, e) ? QRT_ENOMEM : propose(c, node, data, ticket, e);
+}
+
 qrt_status cluster_propose_many(struct cluster *c, uint16_t node, const uint8_t *data, const uint32_t *sizes,
                                 size_t count, struct error *e) {
     uint64_t ticket;
@@ -107,11 +122,11 @@ qrt_status cluster_propose_many(struct cluster *c, uint16_t node, const uint8_t 
                 e, QRT_ETOOLARGE,
                 "a proposed value holds at most %u bytes, and value %zu of %zu has %u: nothing was proposed",
                 COMMAND_VALUE_MAX, i + 1, count, sizes[i]);
+    if (heed_budget(c, e)) return QRT_ENOMEM;
     for (size_t i = 0; i < count; i++) {
         struct bytes value = bytes_of(data, sizes[i]);
-        qrt_status status = cluster_propose(c, node, value, &ticket, e);
-        if (status && i)
-            status = cluster_propose(c, 0, value, &ticket, e); /* the node went down: the leader takes the rest */
+        qrt_status status = propose(c, node, value, &ticket, e);
+        if (status && i) status = propose(c, 0, value, &ticket, e); /* the node went down: the leader takes the rest */
         if (status) return status;
         if (sizes[i]) data += sizes[i];
     }
@@ -136,6 +151,7 @@ qrt_status cluster_submit(struct cluster *c, uint16_t client, uint8_t operation,
     uint64_t inner = 0;
     struct command decoded;
     if (denied(c, e)) return QRT_EDENIED;
+    if (heed_budget(c, e)) return QRT_ENOMEM;
     if (operation == CLIENT_WRITE && cluster_refuses(c, FEATURE_COMMANDS, e)) return e->status;
     bool one = command_decode(command, &decoded) ? decoded.operation != COMMAND_SCAN : transaction_is_whole(command);
     if (!one && cluster_refuses(c, FEATURE_SCANS, e)) return e->status;
@@ -346,7 +362,7 @@ static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until,
         }
         if (waits) {
             s = c->class->run(c->runtime, p->pause < until ? p->pause : until, NULL, left);
-            if (s == QRT_MORE) return s;
+            if (s == QRT_MORE || s == QRT_ENOMEM) return s;
             if (p->pause < until) continue;
             end_unproposed(c, p, result, e);
             return QRT_OK;
@@ -355,7 +371,7 @@ static qrt_status await_until(struct cluster *c, uint64_t ticket, int64_t until,
         struct condition condition = {p->inner ? CONDITION_TICKET : CONDITION_LEADER, 0, p->inner};
         if (anyone) condition = (struct condition){CONDITION_EVENTS, 0, cluster_trace(c)->count + 64};
         s = c->class->run(c->runtime, until, &condition, left);
-        if (s == QRT_MORE) return s;
+        if (s == QRT_MORE || s == QRT_ENOMEM) return s;
         if (s != QRT_ETIMEOUT) continue;
         if (!(p = cluster_proposal(c, ticket, e))) return QRT_ENOTFOUND; /* another thread may have had its result */
         if (p->inner && c->class->withdraw) {
@@ -376,7 +392,7 @@ qrt_status cluster_await(struct cluster *c, uint64_t ticket, int64_t until, int6
     int64_t end = wait_limit_end(c, &(struct condition){CONDITION_TICKET, 0, ticket}, until);
     qrt_status s = await_until(c, ticket, end, slice_ns, result, e);
     wait_limit_note(c, s);
-    return s;
+    return s == QRT_ENOMEM ? cluster_spent(c, e) : s;
 }
 
 /* A client of nodes by hand learns from them which machine they run, as its cluster file cannot name a user's

@@ -145,6 +145,7 @@ qrt_status cluster_transaction_await(struct cluster *c, uint64_t ticket, int64_t
         int64_t now = cluster_now(c), next = now + LOOK_NS < until ? now + LOOK_NS : until;
         if (now >= until || !transaction_view(c, ticket, &v, e) || !v.id || all_decided(c, &v)) return QRT_OK;
         s = c->class->run(c->runtime, next, &nothing, slice_ns);
+        if (s == QRT_ENOMEM) return cluster_spent(c, e);
         if (s == QRT_MORE || (slice_ns && stopwatch_ns() >= deadline)) return QRT_MORE;
     }
 }

@@ -42,6 +42,7 @@ qrt_status versioned_submit(struct cluster *c, uint16_t client, const struct com
     r.value = (struct bytes){0};
     version_request_write(&r, &bytes);
     if (!s) cluster_proposal(c, *ticket, e)->data = blob_new(bytes_of(bytes.data, bytes.size));
+    if (!s) c->untold_bytes += bytes.size;
     buffer_free(&bytes);
     return s;
 }

@@ -5,7 +5,7 @@
 #include "deploy/deploy.h"
 
 /* Settings that may differ between hosts. */
-static const char own[] = "data log metrics capture capture_size bind";
+static const char own[] = "data log metrics capture capture_size memory bind";
 
 struct said {
     char table[TOML_NAME_MAX], key[TOML_NAME_MAX];

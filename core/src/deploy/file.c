@@ -34,14 +34,23 @@
 
 /* The cluster options that a file may set. The others belong to the simulator, or follow from the file. */
 static const char *const file_options[] = {
-    "machine",          "quorum",
-    "detector",         "detector_interval",
-    "detector_timeout", "detector_threshold",
-    "detector_limits",  "detector_hysteresis",
-    "sessions",         "timeout",
-    "client_retry",     "log",
-    "metrics",          "capture",
-    "capture_size",     NULL,
+    "machine",
+    "quorum",
+    "detector",
+    "detector_interval",
+    "detector_timeout",
+    "detector_threshold",
+    "detector_limits",
+    "detector_hysteresis",
+    "sessions",
+    "timeout",
+    "client_retry",
+    "log",
+    "metrics",
+    "capture",
+    "capture_size",
+    "memory",
+    NULL,
 };
 static const char *const cluster_keys[] = {"name", "protocol", "data", "insecure", NULL};
 static const char *const node_keys[] = {"endpoint", "bind", "key", "added", "removed", NULL};

@@ -312,6 +312,7 @@ static struct runner *follow(struct follower *f, const struct wanted *w, unsigne
     struct runner *r = f->error.status ? NULL : start(f);
     if (!r) return NULL;
     runner_step(r, 0);
+    if (runner_spent(r, &f->error)) return r;
     if (f->invariant) runner_judge(r, f->invariant, buffer_text(&f->why), &f->error);
     judge(f, &r->result, properties);
     return r;

@@ -15,7 +15,7 @@
 #include "base/check.h"
 #include "history/text.h"
 
-enum { CHUNK_SIZE_MIN = 1 << 10, CHUNK_SIZE_MAX = 1 << 16 };
+enum { CHUNK_SIZE_MIN = 1 << 10, CHUNK_SIZE_MAX = 1 << 16, DOUBLED_MAX = 1 << 17 };
 
 struct chunk {
     struct chunk *previous;
@@ -59,6 +59,7 @@ struct bytes history_copy(struct history *h, struct bytes text) {
     uint8_t *place = c->text + c->used;
     memcpy(place, text.data, text.size);
     c->used += text.size;
+    h->text_size += text.size;
     return (struct bytes){place, text.size};
 }
 
@@ -113,7 +114,11 @@ void history_clone(struct history *to, const struct history *from) {
 }
 
 size_t history_append(struct history *h, const struct history_operation *op) {
-    h->operations = mem_grow(h->operations, &h->capacity, h->count + 1, sizeof *h->operations);
+    if (h->count == h->capacity) { /* a long history leaves room for its check */
+        h->capacity += h->count < DOUBLED_MAX ? h->count + 8 : h->count / 8;
+        h->operations = mem_resize(h->operations, h->capacity * sizeof *op);
+    }
+    mem_taken += sizeof *op; /* or the budget of memory would see the array only when it grows */
     h->operations[h->count] = *op;
     return h->count++;
 }

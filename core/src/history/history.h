@@ -109,6 +109,7 @@ struct history {
     uint64_t resent, answers;
     uint64_t restarted;  /* of a run: committed transactions whose first try had failed */
     void *arena;         /* owned text, see history.c */
+    uint64_t text_size;  /* of all text in it */
     struct bytes unread; /* the file's ignored columns, separated by commas */
     struct bytes *names; /* of the clients from HISTORY_NAMED on */
     size_t name_count, name_capacity;
@@ -119,6 +120,9 @@ struct history {
 
 void history_init(struct history *h);
 void history_free(struct history *h);
+static inline uint64_t history_memory(const struct history *h) {
+    return h->count * sizeof *h->operations + h->text_size;
+}
 /* Shares the text and copies the operations; the two may then grow independently, also on two threads. The copy has no
  * sink. */
 void history_clone(struct history *to, const struct history *from);

@@ -41,6 +41,7 @@ static const struct option_spec specs[] = {
     {"disk_jitter", OPTION_DURATION, AT(disk_jitter), 0, HOUR, "100us", NULL, "simulated disk: added to each write and sync, uniform", "runtime=sim disk=sim"},
     {"record",  OPTION_CHOICE,  AT(record),  0, 0, "all", "all|last|none", "events of the trace to keep; the hash covers all events anyway, except with none and check=false in live clusters: their nodes only count events, which is fastest"},
     {"record_last", OPTION_INTEGER, AT(record_last), 64, 1e9, "100000", NULL, "number of events that record=last keeps", "record=last"},
+    {"memory",  OPTION_SIZE,    AT(memory),  0, 1e15, "0", NULL, "budget for the trace, history, messages, disks and checkers; at the budget a call ends with an error; 0: a quarter of what the process may use"},
     {"sessions", OPTION_INTEGER, AT(sessions), 1, 1e6, "1024", NULL, "client sessions that a node, or each shard, remembers; the least recently used one is dropped first"},
     {"timeout", OPTION_DURATION, AT(timeout), 1e-6, HOUR, "5", NULL, "how long propose, elect and client operations wait"},
     {"client_retry", OPTION_DURATION, AT(client_retry), 1e-6, HOUR, "100ms", NULL, "time without an answer after which a client resends to the next node"},

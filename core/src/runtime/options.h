@@ -17,7 +17,7 @@ struct cluster_options {
     int64_t nodes, seed, spares, shards, replicas, replace_after;
     int32_t runtime, transport, profile, record, disk, delay_kind, placement, spread;
     char machine[OPTION_TEXT_MAX], data[OPTION_TEXT_MAX], bug[OPTION_TEXT_MAX];
-    int64_t record_last, sessions;
+    int64_t record_last, memory, sessions;
     int64_t message_time, processor, card;
     const char *network; /* NULL: none; in a cluster, the text of runtime_config.network */
     int64_t delay, jitter, write, sync, disk_jitter, timeout, client_retry;

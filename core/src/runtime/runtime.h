@@ -8,6 +8,7 @@
 #include "fault/log.h"
 #include "node/host.h"
 #include "runtime/condition.h"
+#include "runtime/memory_budget.h"
 #include "runtime/network.h"
 #include "runtime/options.h"
 
@@ -33,10 +34,11 @@ struct runtime_config {
     struct detectors_config watch;
     struct quorum_rule quorum; /* of the members of one group */
     struct shards shards;
-    struct network *network; /* simulated; NULL: none. The cluster above has a reference to it */
-    uint16_t founders;       /* the initial number of nodes, if options.spares may join them; 0: no spares */
-    uint64_t left;           /* nodes that were replaced, bit i - 1: node i; clients no longer ask them */
-    const struct plan *plan; /* may be NULL */
+    struct network *network;      /* simulated; NULL: none. The cluster above has a reference to it */
+    uint16_t founders;            /* the initial number of nodes, if options.spares may join them; 0: no spares */
+    uint64_t left;                /* nodes that were replaced, bit i - 1: node i; clients no longer ask them */
+    struct memory_budget *budget; /* of the cluster above; NULL: none */
+    const struct plan *plan;      /* may be NULL */
     const struct hosting
         *hosting;      /* live: where its nodes are, when no option says it (runtime/live/hosting.h); else NULL */
     const void *place; /* the hosting's own settings for these nodes; copied */
@@ -198,7 +200,7 @@ struct runtime_class {
     void *(*clone)(const void *runtime, const struct runtime_config *config, struct trace_sink sink);
     int64_t (*now)(void *runtime);
     /* Until `until`, or the condition; QRT_MORE after slice_ns of wall time (0: never); QRT_ETIMEOUT with a
-     * condition. */
+     * condition; QRT_ENOMEM at the budget of memory, whose error says why. */
     qrt_status (*run)(void *runtime, int64_t until, const struct condition *condition, int64_t slice_ns);
     uint64_t (*step)(void *runtime, uint64_t count); /* events carried out; NULL where time is real */
     uint16_t (*leader)(void *runtime);               /* of the first group */
@@ -239,6 +241,7 @@ struct runtime_class {
     struct fault_log (*fault_log)(void *runtime); /* a copy; the caller frees its records */
     void (*counts)(void *runtime, struct runtime_counts *counts);
     uint64_t (*fingerprint)(void *runtime);
+    weigh_fn *weigh; /* all parts but requests and checkers */
     /* Whether it began with an earlier cluster's data, so that its history has no known beginning. NULL: never. */
     bool (*inherited)(void *runtime);
     /* The tracebacks of errors in the user's code, oldest first. NULL: the code ran in the caller, which has them. */

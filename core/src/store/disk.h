@@ -106,6 +106,7 @@ void disk_sim_crash(struct disk *d, qrt_disk_fate fate); /* random choices from 
 /* Flips bits in one non-blank sector of the log. The disk must be synced, and its node down. */
 void disk_damage(struct disk *d, struct random *random);
 uint64_t disk_sim_fingerprint(const struct disk *d);
+uint64_t disk_sim_memory(const struct disk *d); /* bytes of the pages that were written */
 /* Power fails after that many more operations: they and all later ones give QRT_EIO until disk_sim_crash.
  * Reads and lists do not count. For tests that visit every crash point. */
 void disk_sim_fail_after(struct disk *d, uint64_t operations);

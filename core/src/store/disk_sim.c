@@ -533,6 +533,14 @@ uint64_t disk_sim_fingerprint(const struct disk *d) {
     return hash;
 }
 
+uint64_t disk_sim_memory(const struct disk *d) {
+    const struct sim *s = (const struct sim *)d;
+    uint64_t pages = 0;
+    for (size_t i = 0; i < s->file_count; i++)
+        for (size_t k = 0; k < s->files[i]->page_count; k++) pages += s->files[i]->pages[k] != NULL;
+    return pages * sizeof(struct page);
+}
+
 static const struct disk_class sim_class = {
     .list = sim_list,
     .create = sim_create,

@@ -68,6 +68,9 @@ struct trace_so_far {
 uint64_t trace_hash_at(const struct trace *t, uint64_t count, struct trace_so_far *so);
 /* Events that are still kept: [trace_first, t->count). */
 uint64_t trace_first(const struct trace *t);
+static inline uint64_t trace_memory(const struct trace *t) {
+    return t->kept_count * sizeof *t->block;
+}
 /* The event of that number, NULL when it is not kept. */
 const qrt_event *trace_at(const struct trace *t, uint64_t number);
 

@@ -118,6 +118,7 @@ struct linear *linear_new(const struct history *h, const struct linear_options *
         l->options.initial.data = l->initial;
     }
     l->budget.limit = options->memory ? options->memory : MEMORY_STANDARD;
+    if (options->room && l->budget.limit > options->room / 2) l->budget.limit = (size_t)(options->room / 2);
     l->result.bad = SIZE_MAX;
     l->result.bad_event = UINT64_MAX;
     history_clone(&l->history, h);
@@ -232,6 +233,12 @@ static void take_unsupported(struct linear *l) {
     buffer_free(&text);
 }
 
+/* Whether the process has room for a partition of so many operations, beside the budget of its search. */
+static bool has_room(const struct linear *l, size_t operations) {
+    enum { OPERATION_BYTES = 256 };
+    return !l->options.room || operations <= (l->options.room - l->budget.limit) / OPERATION_BYTES;
+}
+
 /* Begins the current part, up to an event. False when the budget does not allow its values. */
 static bool partition_begin(struct linear *l, enum stage stage, uint64_t until) {
     struct part *part = &l->parts[l->next];
@@ -248,7 +255,8 @@ static bool partition_begin(struct linear *l, enum stage stage, uint64_t until) 
         return true;
     }
     kept_search_free(part);
-    if (!partition_read(&l->partition, &l->history, &l->task, &l->options, &l->budget)) return false;
+    if (!has_room(l, part->count)) l->task.count = 0;
+    if (!partition_read(&l->partition, &l->history, &l->task, &l->options, &l->budget) || !l->task.count) return false;
     if (stage == STAGE_SEARCH && !part->zoned && !l->options.search && zones_init(&l->zones, &l->partition))
         l->stage = STAGE_ZONES;
     else
@@ -316,6 +324,8 @@ static bool part_begin(struct linear *l) {
                          "a key with appends needs a known first value: give it in `initial`; `any` cannot be judged");
         else if (room)
             take_unsupported(l);
+        else if (!l->task.count)
+            take_unfinished(l, "the process has too little memory left for the operations of one key");
         else
             take_unfinished(l, "the budget of memory is smaller than the values of the history");
         part_end(l, true);

@@ -21,6 +21,8 @@ enum linear_model {
     LINEAR_LOCK = 5,         /* acquire, release on names: partitioned */
 };
 
+#define LINEAR_COPIES 1.5 /* what a check needs before its search, in sizes of the history */
+
 struct linear_options {
     enum linear_model model;
     struct bytes initial; /* the register's or key's first value; NULL data: nil (absent) */
@@ -29,6 +31,7 @@ struct linear_options {
     size_t memory;        /* bytes for memoised states; 0: 256 MiB */
     bool search;          /* search without zones, so that tests can compare the two */
     bool wants_answers;   /* a history without any answer proves nothing: the verdict is unknown */
+    uint64_t room;        /* bytes that the process can spare beside LINEAR_COPIES of the history; 0: any number */
 };
 
 struct linear_result {

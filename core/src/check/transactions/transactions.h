@@ -78,6 +78,8 @@ struct transactions_result {
     double seconds;
 };
 
+#define TRANSACTIONS_COPIES 4 /* about what a check needs, in sizes of the history */
+
 struct transactions_options {
     bool registers; /* false: lists */
     enum isolation isolation;

@@ -395,6 +395,7 @@ const struct runtime_class live_class = {
     .fault_log = fault_log,
     .counts = counts,
     .fingerprint = fingerprint,
+    .weigh = live_weigh,
     .inherited = live_inherited,
     .tracebacks = tracebacks,
 };

@@ -206,6 +206,31 @@ static void take_orders(struct live_clients *all) {
     }
 }
 
+static bool has_load(const struct live_clients *all) {
+    for (size_t i = 0; i < all->count; i++)
+        if (!all->clients[i].manual && !all->clients[i].idle) return true;
+    return false;
+}
+
+static void heed_budget(struct live_clients *all) {
+    if (all->actor.time < all->weighed + WEIGH_NS) return;
+    all->weighed = all->actor.time;
+    if (!has_load(all) || !memory_budget_look(&all->budget)) return;
+    stop(all, &(struct order){0});
+    pthread_mutex_lock(&all->mutex);
+    all->halted = all->budget.error;
+    pthread_mutex_unlock(&all->mutex);
+}
+
+bool clients_halted(struct live_clients *all, struct error *why) {
+    pthread_mutex_lock(&all->mutex);
+    bool halted = all->halted.status != QRT_OK;
+    if (halted) *why = all->halted;
+    all->halted.status = QRT_OK;
+    pthread_mutex_unlock(&all->mutex);
+    return halted;
+}
+
 static void *clients_main(void *clients) {
     struct live_clients *all = clients;
     struct actor *a = &all->actor;
@@ -216,6 +241,7 @@ static void *clients_main(void *clients) {
         actor_depart(a);
         bool busy = hosting->arrivals(a, on_arrival, all) > 0;
         busy |= ring_timers(all);
+        heed_budget(all);
         int64_t until = hosting->tick ? hosting->tick(a) : NEVER;
         if (!busy) actor_sleep(a, true, until);
     }
@@ -248,6 +274,7 @@ qrt_status clients_start(struct live_clients *all, struct error *e) {
         all->epoch_us = (int64_t)real.tv_sec * 1000000 + real.tv_nsec / 1000;
     }
     if (*o->capture) all->capture = capture_history_open(o->capture, o->capture_size, &all->history);
+    memory_budget_init(&all->budget, o, false, live_weigh, all->actor.live);
     qrt_status status = thread_start(&all->actor.thread, &all->actor.running, clients_main, all, "qrt-clients", e);
     if (!status && o->shards > 1 && live_inherited(all->actor.live))
         order_wait(&all->actor, &(struct order){.kind = ORDER_CALL, .call = add_own});
@@ -261,6 +288,7 @@ void clients_free(struct live_clients *all) {
         outbox_free(&all->clients[i].out);
     }
     free(all->clients);
+    memory_budget_end(&all->budget);
     capture_history_close(&all->capture, &all->history);
     history_free(&all->history);
     pthread_mutex_destroy(&all->mutex);

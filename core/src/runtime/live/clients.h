@@ -4,6 +4,7 @@
 #include "client/job.h"
 #include "history/history.h"
 #include "runtime/live/actor.h"
+#include "runtime/memory_budget.h"
 
 #define CLIENTS_OWN_MAX (RESUMERS + 1)
 
@@ -27,11 +28,16 @@ struct live_clients {
     struct capture *capture; /* of the history, or NULL */
     bool uncaptured;         /* the capture has stopped, and that was logged */
     struct runtime_counts counts;
+    struct memory_budget budget; /* the thread's own view of it: loads also grow while no call waits */
+    int64_t weighed;
+    struct error halted; /* why it has stopped the loads, until a call reports that; guarded by the mutex */
 };
 
 void clients_init(struct live_clients *c);
 qrt_status clients_start(struct live_clients *c, struct error *e); /* starts their thread and capture */
 void clients_free(struct live_clients *c);
+/* True once after the loads were stopped at the budget of memory; `why` then has the error. */
+bool clients_halted(struct live_clients *c, struct error *why);
 void clients_count_room(struct actor *a, struct order *o); /* ORDER_CALL: o->number = how many more fit */
 void clients_hear_more(struct actor *a,
                        /* ORDER_CALL: nodes were added or removed; o->operations: a bit for each removed node. */

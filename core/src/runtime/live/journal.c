@@ -250,6 +250,8 @@ static int64_t merge_once(struct live *l) {
     }
     merge_until(l, horizon);
     l->merged = live_now(l);
+    atomic_store_explicit(&l->merged_count, l->trace.count, memory_order_relaxed);
+    atomic_store_explicit(&l->trace_bytes, trace_memory(&l->trace), memory_order_relaxed);
     return horizon;
 }
 

@@ -27,6 +27,8 @@
 #include "runtime/live/director.h"
 #include "runtime/live/node.h"
 
+#define WEIGH_NS 50000000 /* between two looks at the budget of memory */
+
 struct waiter { /* a call that runs the cluster until something happens */
     struct waiter *next;
     uint64_t ticket; /* the ticket that it waits for; 0: it waits for something else */
@@ -82,7 +84,9 @@ struct live {
 
     struct trace trace; /* merged; the handle's thread only */
     int64_t merged;
-    struct history history; /* returned by history() */
+    int64_t weighed;                                /* when the budget of memory was last looked at */
+    atomic_uint_fast64_t merged_count, trace_bytes; /* of `trace`, for the clients' thread */
+    struct history history;                         /* returned by history() */
 };
 
 static inline uint16_t live_node_count(const struct live *l) { /* including spares, which all have a place */
@@ -127,6 +131,7 @@ uint64_t live_budget(const struct live *l);
 qrt_status live_give(struct live *l, uint16_t node, const struct order *what, struct bytes data, uint64_t *ticket);
 
 /* run.c */
+void live_weigh(void *live, struct memory_use *use); /* from any thread; nodes are not weighed */
 void live_look(void *live, uint16_t group, struct cluster_seen *out);
 uint16_t live_leader(struct live *l);
 qrt_status live_run(void *runtime, int64_t until, const struct condition *condition, int64_t slice_ns);

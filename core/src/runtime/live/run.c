@@ -92,6 +92,26 @@ static void waiter_strike(struct live *l, struct waiter *w) {
     pthread_cond_destroy(&w->woken);
 }
 
+void live_weigh(void *runtime, struct memory_use *use) {
+    struct live *l = runtime;
+    uint64_t merged = atomic_load(&l->merged_count), events = l->silent ? 0 : live_events(l);
+    use->of[MEMORY_TRACE] = atomic_load(&l->trace_bytes) + (events > merged ? events - merged : 0) * sizeof(qrt_event);
+    pthread_mutex_lock(&l->clients.mutex);
+    use->of[MEMORY_HISTORY] = history_memory(&l->clients.history);
+    pthread_mutex_unlock(&l->clients.mutex);
+}
+
+/* Whether the budget of memory is spent, or was while no call waited. Loads would go on by themselves, so they stop. */
+static bool is_spent(struct live *l, int64_t now) {
+    struct memory_budget *b = l->config.budget;
+    if (!b || now < l->weighed + WEIGH_NS) return false;
+    l->weighed = now;
+    if (clients_halted(&l->clients, &b->error)) return true;
+    if (!memory_budget_look(b)) return false;
+    live_class.stop_clients(l);
+    return true;
+}
+
 static qrt_status run(struct live *l, struct waiter *w, int64_t until, const struct condition *condition,
                       int64_t slice_ns) {
     bool conditional = condition && condition->kind != CONDITION_NONE;
@@ -100,6 +120,7 @@ static qrt_status run(struct live *l, struct waiter *w, int64_t until, const str
         if (conditional && condition_holds(condition, &witness, l)) return QRT_OK;
         int64_t now = live_now(l), next = now + (conditional ? look_after(condition) : MERGE_NS);
         if (now >= l->merged + MERGE_NS) live_merge(l, false);
+        if (is_spent(l, now)) return QRT_ENOMEM;
         if (now >= until || l->ending) return conditional ? QRT_ETIMEOUT : QRT_OK;
         if (now >= slice_end) return QRT_MORE;
         if (next > until) next = until;

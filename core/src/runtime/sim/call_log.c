@@ -112,6 +112,7 @@ struct sim_rerun *sim_rerun_new(const struct sim *s) {
     r->config.left = 0;
     *r->config.options.capture = 0;
     r->config.launch = NULL;
+    r->config.budget = NULL;
     r->calls = call_log_clone(s->calls);
     r->config.plan = &r->calls->plans[0];
     r->events = s->events;

@@ -27,8 +27,10 @@ static qrt_status run(void *runtime, int64_t until, const struct condition *cond
 
 static uint64_t step(void *runtime, uint64_t count) {
     uint64_t done = 0;
-    ((struct sim *)runtime)->until = INT64_MAX;
-    while (done < count && sim_step(runtime)) done++;
+    struct sim *s = runtime;
+    const uint64_t *taken = memory_budget_counter();
+    s->until = INT64_MAX;
+    while (done < count && !memory_budget_spent(s->config.budget, taken) && sim_step(s)) done++;
     return done;
 }
 
@@ -169,6 +171,21 @@ static uint64_t fingerprint(void *runtime) {
     return sim_fingerprint(runtime);
 }
 
+static void weigh(void *runtime, struct memory_use *use) {
+    const struct sim *s = runtime;
+    use->of[MEMORY_TRACE] = trace_memory(&s->trace);
+    if (s->calls) use->of[MEMORY_CALLS] = s->calls->data.size + s->calls->count * sizeof *s->calls->all;
+    use->of[MEMORY_HISTORY] = history_memory(&s->history);
+    use->of[MEMORY_MESSAGES] =
+        s->queued_event_count * sizeof(struct queued_event) + s->heap.capacity * sizeof *s->heap.keys + s->large_bytes;
+    for (uint16_t i = 1; i <= s->config.options.nodes; i++) {
+        const struct sim_node *n = &s->nodes[i];
+        const struct disk *d = n->life.disk || !n->host.store ? n->life.disk : store_disk(n->host.store);
+        if (d) use->of[MEMORY_DISKS] += disk_sim_memory(d);
+    }
+    use->crowded = s->queued_event_count > HEAP_SLOT_MAX - HEAP_SLOT_MAX / 16;
+}
+
 static struct sim_rerun *rerun(const void *runtime) {
     return sim_rerun_new(runtime);
 }
@@ -203,6 +220,7 @@ const struct runtime_class sim_class = {
     .fault_log = fault_log,
     .counts = counts,
     .fingerprint = fingerprint,
+    .weigh = weigh,
     .overhear = sim_overhear,
     .under_way = sim_under_way,
     .rerun = rerun,

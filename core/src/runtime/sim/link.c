@@ -76,7 +76,7 @@ put_frame(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint3
     if (__builtin_expect(size <= QUEUED_INLINE, 1))
         copy_frame(at->frame.bytes, frame, size);
     else
-        at->frame.large = mem_copy(frame, size);
+        at->frame.large = sim_copy_large(s, frame, size);
     sim_schedule(s, time, event_id);
 }
 

@@ -14,7 +14,7 @@ static void deliver(struct sim *s, const struct directive *d) {
         uint32_t second = queued_event_take(s);
         struct queued_event *copy = queued_event_at(s, second);
         *copy = *at;
-        if (at->size > QUEUED_INLINE) copy->frame.large = mem_copy(at->frame.large, at->size);
+        if (at->size > QUEUED_INLINE) copy->frame.large = sim_copy_large(s, at->frame.large, at->size);
         sim_schedule(s, s->now, second);
     }
     sim_deliver(s, at, event_id, false);

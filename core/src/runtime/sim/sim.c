@@ -156,7 +156,9 @@ qrt_status sim_run(struct sim *s, int64_t until, const struct condition *conditi
     bool conditional = condition && condition->kind != CONDITION_NONE;
     if (conditional && condition_holds(condition, &witness, s)) return QRT_OK;
     s->until = until;
+    const uint64_t *taken = memory_budget_counter();
     for (uint32_t n = 1; s->heap.count && s->heap.keys[0].time <= until; n++) {
+        if (memory_budget_spent(s->config.budget, taken)) return QRT_ENOMEM;
         sim_step(s);
         if (conditional && condition_holds(condition, &witness, s)) return QRT_OK;
         if (slice_ns && s->repairer && repair_asks(s->repairer)) return QRT_MORE;

@@ -109,6 +109,7 @@ struct sim {
     size_t chunk_count, chunk_capacity;
     /* Queued events ever allocated; head of the free list, or NO_EVENT. */
     uint32_t queued_event_count, queued_event_free;
+    uint64_t large_bytes; /* of the queued frames that are not inline */
     struct trace trace;
     struct faults *faults;
     int64_t fault_queued; /* time of the current fault entry; ALARM_NEVER: no entry */
@@ -141,7 +142,8 @@ uint64_t sim_fingerprint(const struct sim *s);
 /* Executes one event; false when nothing is pending. */
 HOT bool sim_step(struct sim *s);
 /* Until virtual time `until` (reached exactly) or the condition holds; comes back with QRT_MORE after slice_ns of wall
- * time (0: never). QRT_ETIMEOUT: the time came first (only with a condition). */
+ * time (0: never). QRT_ETIMEOUT: the time came first (only with a condition). QRT_ENOMEM: the budget of memory is
+ * spent. */
 qrt_status sim_run(struct sim *s, int64_t until, const struct condition *condition, int64_t slice_ns);
 
 /* Shared by the files of this folder. */
@@ -158,8 +160,15 @@ static inline uint32_t queued_event_take(struct sim *s) {
     s->queued_event_free = queued_event_at(s, event_id)->next_free;
     return event_id;
 }
+static inline uint8_t *sim_copy_large(struct sim *s, const uint8_t *frame, uint32_t size) {
+    s->large_bytes += size;
+    return mem_copy(frame, size);
+}
 static inline void queued_event_release(struct sim *s, struct queued_event *at, uint32_t event_id) {
-    if (at->type == QUEUED_FRAME && __builtin_expect(at->size > QUEUED_INLINE, 0)) free(at->frame.large);
+    if (at->type == QUEUED_FRAME && __builtin_expect(at->size > QUEUED_INLINE, 0)) {
+        free(at->frame.large);
+        s->large_bytes -= at->size;
+    }
     at->type = QUEUED_FREE;
     at->next_free = s->queued_event_free;
     s->queued_event_free = event_id;
