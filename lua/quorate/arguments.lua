@@ -84,14 +84,13 @@ function arguments.hint(owner, name, ...)
       or ""
 end
 
---- An __index for these methods. An unknown name is nil, or an error if it probably means another one.
-function arguments.hinting(owner, methods)
+--- An __index for a table. An unknown name is nil, or an error if it probably means another one.
+function arguments.hinting(owner)
    return function(object, name)
-      local hint = methods[name] == nil and arguments.hint(owner, name, methods, object) or ""
+      local hint = arguments.hint(owner, name, object)
       if hint ~= "" then
          arguments.misuse("%s %s has no '%s'%s", owner == "module" and "the" or "a", owner, name, hint)
       end
-      return methods[name]
    end
 end
 

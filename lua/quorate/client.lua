@@ -190,7 +190,7 @@ function Client:start_call(command, named)
 end
 
 local metatable = {
-   __index = arguments.hinting("client", arguments.guard(Client, "client")),
+   __index = setmetatable(arguments.guard(Client, "client"), { __index = arguments.hinting "client" }),
    __name = "quorate.client",
    __tostring = function(client) return "<Client " .. client.name .. ">" end,
 }

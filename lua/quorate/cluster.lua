@@ -399,7 +399,7 @@ function Cluster:status()
    return results.as("status", status)
 end
 
-local node_metatable = { __tostring = results.kind "node".__tostring, __index = arguments.hinting("node", {}) }
+local node_metatable = { __tostring = results.kind "node".__tostring, __index = arguments.hinting "node" }
 
 function Cluster:node(node)
    return results.through(function(found) return setmetatable(found, node_metatable) end, self:_node(node))

@@ -80,4 +80,4 @@ arguments.guard(quorate, "module", {
    detector_load = 1, detector_options = 1, nfd_quality = 4, refusals = 0,
 })
 
-return setmetatable(quorate, { __index = arguments.hinting("module", {}) })
+return setmetatable(quorate, { __index = arguments.hinting "module" })

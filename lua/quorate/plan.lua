@@ -33,7 +33,7 @@ function plan.typed(cluster, verb, ...)
    return text
 end
 
-local metatable = { __index = arguments.hinting("plan", Plan), __name = "quorate.plan" }
+local metatable = { __index = setmetatable(Plan, { __index = arguments.hinting "plan" }), __name = "quorate.plan" }
 
 -- Each plan that a verb has returned and that was not used yet, with the plan from which it was made. `unused` of that
 -- plan counts these, also after they are collected.
