@@ -484,7 +484,9 @@ function metatable.__index(cluster, key)
    arguments.misuse("a cluster has no '%s'%s", key, arguments.hint("cluster", key, Cluster, getters))
 end
 
-metatable.__close = Cluster.close
+function metatable.__close(cluster) -- Lua also passes the error that ends the block
+   Cluster.close(cluster)
+end
 
 function metatable.__gc(cluster)
    pcall(Cluster.close, cluster)

@@ -61,7 +61,7 @@ def test_all_values_or_none_are_proposed() -> None:
         with pytest.raises(q.TooLargeError, match="value 3 of 3 has 1048576: nothing was proposed"):
             c.propose_many(["a", "b", "x" * (1 << 20)])
         with pytest.raises(q.WrongTypeError):
-            c.propose_many(["a", 5])  # type: ignore[list-item]
+            c.propose_many(["a", None])  # type: ignore[list-item]
         c.run(1)
         assert c.status().nodes[0].last == last
         done, lost = c.propose("x"), q.UnknownOutcome("n1 did not live")

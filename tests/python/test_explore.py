@@ -83,7 +83,7 @@ def test_only_proposers_receive_proposals():
         (q.RangeError, "nodes of an exploration must be a whole number from 1 to 7", {"nodes": 8}),
         (q.WrongTypeError, "crashes of an exploration must be a whole number", {"crashes": 0.5}),
         (q.RangeError, "acceptors=9 needs as many nodes", {"acceptors": 9}),
-        (q.WrongTypeError, "a proposal of an exploration is a text", {"proposals": [1]}),
+        (q.WrongTypeError, "a proposal of an exploration is a text", {"proposals": [[1]]}),
     ],
 )
 def test_what_cannot_be_explored_is_refused(error: type[Exception], says: str, fields: dict[str, object]):

@@ -319,6 +319,10 @@ def test_lua_takes_the_same_and_warns_of_the_same():
         c:apply(variant)
         local paxos = q.sweep { "paxos", seeds = 1, time = 1 }
         assert(paxos.hash == q.sweep { protocol = "paxos", seeds = 1, time = 1 }.hash)
+        pcall(function()
+           local _ <close> = q.cluster()
+           error "closes it"
+        end)
         io.stderr:write "quiet\\n"
         plan:at(2, "heal")
         c:apply(plan)
