@@ -40,6 +40,7 @@ local Cluster = {}
 ---@field disk_jitter? quorate.Seconds
 ---@field record? "all"|"last"|"none"
 ---@field record_last? integer
+---@field memory? integer|string
 ---@field sessions? integer
 ---@field timeout? quorate.Seconds
 ---@field client_retry? quorate.Seconds

@@ -184,6 +184,7 @@ class _Common(TypedDict, total=False):
     disk_jitter: Seconds
     record: Literal["all", "last", "none"]
     record_last: int
+    memory: int | str
     sessions: int
     timeout: Seconds
     client_retry: Seconds
@@ -407,6 +408,7 @@ class CampaignOptions(TypedDict, total=False):
     disk_jitter: Seconds | Iterable[Seconds]
     record: Literal["all", "last", "none"] | Iterable[Literal["all", "last", "none"]]
     record_last: int | Iterable[int]
+    memory: int | str | Iterable[int | str]
     sessions: int | Iterable[int]
     timeout: Seconds | Iterable[Seconds]
     client_retry: Seconds | Iterable[Seconds]
