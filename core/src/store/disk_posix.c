@@ -365,10 +365,14 @@ static qrt_status gone_for_good(const struct posix *p, const char *name, struct 
                      name, strerror(errno));
 }
 
+#define RESTORE_TRIES 10
+
 /* A sync of a deleted file makes nothing durable, so the file is restored. */
 static qrt_status posix_find(struct posix *p, const char *name, int fd, struct error *e) {
     if (!p->keeps || !file_was_deleted(p->folder, name, fd)) return QRT_OK;
-    int new = folder_there(p) ? file_restore(p->folder, name, fd) : -1;
+    int new, tries = RESTORE_TRIES; /* the other program may still be removing, and take the new file too */
+    do new = folder_there(p) ? file_restore(p->folder, name, fd) : -1;
+    while (new < 0 && errno == ENOENT && --tries);
     if (new < 0) {
         p->broken = true;
         return gone_for_good(p, name, e);
