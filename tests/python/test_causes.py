@@ -103,7 +103,7 @@ def test_the_quorum_is_that_of_the_current_voters():
 
 def test_only_a_node_that_is_none_is_blamed_on_the_leader():
     with q.Cluster("raft") as c:
-        assert error_of(c.restart).endswith("'restart' needs 'node'")
+        assert error_of(c.restart).endswith("'restart' needs 'node'; a correct call: restart(1)")
         assert "while there is no leader" in error_of(lambda: c.restart(c.leader))
 
 

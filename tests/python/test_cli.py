@@ -97,7 +97,7 @@ def test_a_slip_of_the_finger_gets_a_hint():
     alone = quorate()
     assert alone.returncode == 2 and all(word in alone.stderr for word in ("campaign", "check", "view"))
     assert "no command 'campain'; did you mean 'campaign'?" in quorate("campain").stderr
-    assert "--seds 4; did you mean '--seeds'?" in quorate("campaign", "--seds", 4).stderr
+    assert "--seds; did you mean '--seeds'?" in quorate("campaign", "--seds", 4).stderr
     assert "`quorate help` lists them" in quorate("xyzzy").stderr
 
 
