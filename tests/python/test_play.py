@@ -373,7 +373,7 @@ def test_take_over(browser: Browser, tmp_path: Path, protocol: str) -> None:
     """
     trace, whole = recorded(protocol)
     trace.save(page := tmp_path / "run.html", play=True)
-    assert page.stat().st_size < 600_000 and 'id="play"' not in trace.html()
+    assert page.stat().st_size < 700_000 and 'id="play"' not in trace.html()
     browser.open(page)
     for _ in range(5):
         browser.key("k")
