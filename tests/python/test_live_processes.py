@@ -335,10 +335,14 @@ def test_a_folder_goes_on_as_it_was_made(tmp_path):
         "machine=kv, and this cluster has register": {"machine": "register"},
         "nodes=3, and this cluster has 1": {"nodes": 1},
         "nodes=3, and this cluster has 6": {"nodes": 6},
+        "quorum=majority, and this cluster has flexible:3,1": {"quorum": "flexible:3,1"},
+        "sessions=1024, and this cluster has 1": {"sessions": 1},
     }
     for why, other in refused.items():
         with pytest.raises(q.ArgumentError, match=why):
             PatientCluster(**{"protocol": "raft", "nodes": 3, **folder, **other})
+    with pytest.raises(q.ForeignError, match="seed=1, and this cluster has 2"):
+        PatientCluster("raft", nodes=3, seed=2, **folder)
     with PatientCluster("raft", nodes=3, **folder) as c:
         assert c.client().get("x") == "1"
     (tmp_path / "made-with").unlink()  # as 0.1.0 left it,

@@ -1,10 +1,12 @@
 /* The settings that a data folder was created with, so that a later cluster on that folder can be checked against them.
  * There are two files beside the nodes' folders:
  *
- *   made-with  protocol, machine, nodes, shards and copies. Another protocol would treat all records as damaged, and
+ *   made-with  the options that may not change. Another protocol would treat all records as damaged, and
  *              store that. Another machine would save snapshots that the first cannot read. Fewer nodes would
  *              acknowledge writes that the others lack when they return. With other nodes or copies, a versioned store
- *              would ask nodes that do not have the key. What an earlier version did not write is added.
+ *              would ask nodes that do not have the key. New quorums need not overlap the old ones. With another limit
+ *              on sessions, the log would execute other commands when it is applied again. What an earlier version did
+ *              not write is added.
  *   founders   the number of initial members, if members may change. The logs hold only the changes, and a node that
  *              assumed other initial members could be elected without the latest entries. Nodes that were added start
  *              with the cluster. */
@@ -28,9 +30,10 @@ struct folder_settings {
     unsigned nodes;
     char shards[16], replicas[16]; /* "0": every node has all data */
     char placement[16], witnesses[16];
-    char copies[16]; /* of a versioned store; "": not recorded */
-    bool marked;     /* with SHARDS_FORMAT */
-    bool replaces;   /* a shard's members may have changed */
+    char copies[16];                                      /* of a versioned store; "": not recorded */
+    char quorum[OPTION_TEXT_MAX], sessions[16], seed[24]; /* "": not recorded, or it may change */
+    bool marked;                                          /* with SHARDS_FORMAT */
+    bool replaces;                                        /* a shard's members may have changed */
 };
 
 static void read_shards(struct folder_settings *m, const char *text) {
@@ -50,6 +53,9 @@ static qrt_status on_item(void *context, const struct toml_item *item, struct er
     if (!strcmp(item->key, "placement")) text_format(m->placement, sizeof m->placement, "%s", item->text);
     if (!strcmp(item->key, "witnesses")) text_format(m->witnesses, sizeof m->witnesses, "%s", item->text);
     if (!strcmp(item->key, "copies")) text_format(m->copies, sizeof m->copies, "%s", item->text);
+    if (!strcmp(item->key, "quorum")) text_format(m->quorum, sizeof m->quorum, "%s", item->text);
+    if (!strcmp(item->key, "sessions")) text_format(m->sessions, sizeof m->sessions, "%s", item->text);
+    if (!strcmp(item->key, "seed")) text_format(m->seed, sizeof m->seed, "%s", item->text);
     if (!strcmp(item->key, "replaces")) m->replaces = true;
     return QRT_OK;
 }
@@ -89,6 +95,10 @@ static struct folder_settings settings_of(const struct live *l) {
                 owners_name(s->count ? (uint8_t)l->config.options.placement : 0));
     text_format(m.protocol, sizeof m.protocol, "%s", l->config.protocol->name);
     if (l->config.protocol->versioned) text_format(m.copies, sizeof m.copies, "%u", copies_of(l));
+    if (protocol_votes(l->config.protocol)) text_format(m.quorum, sizeof m.quorum, "%s", l->config.options.quorum);
+    if (!s->count && !l->config.protocol->versioned) /* a shard's limit is in its log */
+        text_format(m.sessions, sizeof m.sessions, "%u", (unsigned)l->config.options.sessions);
+    text_format(m.seed, sizeof m.seed, "%llu", (unsigned long long)l->config.options.seed);
     if (machine_find(machine)) text_format(m.machine, sizeof m.machine, "%s", machine); /* else it is the user's own */
     return m;
 }
@@ -110,6 +120,9 @@ qrt_status folder_settings_check(const struct live *l, struct error *e) {
     if (!status) status = check(l, "copies", was.copies, is.copies, e);
     if (!status && was.nodes) status = check(l, "shards", was.shards, is.shards, e);
     if (!status && was.nodes) status = check(l, "placement", was.placement, is.placement, e);
+    if (!status) status = check(l, "quorum", was.quorum, is.quorum, e);
+    if (!status) status = check(l, "sessions", was.sessions, is.sessions, e);
+    if (!status && check(l, "seed", was.seed, is.seed, e)) return e->status = QRT_EFOREIGN; /* it names the cluster */
     if (!status && was.nodes && was.replaces != is.replaces)
         return error_set(e, QRT_EINVAL, "the data in %.200s was created %s replace_after=: %s, or use another folder",
                          l->config.options.data, was.replaces ? "with" : "without",
@@ -135,7 +148,7 @@ void folder_settings_save(const struct live *l) {
     struct buffer text = {0};
     char path[OPTION_TEXT_MAX + 16];
     read_settings(l->config.options.data, &was);
-    bool whole = !strcmp(was.copies, is.copies) && (was.marked || !l->config.shards.count);
+    bool whole = *was.seed && !strcmp(was.copies, is.copies) && (was.marked || !l->config.shards.count);
     if (!strcmp(was.protocol, is.protocol) && was.nodes == is.nodes && whole) return;
     snprintf(path, sizeof path, "%s/" SETTINGS_FILE, l->config.options.data);
     buffer_printf(&text, "protocol = \"%s\"\nmachine = \"%s\"\nnodes = %u\n", is.protocol, is.machine, is.nodes);
@@ -144,6 +157,9 @@ void folder_settings_save(const struct live *l) {
                       is.replicas, is.placement);
     if (runtime_witnesses(&l->config)) buffer_printf(&text, "witnesses = %s\n", is.witnesses);
     if (*is.copies) buffer_printf(&text, "copies = %s\n", is.copies);
+    if (*is.quorum) buffer_printf(&text, "quorum = \"%s\"\n", is.quorum);
+    if (*is.sessions) buffer_printf(&text, "sessions = %s\n", is.sessions);
+    buffer_printf(&text, "seed = \"%s\"\n", is.seed);
     if (is.replaces) buffer_printf(&text, "replaces = true\n");
     (void)!file_save(path, text.data, text.size);
     buffer_free(&text);
