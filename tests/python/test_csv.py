@@ -68,3 +68,80 @@ def test_a_spreadsheet_runs_no_name_as_a_formula():
     cells = [row[0] for row in csv.reader(text.splitlines()[1:])]
     assert cells == ["'=1+1", "'@SUM(A1)", "'+cmd|x", "'-2+3", "a;=b", "-5", "plain"]
     assert '"a;=b"' in text
+
+
+def stale_read(times, heading="start;end", separator=";"):
+    """Two writes and then a read of the first, one after another."""
+    rows = ["client;op;key;value", "a;put;x;1", "b;put;x;2", "c;get;x;1"]
+    text = "\n".join(f"{row};{when}" for row, when in zip(rows, [heading, *times.split()], strict=True))
+    return q.History.parse(text.replace(";", separator))
+
+
+@pytest.mark.parametrize("time", ["1.77123E+18", "1,77123E+18", "1.77E+18", "2E+12", "1.77123e+09"])
+def test_rounded_times_are_refused(time):
+    with pytest.raises(q.ParseError, match=r"line 2.*rounded the time"):
+        stale_read(f"{time};{time} " * 3)
+
+
+@pytest.mark.parametrize(
+    "times, separator",
+    [
+        ("100;200 800;900 1.000;1.100", ";"),
+        ("0,5;0,6 0,7;0,8 1.000;1.100", ";"),
+        ("100;200 800;900 1,000;1,100", "\t"),
+    ],
+)
+def test_times_that_may_have_thousands_are_refused(times, separator):
+    with pytest.raises(q.ParseError, match=r"line 4.*thousands"):
+        stale_read(times, separator=separator)
+
+
+@pytest.mark.parametrize(
+    "times",
+    [
+        "1.000;1.100 1.200;1.300 1.400;1.500",
+        "0.5;1 1.125;2 3;4",
+        "1;1,125 2;3 4;5",
+        "1e-3;2e-3 1;2 3.0E+00;4",
+        "998,5;999,5 1.000,5;1.001,5 1.002,5;1.003,5",
+    ],
+)
+def test_clear_times_keep_their_order(times):
+    assert stale_read(times).check().verdict == "violated"
+
+
+@pytest.mark.parametrize(
+    "heading, start, end",
+    [
+        ("start_ms;end_ms", 100_500_000, 200_000_000),
+        ("Start (ms);End (ms)", 100_500_000, 200_000_000),
+        ("startMs;end", 100_500_000, 200_000_000),
+        ("start [µs];end [µs]", 100_500, 200_000),
+        ("start_s;end_seconds", 100_500_000_000, 200_000_000_000),
+    ],
+)
+def test_a_heading_gives_the_unit_of_times(heading, start, end):
+    history = stale_read("100.50;200 300;400 500;600", heading)
+    assert (history.operations[0]["invoke_ns"], history.operations[0]["return_ns"]) == (start, end)
+    assert history.check().verdict == "violated"
+
+
+def test_a_heading_gives_the_unit_of_a_sample(tmp_path):
+    assert sample(tmp_path, "late (us)\n12\n1,5\n3ms\n", "late (us)") == ["12us", "1.5us", "3ms"]
+
+
+def test_the_table_of_pandas_reads_back_unless_it_lacks_a_refusal():
+    pytest.importorskip("pandas")
+    with q.Cluster(seed=1) as c:
+        c.crash("leader", at=0.4)
+        c.load(clients=3, operations=200, think="5ms")
+        mixed = c.history().to_pandas()
+    with pytest.raises(q.ParseError, match=r"to_pandas.*save\(\)"):
+        q.History.parse(mixed.to_csv())
+    with q.Cluster(seed=1) as c:
+        c.load(clients=3, operations=0, mix={"put": 1, "get": 1}, wait=False)
+        c.run(0.4)
+        plain = c.history().to_pandas()
+    again = q.History.parse(plain.to_csv())
+    assert again.check().ok
+    assert again.to_pandas()["invoke_ns"].tolist() == plain["invoke_ns"].tolist()

@@ -148,6 +148,36 @@ static bool is_formula(const char *text) {
     return *end || !(text_is_digit(first[1]) || first[1] == '.'); /* a number with a sign stays a number */
 }
 
+bool csv_may_group(const char *cell, char mark) {
+    size_t before = strspn(cell, "0123456789");
+    if (before < 1 || before > 3 || *cell == '0' || cell[before] != mark) return false;
+    return strspn(cell + before + 1, "0123456789") == 3;
+}
+
+const char *csv_unit(struct bytes heading, uint32_t *stem) {
+    static const char *const units[][2] = {
+        {"s", "s sec secs seconds"},
+        {"ms", "ms msec millis milliseconds"},
+        {"us", "us \xc2\xb5s \xce\xbcs usec micros microseconds"},
+        {"ns", "ns nsec nanos nanoseconds"},
+    };
+    const char *text = (const char *)heading.data;
+    char word[16] = "";
+    uint32_t end = heading.size;
+    while (end && strchr(")] ", text[end - 1])) end--;
+    uint32_t start = end;
+    for (; start && !strchr("([ _-./", text[start - 1]); start--)
+        if (start < end && text[start] != text_lower(text[start]) && text[start - 1] == text_lower(text[start - 1]))
+            break;
+    if (!start || start == end || end - start >= sizeof word) return NULL;
+    for (uint32_t i = start; i < end; i++) word[i - start] = text_lower(text[i]);
+    while (start && strchr("([ _-./", text[start - 1])) start--;
+    if (stem) *stem = start;
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+        if (text_lists(units[i][1], word)) return units[i][0];
+    return NULL;
+}
+
 void csv_print_text(struct buffer *out, const char *text) {
     bool quoted = strpbrk(text, ",;\t\"\r\n"); /* some spreadsheets split at semicolons and tabs too */
     if (quoted) buffer_append(out, "\"", 1);

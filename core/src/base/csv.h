@@ -35,5 +35,12 @@ char csv_decimal_mark(struct bytes cell);
 /* Rewrites a number with that decimal mark as programs write it: 1.234,5 becomes 1234.5. */
 void csv_plain_number(struct buffer *cell, char mark);
 
+/* Whether the mark of a number such as 1.250 may separate thousands. */
+bool csv_may_group(const char *cell, char mark);
+
+/* The unit at the end of a heading such as "start_ms", "startMs" or "Start (ms)": "s", "ms", "us" or "ns". NULL: it has
+ * none. stem: becomes the size of what precedes the unit; may be NULL. */
+const char *csv_unit(struct bytes heading, uint32_t *stem);
+
 /* Appends a text as one cell. A text that a spreadsheet would run as a formula gets an apostrophe before it. */
 void csv_print_text(struct buffer *out, const char *text);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/csv.h"
 #include "base/hash.h"
 #include "base/random.h"
 #include "base/text.h"
@@ -97,6 +98,11 @@ struct column_name column_find(struct bytes name) {
         return found;
     }
     if (*plain) found.role = moment_role(plain);
+    uint32_t stem;
+    if (found.role == ROLE_NONE && csv_unit(name, &stem)) {
+        name_plain(bytes_of(name.data, stem), plain);
+        if (*plain) found.role = moment_role(plain);
+    }
     return found;
 }
 

@@ -2,6 +2,7 @@
 #include "history/table.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/csv.h"
@@ -22,6 +23,14 @@ struct row {
     bool result[COLUMNS]; /* where "ok" may say how an operation ended, beside numbers */
     bool moment[COLUMNS]; /* a start or an end, which tells what the rows are, also where it is empty */
     bool whole[COLUMNS], pointed[COLUMNS]; /* the column has 1; has 1.0 */
+    bool timed[COLUMNS];                   /* a time, a start or an end */
+    bool lossy;                 /* the heading is that of History.to_pandas, which leaves out the status of an answer */
+    size_t function;            /* its column */
+    bool scaled;                /* a time has a larger unit than nanoseconds */
+    const char *units[COLUMNS]; /* of times; NULL: no heading names one */
+    /* How times are written. Index 0 is about points, and 1 about commas. */
+    const uint8_t *unclear[2]; /* the first time whose mark may separate thousands */
+    bool decimal[2], plain;    /* a time shows that the mark is a decimal mark; a time has no mark */
     size_t count;
     bool text[GROUPS], numbers[GROUPS]; /* the group has a text; has a cell that is a number: so all are text */
     bool again;                         /* a group has just turned out to be text: start again */
@@ -42,6 +51,7 @@ static bool heading_take(void *row, struct csv *csv) {
     struct buffer *names = &r->heading;
     size_t starts[COLUMNS];
     bool has[ROLES + 1] = {false};
+    const char *unit = NULL;
     buffer_clear(names);
     for (r->count = 0; csv_cell(csv);) {
         if (r->count == COLUMNS) return false;
@@ -52,10 +62,19 @@ static bool heading_take(void *row, struct csv *csv) {
         r->groups[r->count] = group_of(role);
         r->result[r->count] = role == ROLE_RESULT;
         r->moment[r->count] = role == ROLE_START || role == ROLE_END;
+        r->timed[r->count] = r->moment[r->count] || role == ROLE_TIME;
+        if (role == ROLE_FUNCTION) r->function = r->count;
+        r->units[r->count] = r->timed[r->count] ? csv_unit(name, NULL) : NULL;
+        if (r->moment[r->count] && r->units[r->count]) unit = r->units[r->count];
         r->names[r->count++].size = name.size;
         buffer_append(names, name.data, name.size);
     }
     for (size_t i = 0; i < r->count; i++) r->names[i].data = (uint8_t *)buffer_text(names) + starts[i];
+    for (size_t i = 0; i < r->count; i++)
+        if (r->moment[i] && !r->units[i]) r->units[i] = unit;
+    r->lossy = strstr(buffer_text(names), "expectedresultoutcomeinvoke_nsreturn_nslatency");
+    r->scaled = false;
+    for (size_t i = 0; i < r->count; i++) r->scaled |= r->units[i] && *r->units[i] != 'n';
     bool whole = has[ROLE_START] && has[ROLE_END];
     return whole ? has[ROLE_FUNCTION] || has[ROLE_TYPE] : has[ROLE_FUNCTION] && has[ROLE_PROCESS] && has[ROLE_TYPE];
 }
@@ -188,6 +207,53 @@ static void list_print(struct row *r, size_t column, struct bytes cell, struct b
     buffer_append(out, "]", 1);
 }
 
+/* Notes the mark of a time. Between commas, a point is always a decimal point. */
+static void mark_note(struct row *r, const uint8_t *at) {
+    const char *cell = buffer_text(&r->csv.cell);
+    if (r->csv.separator == ',' || cell[strspn(cell, "0123456789.,")]) return;
+    char mark = cell[strcspn(cell, ".,")];
+    if (!mark)
+        r->plain |= *cell != '0';
+    else if (!csv_may_group(cell, mark) || strchr(cell, mark == ',' ? '.' : ','))
+        r->decimal[csv_decimal_mark(bytes_text(cell)) == ','] = true;
+    else if (!r->unclear[mark == ','])
+        r->unclear[mark == ','] = at;
+}
+
+/* A time such as 1.000 whose order among the others depends on what its mark means; or NULL. Between semicolons, a
+ * comma is a decimal comma. */
+static const uint8_t *mark_unclear(const struct row *r) {
+    for (int i = 0; i < (r->csv.separator == ';' ? 1 : 2); i++)
+        if (r->unclear[i] && !r->decimal[i] && (r->plain || r->decimal[!i] || r->unclear[!i])) return r->unclear[i];
+    return NULL;
+}
+
+/* With a unit, a time becomes seconds with an exponent; whole nanoseconds stay as they are. Rounded times would let all
+ * operations overlap, and then almost any history is linearizable. */
+static void time_print(struct row *r, size_t column, struct buffer *out) {
+    const char *cell = buffer_text(&r->csv.cell), *unit = r->units[column];
+    int size = (int)strcspn(cell, "eE");
+    long power = cell[size] ? strtol(cell + size + 1, NULL, 10) : 0;
+    if (power > 0 && cell[size + 1] == '+' && size < (cell[size] == 'E' ? 16 : 9) && size - 2 < power)
+        r->refuse = "a spreadsheet or a program has rounded the time in this row, so the order of operations is lost: "
+                    "check the original file, or save the column with all its digits";
+    bool nanos = unit && *unit == 'n';
+    if (nanos && !r->scaled && digits_of(bytes_text(cell)) == DIGITS_POINTED)
+        buffer_printf(out, "%.*s", size - 2, cell);
+    else if (!unit || (nanos && !r->scaled && !cell[size]) || power < -99 || power > 99)
+        buffer_printf(out, "%s", cell);
+    else
+        buffer_printf(out, "%.*se%ld", size, cell, power - (nanos ? 9 : *unit == 'u' ? 6 : *unit == 'm' ? 3 : 0));
+}
+
+/* 100.50 and 1.000 are no values that a program prints, but they are times. */
+static bool is_time(struct buffer *cell) {
+    char *end;
+    const char *text = buffer_text(cell);
+    text_real(text, &end);
+    return !*end && *text != '+' && !(*text == '0' && text_is_digit(text[1]));
+}
+
 static void cell_print(struct row *r, size_t column, struct buffer *out) {
     struct buffer *cell = &r->csv.cell;
     uint8_t first = cell->data[0];
@@ -201,6 +267,8 @@ static void cell_print(struct row *r, size_t column, struct buffer *out) {
         buffer_append(out, "null", 4);
     else if (form)
         nested_print(text, out);
+    else if (number && r->timed[column] && is_time(cell))
+        time_print(r, column, out);
     else if (number && digits_of(text))
         buffer_append(out, cell->data, cell->size);
     else
@@ -216,6 +284,10 @@ static void row_print(struct row *r, struct buffer *out) {
             r->refuse = "this row has more cells than the heading: quote a cell that has the separator in it";
         bool empty = i >= r->count || !r->names[i].size || (!r->csv.cell.size && !(any && r->moment[i]));
         if (empty) continue;
+        if (r->lossy && i == r->function && text_lists("cas acquire release", buffer_text(&r->csv.cell)))
+            r->refuse = "the table of to_pandas() does not say whether this operation was refused: save the history "
+                        "with save(), and read that file";
+        if (r->timed[i] && r->csv.cell.size) mark_note(r, cell);
         if (out->size <= r->sought) r->origin = cell;
         buffer_append(out, any ? ", " : "{", any ? 2 : 1);
         unicode_quote(out, r->names[i]);
@@ -260,7 +332,10 @@ static qrt_status rows_print(struct row *r, struct buffer *out, struct error *e)
             lines_print(line, r->csv.at, out);
         }
     } while (r->again);
-    return QRT_OK;
+    if (!mark_unclear(r)) return QRT_OK;
+    return history_error(e, lines, mark_unclear(r),
+                         "the mark in this time may separate thousands, or begin a fraction: save the column without "
+                         "separators of thousands, or give every time the same number of decimals");
 }
 
 qrt_status table_decode(struct bytes *text, struct buffer *room, bool *found, struct error *e) {

@@ -52,10 +52,7 @@ static qrt_status refuse_row(const struct column *c, const char *cell, const cha
 /* Whether a number such as 1,250 may be a thousand and more. A program with decimal points quotes such a cell, or
  * separates cells by commas; one with decimal commas writes 1.250 between semicolons. */
 static bool may_group(const struct csv *csv, char mark) {
-    const char *cell = (const char *)csv->cell.data;
-    size_t before = strspn(cell, "0123456789");
-    if (before < 1 || before > 3 || *cell == '0' || cell[before] != mark) return false;
-    return strspn(cell + before + 1, "0123456789") == 3 && (mark == '.' || (csv->quoted && csv->separator != ';'));
+    return csv_may_group((const char *)csv->cell.data, mark) && (mark == '.' || (csv->quoted && csv->separator != ';'));
 }
 
 /* A point is a decimal point unless the column has decimal commas, and then the file is refused. */
@@ -77,13 +74,19 @@ static qrt_status take_mark(struct column *c, struct error *e) {
     return QRT_OK;
 }
 
-/* A number is in the network's unit; other text has its own. */
+/* A number is in the heading's unit, or else in the network's; other text has its own. */
 static qrt_status take_time(struct column *c, json_t *sample, struct error *e) {
     char *end;
     int64_t ns;
     if (take_mark(c, e)) return e->status;
     const char *cell = buffer_text(&c->csv.cell);
     double number = text_real(cell, &end);
+    const char *unit = csv_unit(bytes_text(c->name), NULL);
+    if (unit && end != cell && !*end) {
+        buffer_printf(&c->csv.cell, "%s", unit);
+        cell = buffer_text(&c->csv.cell);
+        number = text_real(cell, &end);
+    }
     bool time = end != cell && number >= 0 && (!*end || !option_parse_duration(cell, &ns, &(struct error){0}));
     if (time && !json_array_append_new(sample, *end ? json_string(cell) : json_real(number))) return QRT_OK;
     return refuse_row(c, cell, "is not a time of 0 or more", e);
