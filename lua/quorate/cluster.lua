@@ -22,7 +22,7 @@ local primitives = metatable.__index
 local step = primitives._step
 
 local Cluster = {
-   rollback = primitives._rollback, history = primitives._history, measures = primitives._measures,
+   rollback = primitives._rollback, history = primitives._history,
    inspect = primitives._inspect, under_way = primitives._under_way,
    plot = plot.plot, faults = plot.faults, leaders = plot.leaders,
    apply = function(self, given) return self:_plan(plan.text(given)) end,
@@ -365,9 +365,23 @@ function Cluster:transaction(work, named)
    return pending.wait(timeout, self:transaction_later(work, named))
 end
 
+local measured = { __index = { to_json = results.to_json } }
+
+function Cluster:measures()
+   local measures, message, name = self:_measures()
+   if not measures then
+      return nil, message, name
+   end
+   return setmetatable(measures, measured)
+end
+
 function Cluster:load(given, named)
    local wait = arguments.named(named, "load", "wait").wait ~= false
    local wanted = workload.of(given)
+   if rawget(wanted, "wait") ~= nil then
+      wanted = workload.new(wanted)
+      wait, wanted.wait = wait and wanted.wait ~= false, nil
+   end
    arguments.need(not wait or wanted.operations ~= 0 or wanted.duration,
       "this workload never ends: pass { wait = false }, and end it with stop_load()")
    local done, message, name = self:_load(wanted:to_json())
@@ -431,7 +445,7 @@ function Cluster:state(node)
 end
 
 local bare_step = Cluster.step
-arguments.guard(Cluster, "cluster", { rollback = 2, history = 1, measures = 1, inspect = 2, under_way = 1 })
+arguments.guard(Cluster, "cluster", { rollback = 2, history = 1, inspect = 2, under_way = 1 })
 Cluster.step = bare_step
 
 -- `c.run(1)` for `c:run(1)` is a common slip.

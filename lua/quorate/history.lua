@@ -17,8 +17,14 @@ local History = {
    plot = plot.plot, faults = plot.faults,
 }
 
+local OTHER_FORMATS = ".csv .tsv .xlsx .xls .pkl .pickle .parquet .html .png .svg .pdf .gz .zip "
+
 function History:save(path)
    arguments.text(path, "a file's path")
+   local ending = path:lower():match "%.%w+$"
+   if ending and OTHER_FORMATS:find(ending .. " ", 1, true) then
+      core.warn(("save() writes JSON, not %s: end the name in .json or .edn"):format(ending))
+   end
    return arguments.write_file(path, path:match "%.edn$" and self:edn() or self:json())
 end
 

@@ -7,7 +7,13 @@ local plot = {}
 
 local function intervals(self, kind)
    local text, message, name = self:_plot(0, 0)
-   return results.as(kind, text and core.json_decode(text)[kind], message, name)
+   local all = text and core.json_decode(text)
+   if all and #all[kind] == 0 and all.missing ~= "" then
+      return setmetatable(all[kind], {
+         __index = results.kind(kind).__index, __tostring = function() return all.missing end,
+      })
+   end
+   return results.as(kind, all and all[kind], message, name)
 end
 
 --- Saves the plot as SVG; without a path, returns its text.

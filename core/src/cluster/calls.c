@@ -104,6 +104,34 @@ static const struct call {
 #endif
     {0},
 };
+
+/* Guesses that no single name answers. They come before synonyms. Without `lua`, Lua gets no such advice. */
+static const struct {
+    const char *owner, *words, *python, *lua;
+} advice[] = {
+#ifndef __wasi__
+    {"cluster", "at after every during", "a fault takes its time: c.crash(1, at=3); or use c.apply(q.Plan().at(..))",
+     "a fault takes its time: c:crash(1, { at = 3 }); or use c:apply(q.plan():at(..))"},
+    {"cluster", "save", "save its parts: c.history().save(path), c.plot(path); c.checkpoint() compacts the logs",
+     "save its parts: c:history():save(path), c:plot(path); c:checkpoint() compacts the logs"},
+    {"cluster", "timeline", "c.plot() draws the run, c.faults() and c.leaders() list it, and c.trace has its events",
+     "c:plot() draws the run, and c:faults() and c:leaders() list it"},
+    {"module", "plot", "a cluster, a history and a sweep have: c.plot()", "a cluster and a history have: c:plot()"},
+    {"module", "run", "a cluster has: c.run(\"500ms\"); q.campaign(..) makes many runs",
+     "a cluster has: c:run(\"500ms\"); q.campaign { .. } makes many runs"},
+    {"module", "measures", "a cluster has: c.measures(); q.sweep(..) measures many runs",
+     "a cluster has: c:measures(); q.sweep { .. } measures many runs"},
+    {"module", "load read_csv read_json read_edn from_csv load_history read_history",
+     "q.History.load(path) reads a history, q.SweepResult.load(path) a sweep, and q.replay(path) a run; "
+     "c.load(..) starts clients"},
+    {"History", "from_csv from_json from_edn from_file read_csv read open",
+     "History.load(path) reads a file of any format, and History.parse(text) a text"},
+    {"SweepResult", "save from_json from_csv read_csv",
+     "q.sweep(.., save=path) writes a file that SweepResult.load(path) reads; to_csv(path) writes the rows"},
+    {"table", "to_csv save", "write it with to_pandas().to_csv(path), or take to_json()"},
+#endif
+    {0},
+};
 /* clang-format on */
 #define CALLS (sizeof calls / sizeof *calls)
 
@@ -176,6 +204,12 @@ static bool hint_elsewhere(enum owner owner, const char *name, bool lua, struct 
 
 void calls_hint(const char *of, const char *name, const char *const *known, size_t count, bool lua,
                 struct buffer *out) {
+    for (size_t i = 0; advice[i].owner; i++) {
+        const char *text = lua ? advice[i].lua : advice[i].python;
+        if (!text || strcmp(of, advice[i].owner) || !synonym_listed(name, advice[i].words)) continue;
+        buffer_printf(out, "; %s", text);
+        return;
+    }
     enum owner owner = owner_named(of);
     const char *meant = synonym_among(name, known, count);
     const struct protocol *p = owner == MODULE && !meant ? protocol_meant(name) : NULL;

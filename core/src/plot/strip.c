@@ -85,16 +85,32 @@ static size_t pack(struct bars *bars, const struct axis *a, size_t first) {
     return lanes;
 }
 
+/* Bars that begin together hide each other, so the last of them gets the labels of all, or else their number. */
+static void join_labels(struct bar *first, struct bar *last, double room, const struct axis *a) {
+    char all[sizeof last->label] = "";
+    for (struct bar *b = first; b <= last; b++) {
+        text_format(all + strlen(all), sizeof all - strlen(all), "%s%s", b == first ? "" : ", ", b->label);
+        *b->label = 0;
+    }
+    if (strlen(all) == sizeof all - 1 || width_of(a, all) > room)
+        text_format(all, sizeof all, "%d at once", (int)(last - first) + 1);
+    memcpy(last->label, all, sizeof all);
+}
+
 /* In one lane, the name of the lane says the kind. A label has the rest, if it ends before the next bar. */
 static void crowd(struct bars *bars, const struct axis *a, size_t lane, const char *kind) {
-    for (size_t i = 0; i < bars->count; i++) {
+    for (size_t i = 0, first = 0; i < bars->count; i++) {
         struct bar *b = &bars->items[i];
         size_t skip = strlen(kind);
         if (!strncmp(b->label, kind, skip) && b->label[skip] == ' ')
             memmove(b->label, b->label + skip + 1, strlen(b->label) - skip);
         b->lane = lane;
         b->at = b->start;
-        if (b->at + width_of(a, b->label) > (i + 1 < bars->count ? b[1].start : a->to)) *b->label = 0;
+        if (i + 1 < bars->count && b[1].start == b->start) continue;
+        double room = (i + 1 < bars->count ? b[1].start : a->to) - b->at;
+        if (first < i) join_labels(&bars->items[first], b, room, a);
+        if (width_of(a, b->label) > room) *b->label = 0;
+        first = i + 1;
     }
 }
 

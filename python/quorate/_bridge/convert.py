@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 from os import PathLike, fspath
 from typing import Any, SupportsIndex, TypeVar, cast
 
-from quorate._bridge.ffi import Handle, c_text, error_of, ffi, lib, with_unit
+from quorate._bridge.ffi import Handle, c_text, error_of, ffi, hint, lib, with_unit
 from quorate.errors import RangeError, WrongTypeError
 
 T = TypeVar("T")
@@ -90,6 +90,11 @@ def option_text(name: str, value: Any) -> str:
         return str(int(value))
     if hasattr(value, "__float__") and not isinstance(value, type):
         return repr(float(value))
+    from quorate._results.catalogue import options, protocols
+
+    known = {row["name"]: None for one in protocols() for row in options(one["name"])}
+    if name not in known and (meant := hint(name, known)):
+        raise WrongTypeError(f"no built-in protocol has an option {name!r}{meant}")
     message = f"option {name!r} takes text, a number or a truth value, not {type(value).__name__}: {value!r}"
     raise WrongTypeError(message)
 

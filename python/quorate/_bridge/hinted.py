@@ -7,6 +7,16 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from quorate._bridge.ffi import hint
 
 
+class HintedClass(type):
+    """The type of classes that answer a guess such as ``History.from_csv``."""
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(cls, name: str) -> Any:
+            ending = "" if name[:1] == "_" else hint(name, (n for n in dir(cls) if n[0] != "_"), cls.__name__)
+            raise AttributeError(f"the class {cls.__name__} has no {name!r}{ending}", name=name)
+
+
 class Hinted:
     """The base of classes that answer an unknown attribute with what was probably meant."""
 

@@ -39,7 +39,7 @@ from quorate._cluster.faults import Faults
 from quorate._cluster.pending import Pending, PendingTransaction, all_committed, committed, elected
 from quorate._cluster.plan import Plan, typed_directive
 from quorate._results.balances import ShardBalance
-from quorate._results.catalogue import Table
+from quorate._results.catalogue import Measures, Table
 from quorate._results.display import report_html
 from quorate._results.plots import Between, Led, plot_of
 from quorate.errors import (
@@ -50,6 +50,7 @@ from quorate.errors import (
     RangeError,
     ScriptError,
     WaitTimeout,
+    WrongTypeError,
 )
 
 if TYPE_CHECKING:
@@ -621,7 +622,7 @@ class Cluster(Faults, Led, Hinted):
             vars(result)["_view"] = partial(_notebook_view, ref(self), result.events)
         return result
 
-    def measures(self) -> dict[str, float | None]:
+    def measures(self) -> Measures:
         """Measures of the run so far. Times are in seconds; a value is None if its event never happened.
 
         Of leaders: leaderless (time without a leader), first_leader (time until the first leader), elections.
@@ -630,7 +631,13 @@ class Cluster(Faults, Led, Hinted):
         max of their latency, unavailable (the longest time without a success), goodput (successes a second).
         Needs the whole trace recorded.
         """
-        return dict(self._handle.json(lib.qrt_cluster_measures))
+        return Measures(self._handle.json(lib.qrt_cluster_measures))
+
+    def __getstate__(self) -> Any:
+        raise WrongTypeError(
+            "a cluster cannot be pickled or copied: c.fork() copies a simulated one, and results such as "
+            "c.history() and c.check() can be pickled"
+        )
 
     def _plot_json(self, between: Between | None) -> str:
         return plot_of(self._handle, lib.qrt_cluster_plot, between)

@@ -8,6 +8,7 @@ from typing import Any
 
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import c_text, lib, library_text, text_at
+from quorate._bridge.hinted import Hinted
 from quorate._results.display import Result, html_table, report_html, report_text, text_table
 
 
@@ -61,18 +62,30 @@ class Options(Table):
         ]
 
 
-class Intervals(Table):
-    """Faults or leaders, as the core prints them."""
+class Intervals(Table, Hinted):
+    """Faults or leaders, as the core prints them. `missing` says why there may be more than the rows."""
 
-    def __init__(self, rows: list[dict[str, Any]], kind: str) -> None:
+    _owner = "table"
+
+    def __init__(self, rows: list[dict[str, Any]], kind: str, missing: str = "") -> None:
         super().__init__(rows, ())
         self._kind = kind
+        self._instead = "" if rows else missing
 
     def __str__(self) -> str:
-        return report_text(self._kind, self)
+        return self._instead or report_text(self._kind, self)
 
     def _repr_html_(self) -> str:
+        if self._instead:
+            return report_html("text", {"text": self._instead})
         return report_html(self._kind, self)
+
+
+class Measures(dict[str, float | None], Result):
+    """The measures of a run by name."""
+
+    def _fields(self) -> Any:
+        return dict(self)
 
 
 def protocols() -> Table:

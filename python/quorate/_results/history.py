@@ -9,8 +9,19 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from quorate._bridge.extras import need
-from quorate._bridge.ffi import Handle, Seconds, c_text, checked_path, encode, ffi, lib, of_file, to_seconds
-from quorate._bridge.hinted import Hinted
+from quorate._bridge.ffi import (
+    Handle,
+    Seconds,
+    c_text,
+    checked_path,
+    encode,
+    ffi,
+    lib,
+    of_file,
+    to_seconds,
+    warn,
+)
+from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report, report_html, report_text
 from quorate._results.explanation import Explanation
@@ -18,6 +29,8 @@ from quorate._results.plots import Between, Plotted, plot_of
 
 if TYPE_CHECKING:
     import pandas
+
+_OTHER_FORMATS = ".csv .tsv .xlsx .xls .pkl .pickle .parquet .html .png .svg .pdf .gz .zip"
 
 
 @dataclass(frozen=True)
@@ -82,7 +95,7 @@ class HistoryVerdict(Report, kind="history"):
         return super()._repr_html_() + self.picture
 
 
-class History(Plotted, Hinted):
+class History(Plotted, Hinted, metaclass=HintedClass):
     """The requests and answers of clients: a snapshot from ``cluster.history()``, or a history of your own.
 
     :meth:`parse` and :meth:`load` read EDN, JSON, Jepsen's log lines, or Quorate's JSON, and detect the
@@ -127,7 +140,11 @@ class History(Plotted, Hinted):
         return plot_of(self._handle, lib.qrt_history_plot, between)
 
     def save(self, path: str | Path) -> None:
-        """Writes the history to a file: EDN if the name ends in .edn, otherwise JSON."""
+        """Writes the history to a file: EDN if the name ends in .edn, otherwise JSON. Warns if the name
+        promises another format, such as .csv.
+        """
+        if (ending := Path(path).suffix.lower()) in _OTHER_FORMATS.split():
+            warn(f"save() writes JSON, not {ending}: end the name in .json or .edn, or use to_pandas()")
         text = self.edn() if str(path).endswith(".edn") else self.json()
         Path(path).write_text(text, encoding="utf-8", errors="surrogateescape")
 

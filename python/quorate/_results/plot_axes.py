@@ -7,10 +7,12 @@ from math import nan
 from typing import Any
 
 from quorate._bridge.extras import need
+from quorate.errors import WrongTypeError
 
 LEFT, WIDTH, RIGHT, TOP, BOTTOM, GAP = 0.95, 7.6, 1.0, 0.36, 0.62, 0.1
 LANE, THROUGHPUT, LATENCY = 0.18, 1.6, 2.1
 FONT = 8  # points; the core leaves room for labels of this size
+RUN = "quorate-run"  # marks the figure of a run
 # By outcome, the size of its dots. The later ones are drawn on top, and leave a large dot visible.
 OUTCOMES = {"ok": 2.2, "unknown": 5, "failed": 2.6}
 
@@ -38,6 +40,26 @@ def literal(text: str) -> str:
     return text.replace("$", r"\$")
 
 
+def axes_for(ax: Any, *, alone: bool = False) -> Any:
+    """The given Axes, or else the current ones. A new figure is made if those belong to the plot of a run or
+    to a heat map, or if they are in use and the drawing must be `alone`.
+    """
+    need("matplotlib")
+    from matplotlib import pyplot
+
+    if ax is not None:
+        if not hasattr(ax, "plot"):
+            raise WrongTypeError(
+                f"ax takes Axes of matplotlib, not {ax!r:.60}; save a plot with plot(..).figure.savefig(path)"
+            )
+        return ax
+    if pyplot.get_fignums() and pyplot.gcf().get_gid() != RUN:
+        ax = pyplot.gca()
+        if not (ax.has_data() if alone else ax.images):
+            return ax
+    return pyplot.figure(layout="constrained").add_subplot()
+
+
 def draw(plot: Mapping[str, Any]) -> PlotAxes:
     """Makes a figure from the JSON of ``qrt_cluster_plot``."""
     need("matplotlib")
@@ -48,6 +70,7 @@ def draw(plot: Mapping[str, Any]) -> PlotAxes:
     heights |= {"throughput": THROUGHPUT, "latency": LATENCY}
     width, height = LEFT + WIDTH + RIGHT, TOP + sum(heights.values()) + GAP * (len(heights) - 1) + BOTTOM
     figure = pyplot.figure(figsize=(width, height), layout="none")
+    figure.set_gid(RUN)
     named: dict[str, Any] = {}
     top = height - TOP
     for name, tall in heights.items():

@@ -26,7 +26,8 @@ class Plotted:
     def _intervals(self, kind: str) -> Table:
         from quorate._results.catalogue import Intervals
 
-        return Intervals(json.loads(self._plot_json(None))[kind], kind)
+        plot = json.loads(self._plot_json(None))
+        return Intervals(plot[kind], kind, plot["missing"])
 
     def plot(self, path: str | os.PathLike[str] | None = None, *, between: Between | None = None) -> PlotAxes:
         """Plots throughput and latency over time with matplotlib, by outcome. Each fault is a labelled band,

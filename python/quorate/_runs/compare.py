@@ -17,7 +17,7 @@ from quorate._cluster.workload import Workload
 from quorate._results.display import Result, report_html, report_text
 from quorate._runs.campaigns import list_plan
 from quorate._user.machine import Machines
-from quorate.errors import ArgumentError
+from quorate.errors import ArgumentError, OptionError
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -100,6 +100,9 @@ def compare(
 
     Raises NotFoundError, OptionError, RangeError; ScriptError if your state machine raises an error.
     """
+    if lasting := next((name for name in ("duration", "time", "seconds") if name in options), None):
+        instead = "give operations=, or workload={'operations': 0, 'duration': 2}"
+        raise OptionError(f"compare has no option {lasting!r}: {instead}")
     spec: dict[str, Any] = {"nodes": nodes, "seed": seed, "clients": clients, "operations": operations}
     if plan is not None:
         spec["plan"] = list_plan(plan)

@@ -15,6 +15,7 @@ from quorate._bridge.arrays import InputArray
 from quorate._bridge.convert import option_choices, option_text, several, with_byzantine
 from quorate._bridge.extras import need
 from quorate._bridge.ffi import Handle, Seconds, c_text, encode, ffi, lib, view
+from quorate._bridge.hinted import Hinted, HintedClass
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
@@ -22,7 +23,7 @@ from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
 from quorate._results.catalogue import options as options_of, protocols as built_in
 from quorate._results.display import Result, report_html, report_text
-from quorate._results.plot_axes import literal
+from quorate._results.plot_axes import axes_for, literal
 from quorate._runs.campaigns import list_plan
 from quorate._runs.executors import ranges, spread
 from quorate._runs.user_runs import OwnRuns
@@ -159,7 +160,7 @@ class Rows:
             handle.call(lib.qrt_sweep_enter, run.pointer, values.pointer, values.count)
 
 
-class SweepResult(Result):
+class SweepResult(Result, Hinted, metaclass=HintedClass):
     """What a sweep measured: one row for each run, in the order of the options and then of the seeds.
 
     ``result["leaderless"]`` is a column. ``result.median("leaderless")`` has one number for each combination
@@ -167,6 +168,8 @@ class SweepResult(Result):
     run never reached (nan: no leader, no answer) counts as longer than all others. `hash` covers the trace
     hashes of all runs; `version` and `commit` are those of Quorate.
     """
+
+    _owner = "SweepResult"
 
     def __init__(self, handle: Handle) -> None:
         self._handle = handle
@@ -277,10 +280,7 @@ class SweepResult(Result):
         """
         if not self.over:
             raise ArgumentError("plot() needs an option with several values, and over= has no option")
-        need("matplotlib")
-        from matplotlib import pyplot
-
-        ax = ax or pyplot.gca()
+        ax = axes_for(ax)
         if name is None and self.columns[0] == "goodput" and self.columns[1:]:
             name, against = self.columns[1], against or "goodput"
         name = name or self.columns[0]
@@ -302,10 +302,7 @@ class SweepResult(Result):
         if len(self.over) != 2:
             counted = f"this sweep has {len(self.over)}: use plot()"
             raise ArgumentError(f"a heat map needs two options, and {counted}")
-        need("matplotlib")
-        from matplotlib import pyplot
-
-        ax = ax or pyplot.gca()
+        ax = axes_for(ax, alone=True)
         image = ax.imshow(self.median(name), aspect="auto", origin="lower")
         (rows, row_values), (columns, column_values) = self.over.items()
         ax.set_xticks(range(len(column_values)), list(map(literal, column_values)))

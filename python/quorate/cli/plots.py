@@ -33,7 +33,7 @@ def plot(arguments: argparse.Namespace) -> int:
     text = _plot_json(arguments)
     path.write_text(library_text(lib.qrt_plot_svg(c_text(text))), encoding="utf-8")
     data = json.loads(text)
-    faults = Intervals(data["faults"], "faults")
+    faults = Intervals(data["faults"], "faults", data["missing"])
     show(arguments, {"file": str(path), **data}, f"{data['title']}\n{faults}\nthe plot is in {typed(path)}")
     return EXIT["ok"]
 
