@@ -44,3 +44,18 @@ def test_members_may_come_in_a_comparison():
     assert report["ok"] == 100 and report["verdict"] == "ok"
     with pytest.raises(q.UnsupportedError, match="cannot change its members"):
         q.compare(["multi-paxos"], plan=q.Plan().at(0.1, "add"))
+
+
+def test_a_protocol_without_a_success_was_unavailable_all_the_time_and_is_told_why():
+    result = q.compare(["multi-paxos"], delay="200ms", operations=16)
+    assert result["multi-paxos"]["ok"] == 0 and result["multi-paxos"]["unavailable"] > 3
+    assert "multi-paxos: the election timeout is too short" in str(result)
+
+
+def test_it_says_what_the_plan_did_not_do():
+    with pytest.warns(UserWarning, match="before the plan's directive at 5 s"):
+        late = q.compare(["raft"], operations=20, plan=q.Plan().during(5, 6, "crash", node="leader"))
+    assert "raft: the load ended at" in str(late)
+    early = q.compare(["raft"], operations=20, plan=q.Plan().at(0.001, "crash", node="leader"))
+    assert "found no node" in str(early)
+    assert q.compare(["raft"], operations=20)["raft"]["notes"] == []

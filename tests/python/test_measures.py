@@ -65,3 +65,36 @@ def test_stale_reads_are_judged_beside_transactions_and_may_see_their_writes():
         assert client.get("a", read="stale") == 'one "1"'
         verdicts = c.check().verdicts
         assert verdicts["read-committed"] == verdicts["strict-serializability"] == "ok"
+
+
+def test_an_endless_load_counts_its_failures_in_an_outage_as_a_long_one_does():
+    found = []
+    for operations in (0, 20000):
+        with q.Cluster("raft", nodes=5, seed=7) as c:
+            c.apply(q.Plan().at(1, "crash", node="all"))
+            c.load(clients=4, operations=operations, rate=100, wait=False)
+            c.run(30)
+            measures, report = c.measures(), c.load_report()
+            assert (report.failed, report.operations) == (measures["failed"], measures["operations"])
+            assert report.goodput == pytest.approx(measures["goodput"])
+            assert measures["unavailable"] == pytest.approx(29, abs=0.3)
+            found.append(measures["failed"])
+    assert found[0] == pytest.approx(found[1], abs=4) and found[0] > 40
+
+
+def test_goodput_counts_the_time_in_which_a_backlog_built_up():
+    load = {"clients": 2, "rate": 50}
+    result = q.sweep(election_timeout="1s", seeds=3, time=4, workload=load, measure=["goodput"])
+    assert list(result["goodput"]) == pytest.approx([50] * 3, rel=0.05)
+
+
+@pytest.mark.parametrize("verb", ["crash", "pause", "partition"])
+def test_a_directive_that_finds_no_leader_is_named(verb: str):
+    plan = q.Plan().at(1, verb, **{"shape" if verb == "partition" else "node": "leader"})
+    for timeout, idle in (("150ms", False), ("2s", True)):
+        with q.Cluster(seed=7, election_timeout=timeout) as c:
+            c.apply(plan)
+            c.run(2)
+            assert (f"did nothing: 1, first the {verb} at 1 s" in str(c.check())) == idle
+    told = str(q.sweep(over={"election_timeout": ["150ms", "2s"]}, seeds=3, time=2, plan=plan))
+    assert "election_timeout=2s: a directive found no node" in told and "3 runs in all" in told

@@ -134,7 +134,8 @@ static struct cluster *make(struct wanted *w, struct error *e) {
     snprintf(w->texts[1], sizeof w->texts[1], "%lld", (long long)w->seed);
     w->settings[n++] = (qrt_option){"nodes", w->texts[0]};
     w->settings[n++] = (qrt_option){"seed", w->texts[1]};
-    w->settings[n++] = (qrt_option){"record", "none"};
+    w->settings[n++] = (qrt_option){"record", "last"}; /* the advice on timeouts reads the latest events */
+    w->settings[n++] = (qrt_option){"record_last", "20000"};
     struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, &w->tally, .one_of_many = true};
     struct cluster *c = cluster_new_with(w->protocol, w->settings, n, w->machine, &extras, e);
     if (!c || !cluster_takes(c, &w->plan, e)) return c;
@@ -180,7 +181,7 @@ static void add_history(json_t *root, struct cluster *c) {
     json_object_set_new(root, "pending", json_integer((json_int_t)s.pending));
     json_object_set_new(root, "p50", seconds_of(s.latencies, s.ok, 0.5));
     json_object_set_new(root, "p99", seconds_of(s.latencies, s.ok, 0.99));
-    json_object_set_new(root, "unavailable", json_real((double)s.gap / 1e9));
+    json_object_set_new(root, "unavailable", json_real((double)(s.ok ? s.gap : cluster_now(c)) / 1e9));
     free(s.latencies);
 }
 
@@ -195,6 +196,33 @@ static void add_traffic(json_t *root, struct cluster *c, const struct tally *t) 
     json_object_set_new(root, "bytes", json_integer((json_int_t)bytes));
     json_object_set_new(root, "writes", json_integer((json_int_t)(t->writes[0] + t->writes[1])));
     json_object_set_new(root, "syncs", json_integer((json_int_t)forced));
+}
+
+/* A run ends with its load, which may be before the plan has begun. */
+static bool say_too_early(const struct plan *given, int64_t end, char *text, size_t size) {
+    struct plan plan;
+    int64_t first = INT64_MAX;
+    plan_clone(&plan, given);
+    plan_absolute(&plan);
+    for (size_t i = 0; i < plan.count; i++)
+        if (plan.directives[i].at > end && plan.directives[i].at < first) first = plan.directives[i].at;
+    plan_free(&plan);
+    text_format(text, size, "the load ended at %.3g s, before the plan's directive at %.4g s: give more operations",
+                (double)end / 1e9, (double)first / 1e9);
+    return first != INT64_MAX;
+}
+
+/* The notes of the check, and what the comparison adds. */
+static void add_notes(json_t *root, struct cluster *c, const struct wanted *w) {
+    char text[ERROR_TEXT_MAX];
+    json_t *check = text_to_json(c->report.data, c->report.size, 0, NULL), *notes = json_array();
+    json_array_extend(notes, json_object_get(check, "notes"));
+    json_decref(check);
+    if (say_too_early(&w->plan, cluster_now(c), text, sizeof text)) {
+        json_array_append_new(notes, json_string(text));
+        warning_set("%s: %s", w->protocol, text);
+    }
+    json_object_set_new(root, "notes", notes);
 }
 
 static qrt_status load_of(const struct wanted *w, const struct cluster *c, struct workload *load, struct error *e) {
@@ -224,6 +252,7 @@ static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
     if (!s && c->class->run(c->runtime, RUN_MOST, &idle, 0) == QRT_ENOMEM) s = cluster_spent(c, e);
     if (!s) s = cluster_check(c, 20, 0, 0, e);
     if (!s) {
+        add_notes(root, c, w);
         add_history(root, c);
         add_traffic(root, c, &w->tally);
         add_ratios(root, &w->tally);

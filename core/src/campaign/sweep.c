@@ -57,6 +57,7 @@ struct sweep {
     uint64_t *todo;
     double *values;
     uint64_t *hashes;
+    uint64_t idle, idle_row; /* runs in which a directive of the given plan found no node; the first of them */
     int64_t started, ended;
     struct sweep_file file;
     char version[32]; /* of the release that saved it, if it was loaded; else "" */
@@ -246,6 +247,13 @@ static void name_point(const struct sweep *s, uint64_t point, struct error *e) {
               own ? " (the axis of a parameter of your protocol is 'protocol.NAME')" : "");
 }
 
+/* Called with the lock held, or by the one thread that runs the rows. */
+static void count_idle(struct sweep *s, struct cluster *c, uint64_t row) {
+    struct runtime_counts counts;
+    c->class->counts(c->runtime, &counts);
+    if (s->plan && counts.idle && (!s->idle++ || row < s->idle_row)) s->idle_row = row;
+}
+
 static void work(void *context, uint64_t number) {
     struct sweep *s = context;
     struct census census;
@@ -259,6 +267,7 @@ static void work(void *context, uint64_t number) {
     if (ran) {
         set_row(s, row, trace_hash(cluster_trace(c)), values);
         keep(s, row);
+        count_idle(s, c, row);
     } else if (!s->error.status) {
         name_point(s, row / s->seeds, &e);
         s->error = e;
@@ -769,6 +778,7 @@ qrt_status sweep_enter(struct sweep *s, struct cluster *c, const struct sweep_ru
                          "only the last run that the sweep returned can be entered, and only after its end");
     for (size_t i = 0; i < s->columns; i++) row[i] = s->measures[i].measure == MEASURES ? *values++ : run->values[i];
     s->given = NULL;
+    count_idle(s, c, s->given_row);
     return sweep_put(s, s->given_row, trace_hash(cluster_trace(c)), row, e);
 }
 
@@ -838,6 +848,19 @@ static json_t *points_value(const struct sweep *s) {
     return list;
 }
 
+static json_t *notes_value(const struct sweep *s) {
+    json_t *notes = json_array();
+    struct error e;
+    if (!s->idle) return notes;
+    error_set(&e, QRT_ENOTFOUND,
+              "a directive found no node, such as a leader, and did nothing (seed %" PRIu64 "; %" PRIu64
+              " runs in all)",
+              s->first + s->idle_row % s->seeds, s->idle);
+    name_point(s, s->idle_row / s->seeds, &e);
+    json_array_append_new(notes, words_value(e.text));
+    return notes;
+}
+
 const char *sweep_report(struct sweep *s) {
     uint64_t done = 0, hash = 0;
     bool varies = axis_named(s, "protocol") < s->axis_count;
@@ -859,6 +882,7 @@ const char *sweep_report(struct sweep *s) {
     for (size_t i = 0; i < s->columns; i++)
         if (s->measures[i].measure == MEASURES) json_array_append_new(own, json_string(s->names[i]));
     json_object_set_new(root, "own", own);
+    json_object_set_new(root, "notes", notes_value(s));
     add_build(root);
     if (*s->version) json_object_set_new(root, "version", words_value(s->version));
     if (*s->version) json_object_set_new(root, "commit", json_string(""));

@@ -490,11 +490,25 @@ static void work_begin(struct client *c, struct client_io *io) {
     operation_send(c, io);
 }
 
+/* The client needs a session before it can begin its next operation. */
+static bool work_waits(const struct client *c) {
+    return c->phase == PHASE_OPENING && !c->operation.busy && work_is_left(c);
+}
+
 /* The client has waited for a session as long as an operation may take, and its load has an end. */
 static bool work_waits_too_long(const struct client *c, const struct client_io *io) {
     bool has_end = c->work.job.operations || c->ends != INT64_MAX;
-    bool opens = c->phase == PHASE_OPENING && !c->operation.busy && has_end && work_is_left(c);
-    return opens && io->now - c->operation.invoked >= c->work.timeout_ns;
+    return has_end && work_waits(c) && io->now - c->operation.invoked >= c->work.timeout_ns;
+}
+
+/* An endless load counts the same failures beside the history. They cause no event, so saved runs still replay. */
+static void work_count_wait(struct client *c, struct client_io *io) {
+    struct history *h = io->history;
+    if (!h || !work_waits(c) || c->work.job.kind != JOB_LOAD) return;
+    h->waiting_ns = io->now;
+    if (io->now - c->operation.invoked < c->work.timeout_ns) return;
+    h->unsent = mem_grow(h->unsent, &h->unsent_capacity, h->unsent_count + 1, sizeof *h->unsent);
+    h->unsent[h->unsent_count++] = c->operation.invoked = io->now;
 }
 
 /* The next operation was never sent, and has failed. */
@@ -874,6 +888,7 @@ void client_timer(struct client *c, struct client_io *io, uint32_t id) {
             work_expire(c, io);
             break;
         }
+        work_count_wait(c, io);
         if (c->exchange.operation && !c->exchange.pausing && !c->exchange.restarts) exchange_silent(c, io);
         if (c->exchange.restarts)
             operation_send(c, io);

@@ -74,11 +74,11 @@ struct trace_sink census_wrap(void *context, struct trace_sink next) {
 /* ---- clients ---- */
 
 void serve_measure(const struct history *h, int64_t from, int64_t now, uint8_t function, struct served *s) {
-    int64_t *ends = mem_alloc((h->count + 1) * sizeof *ends), last = 0;
+    int64_t *ends = mem_alloc((h->count + 1) * sizeof *ends), last = h->waiting_ns;
     *s = (struct served){.latencies = mem_alloc((h->count + 1) * sizeof *ends)};
     for (size_t i = 0; i < h->count; i++) {
         const struct history_operation *op = &h->operations[i];
-        int64_t end = op->return_ns == INT64_MAX ? now : op->return_ns;
+        int64_t end = history_ended(op) == INT64_MAX ? now : history_ended(op);
         if (end > last) last = end;
         if (end < from || (function && op->function != function)) continue;
         s->operations++;
@@ -89,9 +89,14 @@ void serve_measure(const struct history *h, int64_t from, int64_t now, uint8_t f
         s->latencies[s->ok] = history_latency(op);
         ends[s->ok++] = end;
     }
+    for (size_t i = 0; i < h->unsent_count && !function; i++) {
+        s->operations += h->unsent[i] >= from;
+        s->failed += h->unsent[i] >= from;
+    }
     times_sort(s->latencies, s->ok);
     times_sort(ends, s->ok);
-    s->time = h->count ? last - (h->operations[0].invoke_ns > from ? h->operations[0].invoke_ns : from) : 0;
+    int64_t due = h->count ? h->operations[0].invoke_ns - h->operations[0].late_ns : 0; /* a backlog built up since */
+    s->time = last - (due > from ? due : from);
     ends[s->ok] = last; /* clients kept trying until then */
     for (size_t i = 1; i <= s->ok; i++)
         if (ends[i] - ends[i - 1] > s->gap) s->gap = ends[i] - ends[i - 1];

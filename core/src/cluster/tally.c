@@ -8,7 +8,7 @@ static bool count_ended(struct history_tally *t, const struct history_operation 
     t->outcomes[op->outcome & 3]++;
     t->committed += op->function == HISTORY_TRANSACTION && op->outcome == HISTORY_OK;
     t->conflicts += op->status == QRT_ECONFLICT;
-    if (op->return_ns != INT64_MAX && op->return_ns > t->last) t->last = op->return_ns;
+    if (history_ended(op) != INT64_MAX && history_ended(op) > t->last) t->last = history_ended(op);
     if (op->outcome == HISTORY_OK) ranked_add(&t->latencies, history_latency(op));
     return true;
 }

@@ -97,6 +97,7 @@ void history_free(struct history *h) {
     free(h->operations);
     free(h->names);
     free(h->nemesis);
+    free(h->unsent);
     chunk_release(h->arena);
     *h = (struct history){0};
 }
@@ -108,6 +109,7 @@ void history_clone(struct history *to, const struct history *from) {
     to->names = mem_copy(from->names, from->name_count * sizeof *from->names);
     to->name_capacity = from->name_count;
     to->nemesis = mem_copy_array(from->nemesis, from->nemesis_count, &to->nemesis_capacity, sizeof *from->nemesis);
+    to->unsent = mem_copy_array(from->unsent, from->unsent_count, &to->unsent_capacity, sizeof *from->unsent);
     to->sink = (struct history_sink){0};
     struct chunk *shared = from->arena;
     if (shared) __atomic_add_fetch(&shared->references, 1, __ATOMIC_RELAXED);

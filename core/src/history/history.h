@@ -74,6 +74,11 @@ static inline int64_t history_latency(const struct history_operation *op) {
     return op->return_ns - op->invoke_ns + op->late_ns;
 }
 
+/* When the client stopped waiting for the operation; INT64_MAX: it still waits, or that is not known. */
+static inline int64_t history_ended(const struct history_operation *op) {
+    return op->outcome == HISTORY_UNKNOWN && op->waited_ns ? op->invoke_ns + op->waited_ns : op->return_ns;
+}
+
 /* Whether `op` began after `before`, an answered operation of the same client, had ended. */
 static inline bool history_follows(const struct history_operation *before, const struct history_operation *op) {
     return before->return_order < op->invoke_order || (op->flags & HISTORY_AFTER && before->return_ns <= op->invoke_ns);
@@ -115,6 +120,11 @@ struct history {
     size_t name_count, name_capacity;
     struct nemesis_entry *nemesis; /* in the order of the file */
     size_t nemesis_count, nemesis_capacity;
+    /* Of a run: when operations of endless loads failed because their client got no session. Nothing was drawn for
+     * them, so they are not among the operations. */
+    int64_t *unsent;
+    size_t unsent_count, unsent_capacity;
+    int64_t waiting_ns; /* of a run: when a client of a load was last seen to wait for a session */
     struct history_sink sink;
 };
 

@@ -104,6 +104,8 @@ void write_sweep(struct sheet *s, const json_t *r) {
     if (missing) sheet_line(s, "%lld of %lld runs are missing", missing, whole_at(r, "rows"));
     do next = write_medians(s, r, next);
     while (next < json_array_size(json_object_get(r, "columns")));
+    json_t *note;
+    json_array_foreach(json_object_get(r, "notes"), next, note) sheet_line(s, "%s", text_of(note));
     sheet_line(s, "hash %s", text_at(r, "hash"));
 }
 
@@ -165,4 +167,9 @@ void write_comparison(struct sheet *s, const json_t *r) {
         }
     }
     sheet_table_end(s, true);
+    json_array_foreach(r, k, one) {
+        json_t *note;
+        json_array_foreach(json_object_get(one, "notes"), i, note)
+            sheet_line(s, "%s: %s", text_at(one, "protocol"), text_of(note));
+    }
 }

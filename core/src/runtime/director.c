@@ -1,5 +1,7 @@
 #include "runtime/director.h"
 
+#include "runtime/runtime.h"
+
 /* Whether the verb would change the node. A restart also cancels an armed crash. */
 static bool suits(const struct node_seen *n, uint8_t verb) {
     if (verb == FAULT_RESTART) return !n->up || n->armed;
@@ -50,28 +52,37 @@ qrt_event director_event(const struct fault_action *a, int64_t time) {
     return e;
 }
 
-void director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
+bool director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
                   void *context) {
     const struct directive *d = &a->directive;
     uint16_t who[SIM_NODES_MAX];
     if (d->verb == FAULT_PARTITION) {
-        means->partition(context, a, d->shape == FAULT_RUNNER ? seen_candidate(seen) : seen_leader(seen));
-        return;
+        uint16_t named = d->shape == FAULT_RUNNER ? seen_candidate(seen) : seen_leader(seen);
+        means->partition(context, a, named);
+        return named;
     }
     if (d->verb >= FAULT_TRANSFER && d->verb <= FAULT_REMOVE) {
         struct wish w = wanted_by(d);
-        if (seen_leader(seen) || seen->groups) means->change(context, seen_leader(seen), &w);
-        return;
+        if (!seen_leader(seen) && !seen->groups) return false;
+        means->change(context, seen_leader(seen), &w);
+        return true;
     }
     if (d->verb == FAULT_MOVE) { /* a move takes time, so a client carries it out */
         struct client_job job = {.kind = JOB_MOVE, .slot = (uint16_t)d->slot, .shard = (uint16_t)d->shard};
         means->client(context, &job);
-        return;
+        return true;
     }
     if (fault_moves(d->verb) || fault_orders(d->verb)) {
         if (means->move) means->move(context, d);
-        return;
+        return true;
     }
     uint16_t count = director_targets(d, a->random, seen, who);
     for (uint16_t i = 0; i < count; i++) means->hit(context, a, who[i]);
+    return count || d->verb == FAULT_RESTART || d->verb == FAULT_RESUME; /* then the nodes run already */
+}
+
+void director_count_idle(struct runtime_counts *counts, const struct fault_action *a, int64_t time) {
+    if (counts->idle++) return;
+    counts->idle_ns = time;
+    counts->idle_verb = a->directive.verb;
 }

@@ -31,9 +31,12 @@ struct places { /* numbers of nodes: at the start, now, and with all spares */
 uint16_t director_add(const struct places *p, qrt_status (*ask)(void *context, const struct wish *w, struct error *e),
                       void *context, struct error *e);
 
-/* For an action that the engine has not applied itself. */
-void director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
+/* For an action that the engine has not applied itself. False: it found no node to act on, such as a leader. */
+bool director_act(const struct fault_action *a, const struct cluster_seen *seen, const struct director_means *means,
                   void *context);
+/* Counts an action that found no node. */
+struct runtime_counts;
+void director_count_idle(struct runtime_counts *counts, const struct fault_action *a, int64_t time);
 /* The trace event of an action. A cut or reconnected link is between node and peer (0: all links of the node);
  * `value` names a message. */
 qrt_event director_event(const struct fault_action *a, int64_t time);

@@ -97,6 +97,9 @@ struct runtime_counts {
     uint8_t late_verb;
     uint16_t late_node;
     uint64_t missed, missed_message; /* directives whose message was not under way; of the first, its id */
+    uint64_t idle;                   /* directives that found no node, such as a leader; of the first, time and verb */
+    int64_t idle_ns;
+    uint8_t idle_verb;
 };
 
 #define INJECTED_MAX 512

@@ -187,6 +187,14 @@ static bool say_missed(const struct runtime_counts *n, char *text, size_t size) 
     return true;
 }
 
+static bool say_idle(const struct runtime_counts *n, char *text, size_t size) {
+    if (!n->idle) return false;
+    text_format(text, size,
+                "directives that found no node, such as a leader, and did nothing: %llu, first the %s at %.4g s",
+                (unsigned long long)n->idle, fault_verb_name(n->idle_verb), (double)n->idle_ns / 1e9);
+    return true;
+}
+
 /* Notes that a live trace has lost its beginning. */
 static bool say_forgotten(const struct cluster *c, const struct trace *t, char *text, size_t size) {
     uint64_t first = trace_first(t);
@@ -244,6 +252,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (say_byzantine(c, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_late(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_missed(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (say_idle(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     json_object_set_new(root, "notes", notes);
     add_raised(root, counts.raisers, counts.why_raised);
@@ -478,18 +487,20 @@ static json_t *latency_value(const struct ranked *latencies) {
 
 const char *report_load(struct cluster *c) {
     struct history_tally *t = &c->tally;
-    tally_look(t, cluster_history(c));
+    const struct history *h = cluster_history(c);
+    size_t unsent = h->unsent_count;
+    tally_look(t, h);
     json_t *each = json_object();
     for (uint8_t f = 1; f <= COMMAND_PROPOSE; f++)
         if (t->functions[f] && command_name(f))
             json_object_set_new(each, command_name(f), json_integer((json_int_t)t->functions[f]));
     size_t transactions = t->functions[HISTORY_TRANSACTION];
     if (transactions) json_object_set_new(each, "transaction", json_integer((json_int_t)transactions));
-    json_t *root =
-        json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "clients", (json_int_t)(c->loaded ? c->workload.clients : 0),
-                  "operations", (json_int_t)t->seen, "ok", (json_int_t)t->outcomes[HISTORY_OK], "failed",
-                  (json_int_t)t->outcomes[HISTORY_FAILED], "unknown", (json_int_t)t->outcomes[HISTORY_UNKNOWN],
-                  "latency", latency_value(&t->latencies), "by_operation", each);
+    json_t *root = json_pack(
+        "{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "clients", (json_int_t)(c->loaded ? c->workload.clients : 0),
+        "operations", (json_int_t)(t->seen + unsent), "ok", (json_int_t)t->outcomes[HISTORY_OK], "failed",
+        (json_int_t)(t->outcomes[HISTORY_FAILED] + unsent), "unknown", (json_int_t)t->outcomes[HISTORY_UNKNOWN],
+        "latency", latency_value(&t->latencies), "by_operation", each);
     json_object_set_new(root, "pending", json_integer((json_int_t)t->outcomes[HISTORY_PENDING]));
     if (transactions)
         json_object_set_new(root, "transactions",

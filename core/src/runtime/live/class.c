@@ -350,6 +350,9 @@ static void counts(void *runtime, struct runtime_counts *out) {
     pthread_mutex_unlock(&l->clients.mutex);
     director_enter(l);
     counts_add(out, &l->director.counts);
+    out->idle = l->director.counts.idle;
+    out->idle_ns = l->director.counts.idle_ns;
+    out->idle_verb = l->director.counts.idle_verb;
     pthread_mutex_unlock(&l->director.mutex);
 }
 

@@ -162,7 +162,7 @@ static int64_t carry_out(struct live *l, const struct fault_action *a) {
     struct moment m = {l, record(l, a)};
     if (a->applied) return m.time;
     live_look(l, shards_first(&l->config.shards), &seen);
-    director_act(a, &seen, &means, &m);
+    if (!director_act(a, &seen, &means, &m)) director_count_idle(&l->director.counts, a, m.time);
     return m.time;
 }
 

@@ -145,10 +145,14 @@ void sim_faults_changed(struct sim *s) {
     sim_schedule(s, next, event_id);
 }
 
-void sim_act(struct sim *s, const struct fault_action *a) {
+static bool act(struct sim *s, const struct fault_action *a) {
     struct cluster_seen seen;
     sim_look(s, shards_first(&s->config.shards), &seen);
-    director_act(a, &seen, &means, s);
+    return director_act(a, &seen, &means, s);
+}
+
+void sim_act(struct sim *s, const struct fault_action *a) {
+    act(s, a);
 }
 
 void sim_fault_tick(struct sim *s) {
@@ -158,7 +162,7 @@ void sim_fault_tick(struct sim *s) {
         s->counts.faults++;
         qrt_event e = director_event(&a, s->now);
         trace_emit(&s->trace, &e);
-        if (!a.applied) sim_act(s, &a);
+        if (!a.applied && !act(s, &a)) director_count_idle(&s->counts, &a, s->now);
         if (s->held && a.directive.verb == FAULT_HEAL && !a.directive.hold && a.directive.timing != FAULT_DURING)
             sim_release(s);
     }
