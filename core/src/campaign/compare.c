@@ -128,14 +128,15 @@ static qrt_status read_wanted(struct wanted *w, json_t *root, struct error *e) {
     return read_plan(w, root, e);
 }
 
-static struct cluster *make(struct wanted *w, struct error *e) {
+/* recorded: it keeps its latest events, which the advice on timeouts reads. */
+static struct cluster *make(struct wanted *w, bool recorded, struct error *e) {
     size_t n = w->setting_count;
     snprintf(w->texts[0], sizeof w->texts[0], "%lld", (long long)w->nodes);
     snprintf(w->texts[1], sizeof w->texts[1], "%lld", (long long)w->seed);
     w->settings[n++] = (qrt_option){"nodes", w->texts[0]};
     w->settings[n++] = (qrt_option){"seed", w->texts[1]};
-    w->settings[n++] = (qrt_option){"record", "last"}; /* the advice on timeouts reads the latest events */
-    w->settings[n++] = (qrt_option){"record_last", "20000"};
+    w->settings[n++] = (qrt_option){"record", recorded ? "last" : "none"};
+    if (recorded) w->settings[n++] = (qrt_option){"record_last", "20000"};
     struct cluster_extras extras = {w->plan.count ? &w->plan : NULL, tally_wrap, &w->tally, .one_of_many = true};
     struct cluster *c = cluster_new_with(w->protocol, w->settings, n, w->machine, &extras, e);
     if (!c || !cluster_takes(c, &w->plan, e)) return c;
@@ -146,7 +147,7 @@ static struct cluster *make(struct wanted *w, struct error *e) {
 static struct cluster *configure(void *wanted, uint64_t number) {
     struct error e;
     (void)number;
-    return make(wanted, &e);
+    return make(wanted, false, &e);
 }
 
 /* ---- the run ---- */
@@ -245,7 +246,7 @@ static qrt_status load_of(const struct wanted *w, const struct cluster *c, struc
 static qrt_status measure_run(struct wanted *w, json_t *root, struct error *e) {
     char text[ERROR_TEXT_MAX];
     struct condition idle = {CONDITION_IDLE, 0, 0};
-    struct cluster *c = make(w, e);
+    struct cluster *c = make(w, true, e);
     if (!c) return e->status;
     qrt_status s = load_of(w, c, &w->load, e);
     if (!s) s = cluster_load(c, &w->load, e);
@@ -369,7 +370,7 @@ static qrt_status measure_probe(struct wanted *w, json_t *root, struct error *e)
         if (plain.setting_count == OPTIONS_MAX) return error_set(e, QRT_ERANGE, "there are too many options");
         plain.settings[plain.setting_count++] = calm[i];
     }
-    struct cluster *c = make(&plain, e);
+    struct cluster *c = make(&plain, false, e);
     if (!c) return e->status;
     json_object_set_new(root, "proposal", probe(c, &plain, c->config.shards.count ? 1 : 0));
     if (c->config.shards.count > 1 && !strcmp(c->config.machine->name, "kv"))
