@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import json
 from concurrent.futures import ThreadPoolExecutor
@@ -60,7 +61,7 @@ def test_a_campaign_runs_the_machine(protocol: str) -> None:
 
     found = q.campaign(protocol, 2, machine=Bank, workload=PAYMENTS, properties=[totals_grow], **SHORT)
     assert found.ok, found
-    assert max(answers) > 50 and found.judged["no-exception"] == 2
+    assert max(answers) > 50 and found.judged["no-exception"] == 2 and found.judged["same-state"]
     assert "no model" in found.not_judged["linearizability"]
 
 
@@ -74,6 +75,76 @@ def test_a_campaign_needs_no_commands_and_runs_in_an_executor() -> None:
 def test_a_campaign_finds_a_wrong_machine(machine: Any) -> None:
     found = q.campaign("raft", 2, machine=machine, snapshot_threshold=10, **SHORT)
     assert found.properties["state-machine-safety"]
+
+
+class Drifting(Count):
+    """Its state differs between nodes, but its answers do not."""
+
+    numbers = itertools.count()
+
+    def apply(self, index: int, command: bytes) -> str:
+        self.state = next(self.numbers)
+        return "ok"
+
+    def query(self, command: bytes) -> str:
+        return str(self.state)
+
+
+class Hiding(Drifting):
+    """Only a query shows the difference."""
+
+    def snapshot(self) -> bytes:
+        return b"0"
+
+
+class BadQuery(Bank):
+    def apply(self, index: int, command: bytes) -> str:
+        return "ok"
+
+    def query(self, command: bytes) -> str:
+        raise KeyError("no such shelf")
+
+
+class BadRestore(Count):
+    def restore(self, data: bytes) -> None:
+        raise KeyError("no such shelf")
+
+
+@pytest.mark.parametrize(("machine", "says"), [(Drifting, "snapshots differ"), (Hiding, "answer a query")])
+def test_a_campaign_compares_states(machine: Any, says: str) -> None:
+    found = q.campaign("raft", 2, machine=machine, workload=PAYMENTS, **SHORT)
+    assert found.properties["same-state"] and says in found.violations[0].text
+
+
+def test_an_exception_in_a_query_is_reported_and_stops_no_node() -> None:
+    with q.Cluster(machine=BadQuery) as c:
+        with pytest.raises(q.ScriptError, match=r"KeyError.*no such shelf"):
+            c.client().call("total", read=True)
+        c.load(**PAYMENTS, operations=20)
+        assert all(node.up for node in c.status().nodes) and "no such shelf" in str(c.check())
+    found = q.campaign("raft", 1, machine=BadQuery, workload=PAYMENTS, **SHORT)
+    assert found.properties["no-exception"] and "no such shelf" in found.violations[0].text
+    with pytest.raises(q.ScriptError, match="no such shelf"):
+        q.sweep(machine=BadQuery, seeds=1, time=1, workload=PAYMENTS)
+    with pytest.raises(q.ScriptError, match="no such shelf"):
+        q.compare(["raft"], machine=BadQuery, workload=PAYMENTS, operations=30)
+
+
+@pytest.mark.parametrize("snapshot", ["its own", "the leader's"])
+def test_an_exception_in_restore_stops_the_node(snapshot: str) -> None:
+    with q.Cluster(machine=BadRestore, snapshot_threshold=5, snapshot_keep=1) as c:
+        node = c.wait_leader() % 3 + 1
+        if snapshot == "the leader's":
+            c.crash(node)
+        for _ in range(60):
+            c.propose("x" * 100)
+        if snapshot == "its own":
+            c.crash(node)
+        c.run(5)
+        with contextlib.suppress(q.ScriptError):
+            c.restart(node)
+        c.run(2)
+        assert c.check().raised == [node] and "no such shelf" in c.check().why_raised
 
 
 @pytest.mark.slow

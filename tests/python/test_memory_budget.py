@@ -45,7 +45,7 @@ def decisions(c):
         ("raft", {"cache_lease": "500ms"}, cached_reads, "the history .*rate="),
         ("raft", SLOW, long_run, "messages .*message_time="),
         ("raft", {}, never_asked, "the requests .*wait for the results"),
-        ("raft", {}, large_values, "logs and snapshots .*value_size="),
+        ("raft", {}, large_values, "logs and snapshots .*snapshot_threshold=.*snapshot_keep=.*value_size="),
         ("paxos", {"disk": "memory"}, decisions, "the checkers .*check=false"),
     ],
 )

@@ -54,6 +54,32 @@ def test_the_stale_backup_never_takes_over() -> None:
         assert c.check().verdict == "ok"
 
 
+def test_the_status_says_that_the_only_copy_is_lost() -> None:
+    with q.Cluster("primary-backup", **PAIR) as c:
+        primary = c.wait_leader()
+        c.crash(3 - primary)
+        c.client().put("x", "one copy")
+        c.crash(primary, disk="wiped")
+        c.restart("all")
+        c.run(3)
+        assert f"lost with the data of n{primary}" in str(c.status()) and "bring back" not in str(c.status())
+
+
+@pytest.mark.parametrize("node", [1, 2])
+@pytest.mark.parametrize("remedy", ["free_disk", "crash"])
+def test_a_full_disk_stops_writes_until_it_has_room_or_its_node_stops(node: int, remedy: str) -> None:
+    with q.Cluster("primary-backup", **PAIR) as c:
+        client = c.client()
+        client.put("x", "1")
+        c.fill_disk(node)
+        with pytest.raises(q.QuorateError, match=f"the disk of n{node} is full"):
+            client.put("y", "1")
+        assert client.get("x") == "1"
+        getattr(c, remedy)(node)
+        client.put("x", "2")
+        assert c.check().verdict == "ok"
+
+
 def test_a_backup_rejoins_under_steady_load() -> None:
     """The primary alone answers each write long before a backup in another region has it."""
     with q.Cluster("primary-backup", **PAIR, delay="10ms") as c:

@@ -128,7 +128,7 @@ static qrt_status own_restore(void *state, struct bytes snapshot, struct error *
     atomic_store(&s->machine->size, snapshot.size);
     s->machine->user.restore(s->machine->user.context, s->id, snapshot.data, snapshot.size, &r);
     buffer_free(&ignored);
-    return finish(&r, e) ? error_set(e, QRT_ECORRUPT, "%s", r.text) : QRT_OK;
+    return finish(&r, e);
 }
 
 static qrt_status own_migrate(void *state, const char *from, struct error *e) {

@@ -9,6 +9,7 @@
 #include "check/versioned.h"
 #include "client/own_commands.h"
 #include "cluster/json/evidence.h"
+#include "cluster/own_machine.h"
 #include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
 #include "protocol/untimed.h"
@@ -561,12 +562,26 @@ static void look_at_work(struct runner *r) {
 static void judge_own(struct runner *r, struct runtime_counts *n) {
     struct error e;
     n->why_raised[strcspn(n->why_raised, "\n")] = 0; /* where a traceback begins */
-    cluster_machine_raised(r->cluster, n->why_raised, sizeof n->why_raised);
+    bool raised = cluster_machine_raised(r->cluster, n->why_raised, sizeof n->why_raised) || n->raised;
     memcpy(r->result.raisers, n->raisers, sizeof n->raisers);
     text_format(r->result.why_raised, sizeof r->result.why_raised, "%s", n->why_raised);
     look_at_work(r);
     if (r->passive) runner_judge(r, "progress", NULL, &e);
-    runner_judge(r, "no-exception", n->raised ? n->why_raised : NULL, &e);
+    runner_judge(r, "no-exception", raised ? n->why_raised : NULL, &e);
+}
+
+/* Replicas of the user's machine may diverge although they give the same answers to all commands. */
+static void judge_states(struct runner *r) {
+    struct run_result *s = &r->result;
+    char text[PROPERTY_TEXT_MAX];
+    struct error e;
+    uint64_t pairs = 0;
+    bool same_log = false;
+    for (size_t i = 0; i < s->property_count; i++) same_log |= !strcmp(s->properties[i], "state-machine-safety");
+    if (!same_log) return;
+    bool differ = !s->violated && own_states_differ(r->cluster, &pairs, text, sizeof text);
+    if (!runner_judge(r, SAME_STATE, differ ? text : NULL, &e))
+        s->evidence[s->property_count - 1] = (struct evidence){pairs, "pair(s) of nodes"};
 }
 
 static void in_check(struct runner *r) {
@@ -592,6 +607,7 @@ static void in_check(struct runner *r) {
     r->result.sometimes = r->coverage.seen;
     r->phase = r->explains && r->result.violated && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
     if (r->own || r->spec.machine) judge_own(r, &counts);
+    if (r->spec.machine && r->phase == RUN_DONE) judge_states(r);
 }
 
 static const char *advertised(const struct run_spec *spec) {

@@ -339,6 +339,7 @@ static void history_end(struct client *c, struct client_io *io, enum history_out
     if (txn_client_transacts(c->txn_client) && outcome == HISTORY_OK)
         io->history->restarted += c->txn_client->id.attempt > 1;
     if (is_opaque(c) && result.data) result = c->role->result_of(data, &status);
+    if (status == QRT_ESCRIPT && op->function == COMMAND_READ) result = data; /* the exception */
     history_return(io->history, op->number, outcome, status, result, io->now);
     uint8_t detail = outcome == HISTORY_OK ? 0 : outcome == HISTORY_FAILED ? 1 : 2;
     history_note(c, io, QRT_KIND_RETURN, detail);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/own_machine.h"
 #include "cluster/reach.h"
 #include "cluster/versioned.h"
 
@@ -154,8 +155,15 @@ static bool say_stale(struct cluster *c, const struct presence *s, char *out, si
         uint64_t in_sync = cluster_view(c, s->usable[i]).status.in_sync;
         if (s->usable[i] < first_witness || !in_sync || in_sync & s->voters[0]) continue;
         size_t at = say_up(c, s, out, size);
-        at += text_format(out + at, size - at, ", but the backup is stale and cannot take over: bring back ");
-        at += nodes_text(nodes, shards_list(in_sync, nodes), out + at, size - at);
+        uint16_t count = shards_list(in_sync, nodes), kept = 0;
+        for (uint16_t k = 0; k < count; k++) {
+            struct node_view v = cluster_view(c, nodes[k]);
+            if (!v.up || v.status.role != QRT_ROLE_RECOVERING) nodes[kept++] = nodes[k];
+        }
+        at += text_format(out + at, size - at, ", but the backup is stale and cannot take over: %s",
+                          kept ? "bring back " : "the latest writes were lost with the data of ");
+        at += nodes_text(nodes, kept ? kept : count, out + at, size - at);
+        if (!kept) return text_format(out + at, size - at, "; start a new cluster");
         return text_format(out + at, size - at, ", where the latest writes are");
     }
     return false;
@@ -293,7 +301,8 @@ const char *cluster_cause(struct cluster *c, uint16_t client, struct bytes reque
 bool cluster_machine_raised(struct cluster *c, char *out, size_t size) {
     struct runtime_counts n;
     c->class->counts(c->runtime, &n);
-    if (!n.raised || c->config.machine != &c->machine) return false;
+    if (c->config.machine != &c->machine) return false;
+    if (!n.raised) return own_query_raised(c, out, size);
     bool guessed = c->loaded && c->workload.commands == 1 && !strcmp(c->workload.texts, "{value}");
     text_format(out, size, "%.*s%s", (int)strcspn(n.why_raised, "\n"), n.why_raised,
                 guessed ? "; the clients sent values such as c1-1: give the workload commands=" : "");

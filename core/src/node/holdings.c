@@ -106,6 +106,10 @@ qrt_status host_holds(const struct host *h, struct bytes question, struct buffer
     case HOLD_VALUE: return tell_value(i, rest, answer);
     case HOLD_SHARD: return tell_shard(h, rest, answer);
     case HOLD_SLOTS: return tell_slots(h, rest, answer);
+    case HOLD_FINGERPRINT:
+        if (!i->machine_state) return QRT_EUNSUPPORTED;
+        put(answer, &(uint64_t){i->machine->fingerprint(i->machine_state)}, sizeof(uint64_t));
+        return QRT_OK;
     case HOLD_WRITES:
         if (!i->protocol->store) return QRT_EUNSUPPORTED;
         i->protocol->store->writes(i->state, answer);

@@ -6,6 +6,7 @@
  *   u8 HOLD_STATE                      the state of a user's own protocol, as it saves it
  *   u8 HOLD_SHARD, u16 group           struct shard_held
  *   u8 HOLD_SLOTS, u16 group           a struct shard_slot for each slot
+ *   u8 HOLD_FINGERPRINT                u64: of its state machine
  *   u8 HOLD_WRITES                     of a versioned store: a struct stored_write for each sibling
  *
  * "bytes" is a u32 size, then the data. These messages pass between a live cluster's processes, and from nodes by
@@ -14,7 +15,15 @@
 
 #include "node/host.h"
 
-enum { HOLD_LOG = 1, HOLD_VALUE = 2, HOLD_STATE = 3, HOLD_SHARD = 4, HOLD_WRITES = 6, HOLD_SLOTS = 7 };
+enum {
+    HOLD_LOG = 1,
+    HOLD_VALUE = 2,
+    HOLD_STATE = 3,
+    HOLD_SHARD = 4,
+    HOLD_WRITES = 6,
+    HOLD_SLOTS = 7,
+    HOLD_FINGERPRINT = 8
+};
 
 #define HOLD_ENTRIES_MAX 100000u   /* in one answer */
 #define HOLD_BYTES_MAX (16u << 20) /* of one answer, which ends after the entry that exceeds it */

@@ -165,13 +165,19 @@ void service_propose(struct host *h, struct instance *in, uint8_t kind, uint64_t
     driver_step(h, in, &event);
 }
 
-/* Writes the answer to a read into in->reply. A stale read does not wait for transactions. */
+/* Writes the answer to a read into in->reply. A stale read does not wait for transactions. If the user's code raises
+ * an error, that is the answer: a read changes nothing, so the node goes on. */
 static qrt_status query(struct instance *in, struct bytes command, bool stale) {
     struct error e = {0};
     qrt_status status;
     if (__builtin_expect(in->shard != NULL, 0) && shard_state_query(in->shard, command, stale, &in->reply, &status))
         return status;
-    return in->machine->query(in->machine_state, command, &in->reply, &e);
+    status = in->machine->query(in->machine_state, command, &in->reply, &e);
+    if (__builtin_expect(status == QRT_ESCRIPT, 0)) {
+        buffer_clear(&in->reply);
+        buffer_append(&in->reply, e.text, strlen(e.text));
+    }
+    return status;
 }
 
 static void stale_read(struct host *h, struct instance *in, const struct message *m) {
@@ -573,6 +579,10 @@ void service_checkpoint(struct host *h, struct instance *in, const struct effect
 void service_restore(struct host *h, struct instance *in, const struct effect *e, struct bytes meta) {
     struct error error = {0};
     if (!service_load(in, blob_bytes(e->blob), &error)) {
+        if (error.status == QRT_ESCRIPT && !in->skipping) { /* a node by hand goes on voting */
+            driver_raise(h, error.text);
+            return;
+        }
         host_emit(h, in->group, QRT_KIND_REJECT, QRT_DROP_CORRUPT, e->peer, e->term, e->index, 0, 0);
         h->counts.rejected++;
         return;

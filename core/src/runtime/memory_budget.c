@@ -76,7 +76,9 @@ static const char *remedy(const struct cluster_options *o, enum memory_part part
                         "send less with the workload's rate= or a longer detector_interval="
                       : "they are sent faster than they arrive: end a pause, a delay or a limit of bandwidth, or send "
                         "less with the workload's rate=";
-    case MEMORY_DISKS: return "write less, with the workload's keys=, value_size= or operations=";
+    case MEMORY_DISKS:
+        return "keep a shorter log with a lower snapshot_threshold= and snapshot_keep= if the protocol has them, or "
+               "write less, with the workload's keys=, value_size= or operations=";
     case MEMORY_CHECKERS: return "run for less time, or set check=false";
     case MEMORY_PARTS: break;
     }

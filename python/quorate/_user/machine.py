@@ -21,8 +21,8 @@ Snapshots: StateMachine saves ``self.state`` as JSON, and every other field that
 anything else, an error names the place. A class may instead define ``snapshot() -> bytes`` and
 ``restore(data)``; then it need not derive from StateMachine.
 
-A method that raises an error crashes its node; the report has the traceback. A method must not call the
-cluster: that raises an error.
+An error in `query` fails that read. An error in any other method crashes its node; the report has the
+traceback. A method must not call the cluster: that raises an error.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class StateMachine:
     """The base class of a replicated state machine of your own: ``q.Cluster("raft", machine=Stack)``.
 
     Override `apply`, and `query` for reads. Both must be deterministic, and must not call the cluster. An
-    error in a method crashes its node.
+    error in `query` fails that read; an error in any other method crashes its node.
 
     A snapshot has ``self.state``, and every other field that has changed since ``__init__``. These must be
     plain data: None, bool, int, finite float, str, lists, and dicts with str keys. For other data, override

@@ -4,6 +4,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
+#include "cluster/own_machine.h"
 
 static int by_event(const void *a, const void *b) {
     const struct explanation *x = a, *y = b;
@@ -16,15 +17,16 @@ void cluster_judged(struct cluster *c, const char *name, const char *text) {
     while (i < c->judged_count && c->judged[i].name != name) i++;
     if (i == c->judged_count) c->judged = mem_resize(c->judged, ++c->judged_count * sizeof *c->judged);
     struct property *p = &c->judged[i];
-    *p = (struct property){.name = name,
-                           .says = !strcmp(name, "no-exception") ? "no handler raises"
-                                   : !strcmp(name, "eventually-decided")
-                                       ? "no running node waits for a decision for ever"
-                                       : "a property of your own",
-                           .verdict = text ? VERDICT_VIOLATED : VERDICT_OK,
-                           .event = t->count ? t->count - 1 : EXPLAIN_NONE,
-                           .time = cluster_now(c),
-                           .evidence = {1, EVIDENCE_RUNS}};
+    *p = (struct property){
+        .name = name,
+        .says = !strcmp(name, "no-exception")         ? "no handler raises"
+                : !strcmp(name, SAME_STATE)           ? "nodes that have applied the same entries have the same state"
+                : !strcmp(name, "eventually-decided") ? "no running node waits for a decision for ever"
+                                                      : "a property of your own",
+        .verdict = text ? VERDICT_VIOLATED : VERDICT_OK,
+        .event = t->count ? t->count - 1 : EXPLAIN_NONE,
+        .time = cluster_now(c),
+        .evidence = {1, EVIDENCE_RUNS}};
     text_format(p->text, sizeof p->text, "%s", text ? text : "");
 }
 

@@ -5,6 +5,7 @@
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/json/work.h"
+#include "cluster/own_machine.h"
 #include "cluster/timeout_advice.h"
 #include "cluster/transaction.h"
 #include "cluster/versioned.h"
@@ -254,6 +255,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (say_missed(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_idle(&counts, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
+    if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, text_value(bytes_text(note)));
     json_object_set_new(root, "notes", notes);
     add_raised(root, counts.raisers, counts.why_raised);
     json_object_set_new(root, "not_judged", left_out_value(c));
