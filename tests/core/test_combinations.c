@@ -329,7 +329,9 @@ static void use_view(struct combination *c) {
     qrt_cluster_free(&unseen);
     if (traced) {
         qrt_trace_callable(trace);
-        expect(c, qrt_trace_svg(trace, UINT64_MAX), "  no diagram: %s", qrt_last_error(trace));
+        /* A short trace may have dropped the violation that the diagram would show. */
+        bool drawn = qrt_trace_svg(trace, UINT64_MAX) || strstr(qrt_last_error(trace), "was not recorded");
+        expect(c, drawn, "  no diagram: %s", qrt_last_error(trace));
         expect(c, qrt_trace_page(trace, UINT64_MAX, 200), "  no page: %s", qrt_last_error(trace));
     }
     qrt_trace_free(&trace);

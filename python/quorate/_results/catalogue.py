@@ -12,6 +12,13 @@ from quorate._bridge.hinted import Hinted
 from quorate._results.display import Result, html_table, report_html, report_text, text_table
 
 
+def _cell(value: object) -> object:
+    """A large rate gets three digits and separators: 2,170,000. The core formats the other numbers."""
+    if isinstance(value, float) and abs(value) >= 1000:
+        return f"{float(f'{value:.3g}'):,.0f}"
+    return "" if value is None else value
+
+
 class Table(list[dict[str, Any]], Result):
     """A list of dicts that prints as a table of some of their fields."""
 
@@ -30,7 +37,7 @@ class Table(list[dict[str, Any]], Result):
         return pandas.DataFrame(list(self))
 
     def _cells(self) -> list[list[object]]:
-        return [["" if row.get(h) is None else row[h] for h in self._header] for row in self]
+        return [[_cell(row.get(h)) for h in self._header] for row in self]
 
     def __str__(self) -> str:
         return text_table(self._cells(), self._header)
