@@ -67,7 +67,7 @@ def test_keys_are_refused_where_there_are_none(tmp_path: Path):
         with hand.connect() as r:
             assert r.client().call("5", timeout=PATIENCE) == b"5"
             for call in (lambda: r.put("x", "1"), lambda: r.client().get("x"), lambda: r.load(operations=1)):
-                with pytest.raises(q.UnsupportedError, match="your own|only the built-in state machines"):
+                with pytest.raises(q.UnsupportedError, match=r"your own|only the built-in"):
                     call()
             assert r.client().call("6") == b"11"
     finally:
