@@ -94,7 +94,7 @@ static double strip_height(const json_t *strip) {
 static void draw_strip(struct canvas *c, const json_t *strip) {
     size_t i;
     json_t *one;
-    if (!strip_height(strip)) return;
+    if (strip_height(strip) <= 0) return;
     c->height = strip_height(strip) - GAP;
     draw_times(c, false);
     json_array_foreach(at(strip, "lanes"), i, one)
