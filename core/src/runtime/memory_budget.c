@@ -141,7 +141,7 @@ static uint64_t slack_of(struct memory_room room, uint64_t need) {
  * snapshot is copied several times. */
 static uint64_t need_of(struct memory_budget *b, const struct memory_use *use, struct memory_room room) {
     uint64_t arrays = use->of[MEMORY_CALLS] + use->of[MEMORY_HISTORY] + use->of[MEMORY_CHECKERS];
-    uint64_t all = promised += arrays - b->promised;
+    uint64_t more = arrays - b->promised, all = atomic_fetch_add(&promised, more) + more;
     b->promised = arrays;
     return reserve_of(room) + all + use->of[MEMORY_DISKS] + use->of[MEMORY_MESSAGES] / 4;
 }
