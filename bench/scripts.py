@@ -4,6 +4,9 @@
 simulated, and live over ipc and tcp, with one token and with 64. (Threads run no script: there is no inproc.)
 Medians of five runs; each message is decoded, handled, and sent on with one number less. The simulator's rate
 is of processor time; a live one is of real time and of all three processes together, over two seconds.
+
+The case "raft" counts trace events instead: of the museum's Raft, which persists its whole log with each
+change, in ten seeds of a campaign on one core. Names after the command select cases.
 """
 
 from __future__ import annotations
@@ -21,6 +24,7 @@ from itertools import product
 from pathlib import Path
 
 import quorate as q
+from quorate.museum.raft import ElectedByLog
 
 ROOT = Path(__file__).resolve().parents[1]
 ROUNDS, TOKENS, HOPS = 5, 4, 100_000
@@ -88,6 +92,13 @@ def python_rate() -> float:
         return c.metrics["delivered"] / (time.process_time() - begun)
 
 
+def raft_rate() -> float:
+    """Events a second of processor time. The plan is fixed, so that every version runs the same events."""
+    plan = q.Plan().every(1, "crash", node="leader", for_=0.3, until=4)
+    begun = time.process_time()
+    return q.campaign(ElectedByLog, seeds=10, plan=plan).events / (time.process_time() - begun)
+
+
 def python_live(transport: str, tokens: int) -> float:
     """Messages a second, of three interpreters."""
     with q.Cluster(Ring, nodes=3, record="none", runtime="live", transport=transport) as c:
@@ -121,13 +132,15 @@ def measures() -> dict[str, Callable[[], float | None]]:
     """What is measured, by its name."""
     found: dict[str, Callable[[], float | None]] = {
         "python": python_rate,
+        "raft": raft_rate,
         "lua": lambda: lua_rate(LUA_SIM, TOKENS=TOKENS, HOPS=5 * HOPS),
     }
     for transport, tokens in product(TRANSPORTS, FLIGHTS):
         found[f"python, {transport}, {tokens}"] = partial(python_live, transport, tokens)
         given = {"TRANSPORT": transport, "TOKENS": tokens, "HOPS": ENDLESS, "SECONDS": SECONDS}
         found[f"lua, {transport}, {tokens}"] = partial(lua_rate, LUA_LIVE, **given)
-    return found
+    named = [word for word in sys.argv[1:] if word in found]
+    return {name: found[name] for name in named or found}
 
 
 def main() -> None:
@@ -144,7 +157,8 @@ def main() -> None:
         return
     for name, value in medians.items():
         wanted = f" (wanted: {WANTED[name] / 1e6:g})" if name in WANTED else ""
-        print(f"{name:16} {value / 1e6:6.3f} million messages a second{wanted}")
+        unit = "events" if name == "raft" else "messages"
+        print(f"{name:16} {value / 1e6:6.3f} million {unit} a second{wanted}")
     for name in rates.keys() - medians.keys():
         print(f"{name:16} not measured: it is not built here")
 

@@ -12,9 +12,10 @@ add_custom_command(
   COMMENT "Generating the Python extension from quorate.h"
   VERBATIM)
 
-Python_add_library(_quorate MODULE USE_SABI 3.10 WITH_SOABI ${generated})
+Python_add_library(_quorate MODULE USE_SABI 3.10 WITH_SOABI ${generated} plain.c)
 target_link_libraries(_quorate PRIVATE quorate_objects)
-target_compile_options(_quorate PRIVATE -w) # the source is generated
+set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS -w)
+set_source_files_properties(plain.c PROPERTIES COMPILE_OPTIONS -O2) # also in builds that optimise little
 target_link_options(_quorate PRIVATE -Wl,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
 # The run path lets a tool that mends wheels put bundled libraries beside the package.
 set_target_properties(

@@ -23,5 +23,8 @@ class _Lib:
     # Functions take and give C values; enumerators are plain integers.
     def __getattr__(self, name: str) -> Any: ...
 
+def plain_encode(value: Any, /) -> bytes: ...  # this and the next are in bindings/python/plain.c
+def plain_decode(data: bytes, /) -> Any: ...
+
 ffi: _FFI
 lib: _Lib

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Literal, cast
 
-from quorate._quorate import ffi, lib
+from quorate._quorate import ffi, lib, plain_decode, plain_encode
 from quorate.errors import ArgumentError, QuorateError, RangeError, WrongTypeError, error_from
 
 if TYPE_CHECKING:
@@ -28,6 +28,8 @@ __all__ = [
     "ffi",
     "lib",
     "library_text",
+    "plain_decode",
+    "plain_encode",
     "text_at",
     "to_ns",
     "to_seconds",
@@ -42,6 +44,8 @@ Seconds = float | str  # a number of seconds, or text with a unit: "150ms"
 
 def to_ns(seconds: Seconds) -> int:
     """Converts seconds to whole nanoseconds. Rounds and clamps as the core does (base/real.c)."""
+    if type(seconds) is float and 0 <= seconds < 1e9:  # nearly every timer of a handler
+        return int(seconds * 1e9 + 0.5)
     if isinstance(seconds, str):
         place = ffi.new("int64_t *")
         if (status := lib.qrt_duration_to_ns(c_text(seconds), place)) < 0:

@@ -8,7 +8,7 @@ import json
 from typing import Any
 
 from quorate import plain
-from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, text_at, warn
+from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, text_at, warn
 from quorate._user import watchdog
 from quorate._user.byzantine import classes_of
 from quorate._user.callbacks import Callbacks, explain
@@ -272,7 +272,7 @@ def script_message(context: Any, node: int, x: Any, sender: int, data: Any, size
     own._x = x
     try:
         try:
-            message = plain.decode(ffi.buffer(data, size)[:])
+            message = plain_decode(ffi.buffer(data, size)[:])
         except ValueError:  # a Byzantine node has falsified the message
             lib.qrt_ctx_reject(x)
         else:

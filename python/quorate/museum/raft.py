@@ -1,4 +1,4 @@
-"""Raft (Ongaro and Ousterhout 2014) on a page: without the log check of elections, and with it."""
+"""Raft (Ongaro and Ousterhout 2014) on a page: ElectedByLog is right, and the others have a mistake."""
 
 from __future__ import annotations
 
@@ -92,12 +92,16 @@ class ElectedBlind(Node):
         if 2 * len(s["votes"]) > len(self.peers) + 1:
             s.update(role="leader", leader=self.id, match=dict.fromkeys(self.peers, 0))
             s["next"] = dict.fromkeys(self.peers, len(s["log"]) + 1)
-            s["log"].append([term, ""])
-            self.keep()
+            self.begin_term()
             self.become("leader", term=term, leader=self.id)
             self.on_timer("election")
 
     # --- the log ---
+
+    def begin_term(self) -> None:
+        """A new leader appends a no-op, so that it soon has an entry of its own term to commit."""
+        self.state["log"].append([self.state["term"], ""])
+        self.keep()
 
     def on_propose(self, value: str | bytes, ticket: int) -> None:
         s = self.state
@@ -154,8 +158,12 @@ class ElectedBlind(Node):
             return
         s["match"][sender] = max(s["match"][sender], index)
         reached = sorted([len(s["log"]), *s["match"].values()])[(len(self.peers)) // 2]
-        if reached > s["commit"] and s["log"][reached - 1][0] == term:
+        if reached > s["commit"] and self.may_commit(reached):
             self.commit(reached)
+
+    def may_commit(self, index: int) -> bool:
+        """Whether an entry that a majority has is committed: only if it is of this term (section 5.4.2)."""
+        return bool(self.state["log"][index - 1][0] == self.state["term"])
 
     def commit(self, index: int) -> None:
         """Decides every entry up to that index."""
@@ -177,3 +185,15 @@ class ElectedByLog(ElectedBlind):
 
     def up_to_date(self, last: list[int]) -> bool:
         return last >= self.last()
+
+
+class CountsOldEntries(ElectedByLog):
+    """A leader commits every entry that a majority has, also one of an earlier term, and so needs no no-op.
+    But a node whose last entry is of a later term can still be elected, and overwrites that entry. This is
+    the paper's figure 8."""
+
+    def begin_term(self) -> None:
+        pass
+
+    def may_commit(self, index: int) -> bool:
+        return True
