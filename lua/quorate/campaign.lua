@@ -8,6 +8,7 @@ local owncode = require "quorate.owncode"
 local ownruns = require "quorate.ownruns"
 local plan = require "quorate.plan"
 local results = require "quorate.results"
+local workers = require "quorate.workers"
 
 --- Without the rows and runs, of which there may be very many.
 results.kind "campaign".__tostring = function(result)
@@ -109,7 +110,8 @@ local function start(spec, own)
    return core.campaign(spec)
 end
 
-function campaign.run(given, progress)
+--- The specification for the core; and the runs of the user's code, if there is any.
+local function prepare(given)
    local spec, own_machine = spec_of(given)
    local own
    local class = type(spec.protocol) == "table" and spec.protocol or nil
@@ -120,11 +122,41 @@ function campaign.run(given, progress)
       spec.protocol, spec.properties = class and own.driver.name or spec.protocol, nil
       spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine, own_machine) or nil
    end
+   return spec, own
+end
+
+--- What a worker returns: the results of its seeds, as text.
+function campaign.part(given)
+   local spec, own = prepare(given)
    local made <close>, message, name = start(spec, own)
    if not made then
       return nil, message, name
    end
-   local done, why, what = campaign.finish(made, progress, own, spec.seeds)
+   return results.through(function() return made:_part() end, campaign.finish(made, nil, own, spec.seeds))
+end
+
+--- What workers need, if the campaign has any.
+local function cargo_of(given, spec, own)
+   if own and not spec.grade and spec.jobs and spec.jobs > 1 then
+      local sent = arguments.copy(given)
+      sent.plan = spec.plan
+      return workers.pack(sent)
+   end
+end
+
+function campaign.run(given, progress)
+   local spec, own = prepare(given)
+   local made <close>, message, name = start(spec, own)
+   if not made then
+      return nil, message, name
+   end
+   local cargo = cargo_of(given, spec, own)
+   local done, why, what
+   if cargo then
+      done, why, what = workers.run(made, cargo, spec, progress)
+   else
+      done, why, what = campaign.finish(made, progress, own, spec.seeds)
+   end
    if not done then
       return nil, why, what
    end

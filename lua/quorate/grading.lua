@@ -2,10 +2,10 @@
 local arguments = require "quorate.arguments"
 local campaign = require "quorate.campaign"
 local core = require "quorate.core"
-local livenode = require "quorate.livenode"
 local node = require "quorate.node"
 local ownruns = require "quorate.ownruns"
 local results = require "quorate.results"
+local workers = require "quorate.workers"
 
 local grading = {}
 
@@ -60,10 +60,6 @@ function grading.grade(class, named)
    return results.as("grade", (found or arguments.misuse("%s", message)).grade)
 end
 
-local function quoted(text)
-   return "'" .. text:gsub("'", "'\\''") .. "'"
-end
-
 --- For the fresh processes of twice(): writes the events of one seed to a file.
 function grading.child(path, seed, out)
    local class = assert(dofile(path), path .. " must return the protocol")
@@ -80,8 +76,7 @@ function grading.twice(path, named)
    for i = 1, 2 do
       local out = os.tmpname()
       local program = string.format("require 'quorate'; require 'quorate.grading'.child(%q, %q, %q)", path, seed, out)
-      local pipe = assert(io.popen(string.format("LUA_PATH=%s LUA_CPATH=%s %s -e %s 2>&1 </dev/null",
-         quoted(package.path), quoted(package.cpath), quoted(livenode.interpreter()), quoted(program))))
+      local pipe = assert(io.popen(workers.command(program) .. " 2>&1 </dev/null"))
       local said = pipe:read "a"
       arguments.need(pipe:close(), "a fresh process could not run %s: %s", path, said)
       events[i] = {}

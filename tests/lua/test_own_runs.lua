@@ -129,4 +129,27 @@ function TestOwnRuns.test_a_verdict_has_its_evidence()
    lu.assertStrContains(found.why_unknown.atomicity, "outcome=1")
 end
 
+function TestOwnRuns.test_jobs_give_the_result_of_one_process()
+   local own, calls = load(SOURCE)(), 0
+   local function even_seed(run)
+      calls = calls + 1
+      return run.seed % 2 == 0
+   end
+   local function found(jobs, progress)
+      local result = assert(q.campaign({
+         protocol = own.FirstWins, seeds = 6, first = 3, events = 300, jobs = jobs,
+         properties = { even_seed = even_seed }, plan = q.plan():at(0.5, "crash", { node = 1, for_ = 0.2 }),
+      }, progress))
+      result.seconds, result.jobs, result.rows = nil, nil, nil
+      return result
+   end
+   local several = found(2)
+   lu.assertEquals({ calls, several.properties.even_seed }, { 0, 3 })
+   lu.assertEquals(several, found(1))
+   lu.assertEquals(found(2, function(done) return done < 2 end).seeds, 2)
+   lu.assertErrorMsgContains("a worker process died", q.campaign, {
+      protocol = own.FirstWins, seeds = 2, events = 100, jobs = 2, properties = { ends = function() os.exit(0) end },
+   })
+end
+
 os.exit(lu.LuaUnit.run())

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import Executor
+from contextlib import closing
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -17,7 +19,8 @@ from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
 from quorate._cluster.workload import Workload
 from quorate._results.display import Report
-from quorate._runs.executors import ranges, spread
+from quorate._runs.executors import in_order, ranges, spread
+from quorate._runs.workers import forked, workers_for
 from quorate.errors import ArgumentError, WrongTypeError
 
 if TYPE_CHECKING:
@@ -184,7 +187,8 @@ class Campaign:
     """A campaign that you can run in steps or stop early; :func:`campaign` is the short form. Closing it ends
     its threads.
 
-    If its runs call your own code, `own` holds that code. They then run in this thread, one after another.
+    If its runs call your own code, `own` holds that code. They then run in this thread, one after another;
+    with the field "jobs", :meth:`run` spreads them over that many processes.
     """
 
     def __init__(self, spec: Mapping[str, Any], own: OwnRuns | None = None) -> None:
@@ -207,7 +211,9 @@ class Campaign:
         it at once.
         """
         if executor is not None:
-            return self._run_in_executor(executor)
+            return self._run_in_parts(partial(spread, executor))
+        if self._user_runs and (jobs := workers_for(self.spec.get("jobs"))):
+            return self._run_in_parts(partial(forked, jobs))
         with self._handle.held(), Progress("campaign", self.spec.get("seeds", 0), "seeds") as progress:
             for done in self.steps():
                 progress.update(done)
@@ -224,15 +230,16 @@ class Campaign:
                 self._handle.call(lib.qrt_campaign_enter, handle.pointer)
                 handle.close()
 
-    def _run_in_executor(self, executor: Executor) -> CampaignResult:
+    def _run_in_parts(self, run_all: Callable[..., Generator[tuple[int, str], None, None]]) -> CampaignResult:
+        """Enters the parts in the order of their seeds, so that the result is that of one process."""
         given = {name: value for name, value in self.spec.items() if name not in ("save", "jobs")}
         first, seeds = int(given.get("first", 1)), int(given.get("seeds", 100))
         runs = self._user_runs
         own = (runs.kind, runs.properties, runs.machine) if runs else None
         tasks = [(given, some, own) for some in ranges(range(first, first + seeds))]
-        done = 0
-        with self._handle.held(), Progress("campaign", seeds, "seeds") as progress:
-            for number, part in spread(executor, run_part, tasks):
+        done, parts = 0, run_all(run_part, tasks)
+        with self._handle.held(), Progress("campaign", seeds, "seeds") as progress, closing(parts):
+            for number, part in enumerate(in_order(parts)):
                 self._handle.call(lib.qrt_campaign_add, encode(part))
                 done += len(tasks[number][1])
                 progress.update(done)
@@ -345,8 +352,9 @@ def campaign(
 
     `protocol` may be a class derived from Node. `properties` are your own functions of a
     :class:`quorate.SeedRun`, which judge each run in addition to the protocol's properties. A function
-    reports a violation by an AssertionError, by False or by a text. Both run here, one seed after another, or
-    in the workers of an `executor`, which must be able to import them. `byzantine` gives some nodes classes
+    reports a violation by an AssertionError, by False or by a text. Both run here, one seed after another.
+    With `jobs` above 1 they run in that many copies of this process, so what they change stays there. The
+    workers of an `executor` must be able to import them. `byzantine` gives some nodes classes
     of their own: ``{4: Liar}``. The option `machine` may be your own class too; the workload's `commands` say
     what clients send to it.
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from concurrent.futures import Executor, as_completed
 from typing import Any, TypeVar
 
@@ -14,7 +14,7 @@ PARTS = 64  # tasks for one job: enough to keep many workers busy, and few enoug
 
 def spread(
     executor: Executor, function: Callable[..., T], tasks: Iterable[tuple[Any, ...]]
-) -> Iterator[tuple[int, T]]:
+) -> Generator[tuple[int, T], None, None]:
     """Submits the tasks, and yields the number and result of each in the order in which they end. If the
     caller stops early, also by Ctrl-C, tasks that have not started are cancelled.
     """

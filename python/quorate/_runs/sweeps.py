@@ -6,6 +6,8 @@ import json
 import os
 from collections.abc import Callable, Iterable, Mapping
 from concurrent.futures import Executor, ThreadPoolExecutor
+from contextlib import closing
+from functools import partial
 from itertools import groupby, product
 from math import nan
 from pathlib import Path
@@ -27,6 +29,7 @@ from quorate._results.plot_axes import axes_for, literal
 from quorate._runs.campaigns import list_plan
 from quorate._runs.executors import ranges, spread
 from quorate._runs.user_runs import OwnRuns
+from quorate._runs.workers import forked, workers_for
 from quorate._user.byzantine import classes_of
 from quorate._user.node import Node
 from quorate._user.scripts import is_script
@@ -358,9 +361,10 @@ def sweep(
     to every cluster. `machine` may be your own class, and `byzantine` gives some nodes of your own protocol
     other classes: ``{4: Liar}``. Both may be axes too.
 
-    `jobs`: threads, None: all cores. `executor`: any ``concurrent.futures.Executor`` runs it instead, on
-    other machines too. The result is the same with each. `save`: a file that keeps the rows as they come.
-    After Ctrl-C, the same call continues from it, also with more seeds.
+    `jobs`: threads, None: all cores; a class of your own needs a number above 1, and then runs in that many
+    processes. `executor`: any ``concurrent.futures.Executor`` runs it instead, on other machines too. The
+    result is the same with each. `save`: a file that keeps the rows as they come. After Ctrl-C, the same call
+    continues from it, also with more seeds.
 
     Raises OptionError, RangeError and the like before it runs, and names options that do not go together.
     """
@@ -392,10 +396,12 @@ def sweep(
     )
     rows = Rows(spec, protocols, functions)
     if executor is not None:
-        _run_in_executor(handle, executor, rows)
+        _run_in_parts(handle, partial(spread, executor), rows)
+    elif protocols.classes and workers_for(jobs):
+        _run_in_parts(handle, partial(forked, workers_for(jobs)), rows)
     elif "own" in spec:
         with ThreadPoolExecutor(jobs or os.cpu_count()) as threads:
-            _run_in_executor(handle, threads, rows, 1)
+            _run_in_parts(handle, partial(spread, threads), rows, 1)
     else:
         _run(handle)
     return SweepResult(handle)
@@ -438,10 +444,10 @@ def _run(handle: Handle) -> None:
         raise
 
 
-def _run_in_executor(
-    handle: Handle, executor: Executor, work: Callable[[range], Any], longest: int = 0
+def _run_in_parts(
+    handle: Handle, run_all: Callable[..., Any], work: Callable[[range], Any], longest: int = 0
 ) -> None:
-    """Lets an executor measure the missing rows, at most `longest` in a task, and stores them
+    """Lets `run_all` measure the missing rows, at most `longest` in a task, and stores them
     in the table.
     """
     hashes, _, _ = table_of(handle)
@@ -449,8 +455,8 @@ def _run_in_executor(
     missing = [i for i in range(rows) if not hashes[i]]
     tasks = [(part,) for part in ranges(missing, longest)]
     done = rows - len(missing)
-    with Progress("sweep", rows, "runs") as progress:
-        for _, found in spread(executor, work, tasks):
+    with Progress("sweep", rows, "runs") as progress, closing(run_all(work, tasks)) as parts:
+        for _, found in parts:
             for row, trace_hash, values in found:
                 handle.call(lib.qrt_sweep_put, row, trace_hash, InputArray(values, "d").pointer)
             done += len(found)

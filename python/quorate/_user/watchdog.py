@@ -64,6 +64,12 @@ def watch(scripts: Any) -> None:
             _thread.start()
 
 
+def forget() -> None:
+    """Starts afresh in a forked process, where the thread is gone, and may have held the lock."""
+    global _lock, _thread
+    _lock, _thread = threading.Lock(), None
+
+
 def _wake(number: int, frame: FrameType | None) -> None:
     """Python code, so that the interpreter raises a pending exception before it repeats a system call."""
 

@@ -45,7 +45,7 @@ def campaign_arguments(sub: Parser) -> None:
     sub.add_argument("--first", metavar="S", type=int, default=1, help="the first seed (default: 1)")
     sub.add_argument("--bug", metavar="B", help="switch on a published bug; see `quorate bugs`")
     sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON) instead of drawn ones")
-    sub.add_argument("--jobs", metavar="J", type=int, help="threads (default: all cores)")
+    sub.add_argument("--jobs", metavar="J", type=int, help="cores (default: all; one for your own code)")
     sub.add_argument(
         "--events", metavar="E", type=int, help="least number of events for each seed (default: 10000)"
     )

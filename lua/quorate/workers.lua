@@ -1,0 +1,100 @@
+--- Runs the seeds of a campaign over your own code on several cores: each range of seeds in an interpreter of its own.
+--- Your code is sent there by value (quorate.carry).
+local arguments = require "quorate.arguments"
+local carry = require "quorate.carry"
+local core = require "quorate.core"
+local livenode = require "quorate.livenode"
+
+local workers = {}
+
+local RANGES <const> = 8 -- for each job, so that none is idle for long
+local SEEDS_MAX <const> = 200 -- of a range: a campaign that ends early waits for those that run
+
+local function write_file(path, bytes)
+   local file <close> = assert(io.open(path, "wb"))
+   assert(file:write(bytes))
+end
+
+local function quoted(text)
+   return "'" .. text:gsub("'", "'\\''") .. "'"
+end
+
+--- The shell's command for a fresh interpreter that finds this library, and runs the program.
+function workers.command(program)
+   return string.format("LUA_PATH=%s LUA_CPATH=%s %s -e %s", quoted(package.path), quoted(package.cpath),
+      quoted(livenode.interpreter()), quoted(program))
+end
+
+--- A worker: writes its part of the campaign to the file `out`, or why it has none.
+function workers.main(cargo, out, first, seeds)
+   require "quorate"
+   local done, part, message, name = pcall(function()
+      local given = carry.unpack(assert(arguments.read_file(cargo)))
+      given.first, given.seeds, given.jobs, given.save = first, seeds, nil, nil
+      return require("quorate.campaign").part(given)
+   end)
+   local result = done and { part = part, message = message, name = name } or { raised = tostring(part) }
+   write_file(out, core.plain_encode(result))
+end
+
+--- Waits for a worker, and returns what it wrote.
+local function collect(worker)
+   worker.pipe:close()
+   local bytes = arguments.read_file(worker.out)
+   os.remove(worker.out)
+   return bytes and #bytes > 0 and core.plain_decode(bytes)
+      or { raised = "a worker process died while it ran your code; run with jobs = 1 to see why" }
+end
+
+--- The arguments of a campaign as bytes for the workers. nil, after a warning, if they cannot be sent.
+function workers.pack(given)
+   local packed, cargo = pcall(carry.pack, given, "the campaign")
+   if not packed then
+      io.stderr:write("quorate: warning: the campaign runs on one core: ", tostring(cargo), "\n")
+   end
+   return packed and cargo or nil
+end
+
+--- Enters the parts into `made` in the order of their seeds, so that the result is that of one process. True; or nil,
+--- message, name.
+function workers.run(made, cargo, spec, progress)
+   local path, running = os.tmpname(), {}
+   local _ <close> = setmetatable({}, {
+      __close = function()
+         for _, worker in ipairs(running) do
+            collect(worker)
+         end
+         os.remove(path)
+      end,
+   })
+   write_file(path, cargo)
+   io.stdout:flush()
+   local size, begun, done = math.min(-(-spec.seeds // (RANGES * spec.jobs)), SEEDS_MAX), 0, 0
+   while done < spec.seeds do
+      while #running < spec.jobs and begun < spec.seeds do
+         local worker = { out = os.tmpname(), seeds = math.min(size, spec.seeds - begun) }
+         worker.pipe = assert(io.popen(workers.command(string.format("require('quorate.workers').main(%q, %q, %d, %d)",
+            path, worker.out, (spec.first or 1) + begun, worker.seeds)), "w"))
+         table.insert(running, worker)
+         begun = begun + worker.seeds
+      end
+      local worker = table.remove(running, 1)
+      local result = collect(worker)
+      arguments.need(not result.raised, "%s", result.raised)
+      local added, message, name = result.part, result.message, result.name
+      if added then
+         added, message, name = made:_add(result.part)
+      end
+      if not added then
+         return nil, message, name
+      end
+      done = done + worker.seeds
+      if progress and progress(done, spec.seeds) == false then
+         made:_stop()
+         break
+      end
+   end
+   return true
+end
+
+return workers

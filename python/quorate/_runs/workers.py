@@ -1,0 +1,131 @@
+"""Runs a user's code on several cores, in forked copies of this process.
+
+A copy has every class and function that this process has, also those of a script, a notebook or a function's
+body, and it hashes text in the same way. So nothing of the user's is pickled, and a run there is the same as
+here. Only results, warnings and errors travel back.
+"""
+
+from __future__ import annotations
+
+import os
+import pickle
+import signal
+import sys
+import traceback
+import warnings
+from collections.abc import Callable, Generator, Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+
+from quorate.errors import ScriptError
+
+if TYPE_CHECKING:
+    from multiprocessing.connection import Connection
+
+T = TypeVar("T")
+_shown: dict[Any, Any] = {}  # the registry of the warnings that workers have sent
+
+
+def workers_for(jobs: int | None) -> int:
+    """How many workers run the user's code. 0: this process does. Only Linux can fork safely."""
+    return jobs if jobs and jobs > 1 and sys.platform == "linux" else 0
+
+
+def forked(
+    jobs: int, function: Callable[..., T], tasks: Sequence[tuple[Any, ...]]
+) -> Generator[tuple[int, T], None, None]:
+    """Yields the number and result of each task, in the order in which they end. Raises the error of a task
+    that failed. When the generator ends or is closed, no worker is left.
+    """
+    from multiprocessing.connection import Pipe, wait
+
+    workers: dict[Any, int] = {}  # the process at the other end of each connection
+    numbers = iter(range(len(tasks)))
+    try:
+        for _ in range(min(jobs, len(tasks))):
+            here, there = Pipe()
+            if not (process := _fork()):
+                _serve(there, [here, *workers], function, tasks)
+            workers[here] = process
+            there.close()
+        busy = {worker: next(numbers) for worker in workers}
+        for worker, number in busy.items():
+            worker.send(number)
+        while busy:
+            for worker in wait(list(busy)):
+                done = busy.pop(worker), _result(worker)
+                if (following := next(numbers, None)) is not None:
+                    busy[worker] = following
+                    worker.send(following)
+                yield done
+    finally:
+        for worker, process in workers.items():
+            with suppress(ProcessLookupError, ChildProcessError):  # if the program ignores SIGCHLD
+                os.kill(process, signal.SIGKILL)
+                os.waitpid(process, 0)
+            worker.close()
+
+
+def _flush() -> None:
+    for stream in (sys.stdout, sys.stderr):
+        with suppress(AttributeError, OSError, ValueError):
+            stream.flush()
+
+
+def _fork() -> int:
+    _flush()  # or the copy would print the same again
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", DeprecationWarning)  # of other threads, which a worker does not need
+        return os.fork()
+
+
+def _result(worker: Connection) -> Any:
+    try:
+        result, error, warned = worker.recv()
+    except (EOFError, ConnectionError):
+        raise ScriptError(
+            "a worker process died while it ran your code: it was killed, ran out of memory, or called "
+            "os._exit(); run with jobs=1 to see why"
+        ) from None
+    for warning in warned:
+        warnings.warn_explicit(*warning, registry=_shown)
+    if error is not None:
+        raise error
+    return result
+
+
+def _serve(
+    parent: Connection, inherited: list[Any], function: Callable[..., Any], tasks: Sequence[tuple[Any, ...]]
+) -> NoReturn:
+    """Runs the tasks whose numbers arrive, until the parent ends this process or is gone."""
+    try:
+        signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent decides
+        for connection in inherited:
+            connection.close()
+        if watchdog := sys.modules.get("quorate._user.watchdog"):
+            watchdog.forget()
+        while True:
+            task, result, error = tasks[parent.recv()], None, None
+            with warnings.catch_warnings(record=True) as caught:
+                try:
+                    result = function(*task)
+                except BaseException as raised:
+                    error = _portable(raised)
+            _flush()
+            warned = {(str(w.message), w.filename, w.lineno): _portable_kind(w.category) for w in caught}
+            parent.send((result, error, [(text, kind, *place) for (text, *place), kind in warned.items()]))
+    finally:
+        os._exit(0)
+
+
+def _portable(error: BaseException) -> BaseException:
+    """The error itself if it survives pickling, else a ScriptError with its traceback."""
+    try:
+        pickle.loads(pickle.dumps(error))
+    except Exception:
+        return ScriptError("".join(traceback.format_exception(error)))
+    return error
+
+
+def _portable_kind(kind: type[Warning]) -> type[Warning]:
+    return UserWarning if "<locals>" in kind.__qualname__ else kind
