@@ -857,7 +857,7 @@ QRT_API qrt_status qrt_history_check(qrt_history *h, const char *model, const ch
  * "repeatable-read"; or "strict-serializable". NULL: the last one, which is also what qrt_history_check asks of
  * transactions. initial: the first value of every key, such as "nil", "0" or "[1 2]", or "any"; NULL: lists were empty,
  * and each register's first value is inferred. Their check takes about as long as parsing them: seconds and memory are
- * for the other models. */
+ * for the other models. model may also be a workload of Maelstrom or Jepsen, such as "broadcast" or "set-full". */
 QRT_API qrt_status qrt_history_judge(qrt_history *h, const char *model, const char *isolation, const char *initial,
                                      double seconds, size_t memory);
 /* The verdict of that check. If the last call returned QRT_MORE, this one finishes the check first. */
@@ -873,7 +873,10 @@ QRT_API qrt_status qrt_history_verdict(qrt_history *h, qrt_verdict *verdict);
  *  "event","line","client","value"}],"reasons"}],"picture","exact"}
  *   isolation: the level asked for; violates: the weakest level that is violated, or null; anomalies: one of each kind,
  *   the worst first. cycle: each transaction comes before the next one, and the last before the first, for these
- *   reasons. picture: the worst anomaly as SVG. exact: false if "ok" rests on cycles alone, and may be wrong. */
+ *   reasons. picture: the worst anomaly as SVG. exact: false if "ok" rests on cycles alone, and may be wrong.
+ * For a workload (docs/guides/recorded-workloads.md) also {"model","measures": {"availability", counts by their names,
+ *  "stable-latencies"},"measured" (the same in words),"anomalies": [{"name","count","elements","text","operations":
+ *  [{"number","event","line","client","node"}]}]} */
 QRT_API const char *qrt_history_report(qrt_history *h);
 
 /* What the history holds, for the report "operations": {"operations","clients","seconds" (null: it has no times),

@@ -7,7 +7,7 @@ local results = require "quorate.results"
 results.kind "history".__index = arguments.guard {
    to_json = results.to_json,
    --- The operation that fits no order, and the one that it contradicts. nil: no violation.
-   explain = function(v) return results.explanation(v.isolation or "linearizability", v.explained) end,
+   explain = function(v) return results.explanation(v.isolation or v.model or "linearizability", v.explained) end,
 }
 
 local History = {

@@ -7,6 +7,7 @@
 #include "base/interrupt.h"
 #include "check/transactions/store.h"
 #include "cluster/json/values.h"
+#include "cluster/json/workloads.h"
 #include "cluster/versioned.h"
 #include "plot/plot.h"
 #include "view/anomaly.h"
@@ -17,8 +18,10 @@ struct qrt_history {
     struct handle handle;
     struct history history;
     struct linear *linear;
-    qrt_verdict verdict;   /* of the last complete check */
-    const char *versioned; /* the protocol's name, if the history is of a versioned store */
+    struct history observed; /* what `linear` judges, if the model is lin-kv; else it has no operations */
+    const char *workload;    /* the model of the check under way, if another checker judges that workload */
+    qrt_verdict verdict;     /* of the last complete check */
+    const char *versioned;   /* the protocol's name, if the history is of a versioned store */
     char *initial;
     struct buffer text, report;
 };
@@ -27,6 +30,7 @@ static void history_end(struct handle *handle) {
     qrt_history *h = (qrt_history *)handle;
     linear_free(h->linear);
     history_free(&h->history);
+    history_free(&h->observed);
     buffer_free(&h->text);
     buffer_free(&h->report);
     free(h->initial);
@@ -111,6 +115,36 @@ static void evidence_add(json_t *root, size_t judged, const char *evidence) {
     json_object_set_new(root, "evidence", json_string(evidence));
 }
 
+static const struct history *judged_history(const qrt_history *h) {
+    return h->observed.count ? &h->observed : &h->history;
+}
+
+static void measures_add(json_t *root, const char *model, const struct workloads_result *r) {
+    struct buffer text = {0};
+    workloads_print_measures(r, &text);
+    if (text.size) text.size--; /* the last line break */
+    json_object_set_new(root, "model", json_string(model));
+    json_object_set_new(root, "measures", workloads_measures_value(r));
+    json_object_set_new(root, "measured", json_string(buffer_text(&text)));
+    buffer_free(&text);
+}
+
+/* Ends the report of linearizability or isolation. A workload adds its availability, and is never ok without
+ * evidence. */
+static void report_end(qrt_history *h, json_t *root, size_t judged) {
+    struct workloads_result r = {0};
+    if (h->workload) {
+        workloads_availability(&h->history, &r);
+        measures_add(root, h->workload, &r);
+    }
+    if (h->workload && !judged && h->verdict == QRT_VERDICT_OK) {
+        h->verdict = QRT_VERDICT_UNKNOWN;
+        json_object_set_new(root, "verdict", json_string(verdict_name(h->verdict)));
+        json_object_set_new(root, "explanation", json_string("no answer tells anything, so there is nothing to judge"));
+    }
+    dump_value(root, &h->report, 15);
+}
+
 static void write_report(qrt_history *h, const struct linear_result *r) {
     bool violated = r->verdict == VERDICT_VIOLATED && r->bad != SIZE_MAX;
     struct history_operation bad = violated ? h->history.operations[r->bad] : (struct history_operation){0};
@@ -126,9 +160,9 @@ static void write_report(qrt_history *h, const struct linear_result *r) {
                   text_value(h->history.unread.data ? h->history.unread : bytes_text("")));
     evidence_add(root, r->judged, r->evidence);
     struct explanation x;
-    explain_history(&h->history, r, &x);
+    explain_history(judged_history(h), r, &x);
     if (x.property) json_object_set_new(root, "explained", explanation_value(&x));
-    dump_value(root, &h->report, 15);
+    report_end(h, root, r->judged);
 }
 
 static json_t *transaction_value(const struct history *h, size_t number) {
@@ -183,7 +217,58 @@ static void write_isolation(qrt_history *h, const char *level, const char *remar
     json_object_set_new(root, "exact", json_boolean(r->exact || r->verdict != VERDICT_OK));
     buffer_free(&text);
     buffer_free(&picture);
+    report_end(h, root, r->judged);
+}
+
+/* The columns that were not read. The models of workloads do read the node, and know what Jepsen adds to polls. */
+static json_t *unread_value(struct bytes all) {
+    struct buffer text = {0};
+    for (uint32_t start = 0, end = 0; start < all.size; start = end + 2) {
+        for (end = start; end < all.size && all.data[end] != ',';) end++;
+        struct bytes name = bytes_of(all.data + start, end - start);
+        char word[24];
+        text_format(word, sizeof word, "%.*s", (int)name.size, (const char *)name.data);
+        if (text_lists("node seek-to-beginning? poll-ms", word + (*word == ':'))) continue;
+        buffer_printf(&text, "%s%.*s", text.size ? ", " : "", (int)name.size, (const char *)name.data);
+    }
+    json_t *value = words_value(buffer_text(&text));
+    buffer_free(&text);
+    return value;
+}
+
+static void write_workload(qrt_history *h, const char *model, const struct workloads_result *r) {
+    const struct history_operation *op = r->bad == SIZE_MAX ? NULL : &h->history.operations[r->bad];
+    json_t *explained = json_null();
+    if (op)
+        explained = json_pack("{s:{s:I, s:o, s:i, s:o}, s:n, s:n, s:o}", "event", "number", (json_int_t)r->bad, "time",
+                              seconds_value(op->return_ns), "node", 0, "says", words_value(r->anomalies->text),
+                              "against", "act", "text", words_value(r->text));
+    json_t *root =
+        json_pack("{s:s, s:f, s:I, s:i, s:o, s:o, s:o, s:o, s:o, s:i, s:i, s:[], s:o, s:o, s:o}", "verdict",
+                  verdict_name(r->verdict), "seconds", r->seconds, "operations", (json_int_t)h->history.count, "prefix",
+                  0, "bad", number_value(op, r->bad), "event", number_value(op && op->line, op ? op->event : 0), "line",
+                  number_value(op && op->line, op ? op->line : 0), "explanation", words_value(r->text), "key",
+                  op && op->key.size ? text_value(op->key) : json_null(), "partitions", 0, "states", 0, "order",
+                  "unread", unread_value(h->history.unread), "anomalies", workloads_anomalies_value(&h->history, r),
+                  "explained", explained);
+    evidence_add(root, r->judged, r->evidence);
+    measures_add(root, model, r);
     dump_value(root, &h->report, 15);
+}
+
+static qrt_status check_workload(qrt_history *h, const struct workloads_options *options) {
+    struct workloads_result result;
+    qrt_status status = heed_memory(h, WORKLOADS_COPIES, "this check", NULL);
+    if (status != QRT_OK) return status;
+    buffer_clear(&h->report);
+    interrupt_watch();
+    status = workloads_check(&h->history, options, &result, &h->handle.error);
+    interrupt_leave();
+    if (status != QRT_OK) return status;
+    h->verdict = (qrt_verdict)result.verdict;
+    write_workload(h, options->model, &result);
+    workloads_free(&result);
+    return QRT_OK;
 }
 
 /* The first transaction of the history, or NULL. */
@@ -221,6 +306,7 @@ static qrt_status check_transactions(qrt_history *h, const char *model, const ch
     qrt_status status = isolation ? isolation_find(isolation, &options.isolation, &remark, &h->handle.error) : QRT_OK;
     if (status == QRT_OK) status = heed_memory(h, TRANSACTIONS_COPIES, "this check", NULL);
     if (status != QRT_OK) return status;
+    if (!initial && h->workload) options.initial = "nil";
     if (initial && !strcmp(initial, "'any'")) options.initial = "\"any\"";
     buffer_clear(&h->report);
     interrupt_watch();
@@ -243,6 +329,30 @@ static qrt_status transactions_refuse(qrt_history *h, const char *model) {
                      "model list-append, registers by rw-register",
                      op->line ? "line" : "operation", op->line ? op->line : (unsigned)(op - h->history.operations),
                      model);
+}
+
+/* Nor do they judge the requests of other workloads. */
+static qrt_status workloads_refuse(qrt_history *h, const char *model) {
+    const struct history_operation *op = h->history.operations;
+    size_t i = 0;
+    while (i < h->history.count && op[i].function <= HISTORY_TRANSACTION) i++;
+    if (i == h->history.count) return QRT_OK;
+    const char *other = workloads_fitting(&h->history);
+    return error_set(&h->handle.error, QRT_EPARSE, "%s %u: the function %s is not known to the model %s%s%s",
+                     op[i].line ? "line" : "operation", op[i].line ? op[i].line : (unsigned)i,
+                     history_function_name(op[i].function), h->workload ? h->workload : model,
+                     other ? "; use the model " : "", other ? other : "");
+}
+
+static qrt_status model_missing(qrt_history *h, const char *model) {
+    struct buffer names = {0};
+    for (size_t i = 0; workloads_name(i); i++) buffer_printf(&names, "%s%s", i ? ", " : "", workloads_name(i));
+    error_set(&h->handle.error, QRT_ENOTFOUND,
+              "there is no model '%.40s'; there are cas-register, append-kv, kv, counter, lock, and for transactions "
+              "list-append and rw-register; also %s",
+              model, buffer_text(&names));
+    buffer_free(&names);
+    return QRT_ENOTFOUND;
 }
 
 /* Unquoted, any means any value. In quotes, it means the text "any". */
@@ -269,6 +379,7 @@ static qrt_status go_on(qrt_history *h, int64_t slice_ns) {
     write_report(h, r);
     linear_free(h->linear);
     h->linear = NULL;
+    history_free(&h->observed);
     return QRT_OK;
 }
 
@@ -278,16 +389,27 @@ static qrt_status check_begin(qrt_history *h, const char *model, const char *ini
     if (h->versioned)
         return error_set(&h->handle.error, QRT_EUNSUPPORTED,
                          "%s " VERSIONED_NOT_LINEARIZABLE "; use the check of the cluster", h->versioned);
-    if (!options.model)
-        return error_set(&h->handle.error, QRT_ENOTFOUND,
-                         "there is no model '%s'; there are cas-register, append-kv, kv, counter, lock, and for "
-                         "transactions list-append and rw-register",
-                         model);
-    qrt_status status = transactions_refuse(h, model);
+    if (!options.model) return model_missing(h, model);
+    qrt_status status = transactions_refuse(h, h->workload ? h->workload : model);
+    if (status == QRT_OK) status = workloads_refuse(h, model);
     if (status == QRT_OK) status = initial_take(h, initial, &options);
     if (status == QRT_OK) status = heed_memory(h, LINEAR_COPIES, "this check", &options.room);
-    if (status == QRT_OK) h->linear = linear_new(&h->history, &options);
+    if (status == QRT_OK && h->workload) workloads_observed(&h->history, &h->observed);
+    if (status == QRT_OK) h->linear = linear_new(judged_history(h), &options);
     return status;
+}
+
+/* Three workloads are models of linearizability or isolation, and get their fuller reports. Returns that model. */
+static const char *workload_take(qrt_history *h, const char *model) {
+    static const char *const others[][2] = {
+        {"lin-kv", "cas-register"}, {"txn-list-append", "list-append"}, {"txn-rw-register", "rw-register"}};
+    h->workload = NULL;
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        if (strcmp(model, others[i][0])) continue;
+        h->workload = others[i][0];
+        return others[i][1];
+    }
+    return model;
 }
 
 QRT_API qrt_status qrt_history_judge(qrt_history *h, const char *model, const char *isolation, const char *initial,
@@ -296,6 +418,9 @@ QRT_API qrt_status qrt_history_judge(qrt_history *h, const char *model, const ch
     qrt_status status = QRT_OK;
     if (!model) model = "";
     if (!h->linear) {
+        model = workload_take(h, model);
+        struct workloads_options options = {model, isolation, initial, seconds, memory};
+        if (workloads_has(model)) return handle_leave(&h->handle, check_workload(h, &options));
         bool store = !strcmp(model, "kv") && !isolation && !initial && transaction_find(&h->history) &&
                      store_recognises(&h->history);
         if (store || !strcmp(model, "rw-register") || !strcmp(model, "list-append"))
@@ -304,7 +429,7 @@ QRT_API qrt_status qrt_history_judge(qrt_history *h, const char *model, const ch
                      ? error_set(&h->handle.error, QRT_EINVAL,
                                  "the model %s has no isolation levels: they are for transactions, which list-append "
                                  "and rw-register judge",
-                                 model)
+                                 h->workload ? h->workload : model)
                      : check_begin(h, model, initial, seconds, memory);
     }
     return handle_leave(&h->handle, status == QRT_OK ? go_on(h, h->handle.slice_ns) : status);

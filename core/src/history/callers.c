@@ -33,6 +33,16 @@ uint32_t callers_named(struct callers *c, struct history *h, struct bytes name) 
     return HISTORY_NAMED + (uint32_t)h->name_count++;
 }
 
+uint32_t callers_node(struct callers *c, struct history *h, struct bytes name) {
+    bool numbered = name.size > 1 && name.size < 8 && name.data[0] == 'n' && (name.size == 2 || name.data[1] != '0');
+    uint32_t number = 0;
+    for (uint32_t i = 1; numbered && i < name.size; i++) {
+        numbered = text_is_digit((char)name.data[i]);
+        number = number * 10 + (name.data[i] & 15u);
+    }
+    return numbered ? HISTORY_NODE(number) : callers_named(c, h, name);
+}
+
 void callers_free(struct callers *c) {
     free(c->items);
     lookup_free(&c->places);

@@ -20,4 +20,6 @@ struct callers {
 struct caller *callers_at(struct callers *c, uint32_t process); /* made when new; valid until the next call */
 /* The number of the client of that name, from HISTORY_NAMED on, made when new; 0 when there are too many. */
 uint32_t callers_named(struct callers *c, struct history *h, struct bytes name);
+/* The same for a node: see HISTORY_NODE. */
+uint32_t callers_node(struct callers *c, struct history *h, struct bytes name);
 void callers_free(struct callers *c);

@@ -128,7 +128,7 @@ static bool decimal_parse(struct bytes text, struct decimal *d) {
 static void decimal_print(const struct decimal *d, bool whole, struct buffer *out) {
     int point = d->point, count = d->count;
     bool plain = point > -6 && point <= 21;
-    whole = whole && plain && count <= point;
+    whole = whole && (!count || (plain && count <= point));
     if (d->negative && count) buffer_append(out, "-", 1);
     if (count == 0) {
         buffer_append(out, "0.0", whole ? 1 : 3);

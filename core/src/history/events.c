@@ -38,6 +38,7 @@ static const struct {
     {HISTORY_READ, " r "},
     {HISTORY_WRITE, " w "},
     {HISTORY_TRANSACTION, " transaction tx "},
+    {HISTORY_ASSIGN, " subscribe "},
 };
 
 uint8_t event_function(const struct edn_form *form) {
@@ -69,7 +70,8 @@ bool event_is_transaction(const struct edn_reader *r, const struct edn_form *val
 /* Jepsen's workloads label transactions :read, :write or as they like; elle-cli's samples have no function. */
 static uint8_t function_of(const struct edn_reader *r, const struct event *v) {
     uint8_t function = event_function(&v->function);
-    bool single = function == HISTORY_CAS || (function && is_there(&v->key));
+    bool single = function == HISTORY_CAS || function == HISTORY_ECHO || function == HISTORY_BROADCAST ||
+                  (function && is_there(&v->key));
     if (function == HISTORY_TRANSACTION || single) return function;
     return event_is_transaction(r, &v->value) ? HISTORY_TRANSACTION : function;
 }
@@ -250,11 +252,27 @@ static struct event_place place_of(struct events *s, const struct event *v) {
 
 /* ---- Columns that are not read ---- */
 
+/* Takes a column that only the models of workloads read. False: the other models report it as unread. */
+static bool remark_take(struct events *s, const struct event *v, int i, struct history_operation *op) {
+    struct bytes name = name_of(&(struct edn_form){EDN_ATOM, s->unread[i].name}), value = s->unread[i].value;
+    value = name_of(&(struct edn_form){value.size > 1 && value.data[0] == '"' ? EDN_STRING : EDN_ATOM, value});
+    if (text_is_word(name, "final?") || text_is_word(name, "final")) {
+        if (text_is_word(value, "true")) op->flags |= HISTORY_FINAL;
+        return text_is_word(value, "true") || text_is_word(value, "false");
+    }
+    if (!text_is_word(name, "node")) return false;
+    if (!op->node && value.size && unicode_is_utf8(value)) op->node = callers_node(&s->callers, s->history, value);
+    return v->source == EVENT_OURS;
+}
+
 /* Whether the event has a value in an unknown column on which a verdict may depend. */
-static bool unread_note(struct events *s, const struct event *v, uint32_t process, uint32_t line, bool begins) {
+static bool unread_note(struct events *s, const struct event *v, struct history_operation *op, uint32_t line,
+                        bool begins) {
     bool matters = false;
     for (int i = 0; i < v->unread; i++)
-        matters |= columns_note(&s->columns, s->history, s->unread[i].name, s->unread[i].value, process, line, begins);
+        if (!remark_take(s, v, i, op))
+            matters |=
+                columns_note(&s->columns, s->history, s->unread[i].name, s->unread[i].value, op->process, line, begins);
     return matters;
 }
 
@@ -270,7 +288,6 @@ static qrt_status invocation_take(struct events *s, const struct edn_reader *r, 
                                   struct error *e) {
     struct caller *caller = callers_at(&s->callers, process);
     struct history *h = s->history;
-    bool unread = unread_note(s, v, process, at->line, true);
     if (caller->open != SIZE_MAX && !s->whole) {
         s->unpaired = true;
         return edn_error(e, r, v->at, "process %.*s invokes %s while its %s is still open", (int)v->process.text.size,
@@ -284,6 +301,7 @@ static qrt_status invocation_take(struct events *s, const struct edn_reader *r, 
     op.line = at->line;
     if (caller->last != SIZE_MAX && h->operations[caller->last].return_order > at->position) op.flags = HISTORY_AFTER;
     if (!invoked) op.flags |= HISTORY_UNINVOKED;
+    bool unread = unread_note(s, v, &op, at->line, true);
     qrt_status status = time_take(s, r, v, at->position, &op.invoke_ns, e);
     if (status == QRT_OK) status = text_keep(s, r, &v->key, &op.key, &op, HISTORY_KEY, e);
     if (is_there(&v->stale) && !text_is_word(name_of(&v->stale), "false")) op.flags |= HISTORY_STALE;
@@ -294,6 +312,16 @@ static qrt_status invocation_take(struct events *s, const struct edn_reader *r, 
     caller->latest = s->latest_begin;
     *(s->whole ? &s->opened[at->row] : &caller->open) = history_append(h, &op);
     return QRT_OK;
+}
+
+/* Why an operation failed, in Maelstrom's words: :key-does-not-exist, or [:precondition-failed "expected 3"]. */
+static qrt_status failure_of(const struct edn_reader *r, struct edn_form error) {
+    if (error.kind == EDN_SEQUENCE) {
+        struct edn_reader inside = edn_inside(r, &error);
+        if (edn_next(&inside, &error, NULL) != QRT_OK) return QRT_EFAILED;
+    }
+    if (text_is_word(name_of(&error), "key-does-not-exist")) return QRT_ENOTFOUND;
+    return text_is_word(name_of(&error), "precondition-failed") ? QRT_ECAS : QRT_EFAILED;
 }
 
 /* How the operation ended. :error names a status in our own files; in other files it is free text, which tells no more
@@ -366,6 +394,10 @@ static qrt_status answer_take(struct events *s, const struct edn_reader *r, cons
     if (op->function == HISTORY_CAS && op->status == QRT_OK) status = cas_answer_check(r, v, e);
     if (status != QRT_OK) return status;
     if (op->function == HISTORY_TRANSACTION) return transaction_answer_take(s, r, v, op, e);
+    if (returns_value(op) && !is_read(op)) {
+        bool apart = is_there(&v->result) && (s->whole || !event_outcome(&v->result));
+        return text_keep(s, r, apart ? &v->result : &v->value, &op->result, op, HISTORY_RESULT, e);
+    }
     bool chosen = !is_read(op) && op->function != HISTORY_CAS && !op->value.data && is_there(&v->value);
     if (chosen) op->flags &= (uint16_t)~HISTORY_UNTOLD;
     if (chosen) return arguments_take(s, r, v, op, e);
@@ -381,7 +413,6 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
     int width = (int)v->process.text.size;
     const char *who = (const char *)v->process.text.data;
     size_t *open = s->whole ? &s->opened[at->row] : &caller->open;
-    bool unread = unread_note(s, v, process, at->line, false);
     s->unpaired = true;
     if (*open == SIZE_MAX)
         return edn_error(e, r, v->at, "process %.*s completes a %s that it has not invoked", width, who, name);
@@ -390,9 +421,11 @@ static qrt_status completion_take(struct events *s, const struct edn_reader *r, 
         return edn_error(e, r, v->function.text.data, "process %.*s completes a %s, but invoked a %s", width, who, name,
                          history_function_name(op->function));
     s->unpaired = false;
+    bool unread = unread_note(s, v, op, at->line, false);
     op->event = at->number;
     op->line = at->line;
     outcome_take(v, type, op);
+    if (type == TYPE_FAIL && op->status == QRT_EFAILED) op->status = failure_of(r, v->error);
     int64_t time;
     bool tells = op->outcome == HISTORY_OK || (op->outcome == HISTORY_UNKNOWN && op->function == HISTORY_TRANSACTION);
     qrt_status status = tells ? answer_take(s, r, v, op, e) : QRT_OK;
@@ -479,7 +512,7 @@ qrt_status events_take(struct events *s, const struct edn_reader *r, const struc
     size_t number = callers_at(&s->callers, process)->open;
     bool open = number != SIZE_MAX, named = process >= HISTORY_NAMED;
     if (open && type != TYPE_INVOKE) labels_match(&s->history->operations[number], v, &function);
-    if (!function && type == TYPE_INFO && named && !open) { /* one more nemesis */
+    if ((!function || function > HISTORY_TRANSACTION) && type == TYPE_INFO && named && !open) { /* one more nemesis */
         nemesis_take(s, v, &at, INT64_MAX);
         return QRT_OK;
     }

@@ -9,6 +9,8 @@
  *   :key      the register or key; or else all values are [key value], which shows in reads that begin with [key nil]
  *   :time     nanoseconds; or seconds, where some have a fraction
  *   :index    the event's number. Without one, events are counted from 0
+ *   :node     the node that was asked
+ *   :final?   true: a read at the end of the test, after all faults were healed
  *
  * An operation whose value is a list such as [[:r :x nil]] is a transaction, whatever its :f is. A transaction needs no
  * invocation.

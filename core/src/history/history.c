@@ -25,11 +25,17 @@ struct chunk {
 };
 
 static const char *const function_names[] = {
-    [HISTORY_GET] = "get",         [HISTORY_PUT] = "put",         [HISTORY_DELETE] = "delete",
-    [HISTORY_APPEND] = "append",   [HISTORY_CAS] = "cas",         [HISTORY_SCAN] = "scan",
-    [HISTORY_READ] = "read",       [HISTORY_WRITE] = "write",     [HISTORY_ADD] = "add",
-    [HISTORY_ACQUIRE] = "acquire", [HISTORY_RELEASE] = "release", [HISTORY_PROPOSE] = "propose",
-    [HISTORY_TRANSACTION] = "txn",
+    [HISTORY_GET] = "get",           [HISTORY_PUT] = "put",
+    [HISTORY_DELETE] = "delete",     [HISTORY_APPEND] = "append",
+    [HISTORY_CAS] = "cas",           [HISTORY_SCAN] = "scan",
+    [HISTORY_READ] = "read",         [HISTORY_WRITE] = "write",
+    [HISTORY_ADD] = "add",           [HISTORY_ACQUIRE] = "acquire",
+    [HISTORY_RELEASE] = "release",   [HISTORY_PROPOSE] = "propose",
+    [HISTORY_TRANSACTION] = "txn",   [HISTORY_ECHO] = "echo",
+    [HISTORY_GENERATE] = "generate", [HISTORY_BROADCAST] = "broadcast",
+    [HISTORY_SEND] = "send",         [HISTORY_POLL] = "poll",
+    [HISTORY_ASSIGN] = "assign",     [HISTORY_CRASH] = "crash",
+    [HISTORY_TRANSFER] = "transfer",
 };
 enum { FUNCTION_COUNT = sizeof function_names / sizeof *function_names };
 
@@ -69,10 +75,12 @@ struct bytes history_kept(struct bytes value, char room[64]) {
                     text_format(room, 64, "<%" PRIu32 " bytes, %016" PRIx64 ">", value.size, rolling_of(value).hash));
 }
 
-/* A value that a client wrote, or was told. Those of a transaction are short already. */
-static struct bytes value_keep(struct history *h, uint8_t function, struct bytes value) {
+/* A value that a client wrote, or was told. A form stays whole, because checkers look into it. */
+static struct bytes value_keep(struct history *h, const struct history_operation *op, enum history_flag form,
+                               struct bytes value) {
     char room[64];
-    return history_copy(h, function == HISTORY_TRANSACTION ? value : history_kept(value, room));
+    bool whole = op->function == HISTORY_TRANSACTION || op->flags & form;
+    return history_copy(h, whole ? value : history_kept(value, room));
 }
 
 bool history_digest_read(struct bytes text, struct rolling *roll) {
@@ -144,8 +152,9 @@ size_t history_invoke(struct history *h, const struct history_operation *op) {
         .invoke_order = h->order++,
         .return_order = UINT64_MAX,
         .key = history_copy(h, op->key),
-        .value = value_keep(h, op->function, op->value),
-        .expected = value_keep(h, op->function, op->expected),
+        .value = value_keep(h, op, HISTORY_VALUE, op->value),
+        .expected = value_keep(h, op, HISTORY_EXPECTED, op->expected),
+        .node = op->node,
     };
     size_t number = history_append(h, &copy);
     if (h->sink.invoked) h->sink.invoked(h->sink.context, number, &h->operations[number]);
@@ -162,7 +171,7 @@ void history_return(struct history *h, size_t number, enum history_outcome outco
     uint64_t order = h->order++;
     op->outcome = (uint8_t)outcome;
     op->status = status;
-    op->result = value_keep(h, op->function, result);
+    op->result = value_keep(h, op, HISTORY_RESULT, result);
     if (outcome == HISTORY_OK || outcome == HISTORY_FAILED) {
         op->return_ns = time_ns;
         op->return_order = order;
@@ -192,4 +201,11 @@ void history_print_client(const struct history *h, uint32_t process, struct buff
         buffer_append(out, h->names[number].data, h->names[number].size);
     else
         buffer_printf(out, "%" PRIu32, process);
+}
+
+void history_print_node(const struct history *h, uint32_t node, struct buffer *out) {
+    if (node >= HISTORY_NAMED)
+        history_print_client(h, node, out);
+    else
+        buffer_printf(out, "n%" PRIu32, node - HISTORY_NODE(0));
 }

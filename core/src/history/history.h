@@ -31,6 +31,15 @@ enum history_function {
     HISTORY_RELEASE = 11,
     HISTORY_PROPOSE = 12,
     HISTORY_TRANSACTION = 13, /* value: its operations as they were asked; result: as they were answered; both as EDN */
+    /* From here on, only the models of check/workloads/ know them. */
+    HISTORY_ECHO = 14,
+    HISTORY_GENERATE = 15,
+    HISTORY_BROADCAST = 16,
+    HISTORY_SEND = 17,   /* to a log. value: [[:send key message]]; result: [[:send key [offset message]]] */
+    HISTORY_POLL = 18,   /* value: [[:poll]] or [[:poll {key offset}]]; result: [[:poll {key [[offset message]]}]] */
+    HISTORY_ASSIGN = 19, /* the client chooses the keys that it polls, and where it goes on in each */
+    HISTORY_CRASH = 20,  /* the client forgets that */
+    HISTORY_TRANSFER = 21,
 };
 
 /* Further facts about an operation, mostly from another tool's file. */
@@ -43,11 +52,14 @@ enum history_flag {
     HISTORY_AFTER = 32,      /* follows its client's previous operation, although equal times overlap */
     HISTORY_STALE = 64,      /* a read that promises nothing about order */
     HISTORY_UNINVOKED = 128, /* a transaction of which only the completion is known; it begins where it ends */
-    HISTORY_UNTOLD = 256,    /* during parsing: the value that this operation writes is still missing */
+    HISTORY_FINAL = 256,     /* a read after all faults were healed, and the nodes had time to recover */
+    HISTORY_UNTOLD = 512,    /* during parsing: the value that this operation writes is still missing */
 };
 
 /* Clients from here on have names: history_client gives them their numbers. */
 #define HISTORY_NAMED UINT32_C(0xff000000)
+/* The node "n3" is HISTORY_NODE(3). Nodes with other names are numbered as clients with names are. */
+#define HISTORY_NODE(number) ((uint32_t)(number) + 1)
 
 /* One operation. Text is stored in the history's arena; NULL data is nil, different from "". */
 struct history_operation {
@@ -66,7 +78,8 @@ struct history_operation {
                              a token; an empty value has data, nil says that nothing was told or found */
     int32_t status;                      /* qrt_status of the answer */
     uint32_t event,
-        line; /* the event and line of its end, or of its invocation if it is open; line 0: not from a file */
+        line;      /* the event and line of its end, or of its invocation if it is open; line 0: not from a file */
+    uint32_t node; /* that was asked; see HISTORY_NODE. 0: not known */
 };
 
 /* Only for an operation that has returned. */
@@ -174,5 +187,6 @@ qrt_status history_as_transactions(const struct history *h, struct history *to, 
 void history_outcomes(const struct history *h, size_t of[4]);
 /* A client's name as text for people: its number, or what the file calls it. */
 void history_print_client(const struct history *h, uint32_t process, struct buffer *out);
+void history_print_node(const struct history *h, uint32_t node, struct buffer *out); /* the same; node is not 0 */
 const char *history_function_name(uint8_t function); /* "get", ...; NULL for an unknown function */
 uint8_t history_function_find(struct bytes name);    /* 0 for none */

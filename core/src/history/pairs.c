@@ -4,7 +4,7 @@
  *   read nil     -> [7 2]    cas [[7 1] [7 2]]    write [7 1]  one register, which holds pairs
  *
  * Reads distinguish the two cases: a read of one register among several must name it. In a history without reads, a cas
- * decides. */
+ * decides. A set whose read names a key, and returns its elements without that key, is one set. */
 #include <inttypes.h>
 
 #include "history/edn.h"
@@ -76,11 +76,12 @@ static enum asked read_asked(struct history *h, const struct history_operation *
 struct evidence {
     size_t reads[3];     /* the first read of each kind, or SIZE_MAX */
     bool swaps, against; /* there is a cas; something cannot be [key value] */
+    bool adds, elements; /* there is an add; a read returned a collection that is no pair */
 };
 
 static struct evidence evidence_find(struct events *s) {
     struct history *h = s->history;
-    struct evidence found = {{SIZE_MAX, SIZE_MAX, SIZE_MAX}, false, false};
+    struct evidence found = {.reads = {SIZE_MAX, SIZE_MAX, SIZE_MAX}};
     struct piece key, value;
     for (size_t i = s->first; i < h->count; i++) {
         const struct history_operation *op = &h->operations[i];
@@ -88,10 +89,13 @@ static struct evidence evidence_find(struct events *s) {
         if (is_read(op)) {
             size_t *first = &found.reads[read_asked(h, op)];
             if (*first == SIZE_MAX) *first = i;
+            if (first == &found.reads[ASKED_KEY] && op->flags & HISTORY_RESULT && strchr("[#", op->result.data[0]))
+                found.elements = found.elements || !pair_take(h, op->result, true, &key, &value);
             continue;
         }
         bool sequence = op->expected.size && (op->flags & HISTORY_EXPECTED) && op->expected.data[0] == '[';
         if (op->function == HISTORY_CAS) found.swaps = true;
+        if (op->function == HISTORY_ADD) found.adds = true;
         found.against = found.against || sequence || !pair_take(h, op->value, op->flags & HISTORY_VALUE, &key, &value);
     }
     return found;
@@ -101,6 +105,7 @@ static qrt_status evidence_judge(const struct history *h, const struct evidence 
     const size_t *reads = found->reads;
     bool plain = reads[ASKED_NOTHING] != SIZE_MAX;
     *keyed = reads[ASKED_KEY] != SIZE_MAX || (!plain && found->swaps && !found->against);
+    if (found->adds && found->elements) *keyed = false;
     if (reads[ASKED_STRANGE] != SIZE_MAX)
         return error_set(e, QRT_EPARSE,
                          "line %" PRIu32

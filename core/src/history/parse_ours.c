@@ -13,9 +13,9 @@
  * read as well.
  *
  * What came out of another tool's file has more: a process with a name, and "says", words with spaces between them: the
- * fields whose text is not a string but another EDN form, "blind", "after", "stale" and "uninvoked" (enum
+ * fields whose text is not a string but another EDN form, "blind", "after", "stale", "uninvoked" and "final" (enum
  * history_flag). After "order", the list "nemesis" has that file's entries of the nemesis: f, value, invoke_ns and, for
- * a whole operation, return_ns. "late_ns" and "waited_ns" of an operation are left out where they are 0. */
+ * a whole operation, return_ns. "late_ns" and "waited_ns" of an operation are left out where they are 0, and so is "node", the name of the node that was asked. */
 #include "history/callers.h"
 #include "history/edn.h"
 #include "history/text.h"
@@ -36,11 +36,12 @@ enum field {
     SAYS,
     LATE_NS,
     WAITED_NS,
+    NODE,
     FIELDS
 };
-static const char *const field_names[FIELDS] = {"process",      "f",         "outcome",   "status",  "invoke_order",
-                                                "return_order", "invoke_ns", "return_ns", "key",     "value",
-                                                "expected",     "result",    "says",      "late_ns", "waited_ns"};
+static const char *const field_names[FIELDS] = {
+    "process", "f",     "outcome",  "status", "invoke_order", "return_order", "invoke_ns", "return_ns",
+    "key",     "value", "expected", "result", "says",         "late_ns",      "waited_ns", "node"};
 
 struct parse {
     struct history *history;
@@ -148,6 +149,15 @@ static qrt_status process_read(struct parse *p, struct history_operation *to, st
                : field_error(p, PROCESS, "exceeds the number of names that a history can have", e);
 }
 
+static qrt_status node_read(struct parse *p, struct history_operation *to, struct error *e) {
+    struct bytes name;
+    if (p->fields[NODE].kind != EDN_STRING) return QRT_OK;
+    buffer_clear(&p->scratch);
+    qrt_status status = edn_decode(p->reader, &p->fields[NODE], &p->scratch, &name, e);
+    if (status == QRT_OK && name.size && unicode_is_utf8(name)) to->node = callers_node(&p->callers, p->history, name);
+    return status;
+}
+
 static void says_read(const struct parse *p, struct history_operation *to) {
     struct bytes text = word_of(&p->fields[SAYS]);
     for (int i = 0; i < FLAGS; i++)
@@ -159,6 +169,7 @@ static qrt_status operation_take(struct parse *p, struct error *e) {
     says_read(p, &to);
     qrt_status status = process_read(p, &to, e);
     if (status == QRT_OK) status = names_read(p, &to, e);
+    if (status == QRT_OK) status = node_read(p, &to, e);
     if (status == QRT_OK) status = order_read(p, &to, e);
     if (status == QRT_OK) status = number_read(p, INVOKE_NS, 0, &to.invoke_ns, e);
     if (status == QRT_OK) status = number_read(p, RETURN_NS, INT64_MAX, &to.return_ns, e);

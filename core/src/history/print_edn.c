@@ -60,6 +60,11 @@ static void event_begin(struct print *p, const struct history_operation *op, con
 
 static void event_end(struct print *p, const struct history_operation *op) {
     if (op->flags & HISTORY_STALE) buffer_printf(p->out, ", :stale true");
+    if (op->flags & HISTORY_FINAL) buffer_printf(p->out, ", :final? true");
+    if (op->node) {
+        buffer_printf(p->out, ", :node ");
+        history_quote_node(p->history, op->node, p->out);
+    }
     buffer_append(p->out, "}\n", 2);
 }
 
@@ -73,7 +78,10 @@ static void return_print(struct print *p, const struct history_operation *op) {
     } else {
         argument_print(p->out, op);
     }
-    if (!ok || op->status != QRT_OK) buffer_printf(p->out, ", :error :%s", status_name((qrt_status)op->status));
+    if (op->outcome == HISTORY_FAILED && op->status == QRT_ECAS)
+        buffer_printf(p->out, ", :error :precondition-failed");
+    else if (!ok || op->status != QRT_OK)
+        buffer_printf(p->out, ", :error :%s", status_name((qrt_status)op->status));
     if (ok && !returns_value(op))
         field_print(p->out, mismatch ? "found" : "result", op->result, op->flags & HISTORY_RESULT);
     if (op->flags & HISTORY_BLIND) buffer_printf(p->out, ", :blind true");

@@ -58,6 +58,10 @@ static void operation_print(struct buffer *out, const struct history *h, const s
     if (op->return_ns != INT64_MAX) buffer_printf(out, ", \"return_ns\": %" PRId64, op->return_ns);
     if (op->late_ns) buffer_printf(out, ", \"late_ns\": %" PRId64, op->late_ns);
     if (op->waited_ns) buffer_printf(out, ", \"waited_ns\": %" PRId64, op->waited_ns);
+    if (op->node) {
+        buffer_printf(out, ", \"node\": ");
+        history_quote_node(h, op->node, out);
+    }
     says_print(out, op->flags);
     buffer_append(out, "}", 1);
 }

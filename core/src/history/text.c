@@ -7,7 +7,8 @@
 #include "base/text.h"
 
 const char *const outcome_words[OUTCOMES] = {"pending", "ok", "failed", "unknown"};
-const char *const flag_words[FLAGS] = {"key", "value", "expected", "result", "blind", "after", "stale", "uninvoked"};
+const char *const flag_words[FLAGS] = {"key",   "value", "expected",  "result", "blind",
+                                       "after", "stale", "uninvoked", "final"};
 
 qrt_status history_error(struct error *e, struct bytes text, const uint8_t *at, const char *format, ...) {
     size_t line = 1, column = 1;
@@ -21,6 +22,13 @@ qrt_status history_error(struct error *e, struct bytes text, const uint8_t *at, 
     text_print(words, sizeof words, format, args);
     va_end(args);
     return error_set(e, QRT_EPARSE, "line %zu, column %zu: %.400s", line, column, words);
+}
+
+void history_quote_node(const struct history *h, uint32_t node, struct buffer *out) {
+    struct buffer name = {0};
+    history_print_node(h, node, &name);
+    unicode_quote(out, bytes_of(name.data, name.size));
+    buffer_free(&name);
 }
 
 bool status_find(struct bytes name, qrt_status *status) {

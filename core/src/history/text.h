@@ -24,6 +24,9 @@ struct bytes history_kept(struct bytes value, char room[64]);
 /* Appends an operation whose text is already the history's own. */
 size_t history_append(struct history *h, const struct history_operation *op);
 
+/* A node's name as a string of JSON and EDN. */
+void history_quote_node(const struct history *h, uint32_t node, struct buffer *out);
+
 void history_add_nemesis(struct history *h, struct nemesis_entry entry); /* copies its text */
 
 static inline void history_gave_up(struct history_operation *op, int64_t time_ns) {
@@ -35,10 +38,11 @@ static inline bool is_read(const struct history_operation *op) {
 }
 /* Whether the value of its answer is what it returned, and not what it wrote. */
 static inline bool returns_value(const struct history_operation *op) {
-    return is_read(op) || op->function == HISTORY_TRANSACTION;
+    return is_read(op) || op->function == HISTORY_TRANSACTION || op->function == HISTORY_ECHO ||
+           op->function == HISTORY_GENERATE || op->function == HISTORY_SEND || op->function == HISTORY_POLL;
 }
 /* The names of enum history_outcome, and of the bits of enum history_flag, in our own JSON. */
-enum { OUTCOMES = 4, FLAGS = 8 };
+enum { OUTCOMES = 4, FLAGS = 9 };
 extern const char *const outcome_words[OUTCOMES], *const flag_words[FLAGS];
 
 /* Some tools write OK, Invoke, and Process. */

@@ -18,10 +18,12 @@ void write_property(struct sheet *s, const json_t *r) {
 void write_history(struct sheet *s, const json_t *r) {
     const char *level = text_at(r, "isolation"), *evidence = text_at(r, "evidence"), *verdict = text_at(r, "verdict");
     bool empty = *evidence && !whole_at(r, "judged") && !strcmp(verdict, "ok");
-    sheet_line(s, "%s: %s (%lld %s, judged in %s)%s%s", *level ? level : "linearizability",
-               empty ? "nothing to judge" : verdict, whole_at(r, "operations"), *level ? "transactions" : "operations",
+    const char *name = *level ? level : *text_at(r, "model") ? text_at(r, "model") : "linearizability";
+    sheet_line(s, "%s: %s (%lld %s, judged in %s)%s%s", name, empty ? "nothing to judge" : verdict,
+               whole_at(r, "operations"), *level ? "transactions" : "operations",
                seconds_words(real_at(r, "seconds")).text, *evidence ? "; evidence: " : "", evidence);
     sheet_line(s, "%s", text_at(r, "explanation"));
+    if (*text_at(r, "measured")) sheet_line(s, "%s", text_at(r, "measured"));
     if (*text_at(r, "unread")) sheet_line(s, "columns that were not read: %s", text_at(r, "unread"));
 }
 

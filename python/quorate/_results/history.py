@@ -53,6 +53,11 @@ class HistoryVerdict(Report, kind="history"):
     a `cycle`, each transaction comes before the next one, and the last before the first, for these reasons.
     `picture` is the first of them as SVG, which a notebook displays. `exact` is false if "ok" rests on cycles
     alone, in a history that is too large to search for an order.
+
+    For a workload, `model` is its name. `measures` has the "availability", counts such as "lost-count", and
+    for sets the "stable-latencies" in milliseconds, by quantile; `measured` is the same in words. Each of
+    its `anomalies` has a `name`, a `count`, the first `elements`, and for the first of them a `text` and the
+    `operations` (`number`, `event`, `line`, `client`, `node`).
     """
 
     verdict: str
@@ -76,12 +81,16 @@ class HistoryVerdict(Report, kind="history"):
     evidence: str = ""
     judged: int = 0
     exact: bool = True
+    model: str | None = None
+    measures: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    measured: str = field(default="", repr=False)
 
     def explain(self) -> Explanation:
         """Explains a violation: the operation that fits no order, and the operation that it contradicts; or
         the transactions of an anomaly.
         """
-        return Explanation.from_report(self.isolation or "linearizability", self.explained, str(self))
+        name = self.isolation or self.model or "linearizability"
+        return Explanation.from_report(name, self.explained, str(self))
 
     @property
     def ok(self) -> bool:
@@ -184,6 +193,11 @@ class History(Plotted, Hinted, metaclass=HintedClass):
         `seconds` and `memory` do not limit their check. Without `initial`, each register's first value is
         inferred. "kv" also judges a cluster's history that has transactions. Raises ParseError, with the
         line, for a history that does not fit the model.
+
+        The workloads of Maelstrom and Jepsen are models too: "echo", "unique-ids", "broadcast", "g-set",
+        "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "set",
+        "set-full", "bank" and "counter-bounds". "sequential" and "causal" judge registers by these two
+        weaker kinds of consistency.
         """
         more = self._checking(model, initial, seconds, memory, isolation)
         with self._handle.held(), Progress("check") as progress:

@@ -32,7 +32,8 @@ JEPSEN = ("history.edn", "history.txt", "jepsen.log")
 
 def check_arguments(sub: Parser) -> None:
     sub.add_argument("histories", metavar="HISTORY", nargs="+", help="etcd's Jepsen log, EDN or JSON")
-    sub.add_argument("--model", metavar="M", default="cas-register", help="cas-register, append-kv, kv, ...")
+    models = "cas-register, append-kv, kv, ...; or a workload: broadcast, g-counter, kafka, set-full, ..."
+    sub.add_argument("--model", metavar="M", default="cas-register", help=models)
     level = (
         "of transactions, for --model list-append or rw-register: read-committed, snapshot-isolation,"
         " serializable, strong-session-serializable, ... (default: strict-serializable)"
@@ -127,7 +128,7 @@ def _check_file(arguments: argparse.Namespace, path: str, model: str, initial: s
 def _verdict_data(verdict: q.HistoryVerdict) -> dict[str, Any]:
     names = ["verdict", "seconds", "operations", "prefix", "bad", "event", "line", "key"]
     names += ["explanation", "explained", "unread", "isolation", "violates", "anomalies"]
-    names += ["evidence", "judged", "exact"]
+    names += ["evidence", "judged", "exact", *(["model", "measures"] if verdict.model else [])]
     return {name: getattr(verdict, name) for name in names}
 
 

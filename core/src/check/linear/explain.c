@@ -29,6 +29,12 @@ static void operation_print(const struct history *h, const struct history_operat
     struct buffer name = {0};
     history_print_client(h, op->process, &name);
     unicode_show(out, bytes_of(name.data, name.size), NAME_MAX, 0);
+    if (op->node) {
+        buffer_clear(&name);
+        history_print_node(h, op->node, &name);
+        buffer_printf(out, op->node < HISTORY_NAMED ? " at " : " at node ");
+        unicode_show(out, bytes_of(name.data, name.size), NAME_MAX, 0);
+    }
     buffer_free(&name);
 }
 

@@ -182,10 +182,16 @@ static void transaction_print(const struct history *h, size_t number, size_t nam
     bool answered = op->outcome == HISTORY_OK;
     buffer_printf(out, "T%zu", name);
     if (op->line) buffer_printf(out, " (line %u)", (unsigned)op->line);
+    struct buffer text = {0};
+    if (op->node) {
+        history_print_node(h, op->node, &text);
+        buffer_printf(out, op->node < HISTORY_NAMED ? " at " : " at node ");
+        unicode_show(out, bytes_of(text.data, text.size), SHOWN_MAX, 0);
+        buffer_clear(&text);
+    }
     buffer_printf(out, op->outcome == HISTORY_FAILED ? ", which failed: "
                        : answered                    ? ": "
                                                      : ", whose end is not known: ");
-    struct buffer text = {0};
     history_print_transaction(op, &text);
     if (unicode_show(out, bytes_of(text.data, text.size), 4 * SHOWN_MAX, 0) < text.size) buffer_printf(out, "...");
     buffer_free(&text);

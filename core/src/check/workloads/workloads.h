@@ -1,0 +1,85 @@
+/* Whether a history keeps the promise of its workload. The workloads and their names are those of Jepsen and Maelstrom.
+ * A checker sees the history alone, so the nodes may be programs, classes, or a system that was tested elsewhere.
+ *
+ *   trial.c       what all checkers share: texts as numbers, findings, counts
+ *   answers.c     echo, unique-ids
+ *   sets.c        broadcast, g-set, set-full, set
+ *   counters.c    g-counter, pn-counter, counter-bounds
+ *   bank.c        bank
+ *   logs.c        kafka
+ *   stores.c      lin-kv, txn-list-append, txn-rw-register: by check/linear/ and check/transactions/
+ *   programs.c    registers without real time, for sequential.c and causal.c
+ *
+ * Invariants
+ *  1. A verdict is ok only if an answer was judged that could have been wrong. Otherwise it is unknown.
+ *  2. A request that does not fit the model is an error. An answer that does not fit is a violation.
+ *  3. Memory grows in proportion to the history, and so does time, except for sorting. Searches and vector clocks have a budget. */
+#pragma once
+
+#include "base/status.h"
+#include "check/verdict.h"
+#include "history/history.h"
+
+#define WORKLOADS_COPIES 3 /* about what a check needs, in sizes of the history */
+enum { WORKLOADS_KINDS_MAX = 16, WORKLOADS_ELEMENTS_MAX = 32, WORKLOADS_QUANTILES = 5 };
+extern const char *const workloads_quantiles[WORKLOADS_QUANTILES]; /* "0", "0.5", "0.95", "0.99", "1" */
+
+struct workloads_options {
+    const char *model;
+    const char *isolation; /* of transactions; NULL: strict-serializable */
+    const char *initial;   /* the first value of a counter or of each key, or a bank's total; NULL: the model's own */
+    double seconds;        /* processor time for a search; 0: no limit */
+    size_t memory;         /* bytes for a search; 0: 256 MiB */
+};
+
+/* All findings of one kind. */
+struct workloads_anomaly {
+    const char *name; /* "lost"; lives as long as the process */
+    size_t count;
+    char *elements[WORKLOADS_ELEMENTS_MAX]; /* what the first findings are about, as EDN */
+    size_t element_count;
+    size_t operations[2]; /* the one that shows the first finding, and the one that it contradicts, or SIZE_MAX */
+    char *text;           /* the first finding in words */
+};
+
+struct workloads_count {
+    const char *name; /* "lost-count" */
+    uint64_t value;
+};
+
+struct workloads_result {
+    enum verdict verdict;
+    const char *says;   /* the rule, in one sentence; lives as long as the process */
+    size_t judged;      /* operations */
+    char evidence[200]; /* "87 elements in 113 reads, 5 of them final" */
+    char *text;         /* violated: a line for each anomaly; unknown: why; otherwise a remark, or "" */
+    size_t bad;         /* violated: the operation that shows the first anomaly; else SIZE_MAX */
+    struct workloads_anomaly anomalies[WORKLOADS_KINDS_MAX];
+    size_t anomaly_count;
+    struct workloads_count counts[WORKLOADS_KINDS_MAX];
+    size_t count_count;
+    /* From an element's acknowledgement, or the first read that had it, to the start of the last read without it. */
+    bool has_latencies;
+    int64_t stable_ms[WORKLOADS_QUANTILES];
+    size_t invoked, ok; /* operations; their ratio is the availability */
+    double seconds;
+};
+
+const char *workloads_name(size_t i); /* the i-th model; NULL after the last */
+bool workloads_has(const char *model);
+/* The first model that knows all functions of the history; NULL if no model does. */
+const char *workloads_fitting(const struct history *h);
+
+/* QRT_EPARSE names the request that does not fit the model. QRT_MORE: Ctrl-C ended the check (base/interrupt.h). There
+ * is a result to free only after QRT_OK. */
+qrt_status workloads_check(const struct history *h, const struct workloads_options *options,
+                           struct workloads_result *out, struct error *e);
+void workloads_free(struct workloads_result *r);
+/* Fills in only `invoked` and `ok`. */
+void workloads_availability(const struct history *h, struct workloads_result *out);
+/* Counts, stable latencies and availability, each on a line. */
+void workloads_print_measures(const struct workloads_result *r, struct buffer *out);
+
+/* The history as lin-kv judges it: an operation that failed because its key was absent, or had another value, has
+ * observed that. Numbers of operations stay. The caller frees `to`. */
+void workloads_observed(const struct history *h, struct history *to);
