@@ -2,14 +2,16 @@
 
 import quorate as q
 
-NOTHING = [[0, 0], None]  # a write is a timestamp and a value
+NOTHING = [[0, ""], None]  # a write is a timestamp and a value; the name of a round breaks ties
 
 
 class Register(q.Node):
     writes_back = True
 
     def on_start(self):
-        self.state = {"newest": self.stored or NOTHING, "rounds": {}}
+        starts, newest = self.stored or [0, NOTHING]
+        self.state = {"starts": starts + 1, "count": 0, "newest": newest, "rounds": {}}
+        self.persist([starts + 1, newest])
 
     def on_read(self, ticket):
         self.begin("read", ticket, None, NOTHING)
@@ -19,7 +21,8 @@ class Register(q.Node):
 
     def begin(self, why, ticket, value, write):
         """An operation has two rounds: find the newest write at a majority, then store one at a majority."""
-        name = self.random.getrandbits(48)  # tickets repeat after a restart, and late answers may arrive
+        self.state["count"] += 1  # counts repeat after a restart, and late answers may arrive
+        name = f"{self.id}.{self.state['starts']}.{self.state['count']}"
         self.state["rounds"][name] = [why, ticket, value, {}]
         self.send_all(["ask", name, write])
         self.on_message(self.id, ["answer", name, self.store(write)])
@@ -27,7 +30,7 @@ class Register(q.Node):
     def store(self, write):
         if write[0] > self.state["newest"][0]:
             self.state["newest"] = write
-            self.persist(write)
+            self.persist([self.state["starts"], write])
         return self.state["newest"]
 
     def on_message(self, sender, message):
@@ -39,11 +42,11 @@ class Register(q.Node):
             answers[sender] = write
             if 2 * len(answers) > len(self.peers) + 1:
                 del self.state["rounds"][name]
-                self.finish(why, ticket, value, max(answers.values()))
+                self.finish(name, why, ticket, value, max(answers.values()))
 
-    def finish(self, why, ticket, value, newest):
+    def finish(self, name, why, ticket, value, newest):
         if why == "write":
-            self.begin("store", ticket, value, [[newest[0][0] + 1, self.random.getrandbits(48)], value])
+            self.begin("store", ticket, value, [[newest[0][0] + 1, name], value])
         elif why == "read" and self.writes_back:  # so that no later read misses it
             self.begin("store", ticket, newest[1], newest)
         else:
@@ -53,7 +56,4 @@ class Register(q.Node):
 if __name__ == "__main__":
     print(q.grade(Register, seeds=10, events=300))
     Register.writes_back = False
-    with q.Cluster(Register, nodes=5) as c:
-        c.loss(0.3)
-        c.load(operations=1000, mix={"read": 9, "write": 1}, timeout="5ms")
-        print("if reads do not write back:", c.check()["linearizability"].text)
+    print("if reads do not write back:", q.explore(Register, clients=["write a", ["read", "read"]]))

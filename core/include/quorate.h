@@ -1093,11 +1093,12 @@ QRT_API const char *qrt_compare_machine(const qrt_machine *machine, const char *
  *   {"protocol": "paxos", "proposals": ["a", "b"], "nodes": 3, "crashes": 0, "timeouts": 0, "bug": name,
  *    "memory": bytes (1 GiB), "seconds": 0 (no limit), "jobs": 0, "early_timeouts": false, option: value, ..}
  * See docs/guides/explore.md. Thread-local. The first violation ends the search. The report has:
- *   verdict: "ok" (only if complete), "violated", or "unknown": the memory or time was used up, SIGINT came, or a
+ *   verdict: "ok" (every order within the bounds), "violated", or "unknown": the memory or time was used up, SIGINT came, or a
  *     checker could not judge some run
  *   ok, complete, states, distinct, depth (no shorter run violates a property), collision, memory, kept, seconds,
  *     properties: {name: verdict}
  *   evidence: {name: text}, judged: {name: count}: what each property has judged; bug: its name, or null
+ *   cut: the bounds that have cut runs off ("depth", "capacity", "constraint"), in words; then `complete` is false
  *   never: texts that say what never happened in a complete search, and which bound would allow it
  *   repeats_after: with "eventually": "decided" (docs/guides/progress.md), the number of steps after which the
  *     remaining steps repeat forever; else null
@@ -1109,7 +1110,7 @@ typedef struct qrt_watcher { /* Is called on the thread that began the search. A
     void *context;
     bool (*progress)(void *context, uint64_t distinct, uint32_t depth); /* from time to time; false ends the search */
     /* For each of the spec's "invariants" (names). nodes: by id, 0 if down or Byzantine. Any text in reply is a
-     * violation. */
+     * violation. With "constraint": true, the next number asks for the constraint: any text says that it is not met. */
     void (*judge)(void *context, uint32_t invariant, const uint64_t *nodes, size_t count, qrt_reply *reply);
 } qrt_watcher;
 /* The same for your own protocol (NULL: the spec's), with a watcher (or NULL). It compares the states that `save`

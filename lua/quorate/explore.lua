@@ -120,6 +120,42 @@ local function passed_too_early(returned)
    return false
 end
 
+local function line_of(f)
+   local info = debug.getinfo(f, "S")
+   return string.format("%s, line %d", info.short_src:match "[^/\\]*$", info.linedefined)
+end
+
+--- Where the handlers of a protocol and these functions stand, by name. The core's errors name them.
+local function lines_of(class, functions, constraint)
+   local lines = { constraint = constraint and line_of(constraint) }
+   for name in pairs(node.HANDLERS) do
+      lines[name] = class[name] and line_of(class[name])
+   end
+   for name, f in pairs(functions or {}) do
+      lines[name:gsub("_", "-")] = line_of(f)
+   end
+   return lines
+end
+
+--- Whether the nodes meet the constraint. An error in it must not pass for "false", which would hide states.
+local function admits(constraint, driver, numbers, nodes)
+   local function described()
+      local texts = {}
+      for _, number in ipairs(numbers) do
+         texts[#texts + 1] = driver[number] and driver.describe(number)
+      end
+      return table.concat(texts, "\n")
+   end
+   local before = described()
+   local done, answer = pcall(constraint, nodes)
+   if not done then
+      error(string.format("the constraint (%s) failed: %s", line_of(constraint), tostring(answer)), 0)
+   elseif before ~= described() then
+      error(string.format("the constraint (%s) changes a node; it may only read the nodes", line_of(constraint)), 0)
+   end
+   return answer
+end
+
 --- One search. returned: by invariant, as for `violation`. spent: the seconds of earlier searches of the same call.
 local function search(given, progress, returned, spent)
    local spec, watcher, told, answer, driver = arguments.copy(given), {}, true, nil, nil
@@ -127,6 +163,8 @@ local function search(given, progress, returned, spent)
    if type(class) == "table" then
       driver, spec.protocol, spec.byzantine = searched(class), nil, nil
       spec.code = owncode.code(given.protocol, {}, {}, given.byzantine)
+      spec.symmetric = class.symmetric or nil
+      spec.lines = spec.symmetric and lines_of(class, given.invariants, given.constraint)
       spec.invariants = names[1] and {}
       for i, name in ipairs(names) do
          spec.invariants[i] = name:gsub("_", "-")
@@ -134,12 +172,12 @@ local function search(given, progress, returned, spent)
    elseif spec.invariants then
       spec.invariants = true -- the core says why not
    end
-   spec.properties = spec.properties and true
+   spec.properties, spec.constraint = spec.properties and true, spec.constraint and true
    if spent > 0 and spec.seconds and core.to_ns(spec.seconds) > 0 then
       spec.seconds = math.max(core.to_ns(spec.seconds) / 1e9 - spent, 1e-6)
    end
    function watcher.progress(...)
-      if progress then
+      if progress and told then
          told, answer = (driver and driver.aside or pcall)(progress, ...)
       end
       return told and answer ~= false and not passed_too_early(returned) and 1 or 0
@@ -149,12 +187,19 @@ local function search(given, progress, returned, spent)
       for id, number in ipairs(numbers) do
          nodes[id] = driver[number]
       end
+      if invariant == #names then
+         local done, admitted = pcall(admits, given.constraint, driver, numbers, nodes)
+         if told and not done then
+            told, answer = false, admitted
+         end
+         return not (done and admitted) and "no" or nil
+      end
       returned[invariant] = returned[invariant] or {}
       return violation(given.invariants[names[invariant + 1]], nodes, returned[invariant])
    end
-   local report, message, name = core.explore_script(driver, spec, watcher)
-   if not told then
-      error(answer, 0)
+   local ended, report, message, name = pcall(core.explore_script, driver, spec, watcher)
+   if not told or not ended then
+      error(told and report or answer, 0)
    elseif report and driver then
       local same, why = pcall(driver.look)
       arguments.need(same, "%s cannot be explored: %s", driver.name, why)
@@ -177,5 +222,6 @@ end
 return function(given, progress)
    arguments.is(given, "table", "explore takes its arguments by name, { protocol = \"paxos\" }, not a")
    arguments.is(progress, "function nil", "explore's progress is a function, not a")
+   arguments.is(given.constraint, "function nil", "explore's constraint is a function of the nodes, not a")
    return search(arguments.with_protocol(given), progress, {}, 0)
 end

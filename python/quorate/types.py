@@ -100,6 +100,7 @@ class Fields(TypedDict, total=False):
     timer: int | None
     value: str | None
     refuse: Nodes | None
+    client: End | None
     offset: Seconds | None
     drift: float | None
     rate: int | None

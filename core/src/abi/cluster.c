@@ -547,7 +547,7 @@ static qrt_status apply_plan(qrt_cluster *c, struct plan *plan) {
     cluster_check_reset(k);
     qrt_status status = cluster_takes(k, plan, &c->handle.error);
     if (!status) status = k->class->fault(k->runtime, plan, &c->handle.error);
-    if (!status) cluster_note_clocks(k, plan);
+    if (!status) cluster_note_assumptions(k, plan);
     plan_free(plan);
     return handle_leave(&c->handle, status);
 }

@@ -219,10 +219,10 @@ static const struct model_field {
 enum { MODEL_FIELDS = sizeof model_fields / sizeof *model_fields };
 
 static qrt_status unknown_field(const char *name, struct error *e) {
-    const char *known[MODEL_FIELDS + 2] = {"crashes", "byzantine"};
-    for (size_t i = 0; i < MODEL_FIELDS; i++) known[i + 2] = model_fields[i].name;
+    const char *known[MODEL_FIELDS + 3] = {"crashes", "byzantine", "links"};
+    for (size_t i = 0; i < MODEL_FIELDS; i++) known[i + 3] = model_fields[i].name;
     return error_set(e, QRT_EOPTION, "a fault model has no field '%.40s'%s", name,
-                     option_hint(name, known, MODEL_FIELDS + 2, ""));
+                     option_hint(name, known, MODEL_FIELDS + 3, ""));
 }
 
 static qrt_status set_byzantine(struct own_script *s, const json_t *list, struct error *e) {
@@ -275,6 +275,10 @@ static qrt_status parse_model(struct own_script *s, const char *text, struct err
     qrt_status status = QRT_OK;
     if (!json_is_object(root))
         status = error_set(e, QRT_EPARSE, "a fault model is a JSON object; this is not: %.60s", text);
+    if (!status && (value = json_object_get(root, "links"))) { /* first, so that single fields override it */
+        status = assumption_links(json_string_value(value), &s->model, e);
+        json_object_del(root, "links");
+    }
     if (!status) json_object_foreach(root, name, value) if (!status) status = set_field(s, name, value, e);
     json_decref(root);
     return status;

@@ -244,6 +244,13 @@ static void obey_crashes(struct plan *plan, const struct protocol *p, uint16_t n
     plan->count = kept;
 }
 
+/* On first-in first-out links, a copy directly follows its original. */
+static void obey_links(struct plan *plan, const struct protocol *p) {
+    for (size_t i = 0; i < plan->count && !p->model->tolerates_reorder; i++)
+        if (plan->directives[i].verb == FAULT_DUPLICATE)
+            plan->directives[i].delay = (struct distribution){.kind = DIST_UNIFORM};
+}
+
 void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t nodes, uint64_t seed,
                     int64_t duration_ns) {
     const struct fault_model *m = protocol->model;
@@ -262,6 +269,7 @@ void spec_draw_plan(struct plan *plan, const struct protocol *protocol, uint16_t
                                    .settle_ns = RUN_TIME_SCALE_NS};
     plan_draw(plan, &profile, &r);
     obey_crashes(plan, protocol, nodes, RUN_TIME_SCALE_NS);
+    obey_links(plan, protocol);
 }
 
 /* Whether a plan outside the fault model has a Byzantine node. Uses a stream of its own. */
@@ -315,6 +323,7 @@ static void draw_plan(struct run_spec *spec, const struct draw_request *request,
     struct random stream = random_stream(spec->seed, 0, RANDOM_PLAN);
     plan_draw(&spec->plan, &profile, &stream);
     if (!request->outside) obey_crashes(&spec->plan, request->protocol, spec->nodes, spec->election_timeout);
+    if (!request->outside) obey_links(&spec->plan, request->protocol);
 }
 
 /* A failure detector's opinions, right or wrong, are an input of the protocol like any other. Uses a stream of its

@@ -727,6 +727,10 @@ void client_meet(struct client *c, const uint16_t *nodes) {
     if (has_left(c, c->cursor)) node_next(c);
 }
 
+void client_aim(struct client *c, uint16_t node) {
+    c->seat.leader = c->seat.reader = node;
+}
+
 void client_free(struct client *c) {
     if (!c) return;
     cache_free(c->cache);

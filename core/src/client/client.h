@@ -59,6 +59,8 @@ void client_renew(struct client *c, const struct client_config *config);
 void client_grow(struct client *c, uint16_t asked, uint64_t left);
 /* Replaces its nodes by as many others. */
 void client_meet(struct client *c, const uint16_t *nodes);
+/* Its next request goes to that node first. */
+void client_aim(struct client *c, uint16_t node);
 uint64_t client_fingerprint(const struct client *c);
 void client_start(struct client *c, struct client_io *io);
 void client_message(struct client *c, struct client_io *io, const struct message *m);

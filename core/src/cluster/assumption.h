@@ -13,3 +13,7 @@ struct broken_assumption {
 /* The assumption of the model that the directive breaks; NULL: it breaks no assumption. */
 const char *directive_breaks(const struct directive *d, const struct fault_model *m);
 struct broken_assumption assumption_broken(const struct plan *plan, const struct fault_model *model);
+/* The first directive that a protocol's assumptions on links rule out. */
+struct broken_assumption assumption_broken_links(const struct plan *plan, const struct fault_model *model);
+/* Sets what the model tolerates of links. words: "fifo", "reliable", both, or "any"; NULL: they were not a text. */
+qrt_status assumption_links(const char *words, struct fault_model *model, struct error *e);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/cluster.h"
+#include "node/operations.h"
 #include "protocol/untimed.h"
 
 uint16_t cluster_number(struct cluster *c, uint16_t place) {
@@ -90,6 +91,9 @@ static qrt_status check_move(const struct cluster *c, const struct directive *d,
 static qrt_status check_step(const struct cluster *c, const struct directive *d, struct error *e) {
     if (cluster_refuses_this(c, FEATURE_ORDERED_STEPS, fault_verb_name(d->verb), e)) return e->status;
     const struct protocol_untimed *untimed = c->config.protocol->untimed;
+    if (d->from && (d->from <= QRT_CLIENT || d->from > QRT_CLIENT + OPERATIONS_CLIENTS_MAX))
+        return error_set(e, QRT_ERANGE, "'client' of a proposal is one of \"c1\" to \"c%d\"", OPERATIONS_CLIENTS_MAX);
+    if (d->from && operations_parse(c->config.protocol, d->value, &(struct command){0}, e)) return e->status;
     if (!d->group_count || (untimed && untimed->refused_by)) return QRT_OK;
     return error_set(e, QRT_EUNSUPPORTED, "nodes of %s do not vote on proposals: leave out 'refuse'",
                      c->config.protocol->name);

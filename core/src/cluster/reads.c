@@ -23,14 +23,14 @@ qrt_status cluster_reads_of(const struct cluster *c, const struct workload *w, s
     return QRT_OK;
 }
 
-void cluster_note_clocks(struct cluster *c, const struct plan *plan) {
+void cluster_note_assumptions(struct cluster *c, const struct plan *plan) {
     const struct protocol *p = c->config.protocol;
     bool leased = p->reads && p->reads->lease && p->reads->lease(c->config.protocol_options);
     bool timed = c->config.options.cache_lease || leased;
-    if (c->drifted.assumes || !timed) return;
-    struct broken_assumption b = assumption_broken(plan, p->model);
+    if (c->broken.assumes || !(timed || p->user)) return;
+    struct broken_assumption b = (p->user ? assumption_broken_links : assumption_broken)(plan, p->model);
     int64_t now = cluster_now(c);
-    if (b.verb != FAULT_SKEW) return;
-    c->drifted = b;
-    if (b.at < now) c->drifted.at = now;
+    if (!b.assumes || !(p->user || b.verb == FAULT_SKEW)) return;
+    c->broken = b;
+    if (b.at < now) c->broken.at = now;
 }

@@ -5,8 +5,10 @@
 
 #include "base/interrupt.h"
 #include "base/stopwatch.h"
+#include "explore/constraint.h"
 #include "explore/found.h"
 #include "explore/own.h"
+#include "explore/symmetric.h"
 #include "protocol/acts.h"
 
 #define TELL_EVERY_NS (20 * QRT_MILLISECOND)
@@ -14,6 +16,7 @@
 struct watcher {
     const struct explore_caller *caller;
     struct own *own;
+    struct constraint constraint;
     uint64_t budget, *memory; /* bytes for the whole search; what a user's protocol leaves of them */
     struct search *search;
     int64_t deadline; /* stopwatch_ns */
@@ -35,6 +38,11 @@ static bool violates(void *context, const struct nodes *n, const uint32_t *place
     return own_violates(w->own, n, places);
 }
 
+static bool admits(void *context, const struct nodes *n, const uint32_t *places) {
+    struct watcher *w = context;
+    return constraint_admits(&w->constraint, n, places);
+}
+
 /* The same between two calls of an invariant, after the search has ended. A violation that was found stays. */
 static bool shows_more(void *context) {
     struct watcher *w = context;
@@ -44,8 +52,9 @@ static bool shows_more(void *context) {
     return more;
 }
 
-static void run(const struct wanted *w, struct buffer *report) {
-    struct watcher watch = {.caller = w->caller, .own = w->own};
+/* Returns an error if the search shows that the caller's symmetry or constraint is wrong. */
+static qrt_status run(const struct wanted *w, struct buffer *report) {
+    struct watcher watch = {.caller = w->caller, .own = w->own, .constraint.wanted = w};
     struct search s = {.system = {.bounds = w->bounds, .node_count = (uint16_t)w->nodes}};
     watch.budget = w->bounds.memory;
     watch.memory = &s.system.bounds.memory;
@@ -53,6 +62,7 @@ static void run(const struct wanted *w, struct buffer *report) {
     watch.deadline = w->bounds.time_ns ? w->since + w->bounds.time_ns : INT64_MAX;
     s.goes_on = goes_on;
     s.violates = w->own ? violates : NULL;
+    s.admits = w->constrained ? admits : NULL;
     s.context = &watch;
     struct acts acts = {0};
     struct protocol_config config = {.members = w->members,
@@ -71,6 +81,8 @@ static void run(const struct wanted *w, struct buffer *report) {
     nodes_init(&s.system.nodes, w->protocol, &config, w->proposals);
     judges_init(&s.system.judges, &checks);
     s.system.nodes.eventually = w->eventually;
+    s.system.nodes.fifo = w->bounds.fifo;
+    s.system.nodes.clients = w->clients;
     s.system.nodes.fixed_coins = w->fixed_coins;
     struct stall stall = {0};
     interrupt_watch();
@@ -80,12 +92,17 @@ static void run(const struct wanted *w, struct buffer *report) {
         search_run(&s);
     if (w->own && (s.end == SEARCH_COMPLETE || s.end == SEARCH_VIOLATED)) own_show_orders(w->own, shows_more, &watch);
     interrupt_leave();
-    if (!w->own || !(own_refused(w->own)->status || own_needs_order(w->own)))
+    bool refused = w->own && (own_refused(w->own)->status || own_needs_order(w->own));
+    qrt_status status = w->own && !refused ? symmetric_check(w, &s.system) : QRT_OK;
+    if (!refused && !status) status = constraint_check(w, &s);
+    if (!refused && !status)
         found_print(w, &s, &stall, (double)(stopwatch_ns() - w->since) / 1e9, report);
     else
         free(stall.path);
     search_free(&s);
     acts_free(&acts);
+    constraint_free(&watch.constraint);
+    return status;
 }
 
 qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *e) {
@@ -99,7 +116,7 @@ qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_js
     for (bool ordered = false;; ordered = true) {
         struct wanted w = {.e = e, .caller = caller, .ordered = ordered, .since = since};
         qrt_status status = wanted_read(&w, spec_json);
-        if (!status) run(&w, report);
+        if (!status) status = run(&w, report);
         bool again = !status && w.own && own_needs_order(w.own);
         if (!status && !again && w.own && own_refused(w.own)->status) status = (*e = *own_refused(w.own)).status;
         wanted_free(&w);

@@ -52,6 +52,18 @@ static bool say_event(const struct search *s, const qrt_event *e, char *out, siz
     return true;
 }
 
+static void say_answers(struct nodes *n, const struct step *step, json_t *then, struct buffer *text) {
+    const struct reaction *r = nodes_step(n, step->place, step->input);
+    for (uint32_t i = 0; i < n->clients->count; i++) {
+        if (!r->answers[i]) continue;
+        buffer_printf(text, "\n       ");
+        size_t at = text->size;
+        buffer_printf(text, "n%u answers ", n->places[step->place].node);
+        register_say(n->clients, i, r->answers[i], text);
+        json_array_append_new(then, words_value(buffer_text(text) + at));
+    }
+}
+
 /* The steps to the violation: [{"says", "then": [..]}], and the same as text. */
 static json_t *steps_of(struct search *s, const struct step *path, size_t count, struct buffer *text) {
     char says[EXPLAIN_SAYS_MAX];
@@ -69,6 +81,7 @@ static json_t *steps_of(struct search *s, const struct step *path, size_t count,
             buffer_printf(text, "\n       %s", says);
             json_array_append_new(then, words_value(says));
         }
+        if (s->system.nodes.clients) say_answers(&s->system.nodes, &path[i], then, text);
     }
     return out;
 }
@@ -85,22 +98,48 @@ static void say_reductions(const struct search *s, struct buffer *text) {
                   y->symmetry.broken ? " (the nodes did not act alike)" : "", y->bounds.partial_order ? order : "off");
 }
 
+/* The bounds that cut runs off: ["depth 5", "the constraint"]. */
+static json_t *cuts_of(const struct search *s) {
+    json_t *cuts = json_array();
+    char depth[32], capacity[32];
+    text_format(depth, sizeof depth, "depth %u", s->system.bounds.depth);
+    text_format(capacity, sizeof capacity, "capacity %u", s->system.bounds.capacity);
+    if (s->cut & CUT_DEPTH) json_array_append_new(cuts, json_string(depth));
+    if (s->cut & CUT_CONSTRAINT) json_array_append_new(cuts, json_string("the constraint"));
+    if (s->cut & CUT_CAPACITY) json_array_append_new(cuts, json_string(capacity));
+    return cuts;
+}
+
+static void say_cut(const struct wanted *w, const struct search *s, struct buffer *text) {
+    json_t *cuts = cuts_of(s);
+    buffer_printf(text, "ok only within");
+    for (size_t i = 0; i < json_array_size(cuts); i++)
+        buffer_printf(text, "%s %s", i ? " and" : "", json_string_value(json_array_get(cuts, i)));
+    buffer_printf(text, ": the search cut runs off there, so it is not complete; a run that goes on may %s",
+                  w->eventually ? "make no progress" : "violate a property");
+    json_decref(cuts);
+}
+
 /* What was tried, and how far it got. */
 static void say_end(const struct wanted *w, const struct search *s, struct verdicts *v, struct buffer *text) {
     static const char *const spent[] = {[SEARCH_MEMORY] = "the memory was used up",
                                         [SEARCH_TIME] = "the time was up",
                                         [SEARCH_INTERRUPTED] = "interrupted"};
-    buffer_printf(text, "%s with %llu node%s, %u proposal%s, at most %u crash%s", w->protocol->name,
+    buffer_printf(text, "%s with %llu node%s, %u %s%s, at most %u crash%s", w->protocol->name,
                   (unsigned long long)w->nodes, w->nodes == 1 ? "" : "s", s->system.bounds.proposals,
-                  s->system.bounds.proposals == 1 ? "" : "s", s->system.bounds.crashes,
-                  s->system.bounds.crashes == 1 ? "" : "es");
+                  w->clients ? "operation" : "proposal", s->system.bounds.proposals == 1 ? "" : "s",
+                  s->system.bounds.crashes, s->system.bounds.crashes == 1 ? "" : "es");
     if (w->eventually)
         buffer_printf(text, " and any number of timeouts%s", w->fixed_coins ? "; the coins are fixed" : "");
     else
         buffer_printf(text, " and %u timeout%s", s->system.bounds.timeouts, s->system.bounds.timeouts == 1 ? "" : "s");
     if (s->system.bounds.rounds) buffer_printf(text, ", up to round %u", s->system.bounds.rounds);
     if (s->system.bounds.disk_loss) buffer_printf(text, "; one disk may be wiped or damaged");
-    if (s->system.bounds.copies)
+    bool reliable = w->bounds.lossless && w->bounds.copies == 1;
+    if (w->bounds.fifo || reliable)
+        buffer_printf(text, "; %s%slinks%s", reliable ? "reliable " : "", w->bounds.fifo ? "FIFO " : "",
+                      w->bounds.lossless && !reliable ? " without loss" : "");
+    if (s->system.bounds.copies && !reliable)
         buffer_printf(text, "; at most %u duplicate%s", s->system.bounds.copies - 1,
                       s->system.bounds.copies == 2 ? "" : "s");
     if (nodes_synchronous(&s->system.nodes))
@@ -110,6 +149,8 @@ static void say_end(const struct wanted *w, const struct search *s, struct verdi
     buffer_printf(text, "\n");
     if (s->end == SEARCH_COMPLETE && v->unknown)
         buffer_printf(text, "unknown: every order was tried, but a property could not be judged in all of them");
+    else if (s->end == SEARCH_COMPLETE && s->cut)
+        say_cut(w, s, text);
     else if (s->end == SEARCH_COMPLETE)
         buffer_printf(text, "complete: %s",
                       w->eventually ? "every fair run decides" : "no order of events violates a property");
@@ -125,6 +166,11 @@ static void say_end(const struct wanted *w, const struct search *s, struct verdi
     say_reductions(s, text);
 }
 
+static void add_linearizability(struct register_clients *c, struct verdicts *v) {
+    verdicts_add(v, (struct finding){"linearizability", .judged = c->judged_count, .unit = "different outcome",
+                                     .violated = c->why.size ? buffer_text(&c->why) : NULL});
+}
+
 void found_print(const struct wanted *w, struct search *s, const struct stall *stall, double seconds,
                  struct buffer *report) {
     struct buffer text = {0};
@@ -133,6 +179,7 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
     if (w->eventually) eventually_verdict(s, stall, &v);
     if (!w->eventually) verdicts_add_checkers(&v, &s->system.judges, s->last_account);
     if (!w->eventually && w->own) own_verdicts(w->own, &v);
+    if (!w->eventually && w->clients) add_linearizability(w->clients, &v);
     const char *verdict = s->end == SEARCH_VIOLATED ? "violated" : v.unknown || !v.complete ? "unknown" : "ok";
     say_end(w, s, &v, &text);
     verdicts_say(&v, &text);
@@ -145,7 +192,7 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
     if (stall->path) eventually_say_rest(stall, &text);
     json_t *root =
         json_pack("{s:s, s:s, s:b, s:I, s:I, s:I, s:I, s:I, s:f, s:f, s:o, s:o, s:o, s:[], s:n}", "protocol",
-                  w->protocol->name, "verdict", verdict, "complete", s->end == SEARCH_COMPLETE, "states",
+                  w->protocol->name, "verdict", verdict, "complete", s->end == SEARCH_COMPLETE && !s->cut, "states",
                   (json_int_t)s->steps + 1, "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth, "memory",
                   (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision", seen_collision(s->count), "seconds",
                   seconds, "properties", v.properties, "steps", steps, "repeats_after",
@@ -155,6 +202,7 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
     json_object_set_new(root, "judged", v.judged);
     json_object_set_new(root, "bug", *w->bug ? json_string(w->bug) : json_null());
     json_object_set_new(root, "never", never);
+    json_object_set_new(root, "cut", cuts_of(s));
     if (w->own) own_say(w->own, &text);
     if (s->end == SEARCH_VIOLATED)
         simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, root, &text);

@@ -47,7 +47,8 @@ static void refuse(struct input_logs *l, const struct trial *t, const char *why)
     struct buffer does = {0};
     struct bytes data = input_logs_bytes(l, t->input.data);
     if (t->input.kind == EVENT_START) buffer_printf(&does, "starts");
-    if (t->input.kind == EVENT_PROPOSE) buffer_printf(&does, "receives a proposal");
+    if (t->input.kind == EVENT_PROPOSE)
+        buffer_printf(&does, t->input.client ? "receives an operation" : "receives a proposal");
     if (t->input.kind == EVENT_TIMER) buffer_printf(&does, "times out (\"%s\")", l->search.timers.names[t->input.what]);
     if (t->input.kind == EVENT_MESSAGE) {
         buffer_printf(&does, "receives ");
@@ -140,8 +141,8 @@ static uint64_t give(struct input_logs *l, void *node, const struct trial *t, ui
     if (e.kind == EVENT_TIMER) e.as.timer.id = t->input.what;
     if (e.kind == EVENT_PROPOSE) {
         e.as.propose.token = t->input.ticket;
-        e.as.propose.asker = (struct asker){.number = t->input.what};
-        e.as.propose.kind = ENTRY_OPAQUE;
+        e.as.propose.asker = (struct asker){t->input.client, t->input.what};
+        e.as.propose.kind = t->input.client ? ENTRY_COMMAND : ENTRY_OPAQUE;
         e.as.propose.data = data;
     }
     l->search = (struct script_search){.timers = l->search.timers, .draws.wanted = t->draw, .sample = sample};
@@ -292,13 +293,13 @@ uint32_t input_logs_step(struct input_logs *l, uint32_t state, const struct even
     if (e->kind == EVENT_TIMER) input.what = e->as.timer.id;
     if (e->kind == EVENT_MESSAGE) input.what = e->as.message->from, data = e->as.message->as.script.data;
     if (e->kind == EVENT_PROPOSE) input.what = (uint32_t)e->as.propose.asker.number, data = e->as.propose.data;
-    if (e->kind == EVENT_PROPOSE) input.ticket = e->as.propose.token;
+    if (e->kind == EVENT_PROPOSE) input.ticket = e->as.propose.token, input.client = e->as.propose.asker.client;
     uint64_t hash =
         hash_bytes(data.data, data.size, hash_fold(hash_fold(state, input.kind), input.what + input.ticket));
     for (struct probe p = lookup_probe(&l->trials_by, hash); lookup_next(&p);) {
         const struct trial *t = &l->trials[p.place];
         if (t->from == state && t->input.kind == input.kind && t->input.what == input.what &&
-            t->input.ticket == input.ticket && is_kept(l, t->input.data, data))
+            t->input.ticket == input.ticket && t->input.client == input.client && is_kept(l, t->input.data, data))
             return p.place;
     }
     uint32_t first = (uint32_t)l->trial_count;

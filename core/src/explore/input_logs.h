@@ -44,8 +44,9 @@ struct input_log {
 };
 
 struct own_input {
-    uint32_t kind; /* enum event_kind */
-    uint32_t what; /* how it starts, the sender, the timer, or the sequence number of a proposal */
+    uint32_t kind;   /* enum event_kind */
+    uint32_t what;   /* how it starts, the sender, the timer, or the sequence number of a proposal */
+    uint16_t client; /* of an operation of a register; 0: it is a proposal */
     uint64_t ticket;
     struct span data; /* of a message or a proposal */
 };

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "explore/register.h"
 #include "protocol/message.h"
 #include "trace/trace.h"
 
@@ -166,6 +167,10 @@ static size_t carry_out(struct nodes *n, struct place *p) {
             n->now.written++;
             if (is_durable(n) && !p->damaged) write_record(n, p, e);
             durable += is_durable(n);
+        } else if (e->kind == FX_REPLY && n->clients) {
+            uint8_t answer = register_answer(n->clients, (uint32_t)e->a - 1, e, n->out.arena.data);
+            n->now.refused = n->now.refused || !answer;
+            if (!n->now.written || is_durable(n)) n->now.answers[e->a - 1] = answer;
         } else if (e->kind == FX_REPLY) {
             n->now.refused = n->now.refused || e->b != QRT_OK;
             if (e->b != QRT_OK && nodes_retry(n) && !n->now.input.crash) n->now.retried |= (uint8_t)(1u << (e->a - 1));
@@ -189,6 +194,7 @@ static void step(struct nodes *n, struct place *p, struct event event) {
 
 static void propose(struct nodes *n, struct place *p, struct input input) {
     struct bytes value = n->proposals[input.what];
+    if (n->clients) return step(n, p, register_request(n->clients, input.what));
     note(n, &(struct effect){.a = QRT_KIND_PROPOSE, .b = ENTRY_OPAQUE, .d = hash_bytes(value.data, value.size, 0)});
     if (n->protocol->untimed->refused_by) {
         buffer_clear(&n->scratch);
@@ -346,6 +352,9 @@ static void say_message(const struct nodes *n, const struct parcel *p, struct bu
 static void say_proposal(const struct nodes *n, struct input input, struct buffer *out) {
     struct bytes value = n->proposals[input.what];
     const char *before = ", to be refused by";
+    if (n->clients)
+        return buffer_printf(out, "\"%.*s\" from c%u", (int)value.size, (const char *)value.data,
+                             n->clients->operations[input.what].client);
     buffer_printf(out, "the proposal \"%.*s\"", (int)value.size, (const char *)value.data);
     for (uint16_t i = 0; i < n->config.member_count; i++) {
         if (!(input.refusers >> i & 1)) continue;

@@ -35,7 +35,8 @@ struct input {
     uint8_t crash; /* 0: none; else the node crashes in this step, and its disk keeps crash - 1 of the step's records */
     uint8_t refusers; /* of a proposal: see protocol_untimed.refused_by */
     uint8_t sequence; /* of a proposal to a user's protocol: its number in the cluster, from 1 */
-    bool stays;       /* synchronous: a copy of the message stays under way */
+    bool stays;       /* a copy of the message stays under way */
+    bool newest;      /* of a loss on a FIFO link: it hits the last message, and not the first */
     uint8_t draw;     /* the outcomes of the step's random draws: struct draws */
     uint8_t disk;     /* enum disk_fault */
     uint32_t what;    /* the number of the message, timer or proposal */
@@ -74,15 +75,19 @@ struct reaction {
     uint16_t before_restart; /* the combinations of the draws before a restart, at least 1; 0: there is no restart */
     uint16_t written;        /* records */
     uint8_t retried;         /* bit i: the proposal i was refused or has failed, and its client will try again */
-    bool early;              /* something left the node before the first of them was durable */
-    bool refused;            /* the node refused the proposal */
-    bool ignored;            /* the node ignores the message for ever */
+    uint8_t answers[EXPLORE_PROPOSALS_MAX]; /* to the operations of a register (register.h); 0: no answer */
+    bool early;                             /* something left the node before the first of them was durable */
+    bool refused;                           /* the node refused the proposal */
+    bool ignored;                           /* the node ignores the message for ever */
 };
+
+struct register_clients;
 
 struct nodes {
     const struct protocol *protocol;
     struct protocol_config config;
     const struct bytes *proposals;
+    struct register_clients *clients; /* not NULL: the proposals are their operations */
     struct place *places;
     struct parcel *parcels;
     struct reaction *reactions;
@@ -96,6 +101,7 @@ struct nodes {
     struct outbox out, ignored;
     struct reaction now; /* the step under way */
     bool eventually;     /* progress is searched (progress.h) */
+    bool fifo;           /* links keep the order of messages */
     bool fixed_coins;    /* struct draws: `fixed` is the node's id */
     bool frozen, missed; /* a frozen copy computes no step: it sets `missed`, and answers that nothing happens */
 };
@@ -114,14 +120,14 @@ static inline bool nodes_synchronous(const struct nodes *n) {
 }
 /* Whether a message leaves the network when it arrives, and a restart is a step of its own. */
 static inline bool nodes_tracked(const struct nodes *n) {
-    return nodes_synchronous(n) || n->eventually;
+    return nodes_synchronous(n) || n->eventually || n->fifo;
 }
 static inline bool nodes_restart_at_once(const struct nodes *n) {
     return !nodes_tracked(n) && n->protocol->model->crash_recovers;
 }
 /* Whether a proposal that is refused or fails is made again. A search of progress needs this for a user's protocol. */
 static inline bool nodes_retry(const struct nodes *n) {
-    return n->eventually && n->protocol->user;
+    return n->eventually && n->protocol->user && !n->clients;
 }
 static inline uint8_t nodes_kind(const struct nodes *n, uint32_t message) {
     return n->bytes.data[n->parcels[message].at + 9];

@@ -14,6 +14,8 @@
 struct own {
     struct protocol protocol;
     struct protocol_user user;
+    struct protocol_untimed untimed;
+    const struct register_clients *clients;
     struct input_logs logs;
     struct invariants invariants;
     struct combination last; /* the states that were judged last */
@@ -53,12 +55,21 @@ static void own_survives(void *next, const void *crashed) {
     ticket_table_crash(&s->tickets);
 }
 
+static void check_answer(struct proxy *s, uint32_t operation, const struct effect *reply) {
+    struct input_logs *l = &s->own->logs;
+    const char *wrong = register_misanswers(s->own->clients, operation, reply);
+    if (wrong)
+        error_set(&l->refused, QRT_EUNSUPPORTED, "%s cannot be explored: n%u: %s", l->protocol->name,
+                  l->states[s->state].node, wrong);
+}
+
 /* The search knows a proposal by its number + 1, and the user's node by its ticket. With `eventually`, a proposal may
  * be refused for ever. Its ticket is then used again, or there would be no end of states. False: no proposal waits for
  * this reply. */
 static bool translate_reply(struct proxy *s, struct effect *reply) {
     uint32_t proposal = ticket_table_close(&s->tickets, reply->a, s->own->eventually && reply->b != QRT_OK);
     reply->a = proposal + 1u;
+    if (s->own->clients && proposal != TICKETS_NONE) check_answer(s, proposal, reply);
     return proposal != TICKETS_NONE;
 }
 
@@ -129,12 +140,14 @@ static void check_retry(struct input_logs *l, uint32_t state, struct event propo
         l->protocol->name, l->states[state].node);
 }
 
-/* Returns the first trial. Only retries need to know which proposal has a ticket. */
+/* Returns the first trial. Only retries and clients need to know which proposal has a ticket. */
 static uint32_t propose(struct proxy *s, struct event e) {
     struct input_logs *l = &s->own->logs;
-    e.as.propose.token = ticket_table_open(&s->tickets, s->own->eventually ? (uint32_t)e.as.propose.token - 1 : 0);
+    e.as.propose.token =
+        ticket_table_open(&s->tickets, s->own->eventually || s->own->clients ? (uint32_t)e.as.propose.token - 1 : 0);
     uint32_t first = input_logs_step(l, s->state, &e);
-    if (!l->refused.status && e.as.propose.asker.number > EXPLORE_PROPOSALS_MAX) check_retry(l, s->state, e, first);
+    if (!l->refused.status && !s->own->clients && e.as.propose.asker.number > EXPLORE_PROPOSALS_MAX)
+        check_retry(l, s->state, e, first);
     return first;
 }
 
@@ -171,6 +184,7 @@ static const struct protocol_untimed untimed = {.save = own_save,
                                                 .timers = UINT32_MAX,
                                                 .options = "",
                                                 .timer_name = own_timer_name,
+                                                .role = untimed_one_role,
                                                 .draws = true,
                                                 .disk_loss = true,
                                                 .survives = own_survives,
@@ -198,16 +212,9 @@ static bool can_judge(const struct wanted *w) {
 static qrt_status check_class(const struct wanted *w) {
     const struct protocol *p = w->own->logs.protocol;
     const struct script_class *class = protocol_class(p);
-    if (protocol_operations(p))
-        return refuse(w,
-                      "it is a register, whose linearizability is judged by the history of its clients, and a search "
-                      "has no clients; run a campaign of it");
     if (class->opinion)
         return refuse(w, "it has on_opinion, but a search has no clocks, and so no failure detector; suspect a peer "
                          "when a timer rings, or run a campaign of it");
-    if (!p->model->tolerates_reorder)
-        return refuse(w, "its fault_model rules out reordered messages, but a search tries every order; take that out "
-                         "of the fault_model to see what happens then");
     if (w->bounds.disk_loss && !p->model->crash_recovers)
         return error_set(w->e, QRT_EOPTION,
                          "disk_loss changes nothing for %s: its fault_model says that a crashed node stays down; leave "
@@ -234,6 +241,7 @@ static qrt_status check_class(const struct wanted *w) {
 static qrt_status check_beginning(const struct wanted *w) {
     struct input_logs *l = &w->own->logs;
     bool acts = false, no_handler = true;
+    if (w->clients) return QRT_OK;
     for (uint16_t node = 1; node <= w->nodes && !l->refused.status; node++) {
         struct event e = {.kind = EVENT_START, .as.start.how = QRT_START_FORMAT};
         uint32_t first = input_logs_step(l, input_logs_begin(l, node, NULL), &e);
@@ -275,7 +283,8 @@ qrt_status own_read(struct wanted *w) {
         return error_set(w->e, QRT_ETYPE, "ordered of an exploration must be true or false");
     struct own *o = w->own = mem_zero(1, sizeof *o);
     o->logs.protocol = caller->own;
-    o->user = (struct protocol_user){.class = o, .byzantine = protocol_byzantine(caller->own)};
+    o->user = (struct protocol_user){
+        .class = o, .operations = protocol_operations(caller->own), .byzantine = protocol_byzantine(caller->own)};
     o->protocol = *caller->own;
     o->protocol.create = own_create;
     o->protocol.destroy = free;
@@ -284,7 +293,8 @@ qrt_status own_read(struct wanted *w) {
     o->protocol.status = own_status;
     o->protocol.fingerprint = NULL;
     o->protocol.inspect = NULL;
-    o->protocol.untimed = &untimed;
+    o->untimed = untimed;
+    o->protocol.untimed = &o->untimed;
     o->protocol.user = &o->user;
     o->logs.ordered = w->ordered || json_is_true(ordered);
     o->invariants =
@@ -296,7 +306,9 @@ qrt_status own_read(struct wanted *w) {
 qrt_status own_fits(struct wanted *w) {
     struct input_logs *l = &w->own->logs;
     w->own->eventually = w->eventually;
-    if (!w->protocol->model->tolerates_duplicates && !w->bounds.copies && !w->eventually) w->bounds.copies = 1;
+    w->own->clients = w->clients;
+    /* A pool may be a state that no run has, and the user's functions must not see such states. */
+    w->own->untimed.pools = w->clients && !w->constrained && !json_array_size(w->own->invariants.names);
     l->member_count = (uint16_t)w->nodes;
     memcpy(l->members, w->members, sizeof l->members);
     qrt_status s = check_class(w);
@@ -337,9 +349,16 @@ uint64_t own_memory(const struct own *o) {
 
 /* ---- properties ---- */
 
+uint64_t own_node(struct own *o, const struct place *p) {
+    uint32_t state = ((const struct proxy *)p->live)->state;
+    bool shown = o->logs.states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, p->node);
+    return shown ? input_logs_node(&o->logs, state, 0) : 0;
+}
+
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) {
     struct input_logs *l = &o->logs;
     o->last = (struct combination){0};
+    buffer_clear(&o->why);
     for (uint16_t i = 0; i < l->member_count; i++) {
         uint32_t state = ((const struct proxy *)n->places[places[i]].live)->state;
         if (l->states[state].phase == OWN_RUNS && !node_list_has(o->user.byzantine, i + 1u)) o->last.of[i] = state + 1;

@@ -21,6 +21,8 @@ void own_show_orders(struct own *o, bool (*goes_on)(void *context), void *contex
 /* Whether handlers or invariants were tested on only some of the orders of dicts. */
 bool own_sampled_orders(const struct own *o);
 uint64_t own_memory(const struct own *o); /* bytes, roughly */
+/* The binding's handle of the node at that place; 0: it is down, or Byzantine. */
+uint64_t own_node(struct own *o, const struct place *p);
 /* See search.violates. */
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places);
 /* Adds the properties that are judged here. */

@@ -28,6 +28,7 @@ enum { DUTY_PROPOSALS = 32, DUTY_NODE = 64, DUTY_MESSAGES = (EXPLORE_NODES_MAX +
 struct met {
     struct fingerprint print; /* of the state's normal form */
     uint32_t upsets;          /* the fewest on a known way to it */
+    uint32_t depth;           /* of the first way to it */
     bool expanded;
 };
 
@@ -43,6 +44,7 @@ struct progress {
     size_t heads[BACKLOGS];
     struct words now, to, normal;
     struct actions actions;
+    uint32_t depth; /* of the states that are met now */
     int64_t since;
 };
 
@@ -78,7 +80,7 @@ static struct fingerprint print_of(struct progress *p, const struct words *state
         uint32_t word = has_form(p, i) ? form_at(p, state, i, base).number : state->at[i];
         size_t at = i;
         words_put(&p->normal, word);
-        for (; at > system_header(p->system) && p->normal.at[at - 1] > word; at--)
+        for (; !p->system->bounds.fifo && at > system_header(p->system) && p->normal.at[at - 1] > word; at--)
             p->normal.at[at] = p->normal.at[at - 1];
         p->normal.at[at] = word;
     }
@@ -86,8 +88,9 @@ static struct fingerprint print_of(struct progress *p, const struct words *state
 }
 
 /* The messages under way, the rounds by which nodes are ahead, and the upsets so far (crashes and early timeouts). It
- * only orders the search. */
+ * only orders the search. With a bound on depth, the search is breadth first. */
 static size_t backlog_of(struct progress *p, const struct words *state, uint64_t base, uint32_t upsets) {
+    if (p->system->bounds.depth) return 0;
     uint64_t backlog = state->count - system_header(p->system) + (uint64_t)upsets * UPSET_BACKLOG;
     for (size_t i = 0; i < p->system->node_count; i++) {
         uint64_t round = form_at(p, state, i, 0).highest;
@@ -103,7 +106,7 @@ static uint32_t number_of(struct progress *p, struct fingerprint print) {
     p->met = mem_grow(p->met, &p->met_capacity, g->vertex_count + 1, sizeof *p->met);
     g->vertices = mem_grow(g->vertices, &g->vertex_capacity, g->vertex_count + 1, sizeof *g->vertices);
     lookup_add(&p->met_by, print.low, g->vertex_count);
-    p->met[g->vertex_count] = (struct met){.print = print, .upsets = UINT32_MAX};
+    p->met[g->vertex_count] = (struct met){.print = print, .upsets = UINT32_MAX, .depth = p->depth};
     g->vertices[g->vertex_count] = (struct vertex){0};
     return (uint32_t)g->vertex_count++;
 }
@@ -233,6 +236,13 @@ static void expand(struct progress *p, uint32_t number) {
     g->vertices[number] = (struct vertex){first, (uint32_t)g->edge_count - first, waits};
 }
 
+/* A state beyond the bounds has no steps, and does not wait. So no lasso ends there. */
+static bool is_within_bounds(struct progress *p, uint32_t number) {
+    bool deep = p->system->bounds.depth && p->met[number].depth >= p->system->bounds.depth;
+    if (deep) p->search->cut |= CUT_DEPTH;
+    return !deep && search_follows(p->search, p->now.at, p->now.count);
+}
+
 /* ---- the run of a lasso ---- */
 
 /* Takes that step from p->now. The run's rounds may be higher than those of the state that was
@@ -326,7 +336,8 @@ void progress_run(struct search *s, struct stall *found) {
     while (s->end == SEARCH_COMPLETE && take_next(&p, &number)) {
         if (p.met[number].expanded) continue;
         p.met[number].expanded = true;
-        if (!is_settled(&p)) expand(&p, number);
+        p.depth = p.met[number].depth + 1;
+        if (!is_settled(&p) && is_within_bounds(&p, number)) expand(&p, number);
         if (++expanded % LOOK_EVERY || !goes_on(&p)) continue;
         if (memory_of(&p) > p.system->bounds.memory || p.graph.edge_count > UINT32_MAX / 2) {
             s->end = SEARCH_MEMORY;

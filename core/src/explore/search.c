@@ -123,7 +123,32 @@ static void try_frozen(void *context, uint64_t number) {
 
 static bool violates(const struct search *s, const uint32_t *state) {
     if (s->violates && s->violates(s->context, &s->system.nodes, state)) return true;
+    struct register_clients *clients = s->system.nodes.clients;
+    if (clients && register_violated(clients, system_history(&s->system, state))) return true;
     return s->system.judges.accounts[state[s->system.node_count]].violated;
+}
+
+static bool admits(const struct search *s, const uint32_t *places) {
+    return !s->admits || s->admits(s->context, &s->system.nodes, places);
+}
+
+bool search_follows(struct search *s, const uint32_t *state, size_t count) {
+    unsigned cut = system_overflows(&s->system, state, count) ? CUT_CAPACITY : admits(s, state) ? 0 : CUT_CONSTRAINT;
+    s->cut |= cut;
+    return !cut;
+}
+
+/* The caller's functions may tell nodes apart, so they also see each image of a state that violates nothing. */
+static void judge_images(struct search *s, const uint32_t *state) {
+    struct symmetry *y = &s->system.symmetry;
+    uint32_t places[EXPLORE_NODES_MAX];
+    for (uint32_t renaming = 1; s->violates && renaming < y->count && !y->broken; renaming++) {
+        symmetry_places(&s->system, renaming, state, places);
+        bool violated = s->violates(s->context, &s->system.nodes, places);
+        y->broken = violated || admits(s, places) != admits(s, state);
+        y->why = (struct asymmetry){violated ? ASYMMETRY_PROPERTY : ASYMMETRY_CONSTRAINT, renaming};
+        if (y->broken) s->end = SEARCH_INTERRUPTED;
+    }
 }
 
 static void enter(struct walk *w, const struct words *words, const struct successor *next) {
@@ -134,8 +159,11 @@ static void enter(struct walk *w, const struct words *words, const struct succes
     uint32_t number = met == SEEN_NONE ? seen_add(&s->seen, next->print, w->entered) : met;
     if (s->pooled) pools_add(&w->pools, number, system_header(&s->system), state, next->count);
     if (met != SEEN_NONE) return;
-    if (!s->pooled) frontier_put(&w->frontier, state, next->count);
-    if (s->space ? !next->violated : !violates(s, state)) return;
+    if (s->space ? !next->violated : !violates(s, state)) {
+        judge_images(s, state);
+        if (!s->pooled && search_follows(s, state, next->count)) frontier_put(&w->frontier, state, next->count);
+        return;
+    }
     s->end = SEARCH_VIOLATED;
     s->last = number;
     if (!s->space) s->last_account = state[s->system.node_count];
@@ -226,10 +254,14 @@ static void walk(struct search *s, int64_t since) {
     struct walk w;
     seen_free(&s->seen);
     s->seen = (struct seen){0};
-    s->steps = s->depth = 0;
+    s->steps = s->depth = s->cut = 0;
     s->end = SEARCH_COMPLETE;
     walk_begin(&w, s, since);
     while (w.frontier.blocks && s->end == SEARCH_COMPLETE) {
+        if (s->system.bounds.depth && s->depth == s->system.bounds.depth) {
+            s->cut |= CUT_DEPTH;
+            break;
+        }
         for (size_t left = w.frontier.blocks, blocks; left && s->end == SEARCH_COMPLETE; left -= blocks) {
             blocks = left < w.share_count ? left : w.share_count;
             run_round(&w, blocks);
@@ -248,7 +280,7 @@ void search_run(struct search *s) {
     int64_t since = stopwatch_ns();
     s->pooled = !s->space && system_pools(&s->system);
     for (walk(s, since);; walk(s, since)) {
-        if (symmetry->broken && symmetry->count)
+        if (symmetry->broken && symmetry->count && !s->system.nodes.protocol->user)
             symmetry_free(symmetry);
         else if (s->pooled && s->end == SEARCH_VIOLATED)
             s->pooled = false;

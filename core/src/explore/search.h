@@ -22,6 +22,8 @@
 
 enum search_end { SEARCH_COMPLETE = 0, SEARCH_VIOLATED, SEARCH_MEMORY, SEARCH_TIME, SEARCH_INTERRUPTED };
 
+enum search_cut { CUT_DEPTH = 1, CUT_CONSTRAINT = 2, CUT_CAPACITY = 4 };
+
 enum space_step { SPACE_IDLE, SPACE_MOVED, SPACE_VIOLATED };
 
 /* States and steps that are given directly, without a protocol. Any thread may call these functions. */
@@ -42,6 +44,7 @@ struct search {
     uint32_t depth;              /* most steps from the beginning that were tried in all orders */
     uint32_t last, last_account; /* the state that violates something */
     enum search_end end;
+    unsigned cut;          /* enum search_cut: the bounds that kept the steps of some state from being tried */
     bool pooled;           /* the states are pools (pools.h) */
     uint64_t memory, kept; /* the most bytes that it took; the same without the frontier */
     /* Optional. Called with each check of the budgets, on the thread that called search_run. False interrupts the
@@ -49,9 +52,13 @@ struct search {
     bool (*goes_on)(void *context, uint64_t distinct, uint32_t depth);
     /* Optional. Called for each new state, on the same thread: whether its nodes violate a property of the caller's. */
     bool (*violates)(void *context, const struct nodes *n, const uint32_t *places);
+    /* Optional, likewise: whether the nodes meet the caller's constraint. */
+    bool (*admits)(void *context, const struct nodes *n, const uint32_t *places);
     void *context;
 };
 
+/* Whether the steps of a state are to be tried, as far as the constraint and the capacity of links go. */
+bool search_follows(struct search *s, const uint32_t *state, size_t count);
 void search_run(struct search *s);
 void search_free(struct search *s);
 /* The steps from the first state to that state. The caller frees them. */

@@ -56,9 +56,30 @@ static void direct(struct follower *f, struct directive d) {
 
 struct sought {
     struct bytes frame; /* of the search: it has no checksum and no id */
-    uint64_t id;
+    uint64_t id, oldest,
+        newest; /* of its copies: the first in the order of arrival, and of sending the first and last */
     size_t copies;
 };
+
+struct on_link { /* the oldest and the newest message on it; 0: there is no message */
+    uint16_t from, to;
+    uint64_t oldest, newest;
+};
+
+static void look_at(void *link, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
+    struct on_link *l = link;
+    uint64_t id = wire_id(frame.data);
+    (void)arrives;
+    if (from != l->from || to != l->to) return;
+    if (!l->oldest || id < l->oldest) l->oldest = id;
+    if (id > l->newest) l->newest = id;
+}
+
+static struct on_link on_link(const struct follower *f, uint16_t from, uint16_t to) {
+    struct on_link l = {from, to, 0, 0};
+    f->cluster->class->under_way(f->cluster->runtime, look_at, &l);
+    return l;
+}
 
 static void compare(void *sought, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
     struct sought *s = sought;
@@ -67,7 +88,10 @@ static void compare(void *sought, struct bytes frame, uint16_t from, uint16_t to
         memcmp(frame.data + WIRE_VERSION_AT, s->frame.data + WIRE_VERSION_AT, FRAME_ID - WIRE_VERSION_AT) ||
         memcmp(frame.data + WIRE_HEADER, s->frame.data + WIRE_HEADER, frame.size - WIRE_HEADER))
         return;
-    if (!s->copies++) s->id = wire_id(frame.data);
+    uint64_t id = wire_id(frame.data);
+    if (!s->copies++) s->id = s->oldest = id;
+    if (id < s->oldest) s->oldest = id;
+    if (id > s->newest) s->newest = id;
 }
 
 static bool is_needed_again(const struct follower *f, uint32_t parcel) {
@@ -86,26 +110,48 @@ static void count_sends(struct follower *f, const uint32_t *parcels, size_t coun
     }
 }
 
+/* On a lossy FIFO link, the search takes equal neighbours for one message. The simulator loses the others. */
+static void lose_before(struct follower *f, const struct parcel *p, uint64_t id) {
+    for (uint64_t oldest; !f->error.status && (oldest = on_link(f, p->from, p->to).oldest) < id;)
+        direct(f, (struct directive){.verb = FAULT_LOSE, .message = oldest});
+}
+
 /* The simulator's nodes must have sent the same bytes as those of the search. But after a retry, their tickets and
  * sequence numbers differ, and messages may carry these. Then the order of the sends identifies a message. */
 static void pass_message(struct follower *f, struct input input) {
     const struct parcel *p = &f->nodes->parcels[input.what];
-    struct sought s = {bytes_of(f->nodes->bytes.data + p->at, p->size), 0, 0};
+    struct sought s = {bytes_of(f->nodes->bytes.data + p->at, p->size)};
     f->cluster->class->under_way(f->cluster->runtime, compare, &s);
+    if (f->nodes->fifo) s.id = input.newest ? s.newest : s.oldest;
     if (!s.copies && f->retried) s.id = f->ids[input.what];
+    if (f->nodes->fifo && s.copies && !input.newest) lose_before(f, p, s.id);
+    bool copy = f->nodes->fifo ? input.stays : s.copies == 1 && is_needed_again(f, input.what);
     if (!s.id)
         error_set(&f->error, QRT_EFAILED, "the message of step %zu was never sent there", f->taken + 1);
     else if (input.kind == INPUT_LOSS)
         direct(f, (struct directive){.verb = FAULT_LOSE, .message = s.id});
     else
-        direct(f, (struct directive){
-                      .verb = FAULT_DELIVER, .message = s.id, .copy = s.copies == 1 && is_needed_again(f, input.what)});
+        direct(f, (struct directive){.verb = FAULT_DELIVER, .message = s.id, .copy = copy});
+}
+
+/* Before its first write, a client opens a session. */
+static void ask(struct follower *f, struct directive d, uint32_t operation) {
+    const struct register_operation *op = &f->nodes->clients->operations[operation];
+    d.from = (uint16_t)(QRT_CLIENT + op->client);
+    direct(f, d);
+    for (int left = 1 + op->opens; left && !f->error.status; left--) {
+        uint64_t request = on_link(f, d.from, d.node).newest;
+        if (!request) error_set(&f->error, QRT_EFAILED, "the client of step %zu sent no request there", f->taken + 1);
+        if (request) direct(f, (struct directive){.verb = FAULT_DELIVER, .message = request});
+        if (left > 1) wait_for(f, STEP_NS);
+    }
 }
 
 static void propose(struct follower *f, uint16_t node, struct input input) {
     struct directive d = {.verb = FAULT_PROPOSE, .node = node, .group_count = input.refusers != 0};
     struct bytes value = f->nodes->proposals[input.what];
     text_format(d.value, sizeof d.value, "%.*s", (int)value.size, (const char *)value.data);
+    if (f->nodes->clients) return ask(f, d, input.what);
     for (unsigned i = 0; i < EXPLORE_NODES_MAX; i++) d.group_of[i + 1] = input.refusers >> i & 1;
     direct(f, d);
 }

@@ -63,7 +63,9 @@ static bool look_alike(const struct nodes *n, const struct reaction *a, const st
     const struct place *p = &n->places[a->to], *q = &n->places[b->to];
     return a->sent_count == b->sent_count && a->event_count == b->event_count && a->written == b->written &&
            a->early == b->early && a->refused == b->refused && a->ignored == b->ignored && p->timers == q->timers &&
-           p->decided == q->decided && p->down == q->down && (!n->protocol->untimed->rounds || p->round == q->round);
+           !memcmp(a->answers, b->answers, sizeof a->answers) &&
+           (!n->protocol->user || a->draws.next == b->draws.next) && p->decided == q->decided && p->down == q->down &&
+           (!n->protocol->untimed->rounds || p->round == q->round);
 }
 
 /* Reactions are tested in their order, so the images of the place and the message are known: an earlier reaction made
@@ -74,6 +76,7 @@ static void test_reaction(struct system *s, uint32_t number, uint32_t renaming) 
     const struct reaction r = n->reactions[number];
     const struct reaction *renamed =
         nodes_step(n, image(y, &y->places, r.from, renaming), renamed_input(s, renaming, r.input));
+    y->why = (struct asymmetry){ASYMMETRY_STEP, renaming, number, (uint32_t)(renamed - n->reactions)};
     if (!look_alike(n, &r, renamed)) y->broken = true;
     set_image(y, &y->reactions, number, renaming, (uint32_t)(renamed - n->reactions));
     set_image(y, &y->places, r.to, renaming, renamed->to);
@@ -100,6 +103,12 @@ void symmetry_note(struct system *s, uint32_t from, uint32_t reaction, uint32_t 
     y->origins[to] = (struct origin){from, reaction, true};
 }
 
+static void break_at(struct symmetry *y, uint32_t renaming, uint32_t reaction) {
+    if (!y->broken)
+        y->why = (struct asymmetry){ASYMMETRY_STEP, renaming, reaction, image(y, &y->reactions, reaction, renaming)};
+    y->broken = true;
+}
+
 /* The image of the account before it, and then the events of the renamed step. */
 static uint32_t account_image(struct system *s, uint32_t account, uint32_t renaming) {
     struct symmetry *y = &s->symmetry;
@@ -113,10 +122,25 @@ static uint32_t account_image(struct system *s, uint32_t account, uint32_t renam
     uint32_t from = account_image(s, origin.account, renaming);
     uint32_t reaction = image(y, &y->reactions, origin.reaction, renaming);
     uint32_t to = system_judge(s, from, &s->nodes.reactions[reaction]);
-    if (s->judges.accounts[to].violated) y->broken = true;
+    if (s->judges.accounts[to].violated) break_at(y, renaming, origin.reaction);
     symmetry_note(s, from, reaction, to);
     set_image(y, &y->accounts, account, renaming, to);
     return to;
+}
+
+void symmetry_test_account(struct system *s, uint32_t from, uint32_t reaction, uint32_t to) {
+    struct symmetry *y = &s->symmetry;
+    symmetry_test(s);
+    for (uint32_t renaming = 1; renaming < y->count && !y->broken && !s->judges.accounts[to].violated; renaming++) {
+        if (s->nodes.missed || s->judges.missed) return;
+        const struct reaction *renamed = &s->nodes.reactions[image(y, &y->reactions, reaction, renaming)];
+        uint32_t reached = system_judge(s, account_image(s, from, renaming), renamed);
+        if (reached == account_image(s, to, renaming)) continue;
+        if (s->nodes.frozen)
+            s->nodes.missed = true;
+        else
+            break_at(y, renaming, reaction);
+    }
 }
 
 /* ---- the images of states ---- */
@@ -127,7 +151,7 @@ static int compare(const uint32_t *a, const uint32_t *b, size_t count) {
     return 0;
 }
 
-static void rename_places(const struct system *s, uint32_t renaming, const uint32_t *state, uint32_t *to) {
+void symmetry_places(const struct system *s, uint32_t renaming, const uint32_t *state, uint32_t *to) {
     const struct symmetry *y = &s->symmetry;
     for (uint16_t i = 0; i < s->node_count; i++) to[y->names[renaming][i]] = image(y, &y->places, state[i], renaming);
 }
@@ -135,11 +159,11 @@ static void rename_places(const struct system *s, uint32_t renaming, const uint3
 /* Renames the words after the places. */
 static void rename_rest(struct system *s, uint32_t renaming, const uint32_t *state, size_t count, uint32_t *to) {
     to[s->node_count] = account_image(s, state[s->node_count], renaming);
-    to[s->node_count + 1] = state[s->node_count + 1];
+    for (size_t i = s->node_count + 1u; i < system_header(s); i++) to[i] = state[i];
     for (size_t i = system_header(s); i < count; i++) {
         uint32_t message = image(&s->symmetry, &s->symmetry.parcels, state[i], renaming);
         size_t at = i;
-        for (; at > system_header(s) && to[at - 1] > message; at--) to[at] = to[at - 1];
+        for (; at > system_header(s) && system_rank(s, to[at - 1]) > system_rank(s, message); at--) to[at] = to[at - 1];
         to[at] = message;
     }
 }
@@ -152,7 +176,7 @@ const uint32_t *symmetry_least(struct system *s, struct words *state) {
     state->at = mem_grow(state->at, &state->capacity, 3 * count, sizeof *state->at);
     uint32_t *least = state->at, *other = state->at + count;
     for (uint32_t renaming = 1; renaming < y->count; renaming++) {
-        rename_places(s, renaming, state->at, other);
+        symmetry_places(s, renaming, state->at, other);
         if (compare(other, least, nodes) > 0) continue;
         rename_rest(s, renaming, state->at, count, other);
         if (compare(other, least, count) >= 0) continue;
@@ -200,7 +224,8 @@ void symmetry_begin(struct system *s, uint32_t fixed, uint32_t account) {
     if (y->names || y->broken || !s->bounds.symmetry || !s->nodes.protocol->untimed->role) return;
     list_renamings(s, fixed);
     symmetry_note(s, account, 0, account);
-    for (uint32_t renaming = 1; renaming < y->count; renaming++) {
+    for (uint32_t renaming = 1; renaming < y->count && !y->broken; renaming++) {
+        y->why = (struct asymmetry){ASYMMETRY_START, renaming};
         for (uint16_t i = 0; i < s->node_count; i++) {
             if (s->nodes.places[i].timers != s->nodes.places[y->names[renaming][i]].timers) y->broken = true;
             set_image(y, &y->places, i, renaming, y->names[renaming][i]);

@@ -6,7 +6,10 @@
  * Why the answer is the same. Each step that the search computes is also computed under each renaming, and must lead to
  * the image of its place and send the images of its messages. So each run from a state has an image from the renamed
  * state, with as many steps. The checkers treat all nodes alike, so both runs violate the same properties. If a step
- * fails that test, `broken` is set, and the search begins again without symmetry. */
+ * fails that test, `broken` is set, and the search begins again without symmetry.
+ *
+ * A user's protocol is trusted even less. What it tells the checkers is tested in every step, its own properties judge
+ * all images of a state, and a failed test is an error (symmetric.h). */
 #pragma once
 
 #include "explore/nodes.h"
@@ -35,6 +38,10 @@ struct symmetry {
     size_t origin_count, origin_capacity;
     size_t tested; /* reactions */
     bool broken;
+    struct asymmetry {
+        enum { ASYMMETRY_START, ASYMMETRY_STEP, ASYMMETRY_PROPERTY, ASYMMETRY_CONSTRAINT } kind;
+        uint32_t renaming, reaction, image; /* of a step: it, and the renamed step */
+    } why;                                  /* the first test that failed */
 };
 
 /* fixed: bit i - 1, node i keeps its name. account: that of the first state. */
@@ -44,6 +51,10 @@ void symmetry_free(struct symmetry *y);
 void symmetry_test(struct system *s);
 /* That reaction, by its number, has led from one account to another. */
 void symmetry_note(struct system *s, uint32_t from, uint32_t reaction, uint32_t to);
+/* Tests that the renamed reaction leads from the image of one account to the image of the other. */
+void symmetry_test_account(struct system *s, uint32_t from, uint32_t reaction, uint32_t to);
+/* The places of the state's image under that renaming. */
+void symmetry_places(const struct system *s, uint32_t renaming, const uint32_t *state, uint32_t *to);
 /* The words of the state's least image, which is the same for all its images. They are the state's own, or follow
  * them. */
 const uint32_t *symmetry_least(struct system *s, struct words *state);

@@ -31,9 +31,9 @@ static uint8_t retries_of(const struct system *s, const uint32_t *state, uint32_
     return s->retry_words ? ((const uint8_t *)(state + s->node_count + 2))[proposal] : 0;
 }
 
-/* A Byzantine node owes no answer, so a search of progress does not ask it. */
+/* A Byzantine node owes no answer, so a search of progress does not ask it. Nor do clients of a register. */
 static bool takes_proposals(const struct system *s, uint16_t node) {
-    return !s->retry_words || !node_list_has(protocol_byzantine(s->nodes.protocol), node);
+    return !(s->retry_words || s->nodes.clients) || !node_list_has(protocol_byzantine(s->nodes.protocol), node);
 }
 
 /* Bit i - 1: node i runs and takes proposals. */
@@ -53,11 +53,13 @@ uint32_t system_refused(const struct system *s, const uint32_t *state) {
 /* 0: the proposal may go to any node. Else the first proposal is made at the first node that takes any, and so on. */
 static uint16_t proposer_of(const struct system *s, uint32_t proposal) {
     if (!s->proposer_count || s->bounds.anywhere || s->nodes.protocol->untimed->symmetric) return 0;
+    if (s->nodes.clients) proposal = s->nodes.clients->operations[proposal].client - 1u;
     return s->proposers[proposal % s->proposer_count];
 }
 
 static bool may_ask(const struct system *s, const uint32_t *state, uint32_t proposal, uint16_t node) {
     uint32_t asked = retries_of(s, state, proposal);
+    if (s->nodes.clients && !register_is_due(s->nodes.clients, system_history(s, state), proposal)) return false;
     if (!asked) return !proposer_of(s, proposal) || proposer_of(s, proposal) == node;
     uint32_t left = reachable(s, state) & ~asked;
     return !left || left >> (node - 1) & 1;
@@ -66,7 +68,7 @@ static bool may_ask(const struct system *s, const uint32_t *state, uint32_t prop
 /* A cluster numbers the proposals of all nodes in their order. Endless retries would make endless states, so all
  * retries of a proposal share one number, above those of first attempts. */
 static uint8_t sequence_of(const struct system *s, const uint32_t *state, uint32_t proposal) {
-    if (!s->nodes.protocol->user) return 0;
+    if (!s->nodes.protocol->user || s->nodes.clients) return 0;
     if (retries_of(s, state, proposal)) return (uint8_t)(EXPLORE_PROPOSALS_MAX + 1 + proposal);
     return (uint8_t)(__builtin_popcount(used(s, state, USED_PROPOSALS) | system_refused(s, state)) + 1);
 }
@@ -93,14 +95,17 @@ static void list_messages(const struct system *s, const uint32_t *state, size_t 
     uint32_t duplicates = used(s, state, USED_DUPLICATES) & 0x7f;
     bool stays =
         s->bounds.copies ? duplicates + 1 < s->bounds.copies : nodes_tracked(&s->nodes) && !s->nodes.eventually;
-    bool lossy = s->nodes.protocol->model->tolerates_loss && !s->nodes.eventually;
+    bool lossy = !s->bounds.lossless && !s->nodes.eventually;
     for (size_t i = system_header(s); i < count; i++) {
         const struct parcel *p = &s->nodes.parcels[state[i]];
-        if (i > system_header(s) && state[i] == state[i - 1]) continue;
+        uint32_t rank = system_rank(s, state[i]);
+        bool orphan = nodes_tracked(&s->nodes) && place_in(s, state, p->from)->down, cut = s->bounds.fifo && !lossy;
+        if (orphan && cut && (i + 1 == count || system_rank(s, state[i + 1]) != rank))
+            add(a, p->to, (struct input){.kind = INPUT_LOSS, .newest = true, .what = state[i]});
+        if (i > system_header(s) && system_rank(s, state[i - 1]) == rank) continue;
         add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .what = state[i]});
         if (stays) add(a, p->to, (struct input){.kind = INPUT_MESSAGE, .stays = true, .what = state[i]});
-        if (nodes_tracked(&s->nodes) &&
-            (place_in(s, state, p->from)->down || (lossy && !place_in(s, state, p->to)->down)))
+        if ((orphan && !cut) || (nodes_tracked(&s->nodes) && lossy && !place_in(s, state, p->to)->down))
             add(a, p->to, (struct input){.kind = INPUT_LOSS, .what = state[i]});
     }
 }
@@ -205,17 +210,28 @@ static bool is_ignored(struct system *s, const uint32_t *state, uint32_t message
 
 /* Whether the step leaves the node and the messages as they were. */
 static bool is_idle(const struct system *s, const uint32_t *state, size_t count, const struct reaction *r) {
-    bool idle = r->from == r->to && !r->retried && !(s->bounds.copies && r->sent_count);
+    bool idle = r->from == r->to && !r->retried && !((s->bounds.copies || s->bounds.fifo) && r->sent_count);
     for (uint32_t i = 0; idle && i < r->sent_count; i++) idle = was_sent(s, state, count, s->nodes.sent[r->sent + i]);
     return idle;
 }
 
+/* Two equal messages count as one if one message may arrive twice. On a FIFO link they must be neighbours, and the link
+ * must be able to lose one of them. */
 static void send(struct system *s, struct words *to, uint32_t message) {
-    if ((!s->bounds.copies && was_sent(s, to->at, to->count, message)) || is_ignored(s, to->at, message)) return;
+    bool merges = !s->bounds.copies && !(s->bounds.fifo && s->bounds.lossless);
+    uint32_t rank = system_rank(s, message);
+    size_t at = to->count;
+    while (at > system_header(s) && system_rank(s, to->at[at - 1]) > rank) at--;
+    if ((merges && at > system_header(s) && to->at[at - 1] == message) || is_ignored(s, to->at, message)) return;
     words_put(to, message);
-    size_t i = to->count - 1;
-    for (; i > system_header(s) && to->at[i - 1] > message; i--) to->at[i] = to->at[i - 1];
-    to->at[i] = message;
+    memmove(to->at + at + 1, to->at + at, (to->count - 1 - at) * sizeof *to->at);
+    to->at[at] = message;
+}
+
+bool system_overflows(const struct system *s, const uint32_t *state, size_t count) {
+    for (size_t i = system_header(s) + s->bounds.capacity; s->bounds.capacity && i < count; i++)
+        if (system_rank(s, state[i]) == system_rank(s, state[i - s->bounds.capacity])) return true;
+    return false;
 }
 
 /* Forgets the message that has arrived or is lost, where that matters, and those that their receivers ignore for
@@ -225,7 +241,8 @@ static void forget(struct system *s, const struct action *a, bool gone, struct w
     if (!gone && !system_forgets(s)) return;
     for (size_t i = kept; i < to->count; i++) {
         uint32_t message = to->at[i];
-        if (gone && message == a->input.what)
+        bool newest = i + 1 == to->count || system_rank(s, to->at[i + 1]) != system_rank(s, message);
+        if (gone && message == a->input.what && (newest || !a->input.newest))
             gone = false;
         else if (s->nodes.parcels[message].to != a->node || !is_ignored(s, to->at, message))
             to->at[kept++] = message;
@@ -248,12 +265,14 @@ static bool take(struct system *s, const uint32_t *state, size_t count, const st
     bool arrives = a->input.kind == INPUT_MESSAGE || a->input.kind == INPUT_LOSS;
     bool gone = arrives && (nodes_tracked(&s->nodes) || s->bounds.copies) && !a->input.stays;
     bool idle = !(gone && nodes_tracked(&s->nodes)) && is_idle(s, state, count, &r);
+    idle = idle && !(s->nodes.clients && a->input.kind == INPUT_PROPOSE);
     bool quiet = a->input.kind == INPUT_CRASH && !s->nodes.protocol->user; /* a user's may decide when it restarts */
     if (idle && (quiet || r.refused)) return false;
     if (s->bounds.rounds && s->nodes.places[r.to].round > s->bounds.rounds) return false;
     uint32_t account = system_judge(s, state[s->node_count], &r);
-    if (idle && account == state[s->node_count]) return false;
     symmetry_note(s, state[s->node_count], number, account);
+    if (r.event_count && s->nodes.protocol->user) symmetry_test_account(s, state[s->node_count], number, account);
+    if (idle && account == state[s->node_count]) return false;
     to->at = mem_grow(to->at, &to->capacity, count, sizeof *to->at);
     to->count = count;
     memcpy(to->at, state, count * sizeof *state);
@@ -261,6 +280,7 @@ static bool take(struct system *s, const uint32_t *state, size_t count, const st
     to->at[s->node_count] = account;
     to->at[s->node_count + 1] += use(s, a);
     if (r.retried) retry(s, r.retried, a->node, to->at);
+    if (s->nodes.clients) register_record((struct register_history *)(to->at + s->node_count + 2), &r);
     forget(s, a, gone, to);
     for (uint32_t i = 0; i < r.sent_count; i++) send(s, to, s->nodes.sent[r.sent + i]);
     return true;
@@ -286,7 +306,7 @@ static bool can_exchange_values(const struct system *s) {
 
 /* A node that has a proposal of its own keeps its name. */
 static void begin_symmetry(struct system *s, uint32_t account) {
-    uint32_t fixed = 0;
+    uint32_t fixed = s->bounds.unlike;
     for (uint32_t i = 0; i < s->bounds.proposals; i++) fixed |= 1u << proposer_of(s, i) >> 1;
     s->values_alike = s->bounds.symmetry && s->nodes.protocol->untimed->opaque_values && can_exchange_values(s);
     symmetry_begin(s, fixed, account);

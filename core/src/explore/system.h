@@ -1,7 +1,7 @@
 /* A whole cluster as states and steps: what may happen next, and the state that it leads to. A search (search.h) walks
  * over these.
  *
- *   words of a state   | place of n1 | .. | place of nN | account | used | (retries) | messages, ascending |
+ *   words of a state   | place of n1 | .. | place of nN | account | used | (retries, or history) | messages, ascending |
  *
  * A state is the place of each node (nodes.h), the account of the checkers (judge.h), what is used up of the bounds,
  * and all messages that were sent.
@@ -16,12 +16,19 @@
  * the state when it arrives, unless a copy stays; it is lost if its sender or its receiver is down, or if the fault
  * model has loss.
  *
+ * So are FIFO links. Their messages are sorted by link, and those of a link are in the order of their sending. Only the
+ * first one can arrive, leave a copy, or be lost. If the link is reliable, the last ones are lost in a crash of their
+ * sender.
+ *
+ * With clients of a register, each of their operations is a proposal, and the state has their history (register.h).
+ *
  * Each proposal is made once. With nodes_retry, its client makes it again after a refusal or a failure. The client asks
  * every running honest node before it asks one of them again. `retries` has a byte for each proposal to track this. */
 #pragma once
 
 #include "explore/judge.h"
 #include "explore/nodes.h"
+#include "explore/register.h"
 #include "explore/symmetry.h"
 
 #define BOUND_MAX 9
@@ -30,10 +37,13 @@
 struct bounds {
     uint32_t proposals, crashes, timeouts; /* the most of each in one run */
     uint32_t rounds;                       /* no node goes beyond this round; 0: no bound */
+    uint32_t depth, capacity;              /* steps of a run; messages on a FIFO link. 0: no bound */
+    uint32_t unlike;                       /* bit i - 1: node i keeps its name, whatever its role */
     uint64_t memory;                       /* bytes */
     int64_t time_ns;                       /* 0: as long as it takes */
     uint32_t jobs;                         /* threads; 0: one for each core */
     uint32_t copies;     /* 0: a message may arrive any number of times; else 1 + how many duplicates there may be */
+    bool fifo, lossless; /* what is assumed of links */
     bool disk_loss;      /* one of the crashes may find its disk wiped or damaged */
     bool anywhere;       /* any node may receive any proposal; else each proposal has its own node */
     bool early_timeouts; /* timers of a synchronous protocol do not wait for messages */
@@ -79,13 +89,23 @@ static inline void words_put(struct words *w, uint32_t word) {
 
 /* How many words of a state come before its messages. */
 static inline size_t system_header(const struct system *s) {
-    return s->node_count + 2u + s->retry_words;
+    return s->node_count + 2u + s->retry_words + (s->nodes.clients ? (size_t)REGISTER_WORDS : 0);
+}
+
+static inline const struct register_history *system_history(const struct system *s, const uint32_t *state) {
+    return (const struct register_history *)(state + s->node_count + 2);
+}
+
+/* The messages of a state are sorted by this number. */
+static inline uint32_t system_rank(const struct system *s, uint32_t message) {
+    if (!s->bounds.fifo) return message;
+    return (uint32_t)s->nodes.parcels[message].from << 16 | s->nodes.parcels[message].to;
 }
 
 /* Whether states forget the messages that their receivers ignore for ever. A node that loses its disk may react to them
  * again. */
 static inline bool system_forgets(const struct system *s) {
-    return s->bounds.partial_order && s->nodes.protocol->untimed->ignores && !s->bounds.disk_loss;
+    return s->bounds.partial_order && s->nodes.protocol->untimed->ignores && !s->bounds.disk_loss && !s->bounds.fifo;
 }
 
 /* Whether a node with a damaged disk restarts. Otherwise it stays down (node/opening.c), which needs no step. A
@@ -100,6 +120,8 @@ bool system_pools(const struct system *s);
 uint32_t system_judge(struct system *s, uint32_t account, const struct reaction *r);
 /* Bit i: the proposal i was refused or has failed, is not made again yet, and a node runs that could take it. */
 uint32_t system_refused(const struct system *s, const uint32_t *state);
+/* Whether a link has more messages than bounds.capacity. */
+bool system_overflows(const struct system *s, const uint32_t *state, size_t count);
 /* Appends the first state. */
 void system_begin(struct system *s, struct words *first);
 /* Lists all steps that are enabled in the state. */

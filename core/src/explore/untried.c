@@ -31,6 +31,9 @@ static void list_proposals(const struct system *s, json_t *list) {
     bool taken = false;
     for (size_t i = 0; i < n->reaction_count; i++)
         taken = taken || (n->reactions[i].input.kind == INPUT_PROPOSE && !n->reactions[i].refused);
+    bool refused = false;
+    for (size_t i = 0; i < n->reaction_count; i++) refused = refused || n->reactions[i].refused;
+    if (n->clients && refused) add(list, "no client sent an operation again after it was refused or had failed");
     if (!s->bounds.proposals)
         add(list, "nothing was proposed; set `proposals`");
     else if (!taken)
@@ -49,6 +52,7 @@ static void list_faults(const struct system *s, json_t *list) {
     else if (s->bounds.disk_loss && !system_repairs(s))
         add(list, "no node restarted with a damaged disk; that needs a peer, and `crash_wipes` in the fault model");
     if (!n->parcel_count && s->node_count > 1) add(list, "no node sent a message");
+    if (n->parcel_count && s->bounds.fifo) add(list, "no message overtook another on its link; set `links` to \"any\"");
     if (n->parcel_count && s->bounds.copies == 1) add(list, "no message arrived twice; raise `duplicates`");
 }
 

@@ -6,9 +6,12 @@
 
 #include "base/pool.h"
 #include "base/text.h"
+#include "cluster/assumption.h"
 #include "cluster/json/values.h"
+#include "explore/constraint.h"
 #include "explore/eventually.h"
 #include "explore/own.h"
+#include "explore/symmetric.h"
 #include "fault/time.h"
 #include "protocol/shard_bugs.h"
 
@@ -98,10 +101,12 @@ static const struct {
                {"timeouts", 0, 0, BOUND_MAX},
                {"rounds", 0, 0, BOUND_MAX},
                {"duplicates", BOUND_NONE, 0, BOUND_MAX},
+               {"depth", 0, 1, 1000000},
+               {"capacity", 0, 1, 100},
                {"memory", MEMORY_DEFAULT, 1 << 20, UINT64_C(1) << 40},
                {"jobs", 0, 0, THREAD_POOL_MAX},
                {"seconds", 0, 0, 1000000}};
-enum { NODES, CRASHES, TIMEOUTS, ROUNDS, DUPLICATES, MEMORY, JOBS, SECONDS, NUMBERS };
+enum { NODES, CRASHES, TIMEOUTS, ROUNDS, DUPLICATES, DEPTH, CAPACITY, MEMORY, JOBS, SECONDS, NUMBERS };
 
 static qrt_status read_bounds(struct wanted *w) {
     double got[NUMBERS];
@@ -126,6 +131,8 @@ static qrt_status read_bounds(struct wanted *w) {
                          "rounds changes nothing for %s: its other bounds end every run; leave the option out",
                          w->protocol->name);
     w->bounds.copies = got[DUPLICATES] < BOUND_NONE ? (uint32_t)got[DUPLICATES] + 1 : 0;
+    w->bounds.depth = (uint32_t)got[DEPTH];
+    w->bounds.capacity = (uint32_t)got[CAPACITY];
     w->bounds.memory = (uint64_t)got[MEMORY];
     w->bounds.jobs = (uint32_t)got[JOBS];
     w->bounds.time_ns = (int64_t)(got[SECONDS] * 1e9);
@@ -193,11 +200,28 @@ static qrt_status read_faults(struct wanted *w) {
     return QRT_OK;
 }
 
+/* A user's protocol is searched with the links of its fault model, unless the spec names others. */
+static qrt_status read_links(struct wanted *w) {
+    const json_t *given = json_object_get(w->root, "links");
+    struct fault_model model = *w->protocol->model;
+    bool named = given && !json_is_null(given), assumed = named || w->own;
+    if (named && assumption_links(json_string_value(given), &model, w->e)) return w->e->status;
+    w->bounds.fifo = assumed && !model.tolerates_reorder;
+    w->bounds.lossless = !model.tolerates_loss;
+    if (assumed && !model.tolerates_duplicates && !w->bounds.copies && !w->eventually) w->bounds.copies = 1;
+    if (w->bounds.fifo || !w->bounds.capacity) return QRT_OK;
+    return error_set(
+        w->e, QRT_EOPTION,
+        "capacity bounds the queue of a FIFO link, but these links keep no order; set links to \"fifo\" or "
+        "\"reliable fifo\", or leave capacity out");
+}
+
 static bool is_field(const char *name) {
     for (size_t i = 0; i < NUMBERS; i++)
         if (!strcmp(name, numbers[i].name)) return true;
     return text_lists(
-        "protocol proposals anywhere bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss",
+        "protocol proposals anywhere bug save eventually fixed_coins early_timeouts symmetry partial_order disk_loss "
+        "links",
         name);
 }
 
@@ -213,7 +237,8 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
                  {"properties", "a property judges a finished run, and a search has only states; for a protocol of "
                                 "your own, pass invariants, which must hold in every state"},
                  {"ordered", "it is about the dicts in a protocol of your own; leave it out"},
-                 {"invariants",
+                 {"clients", "they use a register of your own; a built-in protocol takes proposals"},
+                 {"invariants constraint",
                   "they judge the nodes of a protocol of your own; a built-in protocol is judged by its checkers"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (text_lists(known[i].names, name))
@@ -231,14 +256,16 @@ static qrt_status read_options(struct wanted *w) {
     size_t count = 0;
     for (const qrt_option *fixed = w->protocol->untimed->fixed; fixed && fixed->name; fixed++) given[count++] = *fixed;
     json_object_foreach(w->root, name, value) {
-        if (is_field(name) || (w->own && text_lists("invariants code ordered", name))) continue;
+        if (is_field(name) ||
+            (w->own && text_lists("invariants code ordered clients constraint symmetric lines", name)))
+            continue;
         if (refuse_known(w, name)) return w->e->status;
         if (!text_lists(taken, name) || count == OPTIONS_MAX)
             return error_set(
                 w->e, QRT_EOPTION,
                 "an exploration has no option '%.60s': it tries every order, without clocks, networks and "
                 "threads; it takes protocol, nodes, proposals, anywhere, crashes, disk_loss, timeouts, duplicates, "
-                "rounds, early_timeouts, bug, "
+                "links, capacity, depth, rounds, early_timeouts, bug, "
                 "eventually, fixed_coins, symmetry, partial_order, memory, seconds, jobs, and "
                 "of %s's options: %s",
                 name, w->protocol->name, *taken ? taken : "none");
@@ -265,14 +292,16 @@ qrt_status wanted_read(struct wanted *w, struct bytes text) {
     if ((s = read_reduction(w, "symmetry", &w->bounds.symmetry))) return s;
     if ((s = read_reduction(w, "partial_order", &w->bounds.partial_order))) return s;
     if ((s = eventually_read(w)) || (s = read_timeouts(w))) return s;
-    if ((s = read_anywhere(w)) || (s = read_faults(w))) return s;
+    if ((s = read_anywhere(w)) || (s = read_faults(w)) || (s = read_links(w))) return s;
     w->options = mem_zero(1, w->protocol->options_size);
     if ((s = read_options(w))) return s;
-    return w->own ? own_fits(w) : QRT_OK;
+    if (!w->own || (s = register_read(w)) || (s = constraint_read(w)) || (s = symmetric_read(w))) return s;
+    return own_fits(w);
 }
 
 void wanted_free(struct wanted *w) {
     own_free(w->own);
+    register_free(w->clients);
     free(w->options);
     json_decref(w->root);
 }

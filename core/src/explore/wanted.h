@@ -9,9 +9,11 @@
 struct wanted {
     struct error *e;
     const struct explore_caller *caller;
-    struct own *own; /* own.h; NULL: the protocol is a built-in one */
-    bool ordered;    /* the order of its dicts is part of a node's state */
-    int64_t since;   /* stopwatch_ns of the call; a repeated search shares the budget of time */
+    struct own *own;                  /* own.h; NULL: the protocol is a built-in one */
+    struct register_clients *clients; /* register.h; NULL: the protocol is not a register */
+    bool constrained;                 /* the caller judges a constraint (constraint.h) */
+    bool ordered;                     /* the order of its dicts is part of a node's state */
+    int64_t since;                    /* stopwatch_ns of the call; a repeated search shares the budget of time */
     json_t *root;
     const struct protocol *protocol;
     void *options;

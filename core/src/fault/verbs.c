@@ -21,7 +21,7 @@ static const char *const disks[] = {"kept", "unsynced", "wiped", "damaged", "gon
 enum { /* places in `fields` */
     GROUPS, SHAPE, NODE, STEADY, NUMBER, NODES, CENTRE, ALONE, DISK, EFFECT, GUARDED, ONE_WAY, LIAR, LINK, FROM, TOLD,
     TO, BOTH, PROBABILITY, DELAY, PACE, SPREAD, RATE, WITHIN, OFFSET, DRIFT, MESSAGE, LATER, SLOT, SHARD,
-    COPY, TIMER, VALUE, REFUSE, DRAW,
+    COPY, TIMER, VALUE, REFUSE, DRAW, ASKER,
 };
 
 #define AT(member) offsetof(struct directive, member)
@@ -78,6 +78,8 @@ static const struct field fields[] = {
     [TIMER] = {"timer", FIELD_COUNT, AT(timer), 0, UINT32_MAX, .help = "its number in the trace"},
     [VALUE] = {"value", FIELD_TEXT, AT(value), 0, FAULT_VALUE_MAX, .help = "a short text"},
     [REFUSE] = {"refuse", FIELD_SET, .help = "in a commit protocol: the nodes that vote no"},
+    [ASKER] = {"client", FIELD_END, AT(from),
+     .help = "of a register: this client, such as \"c1\", sends the value as an operation, such as \"write a\""},
     [DRAW] = {"draw", FIELD_WHOLE, AT(draw), 0, 255, .help = "the outcome of the step's coins"},
 };
 #undef AT
@@ -127,7 +129,7 @@ static const struct verb verbs[] = {
     {FAULT_HOLD, 0, 0, "hold", NULL, "Holds all messages and timers of simulated nodes, until a heal.", {NAMED(DRAW, NULL)}},
     {FAULT_DELIVER, 0, 0, "deliver", NULL, "Delivers one message that is under way, now.", {NEEDS(MESSAGE), NAMED(COPY, "false"), NAMED(DRAW, NULL)}},
     {FAULT_EXPIRE, 0, 0, "expire", NULL, "Fires one timer that is set, now.", {NEEDS(NUMBER), NEEDS(TIMER), NAMED(DRAW, NULL)}},
-    {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node.", {NEEDS(NUMBER), NEEDS(VALUE), NAMED(REFUSE, NULL), NAMED(DRAW, NULL)}},
+    {FAULT_PROPOSE, 0, 0, "propose", NULL, "Proposes a value at a node.", {NEEDS(NUMBER), NEEDS(VALUE), NAMED(REFUSE, NULL), NAMED(DRAW, NULL), NAMED(ASKER, NULL)}},
     {FAULT_SKEW, FAULT_HEAL, 0, "skew", "skew",
      "Sets a node's wall clock wrong and makes both its clocks drift.",
      {NEEDS(STEADY), TAKES(OFFSET, "0.0"), TAKES(DRIFT, "0.0")}},

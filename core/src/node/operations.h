@@ -5,9 +5,15 @@
  * after a refusal (client_config.once), and their links duplicate nothing (faults_single_requests). */
 #pragma once
 
+#include "machine/command.h"
 #include "node/host.h"
+
+#define OPERATIONS_CLIENTS_MAX 8 /* that a plan may name */
 
 /* The command (enum command_operation) that the protocol is to execute; 0: the node answers at once, with *status. */
 uint8_t operations_admit(const struct host *h, const struct wire_client_request *r, qrt_status *status);
 /* Converts the protocol's answer into a register's answer to that command. Returns why that is impossible, or NULL. */
 const char *operations_answer(uint8_t command, struct answer *a);
+/* Reads "read", "write VALUE" or "cas EXPECTED VALUE", where the expected value `nil` stands for no value. The command
+ * points into the text. */
+qrt_status operations_parse(const struct protocol *p, const char *text, struct command *c, struct error *e);

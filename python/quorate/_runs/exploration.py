@@ -20,14 +20,15 @@ from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
 from quorate._runs.campaigns import Violation
-from quorate._runs.seed_run import judge_one, names_of
-from quorate._user.callbacks import Callbacks
+from quorate._runs.seed_run import judge_one, name_of, names_of
+from quorate._user.callbacks import Callbacks, explain
 from quorate._user.canonical import Form, attributes
+from quorate._user.lines import lines_of
 from quorate._user.locate import code_of
 from quorate._user.node import Node
 from quorate._user.scripts import Scripts, node_of
 from quorate._user.shared_watch import SharedWatch
-from quorate.errors import UnsupportedError, WrongTypeError
+from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -48,6 +49,8 @@ class Exploration(Report, kind="exploration"):
     `confirmed`: whether the simulator has repeated it with the same violation; if not, there is no run.
     `evidence` and `judged`: what each property had to judge, in words and as a count. `bug`: the one that
     was on. `never`: what never happened in a complete search, and which bound would allow it.
+    `cut`: the bounds that have cut runs off, such as "depth 5" or "the constraint". Then "ok" holds only
+    within them, and `complete` is false.
     `traceback`: of the exception that violates ``no-exception``.
     """
 
@@ -69,6 +72,7 @@ class Exploration(Report, kind="exploration"):
     judged: dict[str, int] = field(default_factory=dict, repr=False)
     bug: str | None = None
     never: list[str] = field(default_factory=list, repr=False)
+    cut: list[str] = field(default_factory=list)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Exploration:
@@ -106,6 +110,11 @@ def explore(
     invariants: Iterable[Callable[[dict[int, Any]], object]] = (),
     ordered: bool = False,
     byzantine: Mapping[int, type[Node]] | None = None,
+    links: str | None = None,
+    capacity: int | None = None,
+    depth: int | None = None,
+    constraint: Callable[[dict[int, Any]], object] | None = None,
+    clients: Iterable[str | Iterable[str]] | None = None,
     **options: Unpack[ExploreOptions],
 ) -> Exploration:
     """Tries every order in which messages, proposals, crashes and timeouts can meet, with the protocol's real
@@ -127,9 +136,16 @@ def explore(
     may find its disk wiped or damaged. `symmetry` and `partial_order` leave fewer states and the same answer.
     `jobs`: threads, None: all cores; the result is the same for any number.
 
+    `links`: "fifo", "reliable", "reliable fifo" or "any"; None: as the fault model of your class says.
+    Three bounds cut runs off, and the result says if they did: `depth` (steps), `capacity` (messages on a
+    FIFO link) and `constraint` (a function of the nodes that is true for the states whose steps are to be
+    tried).
+
     `protocol` may be a class derived from Node, with `byzantine` as in a cluster;
     see docs/guides/explore-own.md.
     `invariants` are functions of its nodes, by id, that must hold in every state.
+    `clients`: for a register, the operations of each client: ``[["write a"], ["read", "read"]]``, which is
+    the default.
     `ordered`: the order of a dict is part of a state, even if no test has shown that it matters.
     A long search shows its progress. Ctrl-C ends it; the KeyboardInterrupt's ``result`` says how far it got.
     """
@@ -157,6 +173,11 @@ def explore(
         "jobs": jobs,
         "save": save and str(save),
         **({"ordered": ordered} if ordered else {}),
+        "links": links,
+        "capacity": capacity,
+        "depth": depth,
+        **({} if constraint is None else {"constraint": constraint}),
+        **({} if clients is None else {"clients": clients}),
         **options,
     }
     return _search(with_byzantine(protocol, byzantine), invariants, spec)
@@ -168,8 +189,11 @@ def _search(protocol: str | type[Node], invariants: Iterable[Any], spec: dict[st
     """
     if "properties" in spec:
         spec["properties"] = True
+    constraint = spec.get("constraint")
+    if constraint is not None:
+        spec["constraint"] = True
     if not isinstance(protocol, str):
-        return OwnWatcher(protocol, invariants).search(spec, Exploration.from_report)
+        return OwnWatcher(protocol, invariants, constraint).search(spec, Exploration.from_report)
     if invariants:
         spec["invariants"] = True
     return Watcher().search(spec, Exploration.from_report)
@@ -295,16 +319,25 @@ class Searched(Scripts):
 class OwnWatcher(Watcher):
     """The callbacks of a search of a user's class."""
 
-    def __init__(self, kind: type[Node], invariants: Iterable[Callable[[Any], object]]) -> None:
+    def __init__(
+        self, kind: type[Node], invariants: Iterable[Callable[[Any], object]], constraint: Any
+    ) -> None:
         super().__init__()
         if callable(invariants) or not all(map(callable, invariants := tuple(invariants))):
             raise WrongTypeError(f"invariants are a list of functions, not {invariants!r:.80}")
+        if constraint is not None and not callable(constraint):
+            raise WrongTypeError(f"constraint is a function of the nodes, not {constraint!r:.80}")
+        self._constraint = constraint
         self._invariants = list(invariants)
         self.callbacks = self._nodes = Searched(kind)
         self.script = self._nodes.struct
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
         spec = {**spec, "protocol": None, "invariants": names_of(self._invariants)}
+        if (symmetric := self._nodes.kind.symmetric) is not False:
+            functions = dict(zip(spec["invariants"], self._invariants, strict=True))
+            lines = lines_of(self._nodes.kind, {**functions, "constraint": self._constraint})
+            spec |= {"symmetric": symmetric, "lines": lines}
         result = super().search({**spec, "code": code_of(self._nodes.kind, ())}, result_of)
         if why := self._nodes.changed():
             raise UnsupportedError(f"{self._nodes.kind.__name__} cannot be explored: {why}")
@@ -312,7 +345,25 @@ class OwnWatcher(Watcher):
 
     def judge(self, invariant: int, numbers: list[int]) -> str:
         nodes = {at: node_of(number) for at, number in enumerate(numbers, 1) if number}
+        if invariant == len(self._invariants):
+            return "" if self._admits(nodes) else "no"
         return judge_one(self._invariants[invariant], nodes)
+
+    def _admits(self, nodes: dict[int, Node]) -> bool:
+        """Calls the constraint. An error in it must not pass for "false", which would hide states."""
+        before = [self._nodes.describe(node) for node in nodes.values()]
+        try:
+            admitted = bool(self._constraint(dict(nodes)))
+        except Exception as error:
+            raise ArgumentError(
+                f"the constraint failed: {explain(name_of(self._constraint), error)}"
+            ) from error
+        if before != [self._nodes.describe(node) for node in nodes.values()]:
+            line = lines_of(self._nodes.kind, {"constraint": self._constraint}).get(
+                "constraint", "in no file"
+            )
+            raise ArgumentError(f"the constraint ({line}) changes a node; it may only read the nodes")
+        return admitted
 
     def report(self, text: str) -> dict[str, Any]:
         report = super().report(text)

@@ -35,7 +35,7 @@ which stops endless loops. A node that exceeds a limit or raises an error crashe
 from __future__ import annotations
 
 import warnings
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, ClassVar
 
 from quorate import plain
@@ -73,7 +73,8 @@ class Node:
 
     Class attributes: `judged_by` names the checkers, separated by spaces. `fault_model` says what the
     protocol does not tolerate, such as ``{"loss": False}``. `time_limit` limits the seconds of one handler.
-    `byzantine` maps node ids to other classes.
+    `byzantine` maps node ids to other classes. ``{"links": "reliable fifo"}`` in the fault model, or one of
+    these words, says what the protocol assumes of links. `symmetric` tells a search which nodes are alike.
     """
 
     __slots__ = {
@@ -90,6 +91,9 @@ class Node:
     fault_model: ClassVar[dict[str, Any]] = {}  # what it does not stand: {"loss": False, "crashes": "0"}
     time_limit: ClassVar[float] = 10.0  # seconds of processor time that a handler may take
     byzantine: ClassVar[Mapping[int, type[Node]]] = {}  # nodes that run other classes: {4: Liar}
+    symmetric: ClassVar[bool | Sequence[int]] = (
+        False  # True: all nodes are alike; or the ids of those that are
+    )
 
     state: Any
     id: int

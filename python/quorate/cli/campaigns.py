@@ -131,6 +131,13 @@ def explore_arguments(sub: Parser) -> None:
         action=argparse.BooleanOptionalAction,
         help="any node may get any proposal (default: only for raft and your class)",
     )
+    sub.add_argument("--links", metavar="KIND", help="fifo, reliable, reliable,fifo or any")
+    sub.add_argument("--capacity", metavar="K", type=int, help="cut runs off at more messages on a FIFO link")
+    sub.add_argument("--depth", metavar="K", type=int, help="cut runs off after that many steps")
+    sub.add_argument("--constraint", metavar="F", help="cut runs off where [FILE.py:]FUNCTION is false")
+    sub.add_argument(
+        "--client", metavar="OPS", action="append", help="of your register: its operations, as 'write a,read'"
+    )
     sub.add_argument("--disk-loss", action="store_true", help="one crash may wipe or damage a disk")
     sub.add_argument("--early-timeouts", action="store_true", help="3pc: timers do not wait for messages")
     for name in ("symmetry", "partial-order"):
@@ -167,6 +174,9 @@ def explore(arguments: argparse.Namespace) -> int:
         "crashes",
         "timeouts",
         "duplicates",
+        "links",
+        "capacity",
+        "depth",
         "anywhere",
         "ordered",
         "disk_loss",
@@ -188,6 +198,13 @@ def explore(arguments: argparse.Namespace) -> int:
         from quorate.cli.user_code import load_invariants
 
         protocol, options["invariants"] = load_invariants(protocol, arguments.invariant)
+    if arguments.constraint:
+        from quorate.cli.user_code import load_function
+
+        file = "" if isinstance(protocol, str) else arguments.protocol.partition(":")[0]
+        options["constraint"] = load_function(arguments.constraint, file, "--constraint")
+    if arguments.client:
+        options["clients"] = [operations.split(",") for operations in arguments.client]
     try:
         result = q.explore(protocol, **options)
     except KeyboardInterrupt as stop:

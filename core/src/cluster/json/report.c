@@ -150,10 +150,11 @@ static void add_lateness(struct cluster *c) {
 }
 
 bool report_assumption(struct cluster *c, json_t *root, char *text, size_t size) {
-    struct breach drifted = {c->drifted.at, c->drifted.assumes, "a fault of the plan: skew"};
-    if (!c->bounds && !drifted.assumes) return false;
+    struct breach planned = {.at = c->broken.at, .assumes = c->broken.assumes};
+    if (!c->bounds && !planned.assumes) return false;
+    text_format(planned.how, sizeof planned.how, "a fault of the plan: %s", fault_verb_name(c->broken.verb));
     if (c->bounds && c->runtime) add_lateness(c); /* a replay has no runtime */
-    const struct breach *b = c->bounds ? bounds_first(c->bounds) : &drifted;
+    const struct breach *b = c->bounds ? bounds_first(c->bounds) : &planned;
     if (b->at < 0) return false;
     text_format(text, size, "assumption broken: %s at %.4g s; %s assumes that %s", b->how, (double)b->at / 1e9,
                 c->config.protocol->name, b->assumes);

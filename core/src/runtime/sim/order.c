@@ -4,7 +4,9 @@
  *
  * A call from outside takes the run over. The steps that remain belong to a run that will not happen, so they are
  * cancelled. */
-#include "runtime/sim/sim.h"
+#include "node/operations.h"
+#include "runtime/director.h"
+#include "runtime/sim/client.h"
 
 static void deliver(struct sim *s, const struct directive *d) {
     uint32_t event_id = sim_catch(s, d->message);
@@ -44,6 +46,23 @@ static void propose(struct sim *s, const struct directive *d) {
     buffer_free(&transaction);
 }
 
+/* A client of a register sends an operation. Its messages wait like all others. */
+static void ask(struct sim *s, const struct directive *d) {
+    size_t number = (size_t)d->from - QRT_CLIENT;
+    struct command command;
+    struct buffer encoded = {0};
+    uint64_t ticket;
+    if (number - 1 >= OPERATIONS_CLIENTS_MAX) return;
+    if (operations_parse(s->config.protocol, d->value, &command, &(struct error){0})) return;
+    while (s->client_count < number) sim_client_add(s, NULL);
+    command_encode(&command, &encoded);
+    client_aim(s->clients[number - 1].client, d->node);
+    if (sim_client_submit(s, d->from, command.operation == COMMAND_READ ? CLIENT_READ : CLIENT_WRITE,
+                          bytes_of(encoded.data, encoded.size), &ticket))
+        director_count_idle(&s->counts, &(struct fault_action){.directive = *d}, s->now);
+    buffer_free(&encoded);
+}
+
 /* Fixes the outcome of the nodes' random draws. It holds until the next step, because a node may draw when a write has
  * become durable. A negative outcome leaves the draws random. */
 static void steer_draws(struct sim *s, int32_t outcome) {
@@ -59,7 +78,7 @@ void sim_order(struct sim *s, const struct directive *d) {
     steer_draws(s, d->draw);
     if (d->verb == FAULT_DELIVER) deliver(s, d);
     if (d->verb == FAULT_EXPIRE && runs) expire(s, n, (uint32_t)d->timer);
-    if (d->verb == FAULT_PROPOSE && runs) propose(s, d);
+    if (d->verb == FAULT_PROPOSE && runs) (d->from ? ask : propose)(s, d);
     if (!s->held) steer_draws(s, -1);
 }
 
