@@ -37,7 +37,7 @@ INSTALL := $(BIN)/python -m pip install -q --disable-pip-version-check --no-comp
 unexport PYTHONDONTWRITEBYTECODE
 
 .PHONY: demo build quick test test-long test-c test-python test-lua play site bench hostile lint format sanitize tsan \
-  fuzz wheel rock clean system python libraries c
+  fuzz wheel rock clean system python libraries c browser-tools
 
 build: c $(STAMPS)/test-tools
 
@@ -67,6 +67,12 @@ $(STAMPS)/venv: $(STAMPS)/system pyproject.toml
 $(STAMPS)/test-tools: $(STAMPS)/venv
 	@echo "== the Python packages that the tests need"
 	$(editable) '.[test]'
+	@touch $@
+
+# Tests of pages are skipped without it. It downloads no browser: they use the system's Chromium.
+browser-tools: $(STAMPS)/browser-tools
+$(STAMPS)/browser-tools: $(STAMPS)/test-tools
+	$(editable) '.[browser]'
 	@touch $@
 
 $(STAMPS)/dev-tools: $(STAMPS)/test-tools

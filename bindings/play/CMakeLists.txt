@@ -32,11 +32,14 @@ target_link_libraries(core PUBLIC quorate_flags)
 
 # What the page calls.
 set(calls abi_version last_error protocols cluster_new cluster_free cluster_fork cluster_run cluster_step cluster_fault
-          cluster_plan cluster_size cluster_load cluster_load_stop client_new client_read cluster_propose cluster_elect
-          cluster_transact cluster_result cluster_check cluster_report cluster_status cluster_tell cluster_log cluster_hash)
+          cluster_plan cluster_size cluster_load cluster_load_stop client_new client_read client_read_raw
+          cluster_propose cluster_elect cluster_transact cluster_result cluster_check cluster_report cluster_status
+          cluster_tell cluster_hash)
 list(TRANSFORM calls PREPEND "-Wl,--export=qrt_")
 
-add_executable(play wasi/libc.c)
+list(APPEND calls -Wl,--export=play_protocols -Wl,--export=play_face -Wl,--export=play_fields -Wl,--export=play_captions)
+
+add_executable(play faces.c wasi/libc.c)
 set_target_properties(play PROPERTIES SUFFIX .wasm)
 target_link_libraries(play PRIVATE core wasi-emulated-mman wasi-emulated-signal wasi-emulated-process-clocks)
 target_link_options(

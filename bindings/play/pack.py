@@ -11,9 +11,13 @@ import tempfile
 from pathlib import Path
 
 VIEW = Path(__file__).parents[2] / "core/src/view"  # files shared with the page of a recorded run
-SIMULATOR = ["touches", "core", "simulator"]  # the scripts of the worker thread
-PAGE = ["touches", "dom", "run", "address", "stage", "diagram", "branches", "verdict", "challenges"]
-PAGE += ["page", "hands", "start"]
+SIMULATOR = ["touches", "core", "simulator", "onlooker", "requests"]  # the scripts of the worker thread
+PAGE = [
+    *["touches", "setup", "standing", "run", "address", "script", "challenges"],  # a run
+    *["dom", "stage", "labels", "nodes", "links", "messages", "table", "diagram", "branches", "verdict"],
+    *["page", "thread", "runs", "clock"],
+    *["settings", "share", "controls", "menus", "keys", "guide", "start"],  # input
+]
 
 
 def script(names: list[str], first: str = "") -> str:

@@ -1,124 +1,105 @@
-"""Debian's Chromium, without a window, for tests of pages: told what to do through two pipes."""
+"""Debian's Chromium, without a window, for tests of pages. Playwright drives it."""
 
 from __future__ import annotations
 
-import base64
-import json
-import os
 import shutil
-import subprocess
-import tempfile
 import time
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
+if TYPE_CHECKING:
+    from playwright.sync_api import Page
+
+FLAGS = [
+    "--disable-gpu",
+    "--disable-quic",
+    "--no-first-run",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-sync",
+]
+PATIENCE = 300  # seconds, for a slow machine
+READY = "document.documentElement.dataset.ready || document.getElementById('run')?.textContent"
+
 
 class Browser:
-    """One page of a browser of its own. `requests` are the addresses that it has asked for, `errors` what its
-    scripts and its policy complained of.
+    """A browser of its own, with one `page`. `requests` are the addresses that the page has asked for,
+    `errors` what its scripts and its policy complained of.
     """
+
+    page: Page
 
     def __init__(self) -> None:
         program = shutil.which("chromium") or shutil.which("chromium-browser")
         if program is None:
             pytest.skip("there is no chromium here: apt install chromium")
-        self.folder = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
-        theirs_in, self._out = os.pipe()
-        self._in, theirs_out = os.pipe()
-        options = ["--headless=new", "--no-sandbox", "--disable-gpu", "--remote-debugging-pipe"]
-        options += ["--disable-background-networking", f"--user-data-dir={self.folder.name}"]
-        shell = f'exec "$0" "$@" 3<&{theirs_in} 4>&{theirs_out}'
-        self._process = subprocess.Popen(
-            ["bash", "-c", shell, program, *options],
-            pass_fds=(theirs_in, theirs_out),
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-        )
-        os.close(theirs_in)
-        os.close(theirs_out)
-        self._rest, self._number, self._session = b"", 0, ""
+        reason = "there is no playwright here: pip install playwright"
+        self._playwright = pytest.importorskip("playwright.sync_api", reason=reason).sync_playwright().start()
+        self._chromium = self._playwright.chromium.launch(executable_path=program, args=FLAGS)
         self.requests: list[str] = []
         self.errors: list[str] = []
-        target = self.call("Target.createTarget", url="about:blank")["targetId"]
-        self._session = self.call("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
-        for domain in ("Page", "Runtime", "Network", "Log"):
-            self.call(f"{domain}.enable")
+        self.visit()
+
+    def visit(self, **device: Any) -> None:
+        """Replaces the page by that of a new visitor. `device` has options of Playwright's contexts."""
+        for context in self._chromium.contexts:
+            context.close()
+        self.page = self._chromium.new_page(**device)
+        self.page.set_default_timeout(PATIENCE * 1000)
+        self.page.on("request", lambda request: self.requests.append(request.url))
+        self.page.on("pageerror", lambda error: self.errors.append(error.stack or error.message))
+        self.page.on("console", lambda line: self.errors.append(line.text) if line.type == "error" else None)
+        self._session = self.page.context.new_cdp_session(self.page)
 
     def call(self, method: str, **parameters: Any) -> Any:
-        """One command, and its answer."""
-        self._number += 1
-        message: dict[str, Any] = {"id": self._number, "method": method, "params": parameters}
-        if self._session:
-            message["sessionId"] = self._session
-        os.write(self._out, json.dumps(message).encode() + b"\0")
-        while True:
-            answer = self._read()
-            if answer.get("id") == self._number:
-                assert "error" not in answer, answer
-                return answer["result"]
+        """A command of the DevTools protocol, and its answer."""
+        return self._session.send(method, parameters)
 
-    def _read(self) -> dict[str, Any]:
-        while b"\0" not in self._rest:
-            more = os.read(self._in, 1 << 20)
-            assert more, "the browser has ended"
-            self._rest += more
-        text, self._rest = self._rest.split(b"\0", 1)
-        message: dict[str, Any] = json.loads(text)
-        method, parameters = message.get("method"), message.get("params", {})
-        if method == "Network.requestWillBeSent":
-            self.requests.append(parameters["request"]["url"])
-        elif method == "Runtime.exceptionThrown":
-            self.errors.append(json.dumps(parameters["exceptionDetails"]))
-        elif method == "Log.entryAdded" and parameters["entry"]["level"] == "error":
-            self.errors.append(parameters["entry"]["text"])
-        return message
-
-    def open(self, path: Path, width: int = 1320, height: int = 900, dark: bool = False) -> None:
+    def open(
+        self, path: Path, width: int = 1320, height: int = 900, dark: bool = False, address: str = ""
+    ) -> None:
         """Opens a file, and waits until its view is there."""
+        self.page.goto("about:blank")
         self.requests.clear()
         self.errors.clear()
-        scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
-        self.call("Emulation.setEmulatedMedia", features=[scheme])
-        size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
-        self.call("Emulation.setDeviceMetricsOverride", **size)
-        self.call("Page.navigate", url=path.as_uri())
-        there = "document.documentElement.dataset.ready || document.getElementById('run')?.textContent"
-        while self.run("location.href").split("#")[0] != path.as_uri() or not self.run(there):
-            time.sleep(0.01)
+        self.page.emulate_media(color_scheme="dark" if dark else "light")
+        self.page.set_viewport_size({"width": width, "height": height})
+        self.page.goto(path.as_uri() + address)
+        self.wait(READY)
 
     def run(self, script: str) -> Any:
-        """The value of an expression in the page, as data."""
+        """The value of an expression in the page, as data. Unlike `page.evaluate`, it calls no function."""
         answer = self.call("Runtime.evaluate", expression=script, awaitPromise=True, returnByValue=True)
         assert "exceptionDetails" not in answer, answer
         return answer["result"].get("value")
 
     def wait(self, condition: str) -> None:
         """Waits until an expression is true, even if the browser loads another page meanwhile."""
-        while True:
+        from playwright.sync_api import Error
+
+        for _ in range(PATIENCE * 100):
             try:
-                if self.run(condition):
+                if self.run(f"Boolean({condition})"):
                     return
-            except AssertionError as error:
-                if "navigated" not in str(error):  # the old page is gone, and answers no more
+            except Error as error:
+                if "navigated" not in error.message:  # the old page is gone, and answers no more
                     raise
+            assert not self.errors, self.errors
             time.sleep(0.01)
+        raise TimeoutError(condition)
 
     def key(self, key: str) -> None:
         """Presses a key, with the view in focus."""
-        self.run("document.querySelector('.view').focus()")
-        self.call("Input.dispatchKeyEvent", type="keyDown", key=key)
-        self.call("Input.dispatchKeyEvent", type="keyUp", key=key)
+        self.page.focus(".view")
+        self.page.keyboard.press(key)
 
     def picture(self, path: Path) -> None:
         """What it shows, as PNG."""
-        path.write_bytes(base64.b64decode(self.call("Page.captureScreenshot")["data"]))
+        self.page.screenshot(path=path)
 
     def close(self) -> None:
         """Ends the browser."""
-        self._process.terminate()
-        self._process.wait()
-        os.close(self._out)
-        os.close(self._in)
-        self.folder.cleanup()
+        self._chromium.close()
+        self._playwright.stop()

@@ -7,27 +7,33 @@ import io
 import os
 import random
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 import quorate as q
 from browser import Browser
 from firefox import Firefox
+from playing import ANSWERED, LEADS, OVERLAPS, PROTOCOLS, needs_the_page, press, printed, settled, wait
 from quorate.cli import main
 
-PROTOCOLS = [row["name"] for row in q.protocols() if row["name"] != "null"]
 RUNS = int(os.environ.get("QUORATE_PLAY_RUNS", 1))  # of each protocol
-SETTLED = """turn.then(() => play(false)).then(() => new Promise(done => {
-  const look = () => $('hash').textContent ? done($('hash').textContent) : setTimeout(look, 2);
-  look();
-}))"""
+RELEASED = {
+    "protocol=2pc&nodes=3&seed=1&touch=transact~1@5.000000,crash~1@10.000000&at=900.0"
+    "00000": "2807afdbc1df2d39",
+    "protocol=multi-paxos&nodes=3&seed=2&touch=write~1~~~~v@400.000000,pause~2@420.00"
+    "0000,wipe~3@500.000000,resume~2@700.000000,restart~3@800.000000,read~2~~~~stale@"
+    "900.000000&at=1500.000000": "45b076c49cdce7c6",
+    "protocol=raft&nodes=5&seed=7&touch=propose~2~~~~a%2eb%20%C3%A4@400.000000,crash~"
+    "1@450.000000,write~1~~~~v@500.000000,cut~2~3@550.000000,restart~1@900.000000,rea"
+    "d~2@950.000000,reconnect~2~3@1000.000000,add~6@1100.000000,promote~6@1400.000000"
+    ",remove~3@1700.000000&at=2200.000000": "1bfe5deb150782c9",
+    "protocol=versions&nodes=5&seed=5&touch=write~1~~~~a@10.000000,write~2~~~~b@10.00"
+    "0000,read~1@90.000000&at=300.000000": "41a689950e71c1a2",
+}
 
-try:
-    q.play()
-except q.UnsupportedError as error:
-    assert "make play" in str(error)
-    pytest.skip("this build has no page to play with: make play", allow_module_level=True)
+needs_the_page()
 
 
 @pytest.fixture(scope="module")
@@ -35,18 +41,6 @@ def browser() -> Iterator[Browser]:
     one = Browser()
     yield one
     one.close()
-
-
-def settled(browser: Browser) -> str:
-    """The hash that the page shows, once it has finished its work and is paused."""
-    return browser.run(SETTLED).split()[1].rstrip(",")
-
-
-def press(browser: Browser, key: str) -> None:
-    """One key, wherever the focus is."""
-    text = {"text": key} if len(key) == 1 else {}
-    browser.call("Input.dispatchKeyEvent", type="keyDown", key=key, **text)
-    browser.call("Input.dispatchKeyEvent", type="keyUp", key=key)
 
 
 def touch_at_random(browser: Browser, draw: random.Random, count: int) -> None:
@@ -61,24 +55,16 @@ def touch_at_random(browser: Browser, draw: random.Random, count: int) -> None:
             press(browser, key)
         else:
             press(browser, key)
-            items = browser.run("[...document.querySelectorAll('.menu button')].map(b => b.dataset.key)")
+            items = browser.run("[...document.querySelectorAll('[role=menuitem]')].map(b => b.dataset.key)")
             if items:
                 press(browser, draw.choice(items))
         browser.run("turn")
 
 
-def printed(script: str) -> str:
-    """What a script prints."""
-    with contextlib.redirect_stdout(io.StringIO()) as out:
-        exec(script, {})
-    return out.getvalue().strip()
-
-
 def reload(browser: Browser) -> None:
     """Opens the address again."""
-    browser.run("window.old = true")
-    browser.call("Page.reload")
-    browser.wait("!window.old && document.documentElement?.dataset.ready")
+    browser.page.reload()
+    browser.wait("document.documentElement.dataset.ready")
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
@@ -133,28 +119,6 @@ def test_long_run(browser: Browser, tmp_path: Path) -> None:
     assert settled(browser) == late and browser.errors == []
 
 
-# Words that cover other words, on the stage or in the diagram, and those beyond the window.
-OVERLAPS = """(() => {
-  const onStage = [...document.querySelectorAll('.node, .client, .about > *, .message.says text')]
-    .map(one => ({...one.getBoundingClientRect().toJSON(), text: one.textContent}));
-  const pen = $('time').getContext('2d'), corner = $('time').getBoundingClientRect(), inDiagram = [];
-  pen.strokeText = (text, x, y) => {
-    const size = pen.measureText(text), [left, top] = [corner.left + x, corner.top + y];
-    if (y < corner.height) inDiagram.push({
-      text, width: size.width, left: left - size.actualBoundingBoxLeft, top: top - 11,
-      right: left + size.actualBoundingBoxRight, bottom: top + 3});
-  };
-  drawDiagram();
-  delete pen.strokeText;
-  const all = [...onStage, ...inDiagram].filter(one => one.width);
-  const covers = (a, b) =>
-    a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1;
-  return all.flatMap((a, i) => [
-    ...all.slice(0, i).filter(b => covers(a, b)).map(b => `${a.text} | ${b.text}`),
-    ...(a.left < 0 || a.right > innerWidth || a.bottom > innerHeight ? [`${a.text} | the edge`] : [])]);
-})()"""
-
-
 @pytest.mark.parametrize("nodes", [9, 10, 17, 25])
 def test_many_nodes(browser: Browser, tmp_path: Path, nodes: int) -> None:
     """No words cover others, and two digits name a node."""
@@ -172,72 +136,11 @@ def test_many_nodes(browser: Browser, tmp_path: Path, nodes: int) -> None:
     assert printed(browser.run("pythonNow()")).startswith(settled(browser))
 
 
-LEADS = "(node, i) => node.life === 'leads' && i !== LEADER"  # another than the one that led first
-PREPARED = "(node, i) => i > 1 && node.fields.state?.includes('prepared')"
-FORGETS = "(node, i) => i === 1 && node.fields.vote === 'n3' && node.writes"
-VIOLATED = "() => stopped()"
-ANSWERED = (
-    "() => state.run.touches.filter(x => TOUCHES[x.is].asks).length"
-    " === Object.values(state.run.standingAt(state.s).clients).flat().filter(one => one.told).length"
-)
-# Keys for each challenge, and what to wait for before the next ones; L is the node that led first.
-SOLUTIONS = {
-    "new-leader": [LEADS, "Lc"],
-    "two-leaders": [LEADS, "Ls", LEADS, "Lg"],
-    "no-majority": ["1c2c3c"],
-    "lost-entry": [LEADS, "LoLp", LEADS, "Lo"],
-    "blocked": ["p", PREPARED, "1c"],
-    "not-blocked": ["p", PREPARED, "1c"],
-    "one-value": ["1p2p"],
-    "two-in-a-term": ["23", FORGETS, "1c1r", LEADS, "3o", VIOLATED, " "],
-    "alone": [LEADS, "LoLp", VIOLATED, " "],
-    "stale-read": [LEADS, "cw", ANSWERED, "Lo", LEADS, "ccw", ANSWERED, "cr", VIOLATED, " "],
-    "forgotten": [LEADS, "1w1rLc"],
-}
-
-
-def wait(browser: Browser, condition: str, leader: int) -> None:
-    """Lets time pass until a node meets the condition."""
-    now = "state.run.standingAt(state.s).nodes"
-    condition = condition.replace("LEADER", str(leader))
-    for _ in range(200):
-        if browser.run(f"{now}.some((node, i) => i && node.up && ({condition})(node, i))"):
-            return
-        browser.run("go(state.s + 0.2)")
-        assert browser.run(OVERLAPS) == []
-    raise AssertionError(f"{condition}: {browser.run('document.body.innerText')}")
-
-
-def test_challenges(browser: Browser, tmp_path: Path) -> None:
-    """Keys alone solve each of them, and the page notices. On the way no words cover others."""
-    q.play().save(page := tmp_path / "play.html")
-    browser.open(page, 1280, 720)
-    assert browser.run("CHALLENGES.map(one => one.name)") == list(SOLUTIONS)
-    for name, solution in SOLUTIONS.items():
-        browser.run(f"chooseChallenge('{name}')")
-        leader = 0
-        for step in solution:
-            if "=>" in step:
-                wait(browser, step, leader)
-                leader = leader or browser.run(
-                    "state.run.standingAt(state.s).nodes.findIndex(n => n.life === 'leads')"
-                )
-                continue
-            for key in step.replace("L", str(leader)):
-                press(browser, key)
-                if not browser.run("Boolean(state.menu)"):
-                    settled(browser)
-        wait(browser, "() => state.run.solved", 0)
-        assert browser.run(OVERLAPS) == []
-        assert "Solved" in browser.run("document.getElementById('says').innerText"), name
-    assert browser.errors == []
-
-
 def test_every_mistake_can_be_chosen(browser: Browser, tmp_path: Path) -> None:
     """The page adds the options that a mistake needs. Then a client reads through its cache."""
     q.play(nodes=3).save(page := tmp_path / "play.html")
     browser.open(page)
-    for name in browser.run("mistakesOf('raft').map(one => one.name)"):
+    for name in browser.run("mistakesOf(state.run.setup).map(one => one.name)"):
         browser.run(f"$('bug').value = '{name}'; $('bug').dispatchEvent(new Event('change')); turn")
         assert browser.run("[state.run.setup.options.bug, state.word]") == [name, ""]
     wait(browser, LEADS, 0)
@@ -246,14 +149,6 @@ def test_every_mistake_can_be_chosen(browser: Browser, tmp_path: Path) -> None:
     wait(browser, ANSWERED, 0)
     here, script = settled(browser), browser.run("pythonNow()")
     assert 'read="cached"' in script and printed(script).startswith(here)
-
-
-def test_challenge_by_name(browser: Browser, tmp_path: Path) -> None:
-    """The page opens it with its own cluster."""
-    q.play(challenge="blocked").save(page := tmp_path / "play.html")
-    browser.open(page)
-    assert "Challenge: Two-phase commit" in browser.run("document.getElementById('says').innerText")
-    assert browser.run("state.run.nodes") == 3
 
 
 @pytest.mark.parametrize(
@@ -320,7 +215,7 @@ def test_command(tmp_path: Path) -> None:
     assert main(["play", "raft", "--nodes", "3", "--bug", "vote-before-sync", "--html", str(page)]) == 0
     text = page.read_text()
     assert 'data-start="protocol=raft&amp;nodes=3&amp;seed=7&amp;bug=vote-before-sync"' in text
-    assert len(text) <= 600_000
+    assert len(text) <= 700_000
     assert "&amp;touch=crash~1@5" in q.play(touches="crash~1@5").html
     with pytest.raises(q.RangeError, match="up to 25 nodes"):
         q.play(nodes=26)
@@ -359,8 +254,7 @@ def test_take_over_a_failing_run(browser: Browser, tmp_path: Path) -> None:
     browser.open(page)
     browser.key("v")
     press(browser, "t")
-    while not browser.run("document.getElementById('hash')?.textContent"):
-        time.sleep(0.01)
+    browser.wait("document.getElementById('hash')?.textContent")
     assert not browser.run("state.word")
     assert violated in browser.run("document.getElementById('says').innerText")
     assert printed(browser.run("pythonNow()")).startswith(settled(browser))
@@ -373,13 +267,12 @@ def test_take_over(browser: Browser, tmp_path: Path, protocol: str) -> None:
     """
     trace, whole = recorded(protocol)
     trace.save(page := tmp_path / "run.html", play=True)
-    assert page.stat().st_size < 700_000 and 'id="play"' not in trace.html()
+    assert page.stat().st_size < 800_000 and 'id="play"' not in trace.html()
     browser.open(page)
     for _ in range(5):
         browser.key("k")
     press(browser, "t")
-    while not browser.run("document.getElementById('hash')?.textContent"):
-        time.sleep(0.01)
+    browser.wait("document.getElementById('hash')?.textContent")
     assert "&hash=" in browser.run("location.hash") and not browser.run("state.word")
     end = int(trace.column("time")[-1])
     browser.run("window.step = state.s")
@@ -407,8 +300,7 @@ def test_take_over_a_run_of_a_search(browser: Browser, tmp_path: Path) -> None:
     browser.open(page)
     browser.key("v")
     press(browser, "t")
-    while not browser.run("document.getElementById('hash')?.textContent"):
-        time.sleep(0.01)
+    browser.wait("document.getElementById('hash')?.textContent")
     assert not browser.run("state.word")
     assert "agreement" in browser.run("document.getElementById('says').innerText")
     assert printed(browser.run("pythonNow()")).startswith(settled(browser))
@@ -430,7 +322,69 @@ def test_take_over_refused() -> None:
         c.trace.html(play=True)
     with q.Cluster("raft", nodes=26) as c, pytest.raises(q.RangeError, match="up to 25 nodes"):
         c.trace.html(play=True)
-    with q.Cluster("paxos") as c:
-        c.propose_later(b"\xff", node=1)
-        with pytest.raises(q.UnsupportedError, match="bytes that are no text"):
-            c.trace.html(play=True)
+
+
+def transactions(c: q.Cluster) -> None:
+    client = c.client()
+    with client.transaction() as t:
+        t["anna"], t["ben"], t[b"\xff"] = "95", "105", b"\x00\xfe"
+    client.transact(lambda t: t.__setitem__("anna", t["ben"]))
+    assert client.get_many(["anna", "ben"]) == ["105", "105"]
+
+
+def binary_values(c: q.Cluster) -> None:
+    client = c.client()
+    client.put(b"\xff", b"\x00\x80")
+    client.get_bytes(b"\xff")
+
+
+def binary_proposals(c: q.Cluster) -> None:
+    for value in (b"\xff\x00", b"", "a\0b"):
+        c.propose(value, node=1)
+
+
+def refused_call(c: q.Cluster) -> None:
+    with pytest.raises(q.QuorateError):
+        c.apply(q.Plan().at(0, "promote", node=2))
+    c.wait_leader()
+
+
+@pytest.mark.parametrize(
+    ("protocol", "options", "act"),
+    [
+        ("raft", {"shards": 1}, transactions),
+        ("multi-paxos", {"shards": 3}, transactions),
+        ("raft", {"shards": 2}, lambda c: c.load(clients=2, operations=6, transactions="bank")),
+        ("raft", {}, binary_values),
+        ("paxos", {}, binary_proposals),
+        ("2pc", {}, lambda c: c.transaction({1: b"\xff", 2: "credit"})),
+        ("raft", {"spares": 1}, refused_call),
+    ],
+)
+def test_take_over_any_call(
+    browser: Browser,
+    tmp_path: Path,
+    protocol: str,
+    options: dict[str, Any],
+    act: Callable[[q.Cluster], object],
+) -> None:
+    """Transactions, and bytes that are no text, come to the same hash in the page and in its script."""
+    with q.Cluster(protocol, nodes=3, **options) as c:
+        act(c)
+        c.run("5ms")
+        c.trace.save(page := tmp_path / "run.html", play=True)
+        whole, end = c.hash, int(c.trace.column("time")[-1])
+    browser.open(page)
+    browser.key("t")
+    browser.wait("document.getElementById('hash')?.textContent")
+    browser.run(f"reachTime(state.run, {end}).then(() => go(state.run.shownAt({end})))")
+    assert settled(browser) == whole and browser.errors == []
+    assert printed(browser.run("pythonNow()")).startswith(whole)
+
+
+@pytest.mark.parametrize(("address", "whole"), RELEASED.items())
+def test_address_of_a_release(browser: Browser, tmp_path: Path, address: str, whole: str) -> None:
+    """An address of 0.3.0 has the hash that it had there."""
+    q.play().save(page := tmp_path / "play.html")
+    browser.open(page, address=f"#{address}&hash={whole[:8]}")
+    assert settled(browser) == whole and not browser.run("state.word")

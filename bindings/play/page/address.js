@@ -1,10 +1,5 @@
-/* The URL stores a run: its setup, its touches and the time shown. A Python script can repeat the run. */
+/* The URL stores a run: its setup, its touches and the time shown. */
 'use strict';
-
-/* Messages and disks are slow enough to watch. */
-const USUAL = {nodes: '5', seed: '7', delay: '2ms', jitter: '2ms', sync: '1ms', bug: ''};
-/* Protocols with membership changes get spares. Spares do not affect the run until they join. */
-const usual = protocol => ({...USUAL, spares: ['raft', 'multi-paxos'].includes(protocol) ? '4' : ''});
 
 /* Parses #protocol=raft&nodes=3&seed=2&touch=crash~1@194.612402&at=200&hash=e2a9c9a1 (times in ms). `wrong` lists the
  * invalid parts; the rest is shown anyway. `hash` is the run's trace hash at the time the URL was written. */
@@ -29,7 +24,7 @@ function readAddress(text) {
   }
   return {
     ...address,
-    setup: {protocol, recorded, options: {...usual(protocol), ...options}},
+    setup: {...setupOf(protocol, options), recorded},
     wrong: wrong.map(part => part.slice(0, 40)),
   };
 }
@@ -48,37 +43,11 @@ function readTouches(list, wrong) {
 function writeAddress({setup, touches}, at, hash, challenge) {
   const always = ['nodes', 'seed'];
   const options = Object.entries(setup.options).filter(
-    ([name, value]) => value !== usual(setup.protocol)[name] || always.includes(name),
+    ([name, value]) => value !== usual(setup.protocol, setup.options)[name] || always.includes(name),
   );
   const parts = [`protocol=${setup.protocol}`, ...options.map(([name, value]) => `${name}=${encodeURIComponent(value)}`)];
   if (setup.recorded) parts.push('clients=recorded');
   if (challenge) parts.push(`challenge=${challenge.name}`);
   if (touches.length) parts.push(`touch=${touches.map(writeTouch).join(',')}`);
   return `#${[...parts, `at=${inMs(at)}`, `hash=${hash.slice(0, 8)}`].join('&')}`;
-}
-
-function pythonScript(run, t, {hash, events}) {
-  const options = Object.entries(run.setup.options).filter(([, value]) => value !== '');
-  const given = options.map(([name, value]) => `${name}=${/^\d+$/.test(value) ? value : JSON.stringify(value)}`).join(', ');
-  const lines = ['import quorate as q', '', `with q.Cluster("${run.setup.protocol}", ${given}) as c:`];
-  if (run.touches.some(touch => TOUCHES[touch.is].asks))
-    lines.push(
-      `    c1, c2 = ${run.setup.recorded ? CLIENTS.map(id => `q.Client(c, ${id})`).join(', ') : 'c.client(), c.client()'}`,
-    );
-  let now = 0;
-  const pass = to => {
-    lines.push(`    c.run("${to - now}ns")`); /* 0ns runs the remaining events of that instant */
-    now = to;
-  };
-  for (const touch of run.touchesAt(t)) {
-    if (touch.steps === undefined) pass(touch.t);
-    else {
-      if (touch.t - 1 > now) pass(touch.t - 1);
-      lines.push(`    c.step(${touch.steps})`);
-      now = touch.t;
-    }
-    lines.push(`    ${TOUCHES[touch.is].python(touch, run.nodes)}  # ${saysTouch(touch).replace(/\s+/g, ' ')}`);
-  }
-  pass(t);
-  return [...lines, `    print(c.hash, len(c.trace))  # ${hash} ${events}`, ''].join('\n');
 }

@@ -16,7 +16,7 @@ function drawBranches() {
   });
   pen.fillStyle = colorOf('fg');
   pen.fillRect(x(s) - 1, 2, 2, 22);
-  if (!others.length) {
+  if (!others.length && width > 440) {
     Object.assign(pen, {font: '14px system-ui, sans-serif', fillStyle: colorOf('dim')});
     pen.fillText('Go back and do something else: the run that you leave stays here.', EDGE, 46);
   }

@@ -1,12 +1,45 @@
-/* Tasks that the page checks. `solved` receives the nodes' states and the events up to the moment shown. */
+/* Tasks that the page checks. `solved` receives the run up to the moment shown: the nodes' states, the events, the
+ * touches, the links that are cut, and the properties that are violated. */
 'use strict';
 
 const leadersOf = ({nodes}) => nodes.filter((node, i) => i && node.up && !node.paused && node.life === 'leads');
-const downIn = ({nodes}) => nodes.filter((node, i) => i && !node.up).length;
+const downIn = ({nodes}) => allNodes(nodes.length - 1).filter(id => !nodes[id].up);
 const breaks =
   property =>
-  ({run, stopped}) =>
-    stopped && run.bad.report.properties.some(one => one.name === property && one.verdict === 'violated');
+  ({violated}) =>
+    violated.some(one => one.name === property);
+const crashesIn = events => events.filter(e => e.kind === 'crash');
+const coordinatorOf = transaction => Math.floor(transaction / 2 ** 48);
+
+/* Whether one crash of a coordinator is the only fault in force, and each other node has since had an event that `suits`
+ * in one transaction of that coordinator. */
+function afterCoordinator({standing, events, cuts}, suits) {
+  const [crash, ...more] = crashesIn(events);
+  if (!crash || more.length || standing.nodes[crash.node].up) return false;
+  if (cuts.size || standing.nodes.some(node => node.paused)) return false;
+  const since = events.slice(crash.number).filter(e => coordinatorOf(e.index) === crash.node && suits(e));
+  const others = allNodes(standing.nodes.length - 1).filter(id => id !== crash.node);
+  return since.some(({index}) => others.every(id => since.some(e => e.index === index && e.node === id)));
+}
+
+/* Whether a node got its decision from the coordinator, which sent it before it crashed. */
+function wasTold(events, {node, index}) {
+  const sent = events.filter(e => e.node === coordinatorOf(index) && e.index === index && e.all.startsWith('commit_decision'));
+  return events.some(e => e.kind === 'receive' && e.node === node && sent.some(one => one.message === e.message));
+}
+
+/* Whether two nodes were given different values for one instance, and all nodes know its decision. */
+function choseOne({run, events, touches}) {
+  const decisions = events.filter(e => e.kind === 'decide');
+  const proposals = touches
+    .filter(x => x.is === 'propose')
+    .map(x => ({...x, instance: 1 + decisions.filter(e => e.node === x.node && e.t <= x.t).length}));
+  const compete = (a, b) => a.instance === b.instance && a.node !== b.node && a.value !== b.value;
+  const isKnown = ({instance}) => allNodes(run.nodes).every(id => decisions.some(e => e.node === id && e.index === instance));
+  /* A node proposes only the first value that it is given for an instance. */
+  const first = proposals.filter(a => a === proposals.find(b => b.node === a.node && b.instance === a.instance));
+  return first.some(a => isKnown(a) && first.some(b => compete(a, b)));
+}
 
 const CHALLENGES = [
   {
@@ -15,6 +48,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 3,
     solved: ({events}) => new Set(events.filter(e => e.life === 'leads').map(e => e.node)).size > 1,
+    hint: 'Wait for a leader. Then crash it, or cut it off, and watch the rings of the others.',
     lesson: 'Followers that hear no leader for a while elect another one, in a higher term.',
   },
   {
@@ -23,6 +57,7 @@ const CHALLENGES = [
     protocol: 'raft',
     nodes: 5,
     solved: ({standing}) => leadersOf(standing).length > 1,
+    hint: 'A leader that hears nothing does not know that it was replaced. Pause it, wait for the next leader, and resume it.',
     lesson: 'That is legal: the old leader reaches no majority, so it can commit nothing.',
   },
   {
@@ -30,8 +65,11 @@ const CHALLENGES = [
     title: 'Raft: crash as few nodes as possible, so that nothing can be committed',
     protocol: 'raft',
     nodes: 5,
-    solved: ({standing, run}) =>
-      downIn(standing) === 3 && run.touches.filter(touch => ['crash', 'wipe'].includes(touch.is)).length === 3,
+    solved: ({standing, events, touches}) =>
+      downIn(standing).length === 3 &&
+      new Set(crashesIn(events).map(e => e.node)).size === 3 &&
+      !touches.some(x => ['add', 'promote', 'remove', 'plan'].includes(x.is)),
+    hint: 'An entry is committed when a majority of all five nodes has it. How many nodes are one too few?',
     lesson: 'Three of five nodes must be up. Five nodes tolerate two crashes, and so do six.',
   },
   {
@@ -39,7 +77,8 @@ const CHALLENGES = [
     title: 'Raft: make an entry disappear from a log, without breaking a rule',
     protocol: 'raft',
     nodes: 3,
-    solved: ({events}) => events.some(e => e.kind === 'truncate'),
+    solved: ({events, violated}) => !violated.length && events.some(e => e.kind === 'truncate'),
+    hint: 'Cut the leader off, and propose a value at it. When the others have a new leader, connect it again.',
     lesson: 'The entry was never committed: no majority had it. Only committed entries are safe.',
   },
   {
@@ -47,7 +86,8 @@ const CHALLENGES = [
     title: 'Two-phase commit: block the others with one crash',
     protocol: '2pc',
     nodes: 3,
-    solved: ({events}) => events.some(e => /blocked/.test(e.says)),
+    solved: now => afterCoordinator(now, e => e.kind === 'state' && e.says === 'blocked'),
+    hint: 'Begin a transaction. Crash the coordinator when the others are prepared, before it sends its decision.',
     lesson: 'They have voted yes, so they may neither commit nor abort until the coordinator is back.',
   },
   {
@@ -55,9 +95,8 @@ const CHALLENGES = [
     title: 'Three-phase commit: crash the coordinator, and let the others decide',
     protocol: '3pc',
     nodes: 3,
-    solved: ({standing, events}) =>
-      downIn(standing) === 1 &&
-      new Set(events.filter(e => e.kind === 'decide' && standing.nodes[e.node].up).map(e => e.node)).size === 2,
+    solved: now => !now.violated.length && afterCoordinator(now, e => e.kind === 'decide' && !wasTold(now.events, e)),
+    hint: 'Begin a transaction. Crash the coordinator when the others are prepared, before it sends commit. Then wait.',
     lesson: 'The third phase tells them enough to decide alone, as long as messages arrive in time.',
   },
   {
@@ -65,9 +104,8 @@ const CHALLENGES = [
     title: 'Paxos: propose different values at two nodes, until all know what was chosen',
     protocol: 'paxos',
     nodes: 3,
-    solved: ({run, events}) =>
-      new Set(run.touches.filter(touch => touch.value).map(touch => touch.node)).size > 1 &&
-      new Set(events.filter(e => e.kind === 'decide').map(e => e.node)).size === run.nodes,
+    solved: choseOne,
+    hint: 'Pause, so that the proposals compete. Click n1 and propose, click n2 and propose, and then play.',
     lesson: 'All have the same value: whoever proposes later must adopt what a majority may have accepted.',
   },
   {
@@ -78,6 +116,7 @@ const CHALLENGES = [
     seed: 2,
     bug: 'vote-before-sync',
     solved: breaks('election-safety'),
+    hint: 'Cut the link n2–n3. Crash n1 while it still writes its vote for n3, and restart it at once. Then cut n3 off.',
     lesson: 'A node answered before its vote was on disk, crashed, forgot it, and voted again.',
   },
   {
@@ -87,6 +126,7 @@ const CHALLENGES = [
     nodes: 4,
     bug: 'even-quorum',
     solved: breaks('leader-completeness'),
+    hint: 'With this mistake, two of four nodes count as a majority. Let one pair commit what the other never sees.',
     lesson: 'Two groups of nodes that decide must share a node. Half of an even cluster is too small.',
   },
   {
@@ -96,6 +136,7 @@ const CHALLENGES = [
     nodes: 3,
     bug: 'read-before-confirm',
     solved: breaks('linearizability'),
+    hint: 'Let c1 write, and cut the leader off. Let c2 write at the next leader. Then let c1 read at once.',
     lesson: 'A leader that is cut off does not know that there is a newer one. It must ask a majority before it answers.',
   },
   {
@@ -105,20 +146,36 @@ const CHALLENGES = [
     nodes: 3,
     bug: 'amnesia-votes',
     solved: breaks('durability'),
+    hint: 'Wait for a leader. Wipe the disk of a node that voted for it, restart that node, and crash the leader.',
     lesson: 'A node with an empty disk does not know how it voted, so it must not vote until it has caught up.',
   },
 ];
 
+/* A challenge counts only on its own cluster. The seed and the timing may differ. */
+function isSetFor({protocol, nodes, bug = ''}, {protocol: given, options}) {
+  return protocol === given && nodes === +options.nodes && bug === options.bug && !+options.shards && !options.quorum;
+}
 function chooseChallenge(name) {
-  state.challenge = CHALLENGES.find(one => one.name === name) || null;
-  if (!state.challenge) return drawVerdict();
-  const {protocol, nodes, seed = 7, bug = ''} = state.challenge;
-  return start({protocol, options: {...usual(protocol), nodes: String(nodes), seed: String(seed), bug}});
+  const challenge = CHALLENGES.find(one => one.name === name) || null;
+  return inTurn(() => {
+    Object.assign(state, {challenge, hint: false});
+    if (!challenge) return drawVerdict();
+    const {protocol, nodes, seed = 7, bug = ''} = challenge;
+    return startNow(setupOf(protocol, {nodes: String(nodes), seed: String(seed), bug}), [], null);
+  });
 }
 function judgeChallenge() {
-  const {run, s, challenge} = state;
-  if (run.solved) return;
-  const standing = run.standingAt(s);
-  run.solved = challenge.solved({run, standing, events: run.events.slice(0, standing.count), stopped: stopped()});
+  const {run, challenge} = state;
+  if (run.solved || !isSetFor(challenge, run.setup)) return;
+  const [standing, t] = [standingShown(), timeShown()];
+  const events = run.events.slice(0, standing.count);
+  run.solved = challenge.solved({
+    run,
+    standing,
+    events,
+    touches: run.doneAt(t),
+    cuts: run.cutsAt(t),
+    violated: run.violatedAt(t),
+  });
   if (run.solved) drawVerdict();
 }

@@ -45,12 +45,14 @@ async function loadCore(bytes) {
   core._initialize();
 
   const place = core.malloc(16); /* for what calls return through pointers */
-  const encode = text => new TextEncoder().encode(text);
+  /* A list of numbers stands for bytes that are no text. */
+  const encode = text => (Array.isArray(text) ? Uint8Array.from(text) : new TextEncoder().encode(text));
   /* Copies the strings into WebAssembly memory for the duration of the call. */
   function withStrings(strings, call) {
     const places = strings.map(text => {
-      const encoded = encode(`${text}\0`);
-      const at = core.malloc(encoded.length);
+      const encoded = encode(text);
+      const at = core.malloc(encoded.length + 1);
+      bytesAt(at + encoded.length, 1)[0] = 0;
       bytesAt(at, encoded.length).set(encoded);
       return at;
     });
@@ -70,7 +72,10 @@ async function loadCore(bytes) {
   }
 
   return {
-    protocols: () => json(0, core.qrt_protocols()),
+    protocols() {
+      const all = json(0, core.qrt_protocols());
+      return json(0, core.play_protocols()).map(face => ({...face, bugs: all.find(one => one.name === face.name).bugs}));
+    },
     make(protocol, options) {
       const given = Object.entries(options).filter(([, value]) => value !== '');
       const list = core.malloc(8 * given.length + 8); /* of qrt_option: two pointers */
@@ -134,6 +139,14 @@ async function loadCore(bytes) {
       core.free(command);
       checked(cluster, status);
     },
+    /* A command as bytes. `how` is '' for a write. */
+    call(cluster, client, command, how) {
+      const size = encode(command).length;
+      checked(
+        cluster,
+        withStrings([command, how], (at, howAt) => core.qrt_client_read_raw(cluster, client, how && howAt, at, size, place)),
+      );
+    },
     load: (cluster, workload) =>
       checked(
         cluster,
@@ -181,15 +194,15 @@ async function loadCore(bytes) {
       const hash = memory().getBigUint64(place, true).toString(16).padStart(16, '0');
       return {hash, events: Number(memory().getBigUint64(place + 8, true))};
     },
-    entry(cluster, node, index) {
-      const at = core.qrt_cluster_log(cluster, node, BigInt(index), BigInt(index));
-      return at ? json(cluster, at).entries[0] : undefined;
-    },
     report(cluster) {
       wholeCall(cluster, () => core.qrt_cluster_check(cluster, 1, 0));
       return json(cluster, core.qrt_cluster_report(cluster));
     },
     tell: (cluster, first) => json(cluster, core.qrt_cluster_tell(cluster, BigInt(first))),
+    /* See faces.c. A face stays text, so that the caller can compare it cheaply. */
+    face: (cluster, node) => textAt(core.play_face(cluster, node)),
+    fields: (cluster, node) => json(cluster, core.play_fields(cluster, node)),
+    captions: (cluster, first) => json(cluster, core.play_captions(cluster, BigInt(first))),
     memory: () => core.memory.buffer.byteLength,
   };
 }

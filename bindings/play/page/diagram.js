@@ -16,7 +16,7 @@ function drawDiagram() {
   const seen = Math.max(run.seen, s);
   const crowd = run.present.length >= CROWD;
   const top = Math.max(0, s - ((height - HEAD) * 0.8) / SECOND);
-  const gap = (width - LEFT - (crowd ? 46 : 90)) / Math.max(1, run.present.length - 1);
+  const gap = (width - LEFT - (crowd || stage.narrow ? 46 : 90)) / Math.max(1, run.present.length - 1);
   const x = node => LEFT + 26 + run.present.indexOf(node) * gap;
   const y = at => HEAD + 8 + (at - top) * SECOND;
   const shown = {run, y, from: Math.max(0, top - 0.5), to: Math.min(seen, top + height / SECOND)};
@@ -49,9 +49,10 @@ function deedsOf(run, i) {
     const e = run.eventAt(number);
     if (!['does', 'crashes', 'starts'].includes(e.part) || e.kind === 'fault' || e.topic === DISK) continue;
     if (!e.node || !isDrawn(e.node)) continue;
+    if (e.kind === 'propose' && takenBy(run.setup) !== 'propose') continue; /* its next event says more */
     const isGiven = touch => touch.is === 'propose' && touch.t === e.t && touch.node === e.node;
     const given = e.kind === 'propose' && run.touches.find(isGiven)?.value;
-    deeds.push(given ? {...e, says: `receives “${given}”`} : e);
+    deeds.push(given ? {...e, says: `receives “${given}”`} : {...e, says: e.caption || e.says});
   }
   return deeds;
 }
@@ -91,7 +92,7 @@ function addScene(drawing, {run, y, from, to}, explained) {
 function addTouches(drawing, {run, y, from, to}) {
   for (const touch of run.touches) {
     const at = run.shownAt(touch.t);
-    if (touch.t > run.t || at < from || at > to) continue;
+    if (touch.refused || touch.t > run.t || at < from || at > to) continue;
     drawing.points.push({kind: 'touch', x: 6, y: y(at), r: 5});
     const places = [0, 1, 2, 3].map(rows => [16, y(at) + rows * ROW]);
     if (UNSPOKEN.includes(touch.is) && y(at) > HEAD)

@@ -2,6 +2,7 @@
 'use strict';
 
 const $ = id => document.getElementById(id);
+const on = (id, event, act) => $(id).addEventListener(event, act);
 
 /* Sizes and colours are cached: querying them in each frame makes the browser lay out the page each time. */
 const looks = {sizes: new Map(), colors: new Map(), styles: new Map()};
@@ -16,17 +17,31 @@ function colorOf(name) {
   return looks.colors.get(name);
 }
 
+/* Whether an element must be drawn again, because what it shows has changed. */
+function changed(element, what) {
+  const before = element.drawn;
+  element.drawn = JSON.stringify(what);
+  return element.drawn !== before;
+}
+
+/* The size of a canvas in the page's units. */
+function sizeOf(id) {
+  if (!looks.sizes.has(id)) {
+    const size = $(id).getBoundingClientRect();
+    looks.sizes.set(id, size);
+    Object.assign($(id), {
+      width: Math.round(size.width * devicePixelRatio),
+      height: Math.round(size.height * devicePixelRatio),
+    });
+  }
+  return looks.sizes.get(id);
+}
 /* A cleared canvas that is scaled to the page's units. */
 function canvasOf(id) {
   const canvas = $(id);
   const pen = canvas.getContext('2d');
   const sharp = devicePixelRatio;
-  if (!looks.sizes.has(id)) {
-    const size = canvas.getBoundingClientRect();
-    looks.sizes.set(id, size);
-    Object.assign(canvas, {width: Math.round(size.width * sharp), height: Math.round(size.height * sharp)});
-  }
-  const {width, height} = looks.sizes.get(id);
+  const {width, height} = sizeOf(id);
   pen.setTransform(sharp, 0, 0, sharp, 0, 0);
   pen.clearRect(0, 0, width, height);
   return {canvas, pen, width, height};

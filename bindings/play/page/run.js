@@ -17,82 +17,11 @@ const LONG = 1.5;
 const secondsOf = (ms, pace) => (ms * pace < LONG ? ms * pace : LONG + (ms * pace - LONG) / 10);
 const msOf = (seconds, pace) => (seconds < LONG ? seconds : LONG + (seconds - LONG) * 10) / pace;
 
-const newNode = () => ({fields: {}, log: [], up: true, paused: false, writes: 0, life: 'up'});
-
-/* The nodes' states after the first `count` events, and each client's requests and replies (by id). */
-class Standing {
-  constructor(nodes) {
-    this.count = 0;
-    this.nodes = Array.from({length: nodes + 1}, newNode);
-    this.clients = {};
-  }
-  clone() {
-    const copy = new Standing(0);
-    copy.count = this.count;
-    copy.nodes = this.nodes.map(node => ({...node, fields: {...node.fields}}));
-    copy.clients = {...this.clients};
-    return copy;
-  }
-  take(e) {
-    this.count++;
-    if (!e.node || e.kind === 'fault') return;
-    if (e.node >= CLIENTS[0]) return this.takeAnswer(e);
-    const node = (this.nodes[e.node] ||= newNode()); /* a node that joins */
-    if (e.life) node.life = e.life;
-    if (e.kind === 'start') node.fields = {}; /* no event reports the state that a crash lost */
-    Object.assign(node.fields, e.fields);
-    const others = node.log.filter(entry => entry.index !== e.index);
-    switch (e.kind) {
-      case 'start':
-        node.up = true;
-        node.paused = false;
-        node.log = node.log.filter(entry => entry.index <= e.index || entry.decided);
-        break;
-      case 'crash':
-        node.up = false;
-        node.writes = 0;
-        break;
-      case 'pause':
-        node.paused = true;
-        break;
-      case 'resume':
-        node.paused = false;
-        break;
-      case 'persist':
-        node.writes++;
-        break;
-      case 'stored':
-        node.writes = Math.max(0, node.writes - 1);
-        break;
-      case 'append':
-        node.log = [
-          ...node.log.filter(entry => entry.index < e.index),
-          {index: e.index, term: e.term, value: e.value, brief: e.brief},
-        ];
-        break;
-      case 'truncate':
-        node.log = node.log.filter(entry => entry.index < e.index);
-        break;
-      case 'restore':
-        node.log = [];
-        break;
-      case 'decide':
-        node.log = [...others, {index: e.index, decided: true, value: e.value || e.says.split(': ')[1] || ''}].sort(
-          (a, b) => a.index - b.index,
-        );
-        break;
-    }
-  }
-  takeAnswer(e) {
-    const past = this.clients[e.node] || [];
-    if (e.kind === 'invoke') this.clients[e.node] = [...past, {asks: e.says, life: e.life}];
-    if (e.kind === 'return') this.clients[e.node] = [...past.slice(0, -1), {...past.at(-1), life: e.life, told: e.says}];
-  }
-}
-
 class Run {
   constructor(setup, touches) {
-    Object.assign(this, {setup, touches, nodes: +setup.options.nodes + +(setup.options.witnesses || 0), number: 0, t: 0, seen: 0, bad: null});
+    Object.assign(this, {setup, touches, number: 0, t: 0, seen: 0, bad: null});
+    this.nodes = +setup.options.nodes + +(setup.options.witnesses || 0);
+    this.violated = []; /* properties: {name, t} */
     this.first = 0; /* the number of the first event still kept */
     this.events = [];
     this.moments = [{t: 0, s: 0, end: 0, tells: false, pace: 0.007}]; /* an instant: events up to number `end` */
@@ -160,10 +89,10 @@ class Run {
 
   /* ---- input from the simulator ---- */
 
-  take({t, bad, events}) {
+  take({t, bad, violated, refused, events}) {
     for (const e of events) this.event(e);
-    this.t = Math.max(this.t, t);
-    this.bad = bad;
+    Object.assign(this, {t: Math.max(this.t, t), bad, violated});
+    this.touches = this.touches.map((touch, i) => (refused[i] ? {...touch, refused: refused[i]} : touch));
   }
   event(e) {
     const last = this.moments.at(-1);
@@ -189,6 +118,7 @@ class Run {
     if (e.kind === 'send' && isDrawn(e.node) && isDrawn(e.peer)) this.send(e, number, moment);
     if (arrives) this.arrive(e, number, moment);
     moment.end = number + 1;
+    moment.hash = e.hash;
     if (e.kind === 'pause') this.paused.add(e.node);
     if (['resume', 'crash', 'start'].includes(e.kind)) this.paused.delete(e.node);
     moment.pace = this.pace();
@@ -204,10 +134,12 @@ class Run {
     }
     return pace;
   }
-  /* A message is fresh if it differs from the last message of its kind from that sender to that receiver. */
+  /* A message is fresh if it differs from the last message of its kind from that sender to that receiver.
+   * Of heartbeats, only a leader's can be fresh. */
   send(e, number, moment) {
     const words = e.all.replace(/(round|number) \d+/g, '');
-    const way = `${e.node} ${e.peer} ${e.detail}`;
+    const way = `${e.node} ${e.peer} ${e.detail}${shardIn(e.says)}`;
+    const isRoutine = e.caption?.startsWith('heartbeat') && this.standing.nodes[e.node]?.life !== 'leads';
     const message = {
       name: e.message.slice(1),
       from: e.node,
@@ -216,8 +148,9 @@ class Run {
       got: Infinity,
       left: moment,
       arrived: null,
-      fresh: this.said.get(way) !== words,
-      says: e.says,
+      fresh: this.said.get(way) !== words && !isRoutine,
+      says: e.caption || e.says,
+      all: e.all,
       lost: '',
     };
     this.said.set(way, words);
@@ -288,10 +221,17 @@ class Run {
   touchesAt(t) {
     return this.touches.filter(x => x.t <= t);
   }
+  /* Those that the cluster has carried out. */
+  doneAt(t) {
+    return this.touchesAt(t).filter(x => !x.refused);
+  }
+  violatedAt(t) {
+    return this.violated.filter(one => one.t <= t);
+  }
   /* Which links are cut: "1 2"; "3 any" is a node that is cut off. */
   cutsAt(t) {
     const cuts = new Set();
-    for (const x of this.touchesAt(t)) {
+    for (const x of this.doneAt(t)) {
       const link = x.to ? [x.node, x.to].sort((a, b) => a - b).join(' ') : `${x.node} any`;
       if (x.is === 'cut') cuts.add(link);
       if (x.is === 'reconnect') cuts.delete(link);

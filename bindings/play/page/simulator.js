@@ -1,4 +1,4 @@
-/* The simulator's thread: it runs clusters, and the page asks it for what happened.
+/* A run in the simulator's thread.
  *
  * A run is a function of its setup and its touches. A touch in the past creates a new run, which starts from a copy of
  * the cluster from before the touch. */
@@ -8,7 +8,6 @@ const COPIES_MAX = 16; /* of a run's cluster */
 const COPY_EVERY = 2000; /* events */
 
 let core;
-let nextRun = 1;
 const runs = new Map();
 
 const violatedOf = report => report.properties.filter(one => one.verdict === 'violated');
@@ -30,7 +29,7 @@ class SimulatedRun {
   /* told: how many events the page has. known: properties whose violation does not stop the run. */
   constructor(setup, touches) {
     Object.assign(this, {setup, touches, nodes: +setup.options.nodes, copies: []});
-    Object.assign(this, {t: 0, done: 0, told: 0, known: [], bad: null, tickets: []});
+    Object.assign(this, {t: 0, done: 0, told: 0, known: [], violated: [], bad: null, tickets: []});
   }
   begin() {
     this.cluster = core.make(this.setup.protocol, this.setup.options);
@@ -42,8 +41,13 @@ class SimulatedRun {
     if (!copy) return this.begin();
     Object.assign(this, {cluster: core.fork(copy.cluster), t: copy.t, done: copy.done});
   }
+  /* The same run without a cluster. */
+  twin() {
+    return new SimulatedRun(this.setup, structuredClone(this.touches));
+  }
   free() {
     core.free(this.cluster);
+    this.onlooker?.free();
     for (const copy of this.copies) core.free(copy.cluster);
   }
   keepCopy() {
@@ -74,28 +78,32 @@ class SimulatedRun {
     if (!core.runUntilViolated(this.cluster, t, this.known.filter(name => name !== UNORDERED).length + 1)) return false;
     this.t = core.now(this.cluster);
     core.run(this.cluster, this.t); /* the rest of that instant */
+    this.runTo(this.t); /* and its touches */
     const report = this.judge();
     const event = Math.max(...violatedOf(report).map(one => one.event));
     this.bad = {report, event, t: this.t};
     return true;
   }
+  /* A touch that the cluster refuses may leave events. Then it `counts`: a script must repeat it too. */
   apply(touch) {
+    const before = core.hash(this.cluster).events;
     try {
-      const {fault, change, asks} = TOUCHES[touch.is];
-      const node = Math.max(touch.node, touch.to || 0);
+      const {fault, change, asks, proposes} = TOUCHES[touch.is];
+      const node = touch.message ? 0 : Math.max(touch.node, touch.to || 0);
       if (fault && node > core.nodes(this.cluster)) throw new Error(`there is no node ${node}`); /* it may join later */
       if (fault) core.fault(this.cluster, fault(touch));
       else if (change) core.plan(this.cluster, change(touch));
       else if (asks) core.ask(this.cluster, CLIENTS[touch.node - 1], asks(touch));
-      else if (touch.is === 'propose') this.tickets.push(core.propose(this.cluster, touch.node, touch.value));
+      else if (proposes) this.tickets.push(core.propose(this.cluster, touch.node, proposes(touch)));
       else if (touch.is === 'client') core.client(this.cluster);
       else if (touch.is === 'ask') core.ask(this.cluster, CLIENTS[0] - 1 + touch.node, operationOf(touch));
+      else if (touch.is === 'call') core.call(this.cluster, CLIENTS[0] - 1 + touch.node, ...JSON.parse(touch.value));
       else if (touch.is === 'load') core.load(this.cluster, touch.value);
       else if (touch.is === 'stop') core.stopLoad(this.cluster);
       else if (touch.is === 'elect') core.elect(this.cluster, touch.node);
       else core.transact(this.cluster, touch.node, partsOf(touch, this.nodes));
     } catch (error) {
-      touch.refused = error.message;
+      touch.refused = {why: error.message, counts: core.hash(this.cluster).events > before};
     }
   }
   /* Returns the events since the last request, up to `until` or a violation. */
@@ -114,18 +122,14 @@ class SimulatedRun {
   state() {
     const failed = this.tickets.map(ticket => core.refusal(this.cluster, ticket)).filter(Boolean);
     if (failed.length) this.tickets = [];
-    return {t: this.t, bad: this.bad, failed: failed.at(-1) || ''};
+    const {t, bad, violated} = this;
+    return {t, bad, violated, failed: failed.at(-1) || '', refused: this.touches.map(touch => touch.refused)};
   }
   news() {
     const events = core.tell(this.cluster, this.told);
     this.told += events.length;
-    for (const e of events) {
-      e.t = Math.round(e.time * 1e9);
-      if (e.kind !== 'append' && e.kind !== 'decide') continue;
-      const entry = core.entry(this.cluster, e.node, e.index); /* the trace has no entry contents */
-      e.value = entry && entry.kind !== 'leader' ? entry.says : '';
-      e.brief = {session: 'client', members: 'nodes'}[entry?.kind] || entry?.value || e.value;
-    }
+    for (const e of events) e.t = Math.round(e.time * 1e9);
+    this.onlooker.describe(events);
     if (this.told - this.copies.at(-1).events > COPY_EVERY) this.keepCopy();
     return {events};
   }
@@ -133,77 +137,16 @@ class SimulatedRun {
     const copy = core.fork(this.cluster);
     const report = core.report(copy);
     core.free(copy);
+    this.violated = violatedOf(report).map(({name, time}) => ({name, t: Math.round((time ?? 0) * 1e9)}));
     return report;
   }
-  /* The trace hash at time t. */
-  hashAt(t) {
-    const past = new SimulatedRun(
-      this.setup,
-      this.touches.map(touch => ({...touch})),
-    );
+  /* What `look` finds in the cluster at time t. */
+  lookAt(t, look) {
+    const past = this.twin();
     past.beginLate(t);
     past.runTo(t);
-    const hash = core.hash(past.cluster);
+    const found = look(past.cluster);
     past.free();
-    return hash;
+    return found;
   }
 }
-
-/* The requests that the page can make. `run` is a number. */
-const answers = {
-  async load({bytes}) {
-    core = await loadCore(bytes);
-    return core.protocols();
-  },
-  /* Creates a run and simulates it until `until`. Violations before `now` do not stop it. The first `shared` events,
-   * which it has in common with the run `from`, are not sent again. */
-  begin({setup, touches, from, now, until}) {
-    const run = new SimulatedRun(setup, touches);
-    const other = runs.get(from);
-    const t = other ? Math.min(now, parting(touches, other.touches).t) - 1 : -1; /* same until t */
-    if (t >= 0) {
-      run.beginLate(t);
-      run.runTo(t);
-      run.told = core.hash(run.cluster).events;
-    } else run.begin();
-    const shared = run.told;
-    core.tell(run.cluster, shared); /* starts collecting events */
-    run.keepCopy();
-    while (run.t < now - 1) {
-      run.runTo(Math.min(now - 1, run.t + 1e9));
-      if (core.hash(run.cluster).events <= EVENTS_MAX) continue;
-      run.free();
-      throw new Error(
-        `until then the run has more than ${EVENTS_MAX.toLocaleString('en-US')} events, and the page keeps no more`,
-      );
-    }
-    const {properties} = run.judge();
-    run.known = violatedOf({properties}).map(one => one.name);
-    const news = run.reach(until);
-    const number = nextRun++;
-    runs.set(number, run);
-    return {...news, run: number, shared, refused: touches.map(touch => touch.refused), properties};
-  },
-  reach: ({run, t}) => runs.get(run).reach(t),
-  /* Continues after a violation, up to the next violation. */
-  goOn({run: number}) {
-    const run = runs.get(number);
-    run.known = violatedOf(run.bad.report).map(one => one.name);
-    run.bad = null;
-    return {...run.state(), events: []};
-  },
-  hash: ({run, t}) => runs.get(run).hashAt(t),
-  free({run}) {
-    runs.get(run).free();
-    runs.delete(run);
-  },
-  memory: () => core.memory(),
-};
-
-onmessage = async ({data: {id, ask, given}}) => {
-  try {
-    postMessage({id, answer: await answers[ask](given)});
-  } catch (error) {
-    postMessage({id, error: error.message});
-  }
-};

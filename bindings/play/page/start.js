@@ -1,10 +1,35 @@
 /* Starts the run in the URL, or else the run that the page was built with. */
 'use strict';
 
+/* A run without touches is a new one, so it gets a plain election. */
+function builtIn() {
+  const address = document.documentElement.dataset.start || 'protocol=raft';
+  const {setup, touches} = readAddress(address);
+  return setup.protocol === 'raft' && !touches.length ? `pre_vote=false&${address}` : address;
+}
+
+function redraw() {
+  layOutStage();
+  state.shown = '';
+  draw();
+  if (state.menu) placeMenu();
+}
+
 (async () => {
   state.protocols = await startSimulator();
-  const at = await startFrom(location.hash || document.documentElement.dataset.start || '');
-  listen();
+  const at = await startFrom(location.hash || builtIn());
+  listenToSettings();
+  listenToSharing();
+  listenToControls();
+  listenToGuide();
+  addEventListener('keydown', pressKey);
+  for (const one of document.querySelectorAll('select, #speed'))
+    one.addEventListener('change', () => one.blur()); /* keys control the run again */
+  addEventListener('hashchange', () => startFrom(location.hash));
+  redraw();
+  /* Drawing may change the sizes again, which an observer's callback must not do. */
+  const sizes = new ResizeObserver(() => requestAnimationFrame(redraw));
+  for (const id of ['stage', 'time']) sizes.observe($(id));
   if (at === null) play(true);
   document.documentElement.dataset.ready = Math.round(performance.now());
 })().catch(giveUp);

@@ -6,11 +6,18 @@
 'use strict';
 
 const EVENTS_MAX = 200000; /* per run, to limit the browser's memory */
+const NODES_MAX = 25;
 const CLIENTS = [0x8001, 0x8002]; /* their ids */
 /* Clients read and write them. */
 const STORES = ['raft', 'multi-paxos', 'primary-backup', 'chain-replication', 'versions'];
 const isDrawn = id => id <= CLIENTS[1]; /* a recorded load may have more clients */
 const nameOf = id => (id < CLIENTS[0] ? `n${id}` : `c${id - CLIENTS[0] + 1}`);
+
+const shardIn = words => /, shard \d+$/.exec(words)?.[0] || ''; /* the end of an event's words */
+
+/* Text or, for a list of numbers, bytes. */
+const pythonValue = value => (Array.isArray(value) ? `bytes([${value.map(Number).join(', ')}])` : JSON.stringify(`${value}`));
+const pythonClient = x => `q.Client(c, ${CLIENTS[0] - 1 + x.node})`;
 
 const atOnce = fault => JSON.stringify([{at: 0, ...fault}]); /* a plan */
 
@@ -51,18 +58,24 @@ const TOUCHES = {
     python: x => `c.reconnect((${x.node}, ${x.to || '"any"'}))`,
   },
   lose: {
-    says: x => `message n${x.node} → n${x.to} lost`,
+    says: x => `message ${nameOf(x.node)} → ${nameOf(x.to)} lost`,
     fault: x => ({do: 'lose', message: `#${x.message}`}),
     python: x => `c.lose("#${x.message}")`,
   },
   delay: {
-    says: x => `message n${x.node} → n${x.to} ${x.by} ms late`,
+    says: x => `message ${nameOf(x.node)} → ${nameOf(x.to)} ${x.by} ms late`,
     fault: x => ({do: 'postpone', message: `#${x.message}`, delay: `${x.by}ms`}),
     python: x => `c.postpone("#${x.message}", "${x.by}ms")`,
   },
   propose: {
-    says: x => `“${x.value}” proposed at n${x.node}`,
-    python: x => `c.propose_later(${JSON.stringify(x.value)}, ${x.node})`,
+    says: x => `“${x.value ?? ''}” proposed at n${x.node}`,
+    proposes: x => x.value ?? '',
+    python: x => `c.propose_later(${pythonValue(x.value ?? '')}, ${x.node})`,
+  },
+  bytes: {
+    says: x => `bytes proposed at n${x.node}`,
+    proposes: x => JSON.parse(x.value),
+    python: x => `c.propose_later(${pythonValue(JSON.parse(x.value))}, ${x.node})`,
   },
   elect: {
     says: x => `n${x.node} starts an election`,
@@ -86,9 +99,9 @@ const TOUCHES = {
   write: {
     says: x => `c${x.node} writes x = “${x.value}”`,
     asks: x => ({operation: 2, key: 'x', value: x.value}),
-    python: x => `c${x.node}.start("put", "x", ${JSON.stringify(x.value)})`,
+    python: x => `c${x.node}.start("put", "x", ${pythonValue(x.value ?? '')})`,
   },
-  /* Clients of a recorded run. */
+  /* Clients of a recorded run, and writes to shards. */
   client: {
     says: () => 'a client comes',
     python: () => 'c.client()',
@@ -97,12 +110,16 @@ const TOUCHES = {
     says: x => `c${x.node}: ${JSON.parse(x.value).slice(1, 4).join(' ')}`,
     python: x => {
       const [, name, key, value, expected, how] = JSON.parse(x.value);
-      const given = [name, key, value].map(text => JSON.stringify(`${text}`)).join(', ');
-      const more = [
-        expected !== null && `expected=${JSON.stringify(`${expected}`)}`,
-        how && `read=${JSON.stringify(`${how}`)}`,
-      ];
-      return `q.Client(c, ${CLIENTS[0] - 1 + x.node}).start(${[given, ...more.filter(Boolean)].join(', ')})`;
+      const given = [name, key, value].map(pythonValue).join(', ');
+      const more = [expected !== null && `expected=${pythonValue(expected)}`, how && `read=${pythonValue(how)}`];
+      return `${pythonClient(x)}.start(${[given, ...more.filter(Boolean)].join(', ')})`;
+    },
+  },
+  call: {
+    says: x => `c${x.node} sends a transaction or another command`,
+    python: x => {
+      const [command, how] = JSON.parse(x.value);
+      return `${pythonClient(x)}.start_call(${pythonValue(command)}${how ? `, read=${pythonValue(how)}` : ''})`;
     },
   },
   load: {
@@ -156,13 +173,15 @@ const YES = 1;
 const NO = 2;
 const READ_ONLY = 3;
 const partsOf = (x, nodes) =>
-  x.value ? JSON.parse(x.value).map(([node, vote, work]) => [+node, +vote, `${work}`]) : allNodes(nodes).map(node => [node, YES, '']);
+  x.value
+    ? JSON.parse(x.value).map(([node, vote, work]) => [+node, +vote, work])
+    : allNodes(nodes).map(node => [node, YES, '']);
 function pythonParts(parts) {
   const voting = wanted => parts.filter(([, vote]) => vote === wanted).map(([node]) => node);
   const work = parts.some(part => part[2]);
   return [
     work
-      ? `{${parts.map(([node, , what]) => `${node}: ${JSON.stringify(what)}`).join(', ')}}`
+      ? `{${parts.map(([node, , what]) => `${node}: ${pythonValue(what)}`).join(', ')}}`
       : `[${parts.map(([node]) => node).join(', ')}]`,
     voting(NO).length && `refuse=[${voting(NO).join(', ')}]`,
     voting(READ_ONLY).length && `read_only=[${voting(READ_ONLY).join(', ')}]`,
@@ -198,8 +217,8 @@ function readTouch(text) {
     const [what, at] = text.split('@');
     const [is, node = '', to, message, by, value] = what.split('~');
     const [time, steps] = at.split('~');
-    const whose = ['plan', 'client', 'load', 'stop'].includes(is) ? /^$/ : /^[1-9]\d?$/;
-    if (!Object.hasOwn(TOUCHES, is) || !whose.test(node) || !/^([1-9]\d?)?$/.test(to || '') || !/^\w*$/.test(message || ''))
+    const whose = ['plan', 'client', 'load', 'stop'].includes(is) ? /^$/ : /^[1-9]\d{0,4}$/;
+    if (!Object.hasOwn(TOUCHES, is) || !whose.test(node) || !/^([1-9]\d{0,4})?$/.test(to || '') || !/^\w*$/.test(message || ''))
       return null;
     if (!/^\d{0,5}$/.test(steps || '')) return null;
     const x = {is, t: readTime(time)};

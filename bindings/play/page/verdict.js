@@ -1,41 +1,5 @@
-/* The page header: the run's setup and the verdict. */
+/* The verdict, or the challenge. */
 'use strict';
-
-const TAKES = {
-  '2pc': 'transact',
-  '3pc': 'transact',
-  bully: 'elect',
-  ring: 'elect',
-  timestamp: 'elect',
-}; /* other protocols take proposals */
-const LABELS = {transact: 'begin a transaction', elect: 'start an election', propose: 'propose'};
-const takenBy = protocol => TAKES[protocol] || 'propose';
-
-const mistakesOf = protocol => state.protocols.find(one => one.name === protocol)?.bugs.filter(bug => !bug.shards) || [];
-/* Lease bugs need a lease to be configured. */
-const needs = bug => (/^cache-/.test(bug) ? {cache_lease: '500ms'} : /lease/.test(bug) ? {lease: '150ms'} : {});
-const changes = ({options}) => +options.spares; /* whether nodes may join and leave */
-
-function drawSetup() {
-  const {protocol, options} = state.run.setup;
-  const mistakes = mistakesOf(protocol);
-  const choices = state.protocols.filter(one => one.name !== 'null').map(({name}) => html('option', {value: name}, name));
-  $('protocol').replaceChildren(...choices);
-  $('protocol').value = protocol;
-  $('count').value = options.nodes;
-  $('seed').value = options.seed;
-  const none = html('option', {value: ''}, mistakes.length ? 'without a mistake' : 'no mistakes to switch on');
-  $('bug').replaceChildren(none, ...mistakes.map(({name}) => html('option', {value: name}, `with the mistake ${name}`)));
-  $('bug').value = options.bug;
-  $('bug').disabled = !mistakes.length;
-  $('challenge').replaceChildren(
-    html('option', {value: ''}, 'challenges'),
-    ...CHALLENGES.map(({name, title}) => html('option', {value: name}, title)),
-  );
-  $('value').hidden = takenBy(protocol) !== 'propose';
-  $('add').hidden = !changes(state.run.setup);
-  $('propose').textContent = LABELS[takenBy(protocol)];
-}
 
 /* The violation that stopped the run. */
 function violationOf({bad}) {
@@ -45,18 +9,24 @@ function violationOf({bad}) {
 const stopped = () => state.run.bad && state.s >= state.run.end - 1e-6;
 
 function drawVerdict() {
-  const {run} = state;
-  const {protocol, options} = run.setup;
-  const mistake = mistakesOf(protocol).find(one => one.name === options.bug);
-  $('verdict').className = [stopped() ? 'bad' : mistake ? 'hunt' : '', state.challenge && 'challenge']
-    .filter(Boolean)
-    .join(' ');
-  const lines = state.challenge ? [saysChallenge(state.challenge, run.solved)] : [];
+  const {run, challenge} = state;
+  const mistake = faceOf(run.setup).bugs.find(one => one.name === run.setup.options.bug);
+  const violated = run.violatedAt(timeShown());
+  const now = [stopped(), violated, challenge?.name, run.solved, state.hint, state.word, run.setup, run.touches.length > 0];
+  state.violations = violated.length;
+  if (!changed($('says'), [now, stopped() && run.number])) return;
+  $('verdict').className = stopped() || violated.length ? 'bad' : mistake ? 'hunt' : '';
+  const lines = challenge ? saysChallenge(challenge, run.solved) : [];
   if (stopped()) lines.push(...saysViolation(violationOf(run), mistake));
-  else if (!state.challenge) lines.push(...(mistake ? [saysHunt(mistake)] : saysOk()));
+  else if (violated.length) lines.push(saysViolated(violated));
+  else if (!challenge) lines.push(...(mistake ? [saysHunt(mistake)] : saysOk(run)));
   else if (mistake) lines.push(html('p', {}, html('small', {}, `The mistake: ${mistake.mistake}.`)));
   if (state.word) lines.push(html('p', {class: 'word'}, state.word));
   $('says').replaceChildren(...lines);
+}
+function saysViolated(violated) {
+  const words = violated.map(({name, t}) => `${name} was violated at ${clockOf(t)} ms`);
+  return html('p', {class: 'verdict'}, html('b', {}, `✗ ${words.join('; ')}`));
 }
 function saysViolation(property, mistake) {
   const {text = '', against, event} = property.explained || {};
@@ -86,10 +56,15 @@ function saysViolation(property, mistake) {
     ),
   ];
 }
-function saysChallenge({title, lesson}, solved) {
-  return solved
-    ? html('p', {class: 'verdict solved'}, html('b', {}, '✓ Solved. '), lesson)
-    : html('p', {class: 'verdict'}, html('b', {}, 'Challenge: '), `${title}.`);
+function saysChallenge({title, lesson, hint}, solved) {
+  if (solved) return [html('p', {class: 'verdict solved'}, html('b', {}, '✓ Solved. '), lesson)];
+  const ask = () => {
+    state.hint = true;
+    drawVerdict();
+  };
+  const button = !state.hint && html('button', {id: 'hint', onclick: ask}, 'hint');
+  const task = html('p', {class: 'verdict'}, html('b', {}, 'Challenge: '), `${title}. `, button);
+  return state.hint ? [task, html('p', {class: 'hint'}, `Hint: ${hint}`)] : [task];
 }
 function saysHunt({mistake, property}) {
   const rule = state.properties.find(one => one.name === property);
@@ -101,9 +76,9 @@ function saysHunt({mistake, property}) {
     property === 'linearizability' && ' Clients read and write: c.',
   );
 }
-function saysOk() {
-  const verdict = html('p', {class: 'verdict'}, html('b', {}, '✓ ok '), 'no property is violated so far');
-  const asks = STORES.includes(state.run.setup.protocol) ? ', c a client' : '';
-  const help = `Click what you see; drag from node to node. Keys: ${numbers()} a node, m a message${asks}, space, ← →`;
-  return [verdict, ...(state.word ? [] : [html('p', {}, html('small', {}, help))])];
+function saysOk({setup, touches}) {
+  const waits = !touches.length && !hasClients(setup);
+  const next = waits && html('em', {}, ` The nodes wait for you: press “${LABELS[takenBy(setup)]}”.`);
+  const verdict = html('p', {class: 'verdict'}, html('b', {}, '✓ ok '), 'no property is violated so far', next && '.', next);
+  return state.word ? [verdict] : [verdict, html('p', {class: 'story'}, html('small', {}, faceOf(setup).story))];
 }

@@ -461,6 +461,8 @@ QRT_API qrt_status qrt_client_read(qrt_cluster *c, uint16_t client, const char *
 static qrt_status submit_raw(qrt_cluster *c, uint16_t client, const char *read, struct bytes data, uint64_t *ticket) {
     uint8_t kind = CLIENT_WRITE;
     qrt_status s = read ? cluster_reading(c->cluster, read, &kind, &c->handle.error) : QRT_OK;
+    if (!s && c->cluster->config.shards.count && transaction_is_whole(data))
+        s = cluster_transacts(c->cluster, c->cluster->config.options.client_retry, &c->handle.error);
     return s ? s : cluster_submit(c->cluster, client, kind, data, ticket, &c->handle.error);
 }
 

@@ -421,11 +421,16 @@ struct protocol_campaign {
     bool laggards_lead;     /* a node may lead although its log lags behind; plans with membership changes test that */
 };
 
+struct protocol_face;
+
 /* Needed for diagrams to label the protocol's states, or to tell election messages from other messages. */
 struct protocol_pictures {
     const struct word *words; /* ends with kind 0 */
     const char *elections;    /* the names of its election messages; NULL if no message or every message is one */
     bool ballots;             /* its terms are ballots, or may be */
+    /* The label of one of its messages whose kind has several uses. NULL: the label of the kind. */
+    const char *(*label)(const struct message *m);
+    const struct protocol_face *face; /* protocol/face.h */
 };
 
 struct protocol_untimed; /* needed when every order of its steps is to be searched: protocol/untimed.h */

@@ -35,7 +35,6 @@ static const char *word_of_number(const char *name, uint64_t value) {
         {"success", {"refused", "accepted"}},
         {"vote", {NULL, "yes", "no", "read-only"}},
         {"outcome", {NULL, "commit", "abort"}},
-        {"what", {NULL, "report", "suggestion", "decision", "question"}},
     };
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (!strcmp(known[i].name, name)) return value < 5 ? known[i].words[value] : NULL;
@@ -63,7 +62,7 @@ static void say_number(struct sentence *s, const char *name, uint64_t value, siz
     else if (value && text_lists("term epoch ballot round transaction", name))
         s->said += text_format(s->says + s->said, sizeof s->says - s->said,
                                *name == 't' && name[1] == 'e' ? " t%s" : " %s", text);
-    else if (size == 1 && value == 1 && !text_lists("counts has knows role stage", name))
+    else if (size == 1 && value == 1 && !text_lists("counts has knows role stage what", name))
         s->said += text_format(s->says + s->said, sizeof s->says - s->said, " %s", name);
 }
 
@@ -136,6 +135,15 @@ static void say_fields(struct sentence *s, const struct message *m) {
     }
 }
 
+/* The label that the message's protocol gives it, in place of the name of its kind. */
+static void say_label(struct sentence *s, const struct message *m) {
+    for (size_t i = 0; protocol_at(i); i++) {
+        const struct protocol_pictures *p = protocol_at(i)->pictures;
+        const char *label = p && p->label ? p->label(m) : NULL;
+        if (label) text_format(s->name, sizeof s->name, "%s", label);
+    }
+}
+
 const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id) {
     for (struct probe p = lookup_probe(&t->places, hash_fold(0, id)); lookup_next(&p);)
         if (t->messages[p.place].id == id) return &t->messages[p.place];
@@ -153,6 +161,7 @@ void rerun_frame(void *rerun, struct bytes frame) {
     else {
         s.used = text_format(s.all, sizeof s.all, "%s", wire_kind_name(m.kind));
         say_fields(&s, &m);
+        say_label(&s, &m);
         if (m.kind == WIRE_CLIENT_REQUEST || m.kind == WIRE_CLIENT_REPLY) say_client(&s, &m);
     }
     char says[MESSAGE_SAYS_MAX];

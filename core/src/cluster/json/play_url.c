@@ -57,33 +57,38 @@ static void put_touch(struct touches *t, const struct call *call, const char *wh
     t->begun = true;
 }
 
-static qrt_status put_text(struct touches *t, const struct call *call, struct bytes text) {
-    if (!unicode_is_utf8(text) || (text.size && memchr(text.data, 0, text.size)))
-        return error_set(t->e, QRT_EUNSUPPORTED, "a proposal has bytes that are no text");
-    put_touch(t, call, "propose", call->who, 0, text);
-    return QRT_OK;
-}
-
-static const char *text_at(struct bytes b) {
-    return b.size ? (const char *)b.data : "";
-}
-
-/* [[node, vote, work], ...] */
-static qrt_status put_transaction(struct touches *t, const struct call *call, struct bytes data) {
-    struct transaction_part parts[MEMBERS_MAX];
-    size_t count = transaction_parts(data, parts);
+/* Text as a string, and other bytes as a list of numbers. */
+static json_t *bytes_value(struct bytes b) {
+    if (unicode_is_utf8(b)) return json_stringn(b.size ? (const char *)b.data : "", b.size);
     json_t *list = json_array();
-    for (size_t i = 0; i < count; i++) {
-        struct bytes work = parts[i].work;
-        json_t *text = json_stringn(text_at(work), work.size);
-        json_array_append_new(list, text ? json_pack("[i, i, o]", parts[i].node, parts[i].vote, text) : NULL);
-    }
-    bool whole = count && json_array_size(list) == count;
-    char *text = text_of_json(list, JSON_COMPACT);
-    if (whole) put_touch(t, call, "transact", call->who, 0, bytes_text(text));
+    for (size_t i = 0; i < b.size; i++) json_array_append_new(list, json_integer(b.data[i]));
+    return list;
+}
+
+/* Takes the reference of `value`. */
+static void put_json(struct touches *t, const struct call *call, const char *what, uint16_t node, json_t *value) {
+    char *text = text_of_json(value, JSON_COMPACT);
+    put_touch(t, call, what, node, 0, bytes_text(text));
     free(text);
-    json_decref(list);
-    return whole ? QRT_OK : error_set(t->e, QRT_EUNSUPPORTED, "a transaction has work with bytes that are no text");
+    json_decref(value);
+}
+
+static void put_proposal(struct touches *t, const struct call *call, struct bytes data) {
+    struct transaction_part parts[MEMBERS_MAX];
+    size_t count = transaction_is_listed(data) ? transaction_parts(data, parts) : 0;
+    if (count) { /* [[node, vote, work], ...] */
+        json_t *list = json_array();
+        for (size_t i = 0; i < count; i++)
+            json_array_append_new(list,
+                                  json_pack("[i, i, o]", parts[i].node, parts[i].vote, bytes_value(parts[i].work)));
+        put_json(t, call, "transact", call->who, list);
+    } else if (t->setup->protocol->elects && bytes_equal(data, bytes_text("elect"))) {
+        put_touch(t, call, "elect", call->who, 0, (struct bytes){0});
+    } else if (unicode_is_utf8(data)) {
+        put_touch(t, call, "propose", call->who, 0, data);
+    } else {
+        put_json(t, call, "bytes", call->who, bytes_value(data));
+    }
 }
 
 static const char *disk_name(uint8_t fate) {
@@ -135,43 +140,35 @@ static void put_client(struct touches *t, const struct call *call, struct bytes 
     buffer_free(&text);
 }
 
-/* [number, name, key, value, expected, how it reads] */
-static qrt_status put_operation(struct touches *t, const struct call *call, struct bytes data) {
+/* An operation of a built-in machine is [number, name, key, value, expected, how it reads]. Any other command, such as
+ * a transaction, is [its bytes, how it reads]. */
+static void put_operation(struct touches *t, const struct call *call, struct bytes data) {
     struct command c;
     struct version_request r;
-    json_t *list = NULL;
+    uint16_t client = call->who - QRT_CLIENT;
     bool versioned = t->setup->protocol->versioned && version_request_read(data, &r);
+    const char *how = versioned || call->operation == CLIENT_WRITE ? NULL : reading_name(call->operation);
     if (versioned) c = (struct command){r.operation, r.operation != VERSION_GET, r.key, r.value, r.context};
-    if (versioned || command_decode(data, &c)) {
-        const char *how = !versioned && command_is_read(c.operation) ? reading_name(call->operation) : NULL;
-        list = json_pack("[i, s, s%, s%, o, s]", c.operation, command_name(c.operation), text_at(c.key), c.key.size,
-                         text_at(c.value), c.value.size,
-                         c.has_expected ? json_stringn(text_at(c.expected), c.expected.size) : json_null(),
-                         how ? how : "");
-    }
-    if (!list) return error_set(t->e, QRT_EUNSUPPORTED, "an operation of a client has bytes that are no text");
-    char *text = text_of_json(list, JSON_COMPACT);
-    put_touch(t, call, "ask", call->who - QRT_CLIENT, 0, bytes_text(text));
-    free(text);
-    json_decref(list);
-    return QRT_OK;
+    if (versioned || (command_decode(data, &c) && command_is_read(c.operation) == (how != NULL)))
+        put_json(t, call, "ask", client,
+                 json_pack("[i, s, o, o, o, s]", c.operation, command_name(c.operation), bytes_value(c.key),
+                           bytes_value(c.value), c.has_expected ? bytes_value(c.expected) : json_null(),
+                           how ? how : ""));
+    else
+        put_json(t, call, "call", client, json_pack("[o, s]", bytes_value(data), how ? how : ""));
 }
 
 static bool put_call(void *touches, const struct call *call, struct bytes data, const struct plan *plan) {
     struct touches *t = touches;
     switch ((enum call_kind)call->kind) {
-    case CALL_PROPOSE:
-        if (transaction_is_listed(data)) return !put_transaction(t, call, data);
-        if (!t->setup->protocol->elects) return !put_text(t, call, data);
-        put_touch(t, call, "elect", call->who, 0, (struct bytes){0});
-        return true;
-    case CALL_FAULT: put_plan(t, call, plan); return true;
-    case CALL_CLIENT: put_client(t, call, data); return true;
-    case CALL_SUBMIT: return !put_operation(t, call, data);
-    case CALL_STOP_CLIENTS: put_touch(t, call, "stop", 0, 0, (struct bytes){0}); return true;
+    case CALL_PROPOSE: put_proposal(t, call, data); break;
+    case CALL_FAULT: put_plan(t, call, plan); break;
+    case CALL_CLIENT: put_client(t, call, data); break;
+    case CALL_SUBMIT: put_operation(t, call, data); break;
+    case CALL_STOP_CLIENTS: put_touch(t, call, "stop", 0, 0, (struct bytes){0}); break;
     case CALL_ADVISE: return !error_set(t->e, QRT_EUNSUPPORTED, "an operator answered its questions about repairs");
     }
-    return false;
+    return true;
 }
 
 qrt_status cluster_play_url(const struct runtime_class *class, const struct sim_rerun *r, struct buffer *out,

@@ -24,6 +24,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "protocol/draw.h"
+#include "protocol/face.h"
 #include "protocol/quorum.h"
 #include "protocol/shared/decisions.h"
 #include "protocol/shared/models.h"
@@ -482,6 +483,37 @@ static void benor_status(const void *state, struct protocol_status *s) {
     };
 }
 
+static const char *label(const struct message *m) {
+    static const char *const whats[] = {NULL, "report", "suggestion", "decision", "question"};
+    return m->kind == WIRE_BENOR && m->as.benor.what <= ASK ? whats[m->as.benor.what] : NULL;
+}
+
+static void face_node(const void *state, struct face *f) {
+    const struct benor *b = state;
+    f->role = b->base.recovering ? "learner" : "process";
+    if (!b->step) return decisions_face(&b->base, f);
+    uint16_t said = b->said[b->step - 2];
+    face_fact(f, "%s %s", b->step & 1 ? "suggests" : "reports",
+              said == NOTHING ? "?" : face_value(value_at(b, said)).text);
+    face_fact(f, "round %" PRIu32 ", phase %u", round_of(b->step), 1 + (b->step & 1));
+    face_waits(f, "repeat timeout", TIMER_REPEAT, TIMER_REPEAT);
+}
+
+static void face_message(const struct message *m, char *out) {
+    const struct wire_benor *q = &m->as.benor;
+    if (label(m) && q->what != ASK)
+        text_format(out, FACE_TEXT_MAX, "%s %s", label(m), q->has ? face_value(q->value).text : "?");
+}
+
+static const struct protocol_face face = {
+    .node = face_node,
+    .message = face_message,
+    .deeds = (const struct word[]){{QRT_KIND_NOTE, NOTE_COIN, "tosses a coin"}, {0}},
+    .table = "decided values",
+    .story = "In each round all nodes report their values, and then suggest a value that a majority has. "
+             "Without a suggestion, a node tosses a coin.",
+};
+
 static void benor_inspect(const void *state, inspect_fn *field, void *context) {
     const struct benor *b = state;
     field(context, "recovering", b->base.recovering ? "true" : "false");
@@ -638,5 +670,6 @@ const struct protocol protocol_benor = {
     .invariants = benor_invariants,
     .log = &(const struct protocol_log){.entry = decisions_entry},
     .campaign = &campaign,
+    .pictures = &(const struct protocol_pictures){.label = label, .face = &face},
     .untimed = &untimed,
 };

@@ -15,6 +15,7 @@
  *
  * A leader picks an epoch that no other node can pick, above all that it has seen. A node that knows a later epoch
  * reports it, and the leader announces itself again. */
+#include "protocol/face.h"
 #include "protocol/shared/election.h"
 
 enum stage { STAGE_ELECTION = 1, STAGE_ANSWER = 2, STAGE_COORDINATOR = 3, STAGE_STALE = 4 };
@@ -166,6 +167,38 @@ static uint64_t bully_fingerprint(const void *state) {
     return hash_fold(hash_fold(election_fold(&b->base), b->announced), b->phase);
 }
 
+static const char *label(const struct message *m) {
+    static const char *const stages[] = {NULL, "election", "answer", "coordinator", "stale epoch"};
+    return m->kind == WIRE_BULLY && m->as.bully.stage <= STAGE_STALE ? stages[m->as.bully.stage] : NULL;
+}
+
+static void face_node(const void *state, struct face *f) {
+    static const char *const phases[] = {"no coordinator", "awaits an answer", "awaits the winner", "announces itself"};
+    const struct bully *b = state;
+    f->role = b->base.role == QRT_ROLE_LEADER ? "coordinator" : b->phase ? "candidate" : "process";
+    if (b->base.role == QRT_ROLE_RECOVERING)
+        face_fact(f, "lost its disk");
+    else if (b->phase || !b->base.leader)
+        face_fact(f, "%s", phases[b->phase]);
+    else if (b->base.role != QRT_ROLE_LEADER)
+        face_fact(f, "follows n%u", b->base.leader);
+    if (b->phase) face_waits(f, "reply timeout", TIMER_PHASE, TIMER_PHASE);
+}
+
+static void face_message(const struct message *m, char *out) {
+    if (label(m)) text_format(out, FACE_TEXT_MAX, "%s", label(m));
+}
+
+static const struct protocol_face face = {
+    .node = face_node,
+    .message = face_message,
+    .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "holds an election"},
+                                   {QRT_KIND_ROLE, QRT_ROLE_LEADER, "is coordinator"},
+                                   {0}},
+    .story =
+        "A node sends election to all higher ids. If none of them answers, it announces itself as the coordinator.",
+};
+
 static const struct option_spec option_specs[] = {
     {"reply_timeout", OPTION_DURATION, offsetof(struct election_options, timeout), 0.0001, 3600, "50ms", NULL,
      "longest time for a message and its answer; a node that is silent for longer counts as crashed"},
@@ -203,4 +236,5 @@ const struct protocol protocol_bully = {
     .inspect = election_inspect,
     .invariants = election_invariants,
     .campaign = &campaign,
+    .pictures = &(const struct protocol_pictures){.label = label, .face = &face},
 };

@@ -612,5 +612,5 @@ const struct protocol protocol_chain_replication = {
     .log = &(const struct protocol_log){.entry = chain_entry},
     .reads = &(const struct protocol_reads){.apart = true},
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.words = words},
+    .pictures = &(const struct protocol_pictures){.words = words, .face = &chain_face},
 };

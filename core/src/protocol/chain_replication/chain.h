@@ -94,6 +94,10 @@ void master_on_beat(struct chain *c);
 /* view.c: the interface's read-only half */
 void chain_status(const void *state, struct protocol_status *status);
 bool chain_entry(const void *state, uint64_t index, struct entry *entry);
+const char *chain_role_name(const struct chain *c);
 void chain_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t chain_fingerprint(const void *state);
 bool chain_invariants(const void *state, struct error *e);
+
+/* face.c */
+extern const struct protocol_face chain_face;

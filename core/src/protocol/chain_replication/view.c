@@ -19,7 +19,7 @@ bool chain_entry(const void *state, uint64_t index, struct entry *entry) {
     return true;
 }
 
-static const char *role_name(const struct chain *c) {
+const char *chain_role_name(const struct chain *c) {
     if (c->rule) return "master";
     if (c->role == QRT_ROLE_LEADER) return chain_is_tail(c) ? "head and tail" : "head";
     if (chain_is_tail(c)) return "tail";
@@ -36,7 +36,7 @@ static void inspect_order(const struct chain *c, inspect_fn *field, void *contex
 
 void chain_inspect(const void *state, inspect_fn *field, void *context) {
     const struct chain *c = state;
-    field(context, "role", role_name(c));
+    field(context, "role", chain_role_name(c));
     view_number(field, context, "version", c->rule ? c->rule->version : c->place.version);
     view_number(field, context, "epoch", c->epoch);
     view_number(field, context, "head", c->place.head);

@@ -20,6 +20,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "protocol/draw.h"
+#include "protocol/face.h"
 #include "protocol/floodset/rounds.h"
 #include "protocol/shared/decisions.h"
 #include "protocol/shared/models.h"
@@ -323,6 +324,33 @@ static void floodset_status(const void *state, struct protocol_status *st) {
     };
 }
 
+static void face_node(const void *state, struct face *f) {
+    const struct floodset *s = state;
+    uint64_t running = under_way(s);
+    const struct run *run = &s->runs[running % RUNS];
+    f->role = s->listening ? "listener" : "process";
+    if (!running) return decisions_face(&s->base, f);
+    face_fact(f, "minimum: %s", run->has_value ? face_value(bytes_in(&run->value)).text : "none yet");
+    face_fact(f, "round %" PRIu32 " of %" PRIu32, run->rounds.round, rounds_wanted(s));
+    face_waits(f, "end of the round", TIMER_RUN, TIMER_RUN + RUNS - 1);
+}
+
+static void face_message(const struct message *m, char *out) {
+    const struct wire_flood *q = &m->as.flood;
+    if (m->kind == WIRE_FLOOD)
+        text_format(out, FACE_TEXT_MAX, "round %" PRIu32 ": %s", q->round,
+                    q->knows ? face_value(q->value).text : "no value");
+}
+
+static const struct protocol_face face = {
+    .node = face_node,
+    .message = face_message,
+    .deeds = (const struct word[]){{QRT_KIND_NOTE, NOTE_LATE, "gets a late message from", true, true}, {0}},
+    .table = "decided values",
+    .story = "In each of f + 1 rounds, every node sends the least value that it knows to all others. "
+             "Then it decides that value.",
+};
+
 static void floodset_inspect(const void *state, inspect_fn *field, void *context) {
     const struct floodset *s = state;
     uint64_t running = under_way(s);
@@ -421,4 +449,5 @@ const struct protocol protocol_floodset = {
     .log = &(const struct protocol_log){.entry = decisions_entry},
     .deployment = &(const struct protocol_deployment){.agreed = "faults order"},
     .campaign = &campaign,
+    .pictures = &(const struct protocol_pictures){.face = &face},
 };

@@ -98,9 +98,20 @@ void multi_begin_clock(struct multi *p) {
                  1 + (int64_t)random_below(&p->random, (uint64_t)p->options.heartbeat_interval));
 }
 
+static int64_t least_wait(const struct multi *p) {
+    return (p->second && !p->promised ? 2 : 1) * p->options.election_timeout;
+}
+
+static int64_t spread(const struct multi *p) {
+    return p->options.election_spread ? p->options.election_spread : p->options.election_timeout;
+}
+
+int64_t multi_election_due(const struct multi *p) {
+    return silence_due(&p->silence, least_wait(p), spread(p), p->random);
+}
+
 static bool waited_enough(struct multi *p) {
-    int64_t t = p->options.election_timeout, spread = p->options.election_spread ? p->options.election_spread : t;
-    return silence_left(&p->silence, p->now, p->second && !p->promised ? 2 * t : t, spread, &p->random) <= 0;
+    return silence_left(&p->silence, p->now, least_wait(p), spread(p), &p->random) <= 0;
 }
 
 void multi_on_heartbeat_timer(struct multi *p) {

@@ -452,5 +452,6 @@ const struct protocol protocol_multi_paxos = {
     .campaign = &campaign,
     .pictures =
         &(const struct protocol_pictures){.elections = "multi_heartbeat multi_prepare multi_promise multi_refuse",
-                                          .ballots = true},
+                                          .ballots = true,
+                                          .face = &multi_face},
 };

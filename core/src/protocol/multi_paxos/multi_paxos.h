@@ -242,6 +242,7 @@ void multi_append(struct multi *p, uint8_t kind, uint64_t session, uint64_t sequ
 void multi_commit(struct multi *p, uint64_t index, uint8_t detail);
 
 /* ballots.c */
+int64_t multi_election_due(const struct multi *p); /* when its election timeout ends; mono */
 void multi_begin_clock(struct multi *p);
 void multi_on_heartbeat_timer(struct multi *p);
 void multi_on_heartbeat(struct multi *p, const struct message *m, int slot);
@@ -334,6 +335,10 @@ void multi_on_hand_over(struct multi *p, const struct message *m, int slot);
 void multi_status(const void *state, struct protocol_status *status);
 bool multi_entry(const void *state, uint64_t index, struct entry *entry);
 bool multi_proves(const void *state, const struct message *m, struct proof *proof);
+const char *multi_role_name(const struct multi *p);
 void multi_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t multi_fingerprint(const void *state);
 bool multi_invariants(const void *state, struct error *e);
+
+/* face.c */
+extern const struct protocol_face multi_face;

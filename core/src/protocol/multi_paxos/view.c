@@ -51,14 +51,14 @@ bool multi_proves(const void *state, const struct message *m, struct proof *proo
     }
 }
 
-static const char *role_name(const struct multi *p) {
+const char *multi_role_name(const struct multi *p) {
     static const char *const names[] = {"starting", "acceptor", "?", "candidate", "leader", "learner"};
     return p->role < sizeof names / sizeof *names ? names[p->role] : "?";
 }
 
 void multi_inspect(const void *state, inspect_fn *field, void *context) {
     const struct multi *p = state;
-    field(context, "role", role_name(p));
+    field(context, "role", multi_role_name(p));
     view_number(field, context, "promised", p->promised);
     view_number(field, context, "accepted", p->log.last_term);
     view_number(field, context, "leader", p->leader);

@@ -290,6 +290,6 @@ const struct protocol protocol_paxos = {
     .log = &entries,
     .deployment = &deployment,
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.ballots = true},
+    .pictures = &(const struct protocol_pictures){.ballots = true, .face = &paxos_face},
     .untimed = &untimed,
 };

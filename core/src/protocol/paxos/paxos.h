@@ -127,3 +127,6 @@ void paxos_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t paxos_fingerprint(const void *state);
 void paxos_save_untimed(const void *state, struct buffer *out);
 bool paxos_invariants(const void *state, struct error *e);
+
+/* face.c */
+extern const struct protocol_face paxos_face;

@@ -41,10 +41,17 @@ static void set_epoch(struct primary *p, uint64_t epoch, uint16_t vote) {
     outbox_note(p->out, QRT_KIND_TERM, 0, 0, epoch, 0, 0, 0);
 }
 
+static int64_t spread(const struct primary *p) {
+    return p->options.election_spread ? p->options.election_spread : p->options.election_timeout;
+}
+
+int64_t primary_election_due(const struct primary *p) {
+    return silence_due(&p->silence, p->options.election_timeout, spread(p), p->random);
+}
+
 /* Sets the timer for the rest of the election timeout. Returns false if the timeout has expired. */
 static bool goes_on_waiting(struct primary *p) {
-    int64_t t = p->options.election_timeout, spread = p->options.election_spread ? p->options.election_spread : t;
-    int64_t left = silence_left(&p->silence, p->now, t, spread, &p->random);
+    int64_t left = silence_left(&p->silence, p->now, p->options.election_timeout, spread(p), &p->random);
     if (left > 0) outbox_timer(p->out, PRIMARY_TIMER_ELECTION, left);
     return left > 0;
 }

@@ -398,6 +398,7 @@ static const struct protocol_campaign campaign = {
 static const struct protocol_pictures pictures = {
     .words = words,
     .elections = "epoch_request epoch_reply view_request view_reply",
+    .face = &primary_face,
 };
 
 const struct protocol protocol_primary_backup = {

@@ -164,6 +164,7 @@ void primary_append(struct primary *p, uint8_t kind, uint64_t session, uint64_t 
                     uint64_t token);
 
 /* epoch.c */
+int64_t primary_election_due(const struct primary *p); /* when its election timeout ends; mono */
 void primary_set_role(struct primary *p, uint8_t role);
 void primary_start_election_timer(struct primary *p);
 void become_backup(struct primary *p, uint64_t epoch, uint16_t leader);
@@ -193,6 +194,10 @@ void primary_serve_reads(struct primary *p);
 /* view.c: the interface's read-only half */
 void primary_status(const void *state, struct protocol_status *status);
 bool primary_entry(const void *state, uint64_t index, struct entry *entry);
+const char *primary_role_name(const struct primary *p);
 void primary_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t primary_fingerprint(const void *state);
 bool primary_invariants(const void *state, struct error *e);
+
+/* face.c */
+extern const struct protocol_face primary_face;

@@ -23,7 +23,7 @@ bool primary_entry(const void *state, uint64_t index, struct entry *entry) {
     return log_entry(&p->log, index, entry);
 }
 
-static const char *role_name(const struct primary *p) {
+const char *primary_role_name(const struct primary *p) {
     static const char *const names[] = {"starting", "backup", "asking", "candidate", "primary", "silent"};
     if (p->role == QRT_ROLE_FOLLOWER && primary_is_witness(p)) return "witness";
     if (p->role == QRT_ROLE_CANDIDATE && p->reconciling) return "reconciling";
@@ -41,7 +41,7 @@ static void field_set(inspect_fn *field, void *context, const char *name, const 
 
 void primary_inspect(const void *state, inspect_fn *field, void *context) {
     const struct primary *p = state;
-    field(context, "role", role_name(p));
+    field(context, "role", primary_role_name(p));
     view_number(field, context, "epoch", p->epoch);
     view_number(field, context, "primary", p->leader);
     view_number(field, context, "promised", p->vote);

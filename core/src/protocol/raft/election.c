@@ -22,12 +22,22 @@ static void set_term(struct raft *r, uint64_t term, uint16_t vote) {
     outbox_note(r->out, QRT_KIND_TERM, 0, 0, term, 0, 0, 0);
 }
 
+static int64_t least_wait(const struct raft *r) {
+    int64_t t = r->options.election_timeout;
+    return r->second && !r->term ? 2 * t : r->full ? 3 * t : t; /* nodes with disk space campaign first */
+}
+
+static int64_t spread(const struct raft *r) {
+    return r->options.election_spread ? r->options.election_spread : r->options.election_timeout;
+}
+
+int64_t raft_election_due(const struct raft *r) {
+    return silence_due(&r->silence, least_wait(r), spread(r), r->random);
+}
+
 /* Sets the timer for the rest of the election timeout. Returns false if the timeout has expired. */
 static bool goes_on_waiting(struct raft *r) {
-    int64_t t = r->options.election_timeout, least = r->full ? 3 * t : t; /* nodes with disk space campaign first */
-    if (r->second && !r->term) least = 2 * t;
-    int64_t spread = r->options.election_spread ? r->options.election_spread : t;
-    int64_t left = silence_left(&r->silence, r->now, least, spread, &r->random);
+    int64_t left = silence_left(&r->silence, r->now, least_wait(r), spread(r), &r->random);
     if (left > 0) outbox_timer(r->out, RAFT_TIMER_ELECTION, left);
     return left > 0;
 }

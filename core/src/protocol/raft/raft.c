@@ -541,6 +541,6 @@ const struct protocol protocol_raft = {
     .reads = &reads,
     .deployment = &deployment,
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.elections = "vote_request vote_reply"},
+    .pictures = &(const struct protocol_pictures){.elections = "vote_request vote_reply", .face = &raft_face},
     .untimed = &raft_untimed,
 };

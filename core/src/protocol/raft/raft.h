@@ -264,6 +264,7 @@ HOT void raft_append(struct raft *r, uint8_t kind, uint64_t session, uint64_t se
                      uint64_t token);
 
 /* election.c */
+int64_t raft_election_due(const struct raft *r); /* when its election timeout ends; mono */
 void raft_start_election_timer(struct raft *r);
 void become_follower(struct raft *r, uint64_t term, uint16_t leader);
 void become_candidate(struct raft *r);
@@ -395,9 +396,13 @@ void raft_count_again(struct raft *r, uint64_t index); /* ends the recovery: the
 void raft_status(const void *state, struct protocol_status *status);
 HOT bool raft_entry(const void *state, uint64_t index, struct entry *entry);
 bool raft_proves(const void *state, const struct message *m, struct proof *p);
+const char *raft_role_name(uint8_t role);
 void raft_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t raft_fingerprint(const void *state);
 bool raft_invariants(const void *state, struct error *e);
 
 /* untimed.c */
 extern const struct protocol_untimed raft_untimed;
+
+/* face.c */
+extern const struct protocol_face raft_face;

@@ -56,7 +56,7 @@ bool raft_proves(const void *state, const struct message *m, struct proof *p) {
     }
 }
 
-static const char *role_name(uint8_t role) {
+const char *raft_role_name(uint8_t role) {
     static const char *const names[] = {"starting", "follower", "pre-candidate", "candidate", "leader", "recovering"};
     return role < sizeof names / sizeof *names ? names[role] : "?";
 }
@@ -83,7 +83,7 @@ static void inspect_peers(const struct raft *r, inspect_fn *field, void *context
 
 void raft_inspect(const void *state, inspect_fn *field, void *context) {
     const struct raft *r = state;
-    field(context, "role", role_name(r->role));
+    field(context, "role", raft_role_name(r->role));
     view_number(field, context, "term", r->term);
     view_number(field, context, "leader", r->leader);
     view_number(field, context, "vote", r->vote);

@@ -14,6 +14,7 @@
  * only once its ELECTED message has returned. Without the bound, parts of the ring form separate rings, and two nodes
  * can lead. */
 #include "protocol/draw.h"
+#include "protocol/face.h"
 #include "protocol/shared/election.h"
 
 enum stage { STAGE_ELECTION = 1, STAGE_ELECTED = 2 };
@@ -263,6 +264,38 @@ static uint64_t ring_fingerprint(const void *state) {
     return f;
 }
 
+static const char *label(const struct message *m) {
+    if (m->kind != WIRE_RING) return m->kind == WIRE_RING_CONFIRMED ? "ack" : NULL;
+    return m->as.ring.stage == STAGE_ELECTED ? "elected" : "election";
+}
+
+static void face_node(const void *state, struct face *f) {
+    const struct ring *r = state;
+    f->role = r->base.role == QRT_ROLE_LEADER ? "leader" : r->participant ? "participant" : "non-participant";
+    f->next = r->next[0];
+    if (r->base.role == QRT_ROLE_RECOVERING)
+        face_fact(f, "lost its disk");
+    else if (r->candidate)
+        face_fact(f, "sent its own id");
+    else if (r->base.leader)
+        face_fact(f, "elected: n%u", r->base.leader);
+    face_waits(f, "reply timeout", TIMER_FLIGHT, TIMER_FLIGHT + FLIGHTS_MAX - 1);
+}
+
+static void face_message(const struct message *m, char *out) {
+    if (m->kind == WIRE_RING) text_format(out, FACE_TEXT_MAX, "%s(%u)", label(m), m->as.ring.candidate);
+}
+
+static const struct protocol_face face = {
+    .node = face_node,
+    .message = face_message,
+    .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "sends its id"},
+                                   {QRT_KIND_ROLE, QRT_ROLE_LEADER, "is leader"},
+                                   {0}},
+    .story = "Each node passes on the higher of its own id and the one that it receives. "
+             "The id that returns to its node has won.",
+};
+
 static const struct option_spec option_specs[] = {
     {"reply_timeout", OPTION_DURATION, offsetof(struct ring_options, base.timeout), 0.0001, 3600, "50ms", NULL,
      "longest time for a message and its confirmation; a neighbour that is silent for longer counts as crashed"},
@@ -305,4 +338,5 @@ const struct protocol protocol_ring = {
     .inspect = election_inspect,
     .invariants = election_invariants,
     .campaign = &campaign,
+    .pictures = &(const struct protocol_pictures){.label = label, .face = &face},
 };

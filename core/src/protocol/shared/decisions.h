@@ -51,4 +51,6 @@ void decisions_start(struct decisions *d, uint8_t how);
 void decisions_learn_later(struct decisions *d, uint32_t timer, int64_t interval);
 uint16_t decisions_another(struct decisions *d);
 
+struct face;
+void decisions_face(const struct decisions *d, struct face *f); /* of a node that works on no instance */
 bool decisions_entry(const void *state, uint64_t index, struct entry *entry);

@@ -18,6 +18,11 @@ static inline void silence_begin(struct silence *s, int64_t now) {
     *s = (struct silence){now, -1};
 }
 
+/* When the wait ends, if the node draws nothing else until then. It draws from a copy of the stream. */
+static inline int64_t silence_due(const struct silence *s, int64_t least, int64_t spread, struct random r) {
+    return s->since + (s->limit < 0 ? least + (int64_t)random_below(&r, (uint64_t)spread) : s->limit);
+}
+
 /* How much longer the node waits; 0 or less: it has waited long enough. */
 static inline int64_t silence_left(struct silence *s, int64_t now, int64_t least, int64_t spread, struct random *r) {
     int64_t silent = now - s->since;

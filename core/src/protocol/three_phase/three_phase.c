@@ -242,6 +242,6 @@ const struct protocol protocol_three_phase = {
     .inspect = three_phase_inspect,
     .invariants = three_phase_invariants,
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.words = transaction_words},
+    .pictures = &(const struct protocol_pictures){.words = transaction_words, .face = &three_phase_face},
     .untimed = &untimed,
 };

@@ -71,6 +71,7 @@ void three_phase_on_state_reply(struct three_phase *t, const struct message *m, 
 void three_phase_participant_timer(struct three_phase *t, struct three_phase_live *x);
 void three_phase_ask(struct three_phase *t, struct three_phase_live *x);
 
+extern const struct protocol_face three_phase_face;
 void three_phase_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t three_phase_fingerprint(const void *state);
 void three_phase_save_untimed(const void *state, struct buffer *out);

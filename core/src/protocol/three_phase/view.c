@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
+#include "protocol/face.h"
 #include "protocol/shared/view.h"
 #include "protocol/three_phase/three_phase.h"
 
@@ -12,6 +13,25 @@ static const char *live_name(const void *live) {
     if (x->recovering) return x->blocked ? "recovering, blocked" : "recovering";
     return x->duty ? duties[x->duty & 3] : owns[x->own < 3 ? x->own : 0];
 }
+
+static const char *face_name(const void *live, uint8_t *look) {
+    const struct three_phase_live *x = live;
+    if (x->blocked) *look = CELL_BAD;
+    return x->duty == THREE_PRECOMMIT && !x->recovering ? "precommitted" : live_name(live);
+}
+
+static void face_node(const void *state, struct face *f) {
+    commit_face(state, f, face_name);
+}
+
+const struct protocol_face three_phase_face = {
+    .node = face_node,
+    .message = commit_caption,
+    .table = "transactions",
+    .story = "The coordinator sends prepare, precommit and commit. "
+             "If it crashes, the participants compare their states and decide without it.",
+    .transacts = true,
+};
 
 void three_phase_inspect(const void *state, inspect_fn *field, void *context) {
     const struct three_phase *t = state;

@@ -13,6 +13,9 @@
  * once, from the first majority of replies, and asks for a later epoch after a restart. Safety does not depend on
  * clocks: a wrong timestamp elects a different leader, not two. An initiator that is refused or loses its replies asks
  * again, so a majority that is up and connected elects a leader. */
+#include <inttypes.h>
+
+#include "protocol/face.h"
 #include "protocol/shared/election.h"
 #include "protocol/shared/models.h"
 
@@ -216,6 +219,50 @@ static uint64_t timestamp_fingerprint(const void *state) {
     return f;
 }
 
+static const char *label(const struct message *m) {
+    static const char *const stages[] = {NULL, "request", "reply", "refusal", "result", "ack"};
+    uint8_t stage = m->as.timestamp_election.stage;
+    return m->kind == WIRE_TIMESTAMP_ELECTION && stage <= STAGE_CONFIRMED ? stages[stage] : NULL;
+}
+
+/* In ms. Only the last digits of a wall clock differ in a short run. */
+static uint64_t shown(uint64_t timestamp) {
+    return timestamp / 1000000 % 1000000;
+}
+
+static void face_node(const void *state, struct face *f) {
+    const struct timestamp *t = state;
+    f->role = t->base.role == QRT_ROLE_LEADER ? "leader" : t->asking ? "initiator" : "follower";
+    face_fact(f, "timestamp %" PRIu64, shown(t->base.started));
+    if (t->base.role == QRT_ROLE_RECOVERING)
+        face_fact(f, "lost its disk");
+    else if (t->base.leader && t->base.promised <= t->base.epoch)
+        face_fact(f, "epoch %" PRIu64 ": n%u leads", t->base.epoch, t->base.leader);
+    else if (t->base.promised)
+        face_fact(f, "promised epoch %" PRIu64, t->base.promised);
+    if (t->wanted) face_waits(f, "reply timeout", TIMER_ASK, TIMER_ASK);
+}
+
+static void face_message(const struct message *m, char *out) {
+    const struct wire_timestamp_election *q = &m->as.timestamp_election;
+    if (!label(m)) return;
+    size_t used = text_format(out, FACE_TEXT_MAX, "%s", label(m));
+    if (q->stage == STAGE_REPLY)
+        text_format(out + used, FACE_TEXT_MAX - used, ": timestamp %" PRIu64, shown(q->timestamp));
+    if (q->stage == STAGE_RESULT) text_format(out + used, FACE_TEXT_MAX - used, ": n%u", q->leader);
+}
+
+static const struct protocol_face face = {
+    .node = face_node,
+    .message = face_message,
+    .deeds = (const struct word[]){{QRT_KIND_ROLE, QRT_ROLE_CANDIDATE, "asks for timestamps"},
+                                   {QRT_KIND_ROLE, QRT_ROLE_LEADER, "leads epoch #"},
+                                   {QRT_KIND_VOTE, 0, "promises epoch #"},
+                                   {0}},
+    .story = "The initiator asks all nodes when they started. Of the first majority that replies, "
+             "the highest timestamp leads; the id breaks a tie.",
+};
+
 static const struct option_spec option_specs[] = {
     {"reply_timeout", OPTION_DURATION, offsetof(struct election_options, timeout), 0.0001, 3600, "50ms", NULL,
      "time after which requests and results are repeated; a refused node asks again after a random time, which may be "
@@ -264,4 +311,5 @@ const struct protocol protocol_timestamp = {
     .inspect = election_inspect,
     .invariants = election_invariants,
     .campaign = &campaign,
+    .pictures = &(const struct protocol_pictures){.label = label, .face = &face},
 };

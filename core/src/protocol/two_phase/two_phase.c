@@ -323,6 +323,6 @@ const struct protocol protocol_two_phase = {
     .invariants = two_phase_invariants,
     .deployment = &deployment,
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.words = transaction_words},
+    .pictures = &(const struct protocol_pictures){.words = transaction_words, .face = &two_phase_face},
     .untimed = &untimed,
 };

@@ -102,6 +102,7 @@ void two_phase_participant_timer(struct two_phase *t, struct two_phase_live *x);
 void two_phase_ask(struct two_phase *t, struct two_phase_live *x);
 struct member_set two_phase_peers(const struct two_phase *t, uint64_t id, const struct transaction *what);
 
+extern const struct protocol_face two_phase_face;
 void two_phase_inspect(const void *state, inspect_fn *field, void *context);
 uint64_t two_phase_fingerprint(const void *state);
 void two_phase_save_untimed(const void *state, struct buffer *out);

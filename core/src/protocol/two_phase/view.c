@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
+#include "protocol/face.h"
 #include "protocol/shared/view.h"
 #include "protocol/two_phase/two_phase.h"
 
@@ -25,6 +26,25 @@ static const char *live_name(const void *live) {
     static const char *const duties[] = {"prepared", "collecting votes", "telling commit", "telling abort"};
     return x->blocked ? "blocked" : duties[x->duty & 3];
 }
+
+static const char *face_name(const void *live, uint8_t *look) {
+    const struct two_phase_live *x = live;
+    *look = x->blocked ? CELL_BAD : x->duty > DUTY_COLLECT ? CELL_FINAL : CELL_OPEN;
+    return x->duty == DUTY_TELL_COMMIT ? "committed" : x->duty == DUTY_TELL_ABORT ? "aborted" : live_name(live);
+}
+
+static void face_node(const void *state, struct face *f) {
+    commit_face(state, f, face_name);
+}
+
+const struct protocol_face two_phase_face = {
+    .node = face_node,
+    .message = commit_caption,
+    .table = "transactions",
+    .story = "The coordinator sends prepare, and commits if all participants vote yes. "
+             "A participant that has voted yes must wait for the decision.",
+    .transacts = true,
+};
 
 void two_phase_inspect(const void *state, inspect_fn *field, void *context) {
     const struct two_phase *t = state;

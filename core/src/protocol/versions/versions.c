@@ -417,6 +417,6 @@ const struct protocol protocol_versions = {
     .fits = versions_fits,
     .deployment = &(const struct protocol_deployment){.agreed = "copies merge sloppy forward", .grows = versions_grows},
     .campaign = &campaign,
-    .pictures = &(const struct protocol_pictures){.words = words},
+    .pictures = &(const struct protocol_pictures){.words = words, .face = &versions_face},
     .store = &(const struct protocol_store){versions_quorums, versions_writes},
 };

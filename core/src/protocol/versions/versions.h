@@ -215,3 +215,6 @@ void send_hello(struct versions *v, uint32_t slot, bool asks);
 void collection_tick(struct versions *v);
 void on_collect(struct versions *v, const struct message *m, uint32_t slot);
 void on_agree(struct versions *v, const struct wire_versions_agree *a, uint32_t slot);
+
+/* face.c */
+extern const struct protocol_face versions_face;

@@ -1,0 +1,83 @@
+/* The controls at the bottom, and the pointer on the stage and the diagram. */
+'use strict';
+
+function touchLink(a, b) {
+  const [node, to] = [a, b].sort((x, y) => x - y);
+  return touch({is: state.run.cutsAt(timeShown()).has(`${node} ${to}`) ? 'reconnect' : 'cut', node, to});
+}
+
+const nextLetter = () => String.fromCharCode(97 + (state.letters % 26));
+/* The encoder repairs half a character, which a full field may end with. */
+const typedValue = () => new TextDecoder().decode(new TextEncoder().encode($('value').value.trim()));
+const nextValue = () => typedValue() || nextLetter();
+function valueGiven() {
+  state.letters++;
+  $('value').value = '';
+}
+/* Proposes at the leader of the highest term, or else at the first node that is up. */
+function propose() {
+  const {nodes} = standingShown();
+  const is = takenBy(state.run.setup);
+  if (is === 'write') return write();
+  const up = state.run.members.filter(i => nodes[i]?.up && !nodes[i].paused);
+  const leaders = up.filter(i => nodes[i].life === 'leads').sort((a, b) => nodes[b].fields.term - nodes[a].fields.term);
+  const node = (is === 'propose' && leaders[0]) || up[0];
+  if (!node) return say('No node is up.');
+  return choose(is === 'propose' ? {is, node, value: nextValue()} : {is, node});
+}
+/* The clients take turns. With shards each write has another key, so that all shards get some. */
+function write() {
+  const node = 1 + (state.letters % CLIENTS.length);
+  if (!isSharded(state.run.setup)) return choose({is: 'write', node, value: nextValue()});
+  const PUT = 2;
+  return choose({is: 'ask', node, value: JSON.stringify([PUT, 'put', nextLetter(), typedValue() || '1', null, ''])});
+}
+
+function mayAdd() {
+  const {run} = state;
+  const added = Math.max(present() - run.nodes, run.doneAt(timeShown()).filter(x => x.is === 'add').length);
+  return changesMembers(run.setup) && added < Math.min(run.setup.options.spares, NODES_MAX - run.nodes);
+}
+function addNode() {
+  if (mayAdd()) touch({is: 'add', node: present() + 1});
+}
+
+function drawControls() {
+  const {setup} = state.run;
+  const takes = takenBy(setup);
+  if (!changed($('propose'), [takes, changesMembers(setup), mayAdd()])) return;
+  $('value').hidden = takes !== 'propose' && takes !== 'write';
+  $('propose').textContent = LABELS[takes];
+  Object.assign($('add'), {hidden: !changesMembers(setup), disabled: !mayAdd()});
+}
+
+function listenToControls() {
+  on('play', 'click', playOrPause);
+  on('back', 'click', () => step(-1));
+  on('next', 'click', () => step(1));
+  on('first', 'click', () => go(0));
+  on('speed', 'input', () => {
+    state.speed = 2 ** $('speed').value;
+    $('pace').textContent = `${+state.speed.toFixed(2)}×`;
+  });
+  on('propose', 'click', propose);
+  on('add', 'click', addNode);
+  on('value', 'keydown', event => {
+    if (event.key === 'Enter') propose();
+  });
+  on('stage', 'pointermove', reachFor);
+  on('stage', 'pointerleave', () => {
+    stage.near = null;
+  });
+  on('stage', 'pointerdown', event => {
+    if (state.menu && !state.menu.box.contains(event.target)) shutMenu(true);
+  });
+  on('time', 'click', event => go(Math.min($('time').timeOf(event.offsetY), state.run.seen)));
+  on('runs', 'pointerdown', event => {
+    $('runs').setPointerCapture(event.pointerId);
+    returnTo(...$('runs').find(event.offsetX, event.offsetY));
+  });
+  on('runs', 'pointermove', event => {
+    if (event.buttons) go($('runs').find(event.offsetX, 0)[1]);
+  });
+}

@@ -1,0 +1,49 @@
+/* Places the labels of nodes and clients, so that none covers another or a node. */
+'use strict';
+
+/* A label's box on each side of a point: [left, top] from its width, height and distance. */
+const SIDES = {
+  above: (w, h, far) => [-w / 2, -far - h],
+  below: (w, h, far) => [-w / 2, far],
+  left: (w, h, far) => [-far - w, -h / 2],
+  right: (w, h, far) => [far, -h / 2],
+  'hangs right': () => [-20, 18],
+  'hangs left': w => [20 - w, 18],
+};
+
+function boxOf({x, y}, lines, side) {
+  const wide = Math.ceil(Math.max(...lines.map(line => widthOf(line.text, line.bold, stage.font)))) + 4;
+  const high = lines.length * (stage.font + 3);
+  const [dx, dy] = SIDES[side](wide, high, stage.radius * 1.25 + 3);
+  const left = side === 'above' || side === 'below' ? Math.max(0, Math.min(stage.width - wide, x + dx)) : x + dx;
+  return {left, top: y + dy, right: left + wide, bottom: y + dy + high};
+}
+const isOnStage = box => box.left >= 0 && box.top >= 0 && box.right <= stage.width && box.bottom <= stage.height;
+
+/* labels: {place, lines: [{text, bold}]}, the most important first. Gives each a `box`, a `side` and the `count` of
+ * lines that fit. All get their first line before any gets its second. */
+function placeLabels(labels, bodies) {
+  for (let count = 1; labels.some(label => label.lines.length >= count); count++)
+    for (const label of labels) {
+      if (label.lines.length < count || (label.count || 0) < count - 1) continue;
+      const taken = [...bodies, ...labels.filter(other => other !== label && other.box).map(other => other.box)];
+      const {sides, inner = []} = label.place;
+      for (const side of count === 1 || stage.crowd ? [...sides, ...inner] : sides) {
+        const box = boxOf(label.place, label.lines.slice(0, count), side);
+        if (!isOnStage(box) || !isFree(box, taken)) continue;
+        Object.assign(label, {box, side, count});
+        break;
+      }
+    }
+}
+
+function drawLabel(element, {box, side, count = 0, lines}) {
+  const shown = lines.slice(0, count);
+  if (!changed(element, [box, side, shown])) return;
+  element.className = `about ${side || ''}`;
+  element.replaceChildren(
+    ...shown.map(line => html('span', {class: `${line.bold ? 'bold' : ''} ${line.look || ''}`}, line.text)),
+  );
+  if (box)
+    Object.assign(element.style, {transform: `translate(${box.left}px, ${box.top}px)`, width: `${box.right - box.left}px`});
+}

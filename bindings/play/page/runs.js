@@ -1,0 +1,134 @@
+/* Which run the page shows: starting one, touching it, and returning to one that was left. */
+'use strict';
+
+/* Actions run one at a time, however fast the user is. */
+let turn = Promise.resolve();
+function inTurn(act) {
+  const done = turn.then(act);
+  turn = done.catch(() => {});
+  return done;
+}
+
+const start = (setup, touches = [], at = null) => inTurn(() => startNow(setup, touches, at));
+async function startNow(setup, touches, at) {
+  let news;
+  try {
+    if (!(setup.options.nodes >= 1 && setup.options.nodes <= NODES_MAX))
+      throw new Error(`this page shows 1 to ${NODES_MAX} nodes, not ${setup.options.nodes}`);
+    news = await simulator('begin', {setup, touches, now: at ?? 0, until: (at ?? 0) + PORTION});
+  } catch (error) {
+    if (!state.run) await startNow(plainSetup('raft', {}), [], null);
+    drawSettings();
+    return say(error.message);
+  }
+  const run = new Run(setup, touches);
+  run.number = news.run;
+  run.take(news);
+  for (const one of [state.run, ...state.others]) if (one) release(one);
+  Object.assign(state, {
+    run,
+    others: [],
+    goal: null,
+    letters: touches.filter(touch => ['propose', 'write'].includes(touch.is)).length,
+    properties: news.properties,
+  });
+  state.word = news.refused.findLast(Boolean)?.why || '';
+  if (state.challenge && !isSetFor(state.challenge, setup)) state.challenge = null;
+  state.s = at === null ? 0 : Math.min(run.shownAt(at), run.end);
+  shutMenu();
+  clearStage();
+  drawSettings();
+  layOutStage();
+  settle();
+}
+/* Starts the run that a URL describes, and reports the URL's invalid parts. */
+async function startFrom(text) {
+  const {setup, touches, at, wrong, hash, challenge} = readAddress(text);
+  state.hint = false;
+  const known = (state.challenge = CHALLENGES.find(one => one.name === challenge) || null);
+  if (known && !hash) await chooseChallenge(challenge); /* not begun: use its own setup */
+  else await start(setup, touches, at);
+  if (challenge && !known) wrong.push(`challenge=${challenge}; there are ${CHALLENGES.map(one => one.name).join(', ')}`);
+  if (wrong.length)
+    say(`The address has parts that this page does not understand, and goes on without them: ${wrong.join(', ')}`);
+  else if (hash && !hashNow().hash.startsWith(hash))
+    say('This run is not the one that the address was made of: another version of Quorate made it.');
+  return at;
+}
+
+/* Applies a touch to the cluster at the time shown. */
+function touch(x) {
+  const resume = state.playing || state.menu?.played;
+  shutMenu();
+  play(false);
+  $('hash').textContent = '';
+  return inTurn(() => touchNow(x, resume));
+}
+async function touchNow(x, resume) {
+  const was = state.run;
+  const now = timeShown();
+  const touches = [...was.touchesAt(now), {...x, t: now}];
+  const news = await simulator('begin', {setup: was.setup, touches, from: was.number, now, until: now + PORTION});
+  const run = was.branch(touches, news.shared);
+  run.number = news.run;
+  const refused = news.refused.at(-1);
+  if (refused) {
+    release(run);
+    state.word = refused.why;
+    settle();
+    return play(resume);
+  }
+  run.take(news);
+  if (was.seen > state.s + 0.5) state.others = [...state.others, was];
+  else release(was);
+  while (state.others.length > 5) release(state.others.shift());
+  Object.assign(state, {run, word: news.failed, s: Math.min(run.end, run.shownAt(now))});
+  clearMessages();
+  settle();
+  play(resume);
+}
+function returnTo(run, s) {
+  inTurn(() => {
+    if (!state.others.includes(run)) return;
+    play(false);
+    state.others = state.others.map(one => (one === run ? state.run : one));
+    Object.assign(state, {run, s: Math.min(run.seen, run.end)});
+    clearStage();
+    layOutStage();
+  });
+  return go(s);
+}
+/* Simulates the current run again, up to a time whose events were discarded. */
+async function recall(s) {
+  const was = state.run;
+  const {setup, touches, seen} = was;
+  const now = was.timeAt(s);
+  const news = await simulator('begin', {setup, touches, now, until: now + PORTION});
+  const run = Object.assign(new Run(setup, touches), {number: news.run, seen});
+  run.take(news);
+  release(was);
+  Object.assign(state, {run, s: Math.min(s, run.end)});
+  clearMessages();
+}
+/* Restarts the run with the same touches and other options. */
+async function again(options) {
+  const {setup, touches} = state.run;
+  await start(
+    {...setup, options: {...setup.options, ...options}},
+    touches.map(({refused, ...touch}) => touch),
+  );
+  if (touches.length) {
+    await reachTime(state.run, touches[0].t);
+    await go(state.run.shownAt(touches[0].t) - 1.5);
+  }
+  play(true);
+}
+/* Continues after a violation, up to the next violation. */
+const goOn = () =>
+  inTurn(async () => {
+    const {run} = state;
+    if (!run.bad) return; /* it was asked twice */
+    run.take(await simulator('goOn', {run: run.number}));
+    settle();
+    play(true);
+  });

@@ -1,0 +1,60 @@
+/* The settings at the top: protocol, size, seed, mistake and challenge. */
+'use strict';
+
+function drawSettings() {
+  const {setup} = state.run;
+  const {protocol, options} = setup;
+  const mistakes = mistakesOf(setup);
+  const choose = (id, choices, value) => {
+    if (changed($(id), choices)) $(id).replaceChildren(...choices.map(([name, text]) => html('option', {value: name}, text)));
+    $(id).value = value;
+  };
+  choose(
+    'protocol',
+    state.protocols.map(({name}) => [name, name]),
+    protocol,
+  );
+  const none = ['', mistakes.length ? 'without a mistake' : 'no mistakes'];
+  choose('bug', [none, ...mistakes.map(({name}) => [name, `with the mistake ${name}`])], options.bug);
+  choose('challenge', [['', 'challenges'], ...CHALLENGES.map(({name, title}) => [name, title])], state.challenge?.name ?? '');
+  $('bug').disabled = !mistakes.length;
+  $('count').value = options.nodes;
+  $('seed').value = options.seed;
+  $('shards').value = options.shards || 0;
+  $('shards').parentNode.hidden = !GROUPS.includes(protocol);
+  drawLegend();
+}
+
+/* Starts a new run. A cluster that is too small for its protocol grows. */
+async function startAnew(setup) {
+  await inTurn(async () => {
+    const nodes = await simulator('fewest', setup);
+    const grows = nodes > +setup.options.nodes;
+    state.challenge = null;
+    await startNow(grows ? {...setup, options: {...setup.options, nodes: String(nodes)}} : setup, [], null);
+    if (grows) say(`${isSharded(setup) ? 'A shard' : setup.protocol} needs at least ${nodes} nodes.`);
+  });
+  play(true);
+}
+
+function listenToSettings() {
+  const size = () => ({nodes: $('count').value, seed: $('seed').value});
+  /* Options belong to a protocol, with or without shards. So these two settings drop them. */
+  on('protocol', 'change', () => startAnew(plainSetup($('protocol').value, size())));
+  on('shards', 'change', () => {
+    const shards = $('shards').value;
+    startAnew(plainSetup($('protocol').value, {...size(), ...(+shards !== 0 && {shards})}));
+  });
+  for (const id of ['count', 'seed'])
+    on(id, 'change', () => startAnew({protocol: state.run.setup.protocol, options: {...state.run.setup.options, ...size()}}));
+  on('bug', 'change', () => again({bug: $('bug').value, ...needs($('bug').value)}));
+  on('challenge', 'change', async () => {
+    await chooseChallenge($('challenge').value);
+    play(true);
+  });
+  on('anew', 'click', async () => {
+    await start({...state.run.setup, recorded: false});
+    play(true);
+  });
+  on('fold', 'click', () => $('fold').setAttribute('aria-expanded', $('settings').classList.toggle('open')));
+}

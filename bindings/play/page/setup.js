@@ -1,0 +1,28 @@
+/* A run's setup is a protocol and its options, all as text. */
+'use strict';
+
+/* Messages and disks are slow enough to watch. Addresses leave these options out, so they never change. */
+const USUAL = {nodes: '5', seed: '7', delay: '2ms', jitter: '2ms', sync: '1ms', bug: ''};
+const GROUPS = ['raft', 'multi-paxos']; /* they change their members, and have shards */
+
+/* A cluster gets spares if it may have them. Spares do not affect the run until they join. */
+function usual(protocol, {shards, replace_after: replaces, quorum = 'majority'}) {
+  const grows = GROUPS.includes(protocol) && quorum === 'majority' && (!+shards || replaces);
+  return {...USUAL, spares: grows ? '4' : ''};
+}
+const setupOf = (protocol, options) => ({protocol, options: {...usual(protocol, options), ...options}});
+/* A new run begins with an election as the books have it. */
+const plainSetup = (protocol, options) => setupOf(protocol, {...(protocol === 'raft' && {pre_vote: 'false'}), ...options});
+
+const isSharded = ({options}) => +options.shards > 0;
+const changesMembers = setup => +setup.options.spares > 0 && !isSharded(setup);
+const hasClients = ({protocol}) => STORES.includes(protocol);
+/* What play_protocols says of the protocol (faces.c), and its bugs. */
+const faceOf = ({protocol}) => state.protocols.find(one => one.name === protocol) || {takes: 'propose', bugs: []};
+/* What the main button does. Shards and the versioned store need a key, so a client writes. */
+const takenBy = setup => (isSharded(setup) || setup.protocol === 'versions' ? 'write' : faceOf(setup).takes);
+const LABELS = {transact: 'begin a transaction', elect: 'start an election', propose: 'propose', write: 'write'};
+
+/* Lease bugs need a lease to be configured. */
+const needs = bug => (/^cache-/.test(bug) ? {cache_lease: '500ms'} : /lease/.test(bug) ? {lease: '150ms'} : {});
+const mistakesOf = setup => faceOf(setup).bugs.filter(bug => (isSharded(setup) ? !needs(bug.name).cache_lease : !bug.shards));

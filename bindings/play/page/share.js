@@ -1,0 +1,47 @@
+/* The run that is shown, for others: its hash, its link and its script. */
+'use strict';
+
+function hashNow() {
+  const {hash, end} = state.run.moments[state.run.momentAt(state.s)];
+  return {hash, events: end};
+}
+const pythonNow = () => pythonScript(state.run, timeShown(), hashNow());
+const addressNow = () => writeAddress(state.run, timeShown(), hashNow().hash, state.challenge);
+const linkNow = () => location.href.split('#')[0] + addressNow();
+/* A page in a notebook has no address that others could open. */
+const hasAddress = /^(https?|file):$/.test(location.protocol);
+
+/* Shows the hash of a paused run, and puts the run into the browser's address. */
+function drawHash() {
+  const {hash, events} = hashNow();
+  $('hash').textContent = `trace ${hash}, ${events.toLocaleString('en-US')} events`;
+  try {
+    if (hasAddress) history.replaceState(null, '', addressNow());
+  } catch {
+    /* a sandboxed frame may not change its address */
+  }
+}
+
+async function copy(text, button) {
+  button.label ||= button.textContent;
+  try {
+    await navigator.clipboard.writeText(text);
+  } catch {
+    /* a legacy fallback, for pages without clipboard permission */
+    const area = html('textarea', {}, text);
+    document.body.append(area);
+    area.select();
+    document.execCommand('copy');
+    area.remove();
+  }
+  button.textContent = 'copied';
+  setTimeout(() => {
+    button.textContent = button.label;
+  }, 1200);
+}
+
+function listenToSharing() {
+  $('link').hidden = !hasAddress;
+  on('python', 'click', async () => copy(await inTurn(pythonNow), $('python')));
+  on('link', 'click', async () => copy(await inTurn(linkNow), $('link')));
+}

@@ -1,0 +1,56 @@
+/* The state of all nodes and clients after some events. */
+'use strict';
+
+/* replicas: its face (faces.c), with the time `since` which each timeout runs. A node that is down keeps its last. */
+const newNode = () => ({fields: {}, replicas: [], up: true, paused: false, writes: 0, life: 'up'});
+const WIPED = 2; /* the detail of a crash */
+
+/* The table keeps the outcome of a transaction that the node has forgotten. */
+function cellsAfter(before, {cells, forgets}) {
+  if (!cells || !forgets) return cells || before;
+  const isOver = cell => cell.look === 'final' || cell.look === 'forgotten';
+  const gone = before.filter(cell => isOver(cell) && !cells.some(one => one.order === cell.order)).slice(-12);
+  return [...gone.map(cell => ({...cell, look: 'forgotten', details: `${cell.text}, and forgotten since`})), ...cells];
+}
+
+/* The nodes after the first `count` events, and each client's requests and replies (by id). */
+class Standing {
+  constructor(nodes) {
+    this.count = 0;
+    this.nodes = Array.from({length: nodes + 1}, newNode);
+    this.clients = {};
+  }
+  clone() {
+    const copy = new Standing(0);
+    copy.count = this.count;
+    copy.nodes = this.nodes.map(node => ({...node, fields: {...node.fields}}));
+    copy.clients = {...this.clients};
+    return copy;
+  }
+  take(e) {
+    this.count++;
+    if (!e.node || e.kind === 'fault') return;
+    if (e.node >= CLIENTS[0]) return this.takeAnswer(e);
+    const node = (this.nodes[e.node] ||= newNode()); /* a node that joins */
+    if (e.life) node.life = e.life;
+    if (e.kind === 'start') Object.assign(node, {fields: {}, up: true, paused: false}); /* a crash loses its state */
+    if (e.kind === 'crash') Object.assign(node, {up: false, writes: 0}, e.detail === WIPED && {replicas: []});
+    if (e.kind === 'pause' || e.kind === 'resume') node.paused = e.kind === 'pause';
+    if (e.kind === 'persist') node.writes++;
+    if (e.kind === 'stored') node.writes = Math.max(0, node.writes - 1);
+    Object.assign(node.fields, e.fields);
+    if (!e.replicas || !node.up) return;
+    node.replicas = e.replicas.map(replica => {
+      const old = node.replicas.find(one => one.shard === replica.shard);
+      const ROUNDED = 1000; /* ns: a drifting clock */
+      const runsOn = old && Math.abs(old.due - replica.due) < ROUNDED;
+      return {...replica, cells: cellsAfter(old?.cells || [], replica), since: runsOn ? old.since : e.t};
+    });
+  }
+  takeAnswer(e) {
+    const past = this.clients[e.node] || [];
+    const KEPT = 20;
+    if (e.kind === 'invoke') this.clients[e.node] = [...past.slice(-KEPT), {asks: e.says, life: e.life}];
+    if (e.kind === 'return') this.clients[e.node] = [...past.slice(0, -1), {...past.at(-1), life: e.life, told: e.says}];
+  }
+}

@@ -1,0 +1,43 @@
+/* Chain replication under the names of van Renesse and Schneider 2004. */
+#include "protocol/face.h"
+
+#include <inttypes.h>
+
+#include "protocol/chain_replication/chain.h"
+
+static void say_chain(void *face, const char *name, const char *value) {
+    if (!strcmp(name, "chain")) face_fact(face, "chain: %s", *value ? value : "empty");
+}
+
+static void node(const void *state, struct face *f) {
+    const struct chain *c = state;
+    f->role = chain_role_name(c);
+    f->apart = c->rule;
+    if (c->rule) {
+        chain_inspect(c, say_chain, f);
+        face_waits(f, "next heartbeat", CHAIN_TIMER_BEAT, CHAIN_TIMER_BEAT);
+        return;
+    }
+    f->next = c->place.next;
+    face_fact(f, "%" PRIu64 " pending", c->log.last > c->commit ? c->log.last - c->commit : 0);
+}
+
+static void message(const struct message *m, char *out) {
+    const struct wire_chain_place *p = &m->as.chain_place;
+    if (m->kind == WIRE_CHAIN_PLACE) text_format(out, FACE_TEXT_MAX, "head n%u, tail n%u", p->head, p->tail);
+    if (m->kind == WIRE_CHAIN_REPORT) text_format(out, FACE_TEXT_MAX, "alive");
+    if (m->kind == WIRE_CHAIN_UPDATE)
+        text_format(out, FACE_TEXT_MAX, m->as.chain_update.count ? "update" : "heartbeat");
+}
+
+static const struct word deeds[] = {{QRT_KIND_ROLE, QRT_ROLE_LEADER, "is the head"}, {0}};
+
+const struct protocol_face chain_face = {
+    .node = node,
+    .message = message,
+    .deeds = deeds,
+    .table = "updates",
+    .story = "Updates enter at the head and flow to the tail, which answers them and all queries. "
+             "The master removes servers that fail.",
+    .in_a_row = true,
+};

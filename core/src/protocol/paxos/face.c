@@ -1,0 +1,67 @@
+/* Paxos under the names of Lamport 2001. */
+#include "protocol/face.h"
+
+#include <inttypes.h>
+
+#include "protocol/paxos/paxos.h"
+
+/* Shows the open instance. Until that has begun here, it shows the last decided one. */
+static void acceptor(const struct paxos *p, struct face *f) {
+    const struct instances *all = &p->base.instances;
+    uint64_t number = all->highest > all->known || !all->known ? all->known + 1 : all->known;
+    const struct decree *d = instances_at(all, number);
+    face_fact(f, "promised %s", d->promised ? face_ballot(d->promised).text : "nothing");
+    if (!d->accepted)
+        face_fact(f, "accepted nothing");
+    else if (d->accepted < d->decided) /* the chosen value has replaced the accepted one */
+        face_fact(f, "accepted in %s", face_ballot(d->accepted).text);
+    else
+        face_fact(f, "accepted %s: %s", face_ballot(d->accepted).text, face_value(instances_value(all, number)).text);
+}
+
+static void node(const void *state, struct face *f) {
+    const struct paxos *p = state;
+    const struct paxos_proposer *a = &p->proposer;
+    bool proposes = a->phase != PAXOS_IDLE;
+    if (proposes)
+        f->role = a->phase == PAXOS_PREPARING ? "proposer in phase 1" : "proposer in phase 2";
+    else if (paxos_accepts(p))
+        f->role = "acceptor";
+    else
+        f->role = p->roles & PAXOS_PROPOSER && !p->base.recovering ? "proposer" : "learner";
+    if (paxos_accepts(p)) acceptor(p, f);
+    if (!proposes) return;
+    face_fact(f, "ballot %s", face_ballot(a->ballot).text);
+    face_waits(f, "retry timeout", PAXOS_TIMER_BALLOT, PAXOS_TIMER_BALLOT);
+}
+
+static void message(const struct message *m, char *out) {
+    const struct wire_paxos_promise *p = &m->as.paxos_promise;
+    const struct wire_paxos_accept *a = &m->as.paxos_accept;
+    if (m->kind == WIRE_PAXOS_PROMISE && p->accepted)
+        text_format(out, FACE_TEXT_MAX, "promise %s, accepted %s: %s", face_ballot(p->ballot).text,
+                    face_ballot(p->accepted).text, face_value(p->value).text);
+    if (m->kind == WIRE_PAXOS_ACCEPT)
+        text_format(out, FACE_TEXT_MAX, "accept %s: %s", face_ballot(a->ballot).text, face_value(a->value).text);
+    if (m->kind == WIRE_PAXOS_REFUSE)
+        text_format(out, FACE_TEXT_MAX, "refuse %s", face_ballot(m->as.paxos_refuse.ballot).text);
+    if (m->kind == WIRE_PAXOS_LEARN)
+        text_format(out, FACE_TEXT_MAX, "chosen: %s", face_value(m->as.paxos_learn.value).text);
+}
+
+static const struct word deeds[] = {
+    {QRT_KIND_BALLOT, QRT_BALLOT_PREPARE, "begins ballot #"},
+    {QRT_KIND_BALLOT, QRT_BALLOT_PROMISE, "promises #"},
+    {QRT_KIND_BALLOT, QRT_BALLOT_ACCEPT, "begins phase 2"},
+    {QRT_KIND_BALLOT, QRT_BALLOT_ACCEPTED, "accepts #"},
+    {0},
+};
+
+const struct protocol_face paxos_face = {
+    .node = node,
+    .message = message,
+    .deeds = deeds,
+    .table = "chosen values",
+    .story = "A proposer collects promises for its ballot from a majority of acceptors, and then asks them to accept a "
+             "value. Ballot 2.n3 is round 2 of node 3.",
+};

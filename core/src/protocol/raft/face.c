@@ -1,0 +1,41 @@
+/* Raft under the names of Ongaro 2014, figure 3.1. */
+#include "protocol/face.h"
+
+#include <inttypes.h>
+
+#include "protocol/raft/raft.h"
+
+static void node(const void *state, struct face *f) {
+    const struct raft *r = state;
+    f->role = raft_role_name(r->role);
+    face_fact(f, "term %" PRIu64, r->term);
+    if (r->role == QRT_ROLE_CANDIDATE)
+        face_fact(f, "votes: %u", (unsigned)set_count(&r->granted));
+    else if (r->vote && r->role != QRT_ROLE_LEADER)
+        face_fact(f, "voted for n%u", r->vote);
+    if (r->role == QRT_ROLE_LEADER || r->role == QRT_ROLE_RECOVERING) return;
+    f->timeout = "election timeout";
+    f->due = raft_election_due(r);
+}
+
+static void message(const struct message *m, char *out) {
+    const struct wire_vote_request *asks = &m->as.vote_request;
+    const struct wire_vote_reply *vote = &m->as.vote_reply;
+    const struct wire_append_request *append = &m->as.append_request;
+    if (m->kind == WIRE_VOTE_REQUEST) text_format(out, FACE_TEXT_MAX, asks->pre ? "PreVote" : "RequestVote");
+    if (m->kind == WIRE_VOTE_REPLY)
+        text_format(out, FACE_TEXT_MAX, "%svote %s", vote->pre ? "pre-" : "", vote->granted ? "granted" : "refused");
+    if (m->kind == WIRE_APPEND_REQUEST) text_format(out, FACE_TEXT_MAX, append->count ? "AppendEntries" : "heartbeat");
+    if (m->kind == WIRE_APPEND_REPLY)
+        text_format(out, FACE_TEXT_MAX, m->as.append_reply.success ? "success" : "failure");
+    if (m->kind == WIRE_SNAPSHOT_CHUNK) text_format(out, FACE_TEXT_MAX, "InstallSnapshot");
+    if (m->kind == WIRE_HAND_OVER) text_format(out, FACE_TEXT_MAX, "TimeoutNow");
+}
+
+const struct protocol_face raft_face = {
+    .node = node,
+    .message = message,
+    .table = "log",
+    .story = "A follower whose timeout ends becomes a candidate, and leads with a majority of votes. "
+             "An entry is committed when a majority has it.",
+};
