@@ -217,7 +217,8 @@ def literal(name: str, words: list[str]) -> str:
 
 def option_rows() -> list[dict[str, Any]]:
     """The options of all protocols."""
-    return [option for protocol in q.protocols() for option in q.options(protocol["name"])]
+    names = [*(protocol["name"] for protocol in q.protocols()), "script"]
+    return [option for name in names for option in q.options(name)]
 
 
 def without(kinds: dict[str, str], call: Any) -> dict[str, str]:

@@ -43,7 +43,7 @@ KINDS = {
         answer backup bug by command covariance expected explanation file finish hash headline how initial
         isolation judged_by keep key kind lock machine members model name operation owner path property
         protocol quorums read reason role rule runtime save saved says secret start status text unit unread
-        value verb verdict violates warning what why why_down zone Transaction.outcome
+        value verb verdict violates warning what why why_down zone service Transaction.outcome
     """,
     "boolean": """
         at_once changes damage detected failed healthy lost_data outside paused play reads_meet removed runs
@@ -57,8 +57,9 @@ KINDS = {
     "table": """
         assumption availability by_operation capture consensus consistency counts detectors differs
         directives fault_model fields hints history keys network notes options properties sample sometimes
-        spec transactions work q.points
+        spec transactions work q.points request
     """,
+    "integer|table": "ScriptNode.ticket",
     "Options": "q.options",
     "Node": "Cluster.node Cluster.to Cluster.at Cluster.other_than Cluster.coordinator",
     "table<integer, any>": "blocked states votes",
@@ -73,6 +74,7 @@ KINDS = {
     "function": "progress each Client.work",
     "any": """
         stored class components condition message names run state stored values version ScriptNode.value
+        ScriptNode.answer ScriptNode.context
         Detector.value Cluster.key Ring.key Cluster.nodes Client.read q.kind q.machine q.protocol
         CampaignSpec.protocol SweepSpec.protocol
     """,

@@ -325,7 +325,9 @@ const qrt_script *script_of(lua_State *L, int driver) {
     qrt_launch launch = callback_launch(L, driver);
     *script = script_callbacks;
     script->name = text_of(L, driver, "name", "a script's name");
-    script->judged_by = text_of(L, driver, "judged_by", "a script's judged_by");
+    bool named = lua_getfield(L, driver, "judged_by") != LUA_TNIL;
+    lua_pop(L, 1);
+    script->judged_by = named ? text_of(L, driver, "judged_by", "a script's judged_by") : NULL;
     script->fault_model = text_of(L, driver, "fault_model", "a script's fault_model");
     script->context = own;
     script->launch = launch.argv;

@@ -746,6 +746,16 @@ QRT_API uint64_t qrt_ctx_sequence(const qrt_ctx *x);
  * proposal. Answer QRT_OK, a read with the value; QRT_ENOTFOUND: nothing was written yet; QRT_ECAS: the register has
  * another value. */
 QRT_API qrt_status qrt_ctx_command(const qrt_ctx *x, qrt_command *command);
+/* With the option workload, requests come through propose with the ticket 0. The value is a JSON object with "type",
+ * "client" and "msg_id". Any node may reply. answer: the one value of the reply, as JSON. */
+QRT_API void qrt_ctx_reply(qrt_ctx *x, const char *client, uint64_t msg_id, const char *answer);
+/* error: a name such as "abort", or a code. leader: the node that the client is to ask next time, or 0. */
+QRT_API void qrt_ctx_error(qrt_ctx *x, const char *client, uint64_t msg_id, const char *error, const char *text,
+                           uint16_t leader);
+/* Sends a JSON object to "lin-kv", "seq-kv", "lww-kv" or "lin-tso". The answer comes through propose with the ticket
+ * 0: one line of JSON, a line feed, and then `data` again. */
+QRT_API void qrt_ctx_call(qrt_ctx *x, const char *service, const char *body, const uint8_t *data, size_t size);
+QRT_API bool qrt_ctx_is_neighbor(qrt_ctx *x, uint16_t node); /* by the option topology */
 /* Within message: no correct node sends these bytes. The message counts as dropped. */
 QRT_API void qrt_ctx_reject(qrt_ctx *x);
 QRT_API uint64_t qrt_ctx_random(qrt_ctx *x);              /* 64 bits of the node's own random stream */
@@ -760,9 +770,11 @@ QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size); /* the hash of prop
  * This struct has no size field and never grows. New callbacks will come with a new struct and a new function. */
 typedef struct qrt_script {
     const char *name;
-    const char *judged_by;   /* names of checkers, or of protocols whose checkers to use; NULL: "consensus" */
-    const char *fault_model; /* what it tolerates: JSON with the fields of qrt_protocols and "byzantine", or NULL */
-    void *context;           /* passed to every callback */
+    const char *judged_by; /* names of checkers, or of protocols whose checkers to use; NULL: "consensus" */
+    /* What it tolerates: JSON with the fields of qrt_protocols and "byzantine", or NULL. The field "clients" gives
+     * options of workloads other defaults, as text: {"workload": "broadcast"}; "source" says where. */
+    const char *fault_model;
+    void *context; /* passed to every callback */
     /* Makes a node and returns its number, or 0 if it cannot. peers: the other members. */
     uint64_t (*create)(void *context, uint16_t id, const uint16_t *peers, size_t count);
     void (*destroy)(void *context, uint64_t node);

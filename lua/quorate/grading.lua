@@ -38,14 +38,15 @@ end
 --- class: a protocol, or the path of a hand-in. One that cannot be loaded earns no points; `hints` says why.
 function grading.grade(class, named)
    named = arguments.named(named, "grade", "events", "nodes", "outside", "plan", "points", "properties", "secret",
-      "seeds")
+      "seeds", "workload")
    local wanted = { points = named.points, secret = named.secret, unheard = {} }
    if type(class) == "string" then
       wanted.name = class
       class, wanted.unloaded = hand_in(class)
    end
    wanted.properties = ownruns.names(named.properties)
-   for name in pairs(type(class) == "table" and class or {}) do
+   local serves = named.workload or type(class) == "table" and (class.workload or class.model)
+   for name in pairs(type(class) == "table" and not serves and class or {}) do
       if type(name) == "string" and name:find "^on_" and not node.HANDLERS[name] then
          table.insert(wanted.unheard, name)
       end
@@ -55,7 +56,7 @@ function grading.grade(class, named)
    end
    local found, message = campaign.run {
       protocol = class, properties = named.properties or {}, seeds = named.seeds or 400, first = 0, grade = wanted,
-      events = named.events, nodes = named.nodes, outside = named.outside, plan = named.plan,
+      events = named.events, nodes = named.nodes, outside = named.outside, plan = named.plan, workload = named.workload,
    }
    return results.as("grade", (found or arguments.misuse("%s", message)).grade)
 end

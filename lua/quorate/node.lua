@@ -2,6 +2,7 @@
 --- docs/guides/scripts.md has the handlers, the actions, the limits, and what a handler may not do.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local requests = require "quorate.requests"
 
 local Base = core.Node
 
@@ -98,6 +99,9 @@ local function is_register(class)
 end
 
 function Base:reply(ticket, text, named)
+   if type(ticket) == "table" then
+      return self:_reply(requests.address(ticket, core.json_encode(text)))
+   end
    local status = OK
    if (text == nil or type(text) == "boolean") and is_register(self) then -- the answer to an operation
       status, text = text and OK or text == nil and core.status.enotfound or core.status.ecas, nil
@@ -107,11 +111,30 @@ function Base:reply(ticket, text, named)
 end
 
 function Base:fail(ticket, text)
+   if type(ticket) == "table" then
+      text = tostring(text or "abort")
+      return self:_error(requests.address(ticket, text, text, nil))
+   end
    answer(self, ticket, FAILED, nil, 0, 0, text or "")
 end
 
 function Base:refuse(ticket, leader)
+   if type(ticket) == "table" then
+      return self:_error(requests.address(ticket, "temporarily-unavailable", "not the leader", leader))
+   end
    answer(self, ticket, core.status.enotleader, leader, 0, 0, "")
+end
+
+function Base:call(service, request, context)
+   self:_call(service, core.json_encode(request, true), encode(context, "the context"))
+end
+
+function Base:neighbors()
+   local found = {}
+   for _, peer in ipairs(self.peers) do
+      found[#found + 1] = self:_is_neighbor(peer) and peer or nil
+   end
+   return found
 end
 
 --- Text as it was proposed; other plain data encoded.
@@ -173,6 +196,19 @@ end
 
 function Base:on_opinion() end
 
+function Base:on_request(request)
+   local name = "on_" .. request.type
+   if self[name] == Base[name] then
+      error(string.format("a client sent '%s', and %s has no handler for it: add %s(request), or on_request(request)",
+         request.type, self.name or "the protocol", name), 0)
+   end
+   self[name](self, request)
+end
+
+function Base:on_answer()
+   unheard(self, "on_answer", "a service answered")
+end
+
 function Base:on_propose(_, ticket)
    answer(self, ticket, core.status.eunsupported, nil, 0, 0, "")
 end
@@ -184,7 +220,7 @@ local node = {}
 
 node.HANDLERS = {
    on_start = true, on_message = true, on_timer = true, on_propose = true, on_opinion = true,
-   on_read = true, on_write = true, on_cas = true,
+   on_read = true, on_write = true, on_cas = true, on_request = true, on_answer = true,
 }
 
 --- Calls the user's code, and drops what it prints.
@@ -219,6 +255,9 @@ local function validate(class)
    for _, name in ipairs(arguments.names(node.HANDLERS)) do
       any = any or class[name] ~= nil
       arguments.is(class[name], "function nil", "a protocol's " .. name .. " is a function, not a")
+   end
+   for name in pairs(class) do -- the handler of a kind of request
+      any = any or requests.HANDLERS[name] or name == "model"
    end
    arguments.need(any, "a protocol has at least one of on_start, on_message, on_timer, on_propose")
    if getmetatable(class) == nil then
@@ -258,11 +297,14 @@ local function model_of(class)
       model = arguments.copy(model)
       model.byzantine = arguments.names(byzantine)
    end
-   return model, opinion
+   return requests.declared(class, class.on_propose ~= Base.on_propose, model), opinion
 end
 
 --- Calls the handler of a proposal, or of a register's operation.
 local function propose(own, ticket, value)
+   if ticket == 0 then
+      return requests.deliver(own, value)
+   end
    local command = is_register(own) and own:_command()
    if not command or command.operation == 0 then
       own:on_propose(value, ticket)
@@ -291,7 +333,7 @@ end
 --- The history judges a register; checkers of decisions do only if its table names them.
 local function judged_by(class)
    if not is_register(class) then
-      return class.judged_by or "consensus"
+      return class.judged_by
    end
    local words = {}
    for _, name in ipairs { "read", "write", "cas" } do
@@ -356,6 +398,10 @@ function node.driver(class, copied)
    end
 
    function driver.load(number, bytes)
+      if number == 0 then
+         local call, state = bytes:match "^([^\n]*)\n(.*)$"
+         return requests.model_step(class.model, state, call)
+      end
       driver[number].state = decode(bytes)
    end
 

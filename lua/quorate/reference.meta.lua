@@ -25,7 +25,7 @@
 ---@field curve fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? goodput and latency over a list of `clients` or `rates`
 ---@field topology fun(fields: table): quorate.Topology?, string?, string? a network, for the option `network`
 ---@field bench fun(name: string?): table[]?, string?, string? speed, compared with a baseline
----@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table? }?): quorate.Grade points for a protocol, or for the file of a hand-in
+---@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table?, workload: quorate.Workload|table? }?): quorate.Grade points for a protocol, or for the file of a hand-in
 ---@field play fun(options: quorate.Options?): string?, string?, string? the path of a page to play with, written as `html`, or else opened in the browser
 ---@field twice fun(path: string, named: { seed: integer? }?): boolean whether the protocol in a file is deterministic; if not, also the first event that differs, in both runs
 ---@field plan quorate.plan
@@ -552,24 +552,32 @@
 ---@field state any
 ---@field id integer
 ---@field peers integer[]
+---@field workload string?
+---@field clients table?
+---@field model table?
+---@field operations table?
 ---@field how string
 ---@field stored any
 ---@field on_start fun(self)
 ---@field on_message fun(self, sender: integer, message: any)
 ---@field on_timer fun(self, name: string)
----@field on_propose fun(self, value: any, ticket: integer)
----@field on_read fun(self, ticket: integer)
----@field on_write fun(self, value: any, ticket: integer)
----@field on_cas fun(self, expected: string?, value: any, ticket: integer)
+---@field on_propose fun(self, value: any, ticket: integer|table)
+---@field on_read fun(self, ticket: integer|table)
+---@field on_write fun(self, value: any, ticket: integer|table)
+---@field on_cas fun(self, expected: string?, value: any, ticket: integer|table)
+---@field on_request fun(self, request: table) after it has called `on_TYPE(request)`: named workloads
+---@field on_answer fun(self, answer: any, context: any)
 ---@field on_opinion fun(self, peer: integer, suspected: boolean, suspicion: number)
 ---@field send fun(self, to: integer, message: any, named: { at_once: boolean? }?)
 ---@field send_all fun(self, message: any, named: { at_once: boolean? }?)
 ---@field set_timer fun(self, name: string, seconds: number)
 ---@field clear_timer fun(self, name: string)
 ---@field persist fun(self, value: any)
----@field reply fun(self, ticket: integer, answer: string?, named: { index: integer?, term: integer? }?)
----@field refuse fun(self, ticket: integer, leader: integer?)
----@field fail fun(self, ticket: integer, answer: string?)
+---@field reply fun(self, ticket: integer|table, answer: any?, named: { index: integer?, term: integer? }?)
+---@field refuse fun(self, ticket: integer|table, leader: integer?)
+---@field fail fun(self, ticket: integer|table, answer: any?)
+---@field call fun(self, service: string, request: table, context: any?)
+---@field neighbors fun(self): integer[]
 ---@field decide fun(self, instance: integer, value: any, named: { ballot: integer?, outcome: integer? }?)
 ---@field note fun(self, kind: string, fields: table?)
 ---@field become fun(self, role: string, named: { term: integer?, leader: integer? }?)

@@ -121,6 +121,24 @@ local Cluster = {}
 ---@field reply_timeout? quorate.Seconds
 ---@field arrangement? "ascending"|"descending"|"shuffled"
 ---@field shuffle? integer
+---@field workload? "none"|"echo"|"unique-ids"|"broadcast"|"g-set"|"g-counter"|"pn-counter"|"lin-kv"|"txn-list-append"|"txn-rw-register"|"kafka"|"model"
+---@field time_limit? quorate.Seconds
+---@field rate? number
+---@field concurrency? string
+---@field latency? quorate.Seconds
+---@field latency_dist? "constant"|"uniform"|"exponential"
+---@field nemesis? string
+---@field nemesis_interval? quorate.Seconds
+---@field topology? "grid"|"line"|"total"|"tree"|"tree2"|"tree3"|"tree4"
+---@field key_count? integer
+---@field max_txn_length? integer
+---@field max_writes_per_key? integer
+---@field consistency_models? string
+---@field availability? string
+---@field request_timeout? quorate.Seconds
+---@field recovery? quorate.Seconds
+---@field replies? string
+---@field resend_after? quorate.Seconds
 
 ---@class quorate.When
 ---@field at? quorate.Seconds

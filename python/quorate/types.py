@@ -263,6 +263,23 @@ class _Common(TypedDict, total=False):
     reply_timeout: Seconds
     arrangement: Literal["ascending", "descending", "shuffled"]
     shuffle: int
+    time_limit: Seconds
+    rate: float
+    concurrency: str
+    latency: Seconds
+    latency_dist: Literal["constant", "uniform", "exponential"]
+    nemesis: str
+    nemesis_interval: Seconds
+    topology: Literal["grid", "line", "total", "tree", "tree2", "tree3", "tree4"]
+    key_count: int
+    max_txn_length: int
+    max_writes_per_key: int
+    consistency_models: str
+    availability: str
+    request_timeout: Seconds
+    recovery: Seconds
+    replies: str
+    resend_after: Seconds
 
 
 class Options(_Common, total=False):
@@ -284,6 +301,7 @@ class ClusterOptions(_Common, total=False):
     transport: Literal["inproc", "ipc", "tcp"]
     capture: str | PathLike[str]
     faults: int
+    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model"]
 
 
 class CompareOptions(_Common, total=False):
@@ -306,6 +324,7 @@ class PlayOptions(_Common, total=False):
     repair: str
     capture: str | PathLike[str]
     faults: int
+    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model"]
 
 
 class SoakOptions(_Common, total=False):
@@ -314,6 +333,7 @@ class SoakOptions(_Common, total=False):
     runtime: Literal["sim", "live"]
     machine: str | Callable[..., Any]
     repair: str
+    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model"]
 
 
 class ExploreOptions(TypedDict, total=False):
@@ -378,6 +398,24 @@ class ExploreOptions(TypedDict, total=False):
     reply_timeout: Seconds
     arrangement: Literal["ascending", "descending", "shuffled"]
     shuffle: int
+    workload: Literal["none", "echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter", "lin-kv", "txn-list-append", "txn-rw-register", "kafka", "model"]
+    time_limit: Seconds
+    rate: float
+    concurrency: str
+    latency: Seconds
+    latency_dist: Literal["constant", "uniform", "exponential"]
+    nemesis: str
+    nemesis_interval: Seconds
+    topology: Literal["grid", "line", "total", "tree", "tree2", "tree3", "tree4"]
+    key_count: int
+    max_txn_length: int
+    max_writes_per_key: int
+    consistency_models: str
+    availability: str
+    request_timeout: Seconds
+    recovery: Seconds
+    replies: str
+    resend_after: Seconds
 
 
 class CampaignOptions(TypedDict, total=False):
@@ -489,3 +527,20 @@ class CampaignOptions(TypedDict, total=False):
     reply_timeout: Seconds | Iterable[Seconds]
     arrangement: Literal["ascending", "descending", "shuffled"] | Iterable[Literal["ascending", "descending", "shuffled"]]
     shuffle: int | Iterable[int]
+    time_limit: Seconds | Iterable[Seconds]
+    rate: float | Iterable[float]
+    concurrency: str | Iterable[str]
+    latency: Seconds | Iterable[Seconds]
+    latency_dist: Literal["constant", "uniform", "exponential"] | Iterable[Literal["constant", "uniform", "exponential"]]
+    nemesis: str | Iterable[str]
+    nemesis_interval: Seconds | Iterable[Seconds]
+    topology: Literal["grid", "line", "total", "tree", "tree2", "tree3", "tree4"] | Iterable[Literal["grid", "line", "total", "tree", "tree2", "tree3", "tree4"]]
+    key_count: int | Iterable[int]
+    max_txn_length: int | Iterable[int]
+    max_writes_per_key: int | Iterable[int]
+    consistency_models: str | Iterable[str]
+    availability: str | Iterable[str]
+    request_timeout: Seconds | Iterable[Seconds]
+    recovery: Seconds | Iterable[Seconds]
+    replies: str | Iterable[str]
+    resend_after: Seconds | Iterable[Seconds]

@@ -487,6 +487,7 @@ QRT_API qrt_status qrt_cluster_load(qrt_cluster *c, const char *json) {
     if (!json) return missing(c, "workload_json");
     struct workload w;
     cluster_check_reset(c->cluster);
+    if (runtime_workload(&c->cluster->config) && !strcmp(json, "{}")) LEAVE(c, QRT_OK); /* its clients run already */
     workload_standard_for(&w, c->cluster->config.machine->name, protocol_operations(c->cluster->config.protocol));
     qrt_status s = workload_parse(&w, bytes_text(json), &c->handle.error);
     if (!s) s = cluster_load(c->cluster, &w, &c->handle.error);

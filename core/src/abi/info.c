@@ -12,6 +12,7 @@
 #include "fault/verbs.h"
 #include "machine/command.h"
 #include "machine/machine.h"
+#include "protocol/script/script.h"
 #include "protocol/shard_bugs.h"
 #include "runtime/options.h"
 #include "trace/trace.h"
@@ -117,7 +118,8 @@ QRT_API const char *qrt_verbs(void) {
 
 QRT_API const char *qrt_options(const char *protocol) {
     struct error e = {0};
-    const struct protocol *p = protocol_named(protocol ? protocol : "", &e);
+    bool own = protocol && !strcmp(protocol, protocol_script.name); /* a class or a table */
+    const struct protocol *p = own ? &protocol_script : protocol_named(protocol ? protocol : "", &e);
     if (!p) return last_error_set(&e), NULL;
     struct option_table tables[2] = {cluster_option_table, p->options};
     buffer_clear(&text);

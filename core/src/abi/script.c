@@ -10,13 +10,16 @@
 #include "base/text.h"
 #include "base/unicode.h"
 #include "campaign/campaign.h"
+#include "client/rpc/requests.h"
+#include "cluster/json/values.h"
 #include "protocol/script/script.h"
 #include "protocol/shared/models.h"
 #ifdef QRT_HAVE_LIVE
 #include "runtime/live/process/share.h"
 #endif
 
-#define WORDS_MAX 64 /* checkers and protocols */
+#define OPTIONS_MAX 32 /* of a script */
+#define WORDS_MAX 64   /* checkers and protocols */
 
 struct own_script {
     int references;
@@ -27,6 +30,9 @@ struct own_script {
     struct protocol protocol;
     struct protocol_user code;
     uint16_t byzantine[SIM_NODES_MAX];
+    struct option_spec options[OPTIONS_MAX]; /* with the defaults that it declares */
+    json_t *defaults;                        /* owns their texts */
+    char *requests;
     struct own_launch launch;
     struct error failed;       /* the first state that could not be saved or loaded */
     int64_t time_ns;           /* processor time that its calls may take in a run; 0: any */
@@ -242,8 +248,51 @@ static qrt_status set_byzantine(struct own_script *s, const json_t *list, struct
     return QRT_OK;
 }
 
+/* Gives options of workloads other defaults. */
+static qrt_status set_clients(struct own_script *s, json_t *given, struct error *e) {
+    struct rpc_options checked = {0};
+    void *place = &checked;
+    const char *name;
+    json_t *value;
+    if (!json_is_object(given))
+        return error_set(e, QRT_ETYPE, "clients gives options by name, such as {\"rate\": 100}");
+    s->defaults = json_incref(given);
+    json_object_foreach(given, name, value) {
+        if (!json_is_string(value)) return error_set(e, QRT_ETYPE, "the option '%.40s' must be given as text", name);
+        if (option_set(&s->protocol.options, &place, 1, name, json_string_value(value), e)) return e->status;
+        for (struct option_spec *o = s->options; o->name; o++) {
+            if (!strcmp(o->name, name)) o->standard = json_string_value(value);
+            if (checked.workload && o->needs && !strcmp(o->needs, "workload")) o->needs = NULL;
+        }
+    }
+    s->class.topology = checked.topology;
+    return QRT_OK;
+}
+
+static bool own_model(const void *class, struct bytes state, const char *call, struct buffer *out, struct error *e) {
+    const struct own_script *s = ((const struct script_class *)class)->context;
+    struct qrt_reply r = {.out = out};
+    struct buffer both = {0};
+    buffer_printf(&both, "%s\n", call);
+    buffer_append(&both, state.data, state.size);
+    s->user.load(s->user.context, 0, both.data, both.size, &r);
+    buffer_free(&both);
+    if (r.raised) error_set(e, QRT_ESCRIPT, "the model failed at %.100s: %.300s", call, r.text);
+    return !r.raised;
+}
+
+static qrt_status set_operations(struct own_script *s, const json_t *given, struct error *e) {
+    if (requests_check_own(given, e)) return e->status;
+    s->code.model = own_model;
+    s->code.requests = s->requests = text_of_json(given, JSON_COMPACT | JSON_SORT_KEYS);
+    return QRT_OK;
+}
+
 static qrt_status set_field(struct own_script *s, const char *name, json_t *value, struct error *e) {
     if (!strcmp(name, "byzantine")) return set_byzantine(s, value, e);
+    if (!strcmp(name, "source")) return QRT_OK;
+    if (!strcmp(name, "clients")) return set_clients(s, value, e);
+    if (!strcmp(name, "operations")) return set_operations(s, value, e);
     if (!strcmp(name, "crashes")) {
         if (!json_is_string(value))
             return error_set(e, QRT_ETYPE, "a fault model's crashes is text: \"(n-1)/2\", \"0\"");
@@ -279,7 +328,12 @@ static qrt_status parse_model(struct own_script *s, const char *text, struct err
         status = assumption_links(json_string_value(value), &s->model, e);
         json_object_del(root, "links");
     }
-    if (!status) json_object_foreach(root, name, value) if (!status) status = set_field(s, name, value, e);
+    json_object_foreach(root, name, value) {
+        const char *source = json_string_value(json_object_get(root, "source"));
+        if (status || !(status = set_field(s, name, value, e))) continue;
+        struct error why = *e;
+        if (source && text_lists("clients operations", name)) error_set(e, status, "%s: %s", source, why.text);
+    }
     json_decref(root);
     return status;
 }
@@ -358,7 +412,10 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     s->protocol = protocol_script;
     s->protocol.name = s->name;
     s->protocol.judged_by = s->judged_by;
-    s->code = (struct protocol_user){&s->class, protocol_script.user->save};
+    s->code =
+        (struct protocol_user){&s->class, protocol_script.user->save, .serves = RPC_CLASS, .usual = !user->judged_by};
+    for (size_t i = 0; protocol_script.options.specs[i].name; i++) s->options[i] = protocol_script.options.specs[i];
+    s->protocol.options.specs = s->options;
     s->protocol.user = &s->code;
     s->protocol.model = &s->model;
     own_launch_copy(&s->launch, user->launch, user->cargo, user->cargo_size);
@@ -380,6 +437,8 @@ struct own_script *own_script_ref(struct own_script *s) {
 void own_script_unref(struct own_script *s) {
     if (!s || __atomic_sub_fetch(&s->references, 1, __ATOMIC_ACQ_REL)) return;
     own_launch_free(&s->launch);
+    json_decref(s->defaults);
+    free(s->requests);
     free(s);
 }
 
@@ -534,6 +593,28 @@ QRT_API void qrt_ctx_persist(qrt_ctx *x, const uint8_t *data, size_t size) {
 QRT_API void qrt_ctx_answer(qrt_ctx *x, uint64_t ticket, qrt_status status, uint16_t leader, uint64_t term,
                             uint64_t index, const uint8_t *data, size_t size) {
     if (sound(x, data, size)) script_answer(node_of(x), ticket, status, leader, term, index, slice(data, size));
+}
+
+QRT_API void qrt_ctx_reply(qrt_ctx *x, const char *client, uint64_t msg_id, const char *answer) {
+    if (x) script_reply(node_of(x), client ? client : "", msg_id, bytes_text(answer ? answer : "null"));
+}
+
+QRT_API void qrt_ctx_error(qrt_ctx *x, const char *client, uint64_t msg_id, const char *error, const char *text,
+                           uint16_t leader) {
+    json_t *string = words_value(text ? text : "");
+    char *quoted = text_of_json(string, JSON_ENCODE_ANY);
+    if (x) script_error(node_of(x), client ? client : "", msg_id, error ? error : "", quoted, leader);
+    json_decref(string);
+    free(quoted);
+}
+
+QRT_API void qrt_ctx_call(qrt_ctx *x, const char *service, const char *body, const uint8_t *data, size_t size) {
+    if (sound(x, data, size))
+        script_call(node_of(x), service ? service : "", bytes_text(body ? body : ""), slice(data, size));
+}
+
+QRT_API bool qrt_ctx_is_neighbor(qrt_ctx *x, uint16_t node) {
+    return x && script_is_neighbor(node_of(x), node);
 }
 
 QRT_API uint64_t qrt_hash(const uint8_t *data, size_t size) {

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "campaign/fields.h"
 #include "campaign/grade.h"
+#include "campaign/rpc_run.h"
 #include "campaign/save.h"
 #include "campaign/totals.h"
 #include "campaign/unused_options.h"
@@ -213,9 +214,12 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
     c->request.protocol = own;
     c->request.machine = machine;
     qrt_status s = fields_read(&f, text, known, sizeof known / sizeof *known);
+    if (!s) workload_to_options(f.root, own);
     if (!s) s = parse_fields(c, &f);
     json_t *grade = json_object_get(f.root, "grade");
-    if (!s && grade) c->grade = grade_new(grade, own, c->request.events_min, e);
+    struct rpc_options served;
+    bool serves = !s && grade && own && request_workload(&c->request, &served);
+    if (!s && grade) c->grade = grade_new(grade, own, serves ? &served : NULL, c->request.events_min, e);
     if (!s && grade && !c->grade) s = e->status;
     json_decref(f.root);
     if (!s) s = try_first(c, own, e);

@@ -12,11 +12,12 @@
 
 #include "base/hash.h"
 #include "campaign/catch_up.h"
-#include "campaign/run.h"
+#include "campaign/rpc_run.h"
 #include "client/roles/txn_workload.h"
 #include "protocol/draw.h"
 #include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
+#include "runtime/nemesis.h"
 
 #define MS DRAW_MS
 #define NETWORK_DELAY_MAX_NS (10000 * MS) /* with longer delays, timeouts would leave the range of their options */
@@ -772,6 +773,22 @@ static void draw_slow_link(struct run_spec *spec, const struct protocol *p, int6
         if (w->mix[i].operation == COMMAND_PUT) w->mix[i].weight += 4;
 }
 
+/* The faults of a run with a named workload: the given plan, those that `nemesis` names, or else drawn ones. */
+static void draw_served(struct run_spec *spec, const struct draw_request *request, const struct rpc_options *o,
+                        struct random *r, enum temper temper, uint64_t seed) {
+    int64_t least = 6 * spec->election_timeout;
+    spec_serve(spec, request, o);
+    if (request->plan) {
+        plan_clone(&spec->plan, request->plan);
+    } else if (*o->nemesis) {
+        nemesis_plan(&spec->plan, o, spec->nodes, seed, &(struct error){0}); /* the cluster names a wrong fault */
+    } else {
+        draw_plan(spec, request, r, o->time_limit > least ? o->time_limit : least, temper);
+        if (!request->outside) fit_crashes(spec, request->protocol);
+    }
+    spec->seed = seed;
+}
+
 /* seed: chooses among the values of a given list, and seeds the run. source: seeds all that is drawn. */
 static void draw_once(struct run_spec *spec, const struct draw_request *request, uint64_t seed, uint64_t source) {
     *spec = (struct run_spec){.seed = source,
@@ -807,6 +824,8 @@ static void draw_once(struct run_spec *spec, const struct draw_request *request,
     draw_network(spec, &r, temper, request->protocol->model->synchrony, delay && strstr(delay, ".."));
     if (*request->bug) spec_set(spec, "bug", "%s", request->bug);
     json_object_foreach(request->options, name, given) spec_replace(spec, name, option_wanted(request, name, seed));
+    struct rpc_options served;
+    if (spec_workload(spec, request->protocol, &served)) return draw_served(spec, request, &served, &r, temper, seed);
     int64_t duration = 30 * spec->election_timeout;
     draw_workload(spec, request->protocol, &r, duration, temper);
     fit_machine(spec, request->protocol);

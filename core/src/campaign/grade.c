@@ -10,6 +10,7 @@
 #include "campaign/totals.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
+#include "cluster/rpc.h"
 
 #define REPEATS_EVERY 100 /* every such seed runs twice and must give the same hash, as in a campaign */
 #define APART_FIRST 3     /* the first seeds, and the repeated ones, also run without shared variables */
@@ -68,6 +69,12 @@ static void list_checked(struct grade *g, const struct protocol *own) {
     const struct property *p = checkers_properties(c, &count);
     for (size_t i = 0; i < count; i++) row_of(g, p[i].name, true);
     checkers_free(c);
+}
+
+static void list_served(struct grade *g, const struct rpc_options *served) {
+    row_of(g, "valid-replies", true);
+    row_of(g, rpc_property(served), true);
+    row_of(g, "availability", true);
 }
 
 static qrt_status list_own(struct grade *g, json_t *names, struct error *e) {
@@ -139,7 +146,8 @@ static int64_t number_of(json_t *given, const char *name) {
     return json_is_integer(value) ? (int64_t)json_integer_value(value) : 1;
 }
 
-struct grade *grade_new(json_t *given, const struct protocol *own, uint64_t events, struct error *e) {
+struct grade *grade_new(json_t *given, const struct protocol *own, const struct rpc_options *served, uint64_t events,
+                        struct error *e) {
     if (!own || !json_is_object(given)) {
         error_set(e, QRT_EINVAL, "a grade must be an object, and it needs a protocol of your own");
         return NULL;
@@ -151,7 +159,8 @@ struct grade *grade_new(json_t *given, const struct protocol *own, uint64_t even
     qrt_status s = read_text(given, "name", own->name, g->name, sizeof g->name, e);
     if (!s) s = read_text(given, "secret", "", g->secret, sizeof g->secret, e);
     if (!s) s = read_text(given, "unloaded", "", g->unloaded, sizeof g->unloaded, e);
-    if (!*g->unloaded) list_checked(g, own);
+    if (!*g->unloaded && !(served && own->user->usual)) list_checked(g, own);
+    if (served) list_served(g, served);
     row_of(g, "progress", true);
     row_of(g, "no-exception", true);
     if (!s) s = list_own(g, json_object_get(given, "properties"), e);

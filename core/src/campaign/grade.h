@@ -19,7 +19,8 @@
 struct grade;
 
 /* JSON: see qrt_campaign_new in quorate.h. events: the least number of events in each seed. */
-struct grade *grade_new(json_t *given, const struct protocol *own, uint64_t events, struct error *e);
+struct grade *grade_new(json_t *given, const struct protocol *own, const struct rpc_options *served, uint64_t events,
+                        struct error *e);
 void grade_free(struct grade *g);
 
 /* A place is the position of a seed in the grade, from 0. Returns the seed at that place. */

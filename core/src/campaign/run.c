@@ -10,6 +10,7 @@
 #include "client/own_commands.h"
 #include "cluster/json/evidence.h"
 #include "cluster/own_machine.h"
+#include "cluster/rpc.h"
 #include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
 #include "protocol/untimed.h"
@@ -21,6 +22,7 @@
 
 #define CHUNK_EVENTS 512 /* how often a run looks at its verdicts and at the clock */
 #define CHECK_SECONDS 5
+#define SLICE_NS 20000000
 #define MOVES_NS INT64_C(60000000000) /* a mover that has met silence waits seconds before it resends */
 #define SWEEP_ROUNDS 30               /* rounds of the sweeper after which no transaction may be open */
 #define LAST_TRANSACTIONS 20
@@ -49,6 +51,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
                                struct error *e) {
     struct runner *r = mem_zero(1, sizeof *r);
     qrt_option settings[RUN_SETTINGS_MAX + 1];
+    if (own && (spec->until || spec->decided_by)) spec_replace(spec, "workload", "none"); /* a search has no clients */
     r->spec = *spec;
     r->own = own;
     r->asks = RUN_ASKS_PROPERTIES;
@@ -79,6 +82,8 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
 void runner_free(struct runner *r) {
     cluster_free(r->cluster);
     culprit_free(r->culprit);
+    if (r->served) json_decref(r->served->figures);
+    free(r->served);
     spec_free(&r->spec);
     free(r);
 }
@@ -324,7 +329,16 @@ static void run_until(struct runner *r) {
     if (now_of(r) >= r->spec.until) r->phase = RUN_CHECK;
 }
 
+/* The clients of a named workload heal the faults and demand progress by themselves. */
+static void run_workload(struct runner *r) {
+    struct condition idle = {CONDITION_IDLE, 0, 0};
+    if (r->cluster->class->run(r->cluster->runtime, INT64_MAX, &idle, SLICE_NS) == QRT_MORE) return;
+    r->result.probed = true;
+    r->phase = RUN_CHECK;
+}
+
 static void in_faults(struct runner *r) {
+    if (cluster_workload(r->cluster)) return run_workload(r);
     if (now_of(r) < r->spec.decided_by && r->spec.decided_by < r->end) return await_decisions(r);
     if (r->spec.until && r->spec.until < r->end) return run_until(r);
     advance(r, now_of(r) < r->end ? r->end : horizon(r));
@@ -539,6 +553,29 @@ static void judge_transactions(struct runner *r) {
     judge_stale_reads(r);
 }
 
+/* Recomputes the first violation and the verdict from the properties. */
+static void sum_up(struct run_result *s) {
+    const char *first = NULL;
+    for (size_t i = 0; i < s->property_count; i++)
+        if (s->violated >> i & 1 && (!first || s->times[i] < s->violated_at)) {
+            first = s->properties[i];
+            s->violated_at = s->times[i];
+        }
+    if (s->first && (!first || strcmp(first, s->first))) *s->text = 0;
+    s->first = first;
+    if (!first) s->verdict = s->unknown ? RUN_UNKNOWN : RUN_OK;
+    if (first) s->verdict = s->violated & (s->violated - 1) || strcmp(first, "progress") ? RUN_VIOLATED : RUN_STUCK;
+}
+
+static void judge_workload(struct runner *r) {
+    rpc_judge(r->cluster, CHECK_SECONDS, r->served = mem_alloc(sizeof *r->served));
+    for (size_t i = 0; i < r->served->count; i++) {
+        const struct isolated *p = &r->served->all[i];
+        judge(r, p->name, p->verdict, r->served->times[i], p->text, p->evidence);
+    }
+    if (r->result.violated) sum_up(&r->result);
+}
+
 /* Notes whether a user's protocol did any work, and which kinds of events it had. */
 static void look_at_work(struct runner *r) {
     const struct history *h = cluster_history(r->cluster);
@@ -597,8 +634,11 @@ static void in_check(struct runner *r) {
         judge_history(r);
     if (!cluster_transacted(r->cluster) && cluster_promises_linearizability(r->cluster)) cover_reads(r);
     judge_convergence(r);
-    judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits,
-          once(r->result.probed || stuck));
+    if (cluster_workload(r->cluster))
+        judge_workload(r);
+    else
+        judge(r, "progress", stuck ? VERDICT_VIOLATED : VERDICT_OK, r->probe_deadline, r->waits,
+              once(r->result.probed || stuck));
     if (stuck && !(r->result.violated & (r->result.violated - 1))) r->result.verdict = RUN_STUCK;
     r->cluster->class->counts(r->cluster->runtime, &counts);
     r->result.faults = counts.faults;
@@ -638,20 +678,6 @@ static const char *kept_name(const char *name, bool add) {
     }
     pthread_mutex_unlock(&lock);
     return k ? k->name : NULL;
-}
-
-/* Recomputes the first violation and the verdict from the properties. */
-static void sum_up(struct run_result *s) {
-    const char *first = NULL;
-    for (size_t i = 0; i < s->property_count; i++)
-        if (s->violated >> i & 1 && (!first || s->times[i] < s->violated_at)) {
-            first = s->properties[i];
-            s->violated_at = s->times[i];
-        }
-    if (s->first && (!first || strcmp(first, s->first))) *s->text = 0;
-    s->first = first;
-    if (!first) s->verdict = s->unknown ? RUN_UNKNOWN : RUN_OK;
-    if (first) s->verdict = s->violated & (s->violated - 1) || strcmp(first, "progress") ? RUN_VIOLATED : RUN_STUCK;
 }
 
 qrt_status runner_judge(struct runner *r, const char *property, const char *text, struct error *e) {
@@ -697,6 +723,8 @@ const char *runner_text(const struct runner *r, size_t i) {
     const struct property *p = r->cluster->checkers ? checkers_properties(r->cluster->checkers, &count) : NULL;
     const char *text = text_among(p, count, name);
     if (!text) text = text_among(r->cluster->judged, r->cluster->judged_count, name);
+    for (size_t k = 0; !text && r->served && k < r->served->count; k++)
+        if (!strcmp(r->served->all[k].name, name) && *r->served->all[k].text) text = r->served->all[k].text;
     if (!text && !strcmp(name, "progress") && *r->waits) text = r->waits;
     if (!text && r->result.first && !strcmp(r->result.first, name) && *r->result.text) text = r->result.text;
     return text ? text : "it does not hold";

@@ -144,6 +144,7 @@ struct runner {
     uint8_t asks;                  /* a set of enum run_question: what the caller judges after the run */
     bool explains;                 /* at its end it looks for the act of its bug that caused the violation */
     struct culprit *culprit;       /* that search */
+    struct rpc_verdicts *served;   /* of its named workload, once it is judged; else NULL */
 };
 
 /* Takes the spec's contents. keep: record the trace (for a replay that will be looked at). */

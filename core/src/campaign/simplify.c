@@ -3,6 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+#include "campaign/rpc_run.h"
+
 static void set_number(struct run_spec *spec, const char *name, uint64_t number) {
     for (size_t i = 0; i < spec->settings; i++)
         if (!strcmp(spec->names[i], name))
@@ -36,6 +39,27 @@ static bool fewer_operations(struct run_spec *spec) {
     return true;
 }
 
+/* Of a named workload. Faults after the new limit are healed, or never come. */
+static bool shorter_workload(struct run_spec *spec) {
+    const char *given = spec_get(spec, "time_limit");
+    char text[32];
+    int64_t limit;
+    if (!given || option_parse_duration(given, &limit, NULL) || limit < spec->election_timeout) return false;
+    text_format(text, sizeof text, "%lldns", (long long)(limit / 2));
+    spec_replace(spec, "time_limit", text);
+    return true;
+}
+
+static bool slower_workload(struct run_spec *spec) {
+    const char *given = spec_get(spec, "rate");
+    char text[32];
+    double rate;
+    if (!given || !text_number(given, strlen(given), &rate) || rate < 1) return false;
+    text_format(text, sizeof text, "%.6g", rate / 2);
+    spec_replace(spec, "rate", text);
+    return true;
+}
+
 /* Parses the plan again, because it may name a node that is gone. */
 static bool plan_fits(const struct run_spec *spec, unsigned nodes) {
     struct buffer text = {0};
@@ -60,6 +84,7 @@ static bool fewer_nodes(struct run_spec *spec) {
 /* Resets an option to its default. The options that define the run stay. */
 static bool default_setting(struct run_spec *spec, size_t i) {
     if (text_lists("nodes witnesses seed bug election_timeout", spec->names[i])) return false;
+    if (is_workload_option(spec->names[i])) return false;
     if (!strcmp(spec->names[i], "spares")) {
         if (!plan_fits(spec, spec->nodes)) return false;
         spec->spares = 0;
@@ -120,8 +145,9 @@ static bool other_seed(struct run_spec *spec, uint64_t seed) {
     return true;
 }
 
-static bool (*const steps[])(struct run_spec *spec) = {one_client,       fewer_clients, fewer_keys,  fewer_nodes,
-                                                       fewer_operations, hasten,        begin_sooner};
+static bool (*const steps[])(struct run_spec *spec) = {one_client,   fewer_clients,    fewer_keys,
+                                                       fewer_nodes,  fewer_operations, hasten,
+                                                       begin_sooner, shorter_workload, slower_workload};
 
 /* Moves by number: each step with the run's own seed and with others; other seeds alone; each option; each
  * directive. */

@@ -12,6 +12,7 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "campaign/fields.h"
+#include "campaign/rpc_run.h"
 #include "campaign/run.h"
 #include "campaign/sweep_file.h"
 #include "campaign/unused_options.h"
@@ -188,8 +189,9 @@ static qrt_status apply_plan(const struct sweep *s, struct cluster *c, uint64_t 
     struct plan plan = {0};
     qrt_status status = QRT_OK;
     uint16_t nodes = (uint16_t)c->config.options.nodes;
+    const struct rpc_options *served = runtime_workload(&c->config);
     if (s->drawn)
-        spec_draw_plan(&plan, c->config.protocol, nodes, seed, s->length_ns);
+        spec_draw_plan(&plan, c->config.protocol, nodes, seed, served ? served->time_limit : s->length_ns);
     else if (s->plan)
         status = plan_parse(&plan, bytes_text(s->plan), (uint16_t)(nodes + c->config.options.spares), e);
     if (!status) status = cluster_takes(c, &plan, e);
@@ -254,6 +256,12 @@ static void count_idle(struct sweep *s, struct cluster *c, uint64_t row) {
     if (s->plan && counts.idle && (!s->idle++ || row < s->idle_row)) s->idle_row = row;
 }
 
+/* A named workload runs to its end, however long that takes. */
+static qrt_status run_row(struct cluster *c, int64_t length_ns, int64_t slice_ns, struct error *e) {
+    if (runtime_workload(&c->config)) return cluster_run(c, INT64_MAX, "idle", slice_ns, e);
+    return cluster_run(c, length_ns, NULL, slice_ns, e);
+}
+
 static void work(void *context, uint64_t number) {
     struct sweep *s = context;
     struct census census;
@@ -261,7 +269,7 @@ static void work(void *context, uint64_t number) {
     uint64_t row = s->todo[number];
     double values[SWEEP_COLUMNS_MAX];
     struct cluster *c = begin(s, row, &census, &e);
-    bool ran = c && !cluster_run(c, s->length_ns, NULL, 0, &e);
+    bool ran = c && !run_row(c, s->length_ns, 0, &e);
     if (ran) measure_columns(c, &census, s->warmup_ns, s->measures, s->columns, values);
     pthread_mutex_lock(&s->pool.lock);
     if (ran) {
@@ -364,9 +372,19 @@ static qrt_status read_axes(struct sweep *s, const struct fields *f) {
     return QRT_OK;
 }
 
+/* Whether its protocol has the clients of a named workload. */
+static bool serves(const struct sweep *s) {
+    const struct protocol *p = s->script ? s->script : protocol_find(s->protocol);
+    if (!p || !p->user || !p->user->serves) return false;
+    return json_object_get(s->options, "workload") || axis_named(s, "workload") < s->axis_count ||
+           strcmp(p->options.specs->standard, "none");
+}
+
 static qrt_status read_measure(struct sweep *s, const char *name, struct error *e) {
     if (column_named(name, &s->measures[s->columns], e)) return e->status;
-    if (s->measures[s->columns].measure >= MEASURE_OF_CLIENTS && !s->loaded)
+    if (s->measures[s->columns].measure >= MEASURE_VALID && !serves(s))
+        return error_set(e, QRT_EINVAL, "'%s' is a measure of a named workload, such as workload=\"broadcast\"", name);
+    if (s->measures[s->columns].measure >= MEASURE_OF_CLIENTS && !s->loaded && !serves(s))
         return error_set(e, QRT_EINVAL, "'%s' is measured by clients: give the sweep a workload", name);
     return QRT_OK;
 }
@@ -419,7 +437,7 @@ static qrt_status read_warmup(struct sweep *s, const struct fields *f) {
     if (!fault_time(given, &s->warmup_ns) || s->warmup_ns < 0 || s->warmup_ns >= s->length_ns)
         return error_set(f->e, QRT_ERANGE, "a sweep's warmup is a time of 0 or more, and less than its time, %.6g s",
                          (double)s->length_ns / 1e9);
-    if (s->warmup_ns && !s->loaded) warning_set("'warmup' has no effect in a sweep without a workload");
+    if (s->warmup_ns && !s->loaded && !serves(s)) warning_set("'warmup' has no effect in a sweep without a workload");
     return QRT_OK;
 }
 
@@ -547,6 +565,7 @@ struct sweep *sweep_new(struct bytes text, const struct protocol *own, const str
     thread_pool_init(&s->pool, 0, work, s);
     qrt_status status = fields_read(&f, text, known, sizeof known / sizeof *known);
     s->root = f.root;
+    if (!status) workload_to_options(f.root, own);
     if (!status) status = read_all(s, &f);
     if (!status) status = try_points(s, e);
     if (!status) judge_options(s);
@@ -754,7 +773,7 @@ struct cluster *sweep_next(struct sweep *s, struct sweep_run *run, struct error 
 
 qrt_status sweep_run_row(struct sweep_run *run, struct cluster *c, int64_t slice_ns, struct error *e) {
     if (run->measured) return QRT_OK;
-    qrt_status status = cluster_run(c, run->lasts_ns, NULL, slice_ns, e);
+    qrt_status status = run_row(c, run->lasts_ns, slice_ns, e);
     char why[ERROR_TEXT_MAX];
     if (status) return status;
     if (cluster_machine_raised(c, why, sizeof why)) return error_set(e, QRT_ESCRIPT, "%s", why);

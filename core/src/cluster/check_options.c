@@ -1,7 +1,7 @@
 /* Checks that options, each valid alone, fit each other and the protocol. */
 #include <string.h>
 
-#include "cluster/cluster.h"
+#include "cluster/rpc.h"
 
 #define SPARES_NODES 64 /* a trace event has so many bits for who votes */
 
@@ -55,6 +55,7 @@ qrt_status cluster_check_options(const struct cluster *c, struct error *e) {
     if (c->config.network && network_fits(c->config.network, o->nodes, o->spares, e)) return e->status;
     if (o->spares && spares_fit(c, e)) return e->status;
     if (o->repair && repair_fits(c, e)) return e->status;
+    if (cluster_workload(c) && rpc_check_options(c, e)) return e->status;
     return p->fits ? p->fits(c->protocol_options, (uint16_t)(o->shards ? o->replicas : o->nodes), e) : QRT_OK;
 }
 

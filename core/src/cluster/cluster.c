@@ -7,6 +7,8 @@
 #include "base/synonyms.h"
 #include "check/transactions/transactions.h"
 #include "cluster/calls.h"
+#include "cluster/rpc.h"
+#include "runtime/nemesis.h"
 
 #define LIVE_RECORD_LAST 500000 /* events that a live cluster keeps when nothing is said */
 
@@ -20,11 +22,13 @@ struct trace_sink cluster_sink(struct cluster *c, bool live) {
 }
 
 static const char *judged_by(const struct cluster *c) {
+    if (cluster_workload(c) && c->config.protocol->user->usual) return "";
     return protocol_judged_by(c->config.protocol, c->protocol_options);
 }
 
 bool cluster_promises_linearizability(const struct cluster *c) {
     const struct protocol *p = c->config.protocol;
+    if (cluster_workload(c)) return false; /* the workload has its own judge */
     if (protocol_operations(p)) return true;
     return !p->values && !p->versioned &&
            (!p->log || !p->log->judged_as || text_lists(judged_by(c), "linearizability"));
@@ -236,7 +240,14 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
     c->config.place = extras->place;
     if (extras->remote) c->config.connection = (uint64_t)c->config.options.seed | 1; /* such a seed is random */
     c->remote = extras->remote;
+    struct plan nemesis = {0};
+    if (cluster_workload(c) && !extras->plan) {
+        const struct cluster_options *o = &c->config.options;
+        nemesis_plan(&nemesis, cluster_workload(c), (uint16_t)o->nodes, (uint64_t)o->seed, e); /* it was checked */
+        c->config.plan = &nemesis;
+    }
     c->runtime = c->class->create(&c->config, sink, e);
+    plan_free(&nemesis);
     c->config.plan = NULL;
     c->config.place = NULL;
     if (c->runtime) return c;
@@ -442,6 +453,7 @@ qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64
         memory_process_allows(TRANSACTIONS_COPIES * (double)history_memory(cluster_history(c)), "this check", NULL, e))
         return QRT_ENOMEM;
     /* No model explains reads of what an earlier cluster wrote, or a transaction. */
+    c->check_seconds = seconds > 0 ? seconds : 60;
     if (!model || inherited || transacted) {
         report_check(c, NULL);
         return QRT_OK;

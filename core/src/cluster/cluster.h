@@ -77,6 +77,7 @@ struct cluster {
     struct memory_budget budget;
     struct saving saving;
     struct linear *linear; /* a check under way */
+    double check_seconds;  /* its budget */
     struct buffer report;  /* JSON of the last complete check */
     enum verdict verdict;
     struct property ordered; /* linearizability, as the last check found it; name NULL: it did not judge it */

@@ -5,13 +5,23 @@
 
 #include "base/percentile.h"
 #include "cluster/json/values.h"
+#include "cluster/rpc.h"
 
+#define CHECK_SECONDS 5
 #define NONE __builtin_nan("")
 
-const char *const measure_names[MEASURES] = {"leaderless", "first_leader", "elections", "messages",     "bytes",
-                                             "writes",     "syncs",        "events",    "operations",   "ok",
-                                             "failed",     "unknown",      "pending",   "availability", "p50",
-                                             "p99",        "p999",         "max",       "unavailable",  "goodput"};
+const char *const measure_names[MEASURES] = {"leaderless",  "first_leader",
+                                             "elections",   "messages",
+                                             "bytes",       "writes",
+                                             "syncs",       "events",
+                                             "operations",  "ok",
+                                             "failed",      "unknown",
+                                             "pending",     "availability",
+                                             "p50",         "p99",
+                                             "p999",        "max",
+                                             "unavailable", "goodput",
+                                             "valid",       "messages_per_operation",
+                                             "stable_p50",  "stable_max"};
 
 /* ---- events ---- */
 
@@ -143,14 +153,36 @@ static void measure_nodes(struct cluster *c, const struct census *t, double valu
     values[MEASURE_EVENTS] = (double)cluster_trace(c)->count;
 }
 
+static double figure(const json_t *figures, const char *group, const char *name) {
+    const json_t *value = json_object_get(json_object_get(figures, group), name);
+    return value ? json_number_value(value) : NONE;
+}
+
+/* valid: 1 if all properties of the workload hold, 0 if one is violated. */
+static void measure_workload(struct cluster *c, double values[MEASURES]) {
+    struct rpc_verdicts v = {.figures = NULL};
+    enum verdict verdict = cluster_workload(c) ? VERDICT_OK : VERDICT_UNKNOWN;
+    if (cluster_workload(c)) rpc_judge(c, CHECK_SECONDS, &v);
+    for (size_t i = 0; i < v.count; i++) worsen(&verdict, v.all[i].verdict);
+    values[MEASURE_VALID] = verdict == VERDICT_UNKNOWN ? NONE : verdict == VERDICT_OK;
+    values[MEASURE_MESSAGES_PER_OPERATION] = figure(v.figures, "messages_per_operation", "servers");
+    values[MEASURE_STABLE_P50] = figure(v.figures, "stable_latencies", "0.5") / 1000;
+    values[MEASURE_STABLE_MAX] = figure(v.figures, "stable_latencies", "1") / 1000;
+    json_decref(v.figures);
+}
+
 void measure_columns(struct cluster *c, const struct census *t, int64_t from, const struct column *columns,
                      size_t count, double *values) {
     double all[MEASURES];
     int counted = -1; /* the function of the operations that `all` has */
+    bool judged = false;
     measure_nodes(c, t, all);
     for (size_t i = 0; i < count; i++) {
         if (columns[i].measure == MEASURES) continue;
-        if (columns[i].measure >= MEASURE_OF_CLIENTS && columns[i].function != counted) {
+        if (columns[i].measure >= MEASURE_VALID) {
+            if (!judged) measure_workload(c, all);
+            judged = true;
+        } else if (columns[i].measure >= MEASURE_OF_CLIENTS && columns[i].function != counted) {
             measure_clients(c, from, columns[i].function, all);
             counted = columns[i].function;
         }
@@ -166,7 +198,7 @@ qrt_status column_named(const char *name, struct column *column, struct error *e
         return error_set(e, QRT_ENOTFOUND, "there is no measure '%.60s'%s", measure,
                          option_hint(measure, measure_names, MEASURES, ""));
     if (!dot) return QRT_OK;
-    if (column->measure < MEASURE_OF_CLIENTS)
+    if (column->measure < MEASURE_OF_CLIENTS || column->measure >= MEASURE_VALID)
         return error_set(e, QRT_EINVAL, "'%s' is not measured by kind of operation: write it alone", measure);
     column->function = history_function_find(bytes_of(name, (size_t)(dot - name)));
     if (column->function) return QRT_OK;
@@ -200,7 +232,9 @@ const char *report_measures(struct cluster *c, struct error *e) {
     measure_nodes(c, &census, values);
     measure_clients(c, 0, 0, values);
     json_t *root = json_object();
-    for (size_t i = 0; i < MEASURES; i++) json_object_set_new(root, measure_names[i], measure_value(values[i]));
+    measure_workload(c, values);
+    for (size_t i = 0; i < (cluster_workload(c) ? MEASURES : MEASURE_VALID); i++)
+        json_object_set_new(root, measure_names[i], measure_value(values[i]));
     for (uint8_t function = 1; history_function_name(function); function++) {
         measure_clients(c, 0, function, values);
         for (size_t i = MEASURE_P50; i <= MEASURE_MAX && values[MEASURE_OPERATIONS] > 0; i++) {

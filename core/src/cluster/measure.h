@@ -27,6 +27,10 @@ enum measure {
     MEASURE_MAX,
     MEASURE_UNAVAILABLE,
     MEASURE_GOODPUT,
+    MEASURE_VALID, /* this and the rest: of a named workload */
+    MEASURE_MESSAGES_PER_OPERATION,
+    MEASURE_STABLE_P50,
+    MEASURE_STABLE_MAX,
     MEASURES
 };
 #define MEASURE_OF_CLIENTS MEASURE_OPERATIONS /* from this one on */

@@ -140,6 +140,7 @@ qrt_status cluster_elect(struct cluster *c, uint16_t node, uint64_t *ticket, str
 }
 
 qrt_status cluster_client(struct cluster *c, uint16_t *client, struct error *e) {
+    if (cluster_refuses(c, FEATURE_CLIENTS, e)) return e->status;
     *client = c->class->client(c->runtime, NULL);
     if (*client) return QRT_OK;
     return error_set(e, QRT_EFULL, "this cluster already has %d clients, which is the maximum: reuse one of them",
@@ -424,6 +425,7 @@ qrt_status cluster_commands(struct cluster *c, uint8_t operation, struct error *
 
 qrt_status cluster_load(struct cluster *c, const struct workload *w, struct error *e) {
     runs_own_machine(c);
+    if (cluster_refuses(c, FEATURE_CLIENTS, e)) return e->status;
     if (cluster_refuses(c, workload_is_own(w) ? FEATURE_OWN_LOAD : FEATURE_LOAD, e)) return e->status;
     struct workload fitted = *w;
     if (c->config.protocol->versioned && versioned_load(c, &fitted, e)) return e->status;

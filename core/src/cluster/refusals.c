@@ -101,6 +101,7 @@ static const struct refusal REFUSALS[] = {
     WITH(INTERPRETED, THREADS,
          "the nodes of a live cluster with transport=inproc are threads, and your code runs only on your own thread; "
          "use transport=\"tcp\" or \"ipc\", where each node has its own interpreter, or runtime=\"sim\""),
+    WITH(WORKLOAD, LIVE, "the clients of a named workload are simulated: use runtime=\"sim\", or workload=\"none\""),
     WITH(CACHES, BY_HAND, CACHES_NOT_BY_HAND),
     WITH(VERSIONED, BY_HAND, VERSIONED_NOT_BY_HAND("{protocol}")),
 
@@ -119,6 +120,8 @@ static const struct refusal REFUSALS[] = {
     WITH(CACHED_READS, BY_HAND, CACHES_NOT_BY_HAND),
     ONLY(CACHED_READS, protocol_caches, WITHOUT_CACHES),
     WITH(CACHED_READS, NO_CACHES, "cached reads need a cluster with caches, such as cache_lease=\"500ms\""),
+    WITH(CLIENTS, WORKLOAD,
+         "this cluster has the clients of its workload, and no others: load() runs them; options such as rate= change them"),
     WITH(LOAD, OWN_MACHINE,
          "workloads support only the built-in state machines, unless they say what to send: give the workload "
          "commands=[\"add {number}\"], for example, or use c.client().call()"),
@@ -209,6 +212,7 @@ static bool has(const struct cluster *c, enum feature feature) {
     case FEATURE_BUILT_IN_MACHINE: return !own;
     case FEATURE_KEYLESS_MACHINE: return !c->config.machine->pairs;
     case FEATURE_NOT_KV: return own || strcmp(c->config.machine->name, "kv");
+    case FEATURE_WORKLOAD: return runtime_workload(&c->config);
     default: return false;
     }
 }

@@ -44,6 +44,7 @@
     X(BUILT_IN_MACHINE, "a built-in state machine")                           \
     X(KEYLESS_MACHINE, "a state machine without keys")                        \
     X(NOT_KV, "a state machine other than `kv`")                              \
+    X(WORKLOAD, "`workload=`")                                                \
     X(PROPOSALS, "proposals")                                                 \
     X(PROPOSALS_AT, "proposals at a given node")                              \
     X(COMMANDS, "commands of a state machine")                                \
@@ -54,6 +55,7 @@
     X(LEASED_READS, "leased reads")                                           \
     X(CACHED_READS, "cached reads")                                           \
     X(LOAD, "a workload of built-in operations")                              \
+    X(CLIENTS, "`client`, and `load` with fields")                            \
     X(OWN_LOAD, "a workload with `commands`")                                 \
     X(TRANSACTIONS, "transactions of clients")                                \
     X(ATOMIC_COMMIT, "transactions of nodes")                                 \

@@ -20,7 +20,7 @@ void tally_look(struct history_tally *t, const struct history *h) {
     t->open_count = left;
     for (; t->seen < h->count; t->seen++) {
         const struct history_operation *op = &h->operations[t->seen];
-        if (op->function <= HISTORY_TRANSACTION) t->functions[op->function]++;
+        if (op->function <= HISTORY_CALL) t->functions[op->function]++;
         if (count_ended(t, op)) continue;
         t->open = mem_grow(t->open, &t->open_capacity, t->open_count + 1, sizeof *t->open);
         t->open[t->open_count++] = t->seen;

@@ -9,10 +9,10 @@ struct history_tally {
     size_t *open; /* those of them that were pending then */
     size_t open_count, open_capacity;
     size_t outcomes[4],
-        functions[HISTORY_TRANSACTION + 1]; /* by enum history_outcome and history_function; pending ones too */
-    size_t committed, conflicts;            /* of transactions */
-    struct ranked latencies;                /* of those that ended ok */
-    int64_t last;                           /* when the last operation ended, with any outcome */
+        functions[HISTORY_CALL + 1]; /* by enum history_outcome and history_function; pending ones too */
+    size_t committed, conflicts;     /* of transactions */
+    struct ranked latencies;         /* of those that ended ok */
+    int64_t last;                    /* when the last operation ended, with any outcome */
 };
 
 /* Always of the same history, which only grows. */

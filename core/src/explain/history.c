@@ -42,7 +42,7 @@ static void point_fill(const struct history *h, size_t number, struct explain_po
     struct buffer text = {0};
     linear_name(h, number, &text);
     p->number = number;
-    p->time = op->return_ns;
+    p->time = history_ended(op) == INT64_MAX ? op->invoke_ns : history_ended(op);
     p->node = op->process < QRT_CLIENT ? (uint16_t)(QRT_CLIENT + op->process) : 0; /* 0 for another tool's client */
     text_format(p->says, sizeof p->says, "%s", buffer_text(&text));
     buffer_free(&text);

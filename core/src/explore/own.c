@@ -182,7 +182,7 @@ static const char *own_timer_name(const void *state, uint32_t timer) {
 
 static const struct protocol_untimed untimed = {.save = own_save,
                                                 .timers = UINT32_MAX,
-                                                .options = "",
+                                                .options = NULL,
                                                 .timer_name = own_timer_name,
                                                 .role = untimed_one_role,
                                                 .draws = true,

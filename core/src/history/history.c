@@ -35,7 +35,7 @@ static const char *const function_names[] = {
     [HISTORY_GENERATE] = "generate", [HISTORY_BROADCAST] = "broadcast",
     [HISTORY_SEND] = "send",         [HISTORY_POLL] = "poll",
     [HISTORY_ASSIGN] = "assign",     [HISTORY_CRASH] = "crash",
-    [HISTORY_TRANSFER] = "transfer",
+    [HISTORY_TRANSFER] = "transfer", [HISTORY_CALL] = "call",
 };
 enum { FUNCTION_COUNT = sizeof function_names / sizeof *function_names };
 
@@ -79,7 +79,7 @@ struct bytes history_kept(struct bytes value, char room[64]) {
 static struct bytes value_keep(struct history *h, const struct history_operation *op, enum history_flag form,
                                struct bytes value) {
     char room[64];
-    bool whole = op->function == HISTORY_TRANSACTION || op->flags & form;
+    bool whole = op->function == HISTORY_TRANSACTION || op->function == HISTORY_CALL || op->flags & form;
     return history_copy(h, whole ? value : history_kept(value, room));
 }
 

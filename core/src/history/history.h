@@ -40,6 +40,7 @@ enum history_function {
     HISTORY_ASSIGN = 19, /* the client chooses the keys that it polls, and where it goes on in each */
     HISTORY_CRASH = 20,  /* the client forgets that */
     HISTORY_TRANSFER = 21,
+    HISTORY_CALL = 22, /* of a user's model. key: its name; value: its arguments; these and the result are JSON */
 };
 
 /* Further facts about an operation, mostly from another tool's file. */

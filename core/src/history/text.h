@@ -39,7 +39,8 @@ static inline bool is_read(const struct history_operation *op) {
 /* Whether the value of its answer is what it returned, and not what it wrote. */
 static inline bool returns_value(const struct history_operation *op) {
     return is_read(op) || op->function == HISTORY_TRANSACTION || op->function == HISTORY_ECHO ||
-           op->function == HISTORY_GENERATE || op->function == HISTORY_SEND || op->function == HISTORY_POLL;
+           op->function == HISTORY_GENERATE || op->function == HISTORY_SEND || op->function == HISTORY_POLL ||
+           op->function == HISTORY_CALL;
 }
 /* The names of enum history_outcome, and of the bits of enum history_flag, in our own JSON. */
 enum { OUTCOMES = 4, FLAGS = 9 };

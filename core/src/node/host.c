@@ -12,6 +12,7 @@
 #include "node/replicas.h"
 #include "node/skip.h"
 #include "protocol/codec.h"
+#include "protocol/rpc.h"
 
 /* If shards change their members, room is reserved for all groups. */
 static struct instance *instances_new(const struct host *h) {
@@ -359,6 +360,7 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
     struct instance *in = host_instance(h, m.group);
     bool request = m.kind == WIRE_CLIENT_REQUEST, from_client = m.from > QRT_CLIENT;
     bool for_clients = request || m.kind == WIRE_LEASE_RELEASE; /* only clients may send these */
+    if (__builtin_expect(from_client, 0) && rpc_is(&m)) for_clients = h->config.protocol->user;
     bool sound = m.to == h->config.node && m.from != h->config.node && m.from != 0 && for_clients == from_client;
     if (__builtin_expect(!sound || !in || m.kind == WIRE_SHARD_MEMBERS, 0)) {
         if (sound && replicas_takes(h, &m))
@@ -376,7 +378,7 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
     host_emit(h, m.group, QRT_KIND_RECEIVE, m.kind, m.from, 0, 0, m.id, wire_checksum(frame.data));
     if (request) {
         service_request(h, in, &m);
-    } else if (__builtin_expect(from_client, 0)) {
+    } else if (__builtin_expect(from_client, 0) && !rpc_is(&m)) {
         leases_on_release(h, in, &m);
     } else if (__builtin_expect(m.kind == WIRE_HEARTBEAT || m.kind == WIRE_SAMPLE, 0)) {
         detectors_receive(h, &m);

@@ -62,7 +62,12 @@
     /* A leader revokes the lease that a client got with its request `number`, and the client releases it
      * (node/leases.c). */ \
     M(120, lease_call_back, LEASE_CALL_BACK, "call back", F(uint64_t, number) B(key)) \
-    M(121, lease_release, LEASE_RELEASE, "release", F(uint64_t, number) B(key))
+    M(121, lease_release, LEASE_RELEASE, "release", F(uint64_t, number) B(key)) \
+    /* From a client of a named workload to a node, or from a node to a service (protocol/rpc.h). asker: the client that
+     * the service is to answer, or 0. context: bytes that come back with the service's reply. */ \
+    M(66, rpc_request, RPC_REQUEST, "request", F(uint16_t, asker) B(body) B(context)) \
+    /* number: the request's msg_id, and then the body is only the answer's value; 0: the body is whole. */ \
+    M(67, rpc_reply, RPC_REPLY, "reply", F(uint64_t, number) F(uint16_t, leader) B(body) B(context))
 
 #define MESSAGES_OF(M, name, NAME) NAME##_MESSAGES(M)
 #define WIRE_MESSAGES(M) NODE_MESSAGES(M) SCRIPT_MESSAGES(M) SHARED_MESSAGES(M) PROTOCOLS(MESSAGES_OF, M)

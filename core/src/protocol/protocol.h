@@ -449,6 +449,8 @@ static inline uint16_t node_list_last(struct node_list list) {
     return list.count ? list.ids[list.count - 1] : 0;
 }
 
+enum { RPC_CLASS = 1, RPC_PROGRAM = 2 };
+
 /* Needed when the nodes run user code that is loaded at run time. */
 struct protocol_user {
     const void *class;                                   /* handed to create, as protocol_config.context */
@@ -457,6 +459,13 @@ struct protocol_user {
      * ENTRY_COMMAND. */
     uint32_t operations;
     struct node_list byzantine; /* Byzantine nodes, which checkers do not judge */
+    /* RPC_CLASS or RPC_PROGRAM: it can serve named workloads, and its options begin with theirs (protocol/rpc.h). */
+    uint8_t serves;
+    bool usual;           /* its checkers are only the default, which a named workload replaces */
+    const char *requests; /* JSON: its own operations, with the values of their arguments; NULL: it has none */
+    /* With `requests`: executes a call, which is JSON, on its sequential model. Appends the result as a line of JSON,
+     * and the next state. */
+    bool (*model)(const void *class, struct bytes state, const char *call, struct buffer *out, struct error *e);
 };
 
 #define KEY_REPLICAS_MAX 16

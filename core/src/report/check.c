@@ -65,6 +65,16 @@ static void write_properties(struct sheet *s, const json_t *properties) {
     }
 }
 
+static void write_workload(struct sheet *s, const json_t *w) {
+    const json_t *each = json_object_get(w, "messages_per_operation"), *stable = json_object_get(w, "stable_latencies");
+    if (each)
+        sheet_line(s, "messages per operation: %.4g between servers, %.4g with those of clients",
+                   real_at(each, "servers"), real_at(each, "all"));
+    if (json_object_size(stable))
+        sheet_line(s, "stable latency: median %lld ms, 95 %% %lld ms, 99 %% %lld ms, maximum %lld ms",
+                   whole_at(stable, "0.5"), whole_at(stable, "0.95"), whole_at(stable, "0.99"), whole_at(stable, "1"));
+}
+
 static void write_figures(struct sheet *s, const json_t *r) {
     const json_t *same = json_object_get(r, "consistency"), *t = json_object_get(r, "transactions");
     const json_t *h = json_object_get(r, "history");
@@ -104,6 +114,7 @@ void write_check(struct sheet *s, const json_t *r) {
     json_array_foreach(json_object_get(r, "notes"), i, note) sheet_line(s, "%s", text_of(note));
     sheet_line(s, "%s", text_at(json_object_get(r, "availability"), "text"));
     write_figures(s, r);
+    write_workload(s, json_object_get(r, "workload"));
     if (hash[strspn(hash, "0")])
         sheet_line(s, "%lld events in %s, trace hash %s", whole_at(r, "events"), time.text, hash);
     else

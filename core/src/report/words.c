@@ -120,7 +120,8 @@ struct words cell_share(double share) {
 
 const char *figure_unit(const char *name) {
     if (strchr(name, '.')) name = strchr(name, '.') + 1; /* "put.p99" */
-    if (*name && text_lists("leaderless first_leader p50 p99 p999 max unavailable", name)) return "s";
+    if (*name && text_lists("leaderless first_leader p50 p99 p999 max unavailable stable_p50 stable_max", name))
+        return "s";
     return !strcmp(name, "availability") ? "share" : !strcmp(name, "goodput") ? "ops/s" : "";
 }
 

@@ -7,6 +7,7 @@
 #include "client/client.h"
 #include "fault/log.h"
 #include "node/host.h"
+#include "protocol/rpc.h"
 #include "runtime/condition.h"
 #include "runtime/memory_budget.h"
 #include "runtime/network.h"
@@ -14,6 +15,7 @@
 
 struct complaint;
 struct hosting;
+struct rpc_summary;
 
 #define CLIENTS_MAX (UINT16_MAX - QRT_CLIENT) /* at one time: the number of client ids */
 
@@ -49,6 +51,10 @@ struct runtime_config {
 static inline uint16_t runtime_witnesses(const struct runtime_config *c) {
     const struct protocol_members *m = c->protocol->members;
     return m && m->witnesses ? m->witnesses(c->protocol_options) : 0;
+}
+/* The options of its named workload; NULL: it has none. */
+static inline const struct rpc_options *runtime_workload(const struct runtime_config *c) {
+    return rpc_options_of(c->protocol, c->protocol_options);
 }
 /* This many nodes at the end have no log. */
 static inline uint16_t runtime_logless(const struct runtime_config *c) {
@@ -89,6 +95,7 @@ void tickets_free(struct tickets *t);
 struct runtime_counts {
     uint64_t delivered, dropped, duplicated, corrupted, lied, reordered, crashes, restarts, pauses, wipes, raised;
     uint64_t faults;
+    uint64_t to_clients;              /* messages to the clients of a named workload */
     uint64_t raisers[SIM_NODE_WORDS]; /* bit i - 1: node i has died of an exception */
     char why_raised[256];             /* the first time */
     /* Live: directives that were carried out more than 0.1 s late, and crashes and pauses that were left out. */
@@ -229,6 +236,7 @@ struct runtime_class {
      * continues. NULL if operations are always sent. */
     void (*withdraw)(void *runtime, uint64_t ticket);
     void (*stop_clients)(void *runtime);
+    void (*workload)(void *runtime, struct rpc_summary *out); /* only if it has a named workload */
     /* share: from now on several threads use the runtime. run() and queries of nodes call recess(handle, false)
      * before they wait, and recess(handle, true) afterwards. hurry: ends these waits as if they had timed out. NULL:
      * only one thread can use the runtime. */

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "base/memory.h"
-#include "protocol/message.h"
+#include "protocol/rpc.h"
 #include "trace/trace.h"
 
 #define ROUND_BITS 16       /* a ballot is round << 16 | node */
@@ -37,7 +37,11 @@ const char *trace_repair_name(uint8_t act) {
 }
 
 void trace_print_node(char *out, size_t size, uint16_t node) {
-    text_format(out, size, node >= QRT_CLIENT ? "c%u" : "n%u", node & ~(unsigned)QRT_CLIENT);
+    char name[RPC_NAME_MAX];
+    if (node >= QRT_CLIENT)
+        text_format(out, size, "%s", rpc_name(node, name));
+    else
+        text_format(out, size, "n%u", node);
 }
 
 size_t trace_print_term(char *out, size_t size, uint64_t term, bool ballots) {

@@ -5,8 +5,10 @@
 
 #include "base/cbor.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "base/unicode.h"
 #include "protocol/codec.h"
+#include "protocol/rpc.h"
 #include "shard/move_commands.h"
 #include "shard/txn_commands.h"
 #include "view/view.h"
@@ -86,6 +88,17 @@ static void say_script(struct sentence *s, struct bytes data) {
     text_format(s->name + strlen(s->name), 4, "...");
 }
 
+/* A JSON body is named by its type. */
+static void say_body(struct sentence *s, struct bytes text, const char *otherwise) {
+    json_t *body = text.size ? text_to_json(text.data, text.size, 0, NULL) : NULL;
+    const char *type = json_string_value(json_object_get(body, "type"));
+    text_format(s->name, sizeof s->name, "%s", type ? type : otherwise);
+    text_format(s->all, sizeof s->all, "%.*s", (int)text.size, (const char *)text.data);
+    unicode_trim(s->name);
+    unicode_trim(s->all);
+    json_decref(body);
+}
+
 /* The name of a request to a shard. NULL: it is a command of a state machine. */
 static const char *order_word(struct bytes command) {
     static const char *const moves[] = {"give slot",      "export slot",  "take keys",  "own slot",    "drop slot",
@@ -158,6 +171,8 @@ void rerun_frame(void *rerun, struct bytes frame) {
     text_format(s.name, sizeof s.name, "%s", wire_kind_label(m.kind));
     if (m.kind == WIRE_SCRIPT)
         say_script(&s, m.as.script.data);
+    else if (rpc_is(&m))
+        say_body(&s, rpc_body(&m), wire_kind_label(m.kind));
     else {
         s.used = text_format(s.all, sizeof s.all, "%s", wire_kind_name(m.kind));
         say_fields(&s, &m);

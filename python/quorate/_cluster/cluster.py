@@ -189,6 +189,7 @@ class Cluster(Faults, Led, Hinted):
         options, runtime = status["options"], status["runtime"]
         self._title = f"{status['protocol']}, {len(self._nodes)} nodes, seed {options.get('seed')}, {runtime}"
         self._live, self._client = runtime != "sim", client_class(status)
+        self._serves = options.get("workload", "none") != "none"
         self._timeout_ns = int(options.get("timeout", "5000000000ns").removesuffix("ns"))
 
     @classmethod
@@ -495,12 +496,17 @@ class Cluster(Faults, Led, Hinted):
         """Starts a workload's clients and, with `wait`, runs until they are done.
 
         ``c.load(clients=4, duration=2)`` is short for a Workload with these fields. The report covers all
-        workloads so far.
+        workloads so far. In a cluster with the option `workload`, ``c.load()`` runs that workload to its end.
         """
+        if isinstance(workload, str):
+            raise WrongTypeError(
+                f"a named workload is an option: q.Cluster(..., workload={workload!r}).load()"
+            )
+        named = self._serves and workload is None and not fields
         workload = quorate.Workload._with(workload, fields)
         if wait:
             workload.must_end()
-        self._call(lib.qrt_cluster_load, encode(workload.to_json()))
+        self._call(lib.qrt_cluster_load, b"{}" if named else encode(workload.to_json()))
         warn()
         if wait:
             self._run(NEVER, b"idle")

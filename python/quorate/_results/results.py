@@ -53,6 +53,7 @@ class CheckResult(Report, kind="check"):
     `assumption`, for a live protocol that needs a bound on delays, has the first assumption that was broken
     (assumes, broken_by, time, text). `not_judged` has the properties that are left out of the verdict, each
     with the reason. `raised` has the nodes that died of an exception, and `why_raised` one such exception.
+    `workload` has the figures of a named workload: messages per operation, stable latencies, availability.
     """
 
     verdict: str
@@ -72,6 +73,7 @@ class CheckResult(Report, kind="check"):
     not_judged: Mapping[str, str] = field(default_factory=dict)
     raised: Sequence[int] = ()
     why_raised: str = ""
+    workload: Mapping[str, Any] = field(default_factory=dict)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CheckResult:

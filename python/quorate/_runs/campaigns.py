@@ -333,7 +333,7 @@ def campaign(
     changes: bool | None = None,
     events: int | None = None,
     save: str | Path | None = None,
-    workload: Workload | Mapping[str, Any] | None = None,
+    workload: Workload | Mapping[str, Any] | str | None = None,
     properties: Iterable[PropertyFunction] = (),
     executor: Executor | None = None,
     byzantine: Mapping[int, type[Node]] | None = None,
@@ -346,7 +346,8 @@ def campaign(
     damaged disks, if the fault model tolerates a lost disk. `changes` also draws changes of members, leases,
     and every kind of read. `plan` replaces the drawn faults. `jobs`: threads, None: all cores; the result is
     the same with any number. `save`: a folder for failing runs. `workload`: the load during each run; fields
-    that it leaves out are drawn. `options` of the clusters are fixed, ``election_timeout="50ms"``, or a list
+    that it leaves out are drawn; for a class or a program, the name of a workload, such as "broadcast".
+    `options` of the clusters are fixed, ``election_timeout="50ms"``, or a list
     from which each seed draws a value. `executor`: any ``concurrent.futures.Executor`` runs the seeds, with
     the same result.
 

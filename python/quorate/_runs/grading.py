@@ -100,6 +100,7 @@ def grade(
     events: int = 10000,
     plan: Plan | str | Mapping[str, Any] | None = None,
     outside: bool = False,
+    workload: str | None = None,
     executor: Executor | None = None,
 ) -> Grade:
     """Grades a class derived from Node: runs `seeds` seeds as a campaign does, with faults drawn inside its
@@ -114,7 +115,7 @@ def grade(
     violated, if nodes share variables of the class or its module, which separate machines cannot. `points`
     sets the points of each property (default: 1). With a `secret`, seeds are drawn from it, and the grade
     does not name them. `executor`: any ``concurrent.futures.Executor`` runs the seeds; its workers must be
-    able to import the class.
+    able to import the class. With a `workload`, such as "broadcast", its properties are judged.
 
     A property that nothing could have violated earns no points: code that answers no request earns none. The
     grade ends without points at the first seed on which the handlers take longer than 10 s plus a millisecond
@@ -130,6 +131,7 @@ def grade(
         events=events,
         plan=plan,
         outside=outside,
+        workload=workload,
     )
     return grade_of(whole.run(executor).report)
 
@@ -160,8 +162,9 @@ def graded(
     if not isinstance(implementation, type):
         wanted["name"] = os.fspath(implementation)
         implementation, wanted["unloaded"] = _load_submission(implementation)
+    serves = drawn.get("workload") or any(hasattr(implementation, name) for name in ("workload", "model"))
     wanted["unheard"] = [
-        name for name in dir(implementation) if name[:3] == "on_" and not hasattr(Node, name)
+        name for name in dir(implementation) if name[:3] == "on_" and not hasattr(Node, name) and not serves
     ]
     spec = {"seeds": len(numbers), "first": 0, "grade": wanted, "plan": list_plan(plan) if plan else None}
     spec.update({name: value for name, value in drawn.items() if value is not None})

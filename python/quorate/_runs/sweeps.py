@@ -344,7 +344,7 @@ def sweep(
     time: Seconds = 10.0,
     warmup: Seconds = 0,
     plan: Plan | str | Mapping[str, Any] | None = None,
-    workload: Workload | Mapping[str, Any] | None = None,
+    workload: Workload | Mapping[str, Any] | str | None = None,
     jobs: int | None = None,
     executor: Executor | None = None,
     save: str | Path | None = None,
@@ -352,7 +352,8 @@ def sweep(
     **options: Unpack[Options],
 ) -> SweepResult:
     """Measures runs: every combination of the axes in `over`, on the same seeds, each for `time` seconds of
-    virtual time. Operations that end in the first `warmup` seconds do not count. An axis is an option,
+    virtual time, or to the end of a named workload. Operations that end in the first `warmup` seconds do not
+    count. An axis is an option,
     "protocol", a field of the workload ("workload.rate"), or an attribute of your class ("protocol.fanout").
 
     `measure` lists names of :meth:`quorate.Cluster.measures`, and functions that take the cluster at the end
@@ -384,6 +385,8 @@ def sweep(
         spec["workload"] = json.loads(workload.to_json())
     elif isinstance(workload, Mapping):
         spec["workload"] = dict(workload)
+    elif isinstance(workload, str) and not isinstance(protocol, str):
+        spec["workload"] = workload
     elif workload is not None:
         raise WrongTypeError(f"workload takes a Workload, or its fields as a mapping, not {workload!r:.60}")
     functions = [m for m in wanted if callable(m)]

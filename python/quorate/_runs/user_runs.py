@@ -17,7 +17,7 @@ from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing
 from quorate.errors import ArgumentError
 
-_RUN_FIELDS = ("events", "outside", "nodes", "plan")  # the fields of a campaign on which a seed's run depends
+_RUN_FIELDS = ("events", "outside", "nodes", "plan", "workload")  # those on which a seed's run depends
 
 
 class OwnRuns:

@@ -41,8 +41,10 @@ from typing import Any, ClassVar
 from quorate import plain
 from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, lib, text_at, to_ns
 from quorate._user.randomness import NodeRandom
+from quorate._user.requests import Neighbors, address_of, written
 from quorate.errors import UsageError
 
+Ticket = int | dict[str, Any]  # of a proposal; or a request of a workload
 _KINDS = {text_at(lib.qrt_kind_name(i)): i for i in range(1, 32)}
 _ROLES = {text_at(lib.qrt_role_name(i)): i for i in range(lib.QRT_ROLE_RECOVERING + 1)}
 OPERATIONS = ("on_read", "on_write", "on_cas")
@@ -75,6 +77,9 @@ class Node:
     protocol does not tolerate, such as ``{"loss": False}``. `time_limit` limits the seconds of one handler.
     `byzantine` maps node ids to other classes. ``{"links": "reliable fifo"}`` in the fault model, or one of
     these words, says what the protocol assumes of links. `symmetric` tells a search which nodes are alike.
+    `workload` names what its clients ask, such as "broadcast";
+    or `model` is a class whose methods are operations of your own. `clients` gives options of the workload
+    other defaults (docs/guides/requests.md).
     """
 
     __slots__ = {
@@ -94,6 +99,8 @@ class Node:
     symmetric: ClassVar[bool | Sequence[int]] = (
         False  # True: all nodes are alike; or the ids of those that are
     )
+
+    neighbors = Neighbors()
 
     state: Any
     id: int
@@ -142,6 +149,24 @@ class Node:
         """A client asks to write the value if the register has `expected`. `reply` with whether it had."""
         self._answer(ticket, lib.QRT_EUNSUPPORTED, 0, 0, 0, b"")
 
+    def on_request(self, request: dict[str, Any]) -> None:
+        """A client of the workload asks for something: ``{"type": "add", "delta": 3, "client": "c1",
+        "msg_id": 7}``. Any node may `reply`, now or later. By default this calls ``on_add(request)``, by the
+        request's type.
+        """
+        name = f"on_{request['type']}"
+        if getattr(type(self), name, None) is getattr(Node, name, None):
+            raise NotImplementedError(
+                f"a client sent {request['type']!r}, and {type(self).__name__} has no handler for it: "
+                f"add {name}(self, request), or on_request(self, request)"
+            )
+        getattr(self, name)(request)
+
+    def on_answer(self, answer: dict[str, Any], context: Any) -> None:
+        """A service answers a `call`: ``{"type": "read_ok", "value": 3}``, or ``{"type": "error", "code":
+        20}``. `context` is that of the call."""
+        _warn_missing_handler(self, "on_answer", "a service answered")
+
     def on_opinion(self, peer: int, suspected: bool, suspicion: float) -> None:
         """Called when the failure detector (option `detector`) starts or stops suspecting a peer."""
 
@@ -180,23 +205,45 @@ class Node:
         data = plain.encode(value, "the persisted value")
         lib.qrt_ctx_persist(self._ctx("persist"), data, len(data))
 
-    def reply(
-        self, ticket: int, answer: str | bytes | bool | None = b"", *, index: int = 0, term: int = 0
-    ) -> None:
+    def reply(self, ticket: Ticket, answer: Any = b"", *, index: int = 0, term: int = 0) -> None:
         """Ends a proposal or an operation made at this node, at that index and term if it has them. Only
-        operations are answered with None, True or False."""
-        if self._scripts.operations and (answer is None or isinstance(answer, bool)):
+        operations are answered with None, True or False.
+
+        For a request of a workload, `answer` is the one value of the reply, such as the messages of a read.
+        """
+        if isinstance(ticket, dict):
+            text = written(None if answer == b"" else answer)
+            lib.qrt_ctx_reply(self._ctx("reply"), *address_of(ticket), text.encode())
+        elif self._scripts.operations and (answer is None or isinstance(answer, bool)):
             self._answer(ticket, _OUTCOMES[answer], 0, term, index, b"")
         else:
-            self._answer(ticket, lib.QRT_OK, 0, term, index, encode(answer))  # type: ignore[arg-type]
+            self._answer(ticket, lib.QRT_OK, 0, term, index, encode(answer))
 
-    def refuse(self, ticket: int, leader: int | None = None) -> None:
-        """Ends a proposal: this node does not lead. `leader`, if given, is the node to ask."""
-        self._answer(ticket, lib.QRT_ENOTLEADER, leader or 0, 0, 0, b"")
+    def refuse(self, ticket: Ticket, leader: int | None = None) -> None:
+        """Ends a proposal or a request: this node does not lead. `leader`, if given, is the node to ask."""
+        if isinstance(ticket, dict):
+            error = (b"temporarily-unavailable", b"not the leader", leader or 0)
+            lib.qrt_ctx_error(self._ctx("refuse"), *address_of(ticket), *error)
+        else:
+            self._answer(ticket, lib.QRT_ENOTLEADER, leader or 0, 0, 0, b"")
 
-    def fail(self, ticket: int, answer: str | bytes = b"") -> None:
-        """Ends a proposal: it was certainly not executed. The caller reads `answer` as the reason."""
-        self._answer(ticket, lib.QRT_EFAILED, 0, 0, 0, encode(answer))
+    def fail(self, ticket: Ticket, answer: str | bytes | int = b"") -> None:
+        """Ends a proposal: it was certainly not executed. The caller reads `answer` as the reason.
+
+        For a request of a workload, `answer` is the error: a name such as "key-does-not-exist", or its code.
+        The default is "abort".
+        """
+        if isinstance(ticket, dict):
+            error = c_text("abort" if answer == b"" else str(answer))
+            lib.qrt_ctx_error(self._ctx("fail"), *address_of(ticket), error, error, 0)
+        else:
+            self._answer(ticket, lib.QRT_EFAILED, 0, 0, 0, encode(answer))  # type: ignore[arg-type]
+
+    def call(self, service: str, request: Mapping[str, Any], context: Any = None) -> None:
+        """Sends a request to a service of the workload: "lin-kv", "seq-kv", "lww-kv" or "lin-tso". Its answer
+        comes to `on_answer`, together with `context`, which is any plain data."""
+        data = plain.encode(context, "the context")
+        lib.qrt_ctx_call(self._ctx("call"), c_text(service), written(request).encode(), data, len(data))
 
     def decide(self, instance: int, value: Any, *, ballot: int = 0, outcome: int = 0) -> None:
         """Decides a value (text and bytes as they were proposed, or plain data) in an instance. Checkers

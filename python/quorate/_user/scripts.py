@@ -9,7 +9,7 @@ from typing import Any
 
 from quorate import plain
 from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, text_at, warn
-from quorate._user import watchdog
+from quorate._user import requests, watchdog
 from quorate._user.byzantine import classes_of
 from quorate._user.callbacks import Callbacks, explain
 from quorate._user.live_node import Launch
@@ -46,16 +46,19 @@ class Scripts(Callbacks):
         self.values: dict[int, Any] = {}  # what was decided, by its hash
         self._handle = ffi.new_handle(self)
         self.byzantine = classes_of(kind.byzantine)
+        clients = requests.declared(kind, _overrides(kind, "on_propose"))
         self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name)]
         _warn_of_unheard(kind, self.operations)
         self._ids: list[int] = []
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
         )
-        texts = (kind.__name__, _judged_by(kind, self.operations), json.dumps(model))
+        texts = (kind.__name__, _judged_by(kind, self.operations), json.dumps({**model, **clients}))
         self._texts = [ffi.new("char[]", encode(text)) for text in texts]
         self.struct = ffi.new("qrt_script *")
         self.struct.name, self.struct.judged_by, self.struct.fault_model = self._texts
+        if not self.operations and not _names_judges(kind):
+            self.struct.judged_by = ffi.NULL
         self.struct.context = self._handle
         for name in _CALLBACKS:
             setattr(self.struct, name, getattr(lib, f"script_{name}"))
@@ -154,8 +157,11 @@ def _judged_by(kind: type[Node], operations: list[str]) -> str:
     """
     if not operations:
         return kind.judged_by
-    named = any("judged_by" in vars(base) for base in kind.__mro__ if base is not Node)
-    return " ".join([*operations, *(kind.judged_by.split() if named else [])])
+    return " ".join([*operations, *(kind.judged_by.split() if _names_judges(kind) else [])])
+
+
+def _names_judges(kind: type[Node]) -> bool:
+    return any("judged_by" in vars(base) for base in kind.__mro__ if base is not Node)
 
 
 def save(node: Node) -> bytes:
@@ -249,6 +255,10 @@ def script_save(context: Any, node: int, reply: Any) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_load(context: Any, node: int, state: Any, size: int, reply: Any) -> None:
+    if not node:
+        call, _, before = bytes_at(state, size).partition(b"\n")
+        _reply_with(ffi.from_handle(context).kind.model, reply, requests.model_step, before, call)
+        return
     _reply_with(_nodes[node], reply, _load, bytes_at(state, size))
 
 
@@ -290,6 +300,10 @@ def script_timer(context: Any, node: int, x: Any, name: Any) -> None:
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_propose(context: Any, node: int, x: Any, ticket: int, value: Any, size: int) -> None:
     own = _nodes[node]
+    if not ticket:
+        name, values = requests.delivery(bytes_at(value, size))
+        _run(own, x, name, *values)
+        return
     name, values = _operation(x) if own._scripts.operations else ("", [])
     if name:
         _run(own, x, name, *values, ticket)

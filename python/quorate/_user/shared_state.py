@@ -20,7 +20,7 @@ from quorate._user.node import OPERATIONS, Node
 
 HANDLERS = ("__init__", "on_start", "on_message", "on_timer", "on_propose", "on_opinion", *OPERATIONS)
 # Class attributes that the library reads.
-SETTINGS = {"state", "judged_by", "fault_model", "time_limit", "byzantine"}
+SETTINGS = {"state", "judged_by", "fault_model", "time_limit", "byzantine", "workload", "operations"}
 ABSENT = object()
 
 
@@ -189,6 +189,7 @@ class Sharing:
             return wrapped
 
         own = [name for name in HANDLERS if getattr(self._kind, name) is not getattr(Node, name)]
+        own += ["on_request", "on_answer"]  # the default of the first calls the handler of each type
         before = {name: vars(self._kind).get(name, ABSENT) for name in own}
         for name in own:
             setattr(self._kind, name, wrap(getattr(self._kind, name)))

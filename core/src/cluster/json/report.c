@@ -6,6 +6,7 @@
 #include "cluster/json/values.h"
 #include "cluster/json/work.h"
 #include "cluster/own_machine.h"
+#include "cluster/rpc.h"
 #include "cluster/timeout_advice.h"
 #include "cluster/transaction.h"
 #include "cluster/versioned.h"
@@ -100,17 +101,17 @@ static void add_committed(struct cluster *c, json_t *list, const struct history 
 }
 
 /* Pictures show the first of them that is violated. */
-static void add_isolation(struct cluster *c, json_t *list, const struct history *h) {
-    struct isolated all[2];
+static void add_of_history(struct cluster *c, json_t *list, const struct isolated *all, size_t count) {
+    const struct history *h = cluster_history(c);
     struct explanation *x = &c->unordered;
-    for (size_t i = 0, count = cluster_isolated(c, all); i < count; i++) {
+    for (size_t i = 0; i < count; i++) {
         const struct isolated *p = &all[i];
-        bool bad = p->verdict == VERDICT_VIOLATED, shown = bad && !x->property;
+        bool bad = p->verdict == VERDICT_VIOLATED, shown = bad && !x->property && p->operation < h->count;
         if (shown) explain_operation(cluster_trace(c), h, p->operation, p->name, p->says, p->text, x);
         if (shown && c->act.property && !strcmp(c->act.property, p->name)) x->act = c->act.point;
         if (shown || !i) {
-            c->ordered = (struct property){p->name, p->says, p->verdict, .event = bad ? x->event.number : EXPLAIN_NONE,
-                                           .evidence = p->evidence};
+            c->ordered = (struct property){p->name, p->says, p->verdict,
+                                           .event = shown ? x->event.number : EXPLAIN_NONE, .evidence = p->evidence};
             text_format(c->ordered.text, sizeof c->ordered.text, "%s", p->text);
         }
         json_t *event =
@@ -235,7 +236,11 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (linear && h->count) add_linearizability(c, list, h, linear);
     bool transacted = !linear && cluster_transacted(c);
     bool inherited = c->class->inherited && c->class->inherited(c->runtime); /* then values may have no writer */
-    if (transacted) add_isolation(c, list, h);
+    struct isolated isolation[2];
+    struct rpc_verdicts served = {.figures = NULL};
+    if (transacted) add_of_history(c, list, isolation, cluster_isolated(c, isolation));
+    if (cluster_workload(c)) rpc_judge(c, c->check_seconds, &served);
+    if (served.count) add_of_history(c, list, served.all, served.count);
     if (linear || (transacted && !inherited)) add_committed(c, list, h);
     add_properties(c, list, c->judged, c->judged_count);
     bool judged = json_array_size(list) > 0;
@@ -246,6 +251,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
                   "properties", list, "history", history_value(h, linear), "counts", counts_value(&counts));
     add_measures(c, root);
     versioned_report(c, root);
+    if (served.figures) json_object_set_new(root, "workload", served.figures);
     json_t *notes = json_array();
     json_object_set_new(root, "availability", availability_value(c, note, sizeof note));
     if (!judged) json_array_append_new(notes, json_string(NOTHING_JUDGED));
@@ -497,6 +503,9 @@ const char *report_load(struct cluster *c) {
     for (uint8_t f = 1; f <= COMMAND_PROPOSE; f++)
         if (t->functions[f] && command_name(f))
             json_object_set_new(each, command_name(f), json_integer((json_int_t)t->functions[f]));
+    for (uint8_t f = HISTORY_TRANSACTION + 1; f <= HISTORY_CALL; f++)
+        if (t->functions[f])
+            json_object_set_new(each, history_function_name(f), json_integer((json_int_t)t->functions[f]));
     size_t transactions = t->functions[HISTORY_TRANSACTION];
     if (transactions) json_object_set_new(each, "transaction", json_integer((json_int_t)transactions));
     json_t *root = json_pack(

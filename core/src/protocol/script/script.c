@@ -15,7 +15,8 @@ struct script {
     const struct script_class *class;
     uint64_t own;                /* the user's node; 0: its constructor failed */
     uint16_t node, member_count; /* the members are 1 to member_count */
-    bool byzantine;
+    bool byzantine, serves;      /* serves: the cluster has a named workload */
+    int32_t topology;
     struct random random;
     struct timer_names timers;
     struct script_search *search; /* NULL: it runs in a cluster */
@@ -45,6 +46,9 @@ static void *script_create(const struct protocol_config *c) {
     CHECK(c->members[c->member_count - 1] == c->member_count);
     s->byzantine = node_list_has(s->class->byzantine, c->node);
     s->member_count = c->member_count;
+    const struct rpc_options *options = c->options;
+    s->serves = options && options->workload;
+    s->topology = options ? options->topology : s->class->topology;
     s->random = random_stream(c->seed, c->node, RANDOM_SCRIPT);
     s->role = QRT_ROLE_FOLLOWER;
     s->own = s->class->create(s->class->context, s->node, s->member_count);
@@ -245,6 +249,52 @@ struct bytes script_command(const struct script *x) {
     return x->command;
 }
 
+/* The id of a client, or of a service. Raises and returns 0 if it has none. */
+static uint16_t address_of(struct script *x, const char *name, bool service) {
+    uint16_t id = rpc_address(name);
+    if (!x->serves)
+        raise_made(x, mem_format("only a simulated cluster with a workload has %s: set workload=",
+                                 service ? "services" : "such clients"));
+    else if (service && id < RPC_SERVICES)
+        raise_made(x, mem_format("there is no service '%.40s'; there are lin-kv, seq-kv, lww-kv and lin-tso", name));
+    else if (!service && (!id || id >= RPC_SERVICES))
+        raise_made(x, mem_format("'%.40s' is not the name of a client; use that of the request", name));
+    return x->raised ? 0 : id;
+}
+
+static void send_reply(struct script *x, const char *client, struct wire_rpc_reply reply) {
+    struct message m = {.kind = WIRE_RPC_REPLY, .as.rpc_reply = reply};
+    uint16_t to = admit(x, reply.body) ? address_of(x, client, false) : 0;
+    if (to) outbox_send(x->out, to, &m, 0, 0, 0);
+}
+
+void script_reply(struct script *x, const char *client, uint64_t number, struct bytes answer) {
+    if (!number) script_raise(x, "a reply needs the msg_id of its request, which is never 0");
+    send_reply(x, client, (struct wire_rpc_reply){number, x->leader, answer});
+}
+
+void script_error(struct script *x, const char *client, uint64_t number, const char *error, const char *text,
+                  uint16_t leader) {
+    struct error e;
+    int64_t code;
+    if (rpc_error_code(error, &code, &e)) return script_raise(x, e.text);
+    char *body = mem_format("{\"type\":\"error\",\"code\":%" PRId64 ",\"text\":%s,\"in_reply_to\":%" PRIu64 "}", code,
+                            text, number);
+    send_reply(x, client, (struct wire_rpc_reply){0, leader ? leader : x->leader, bytes_text(body)});
+    free(body);
+}
+
+void script_call(struct script *x, const char *service, struct bytes body, struct bytes context) {
+    struct message m = {.kind = WIRE_RPC_REQUEST, .as.rpc_request = {0, body, context}};
+    bool fits = admit(x, body) && admit(x, context) && admit(x, bytes_of(NULL, body.size + context.size));
+    uint16_t to = fits ? address_of(x, service, true) : 0;
+    if (to) outbox_send(x->out, to, &m, 0, 0, 0);
+}
+
+bool script_is_neighbor(const struct script *x, uint16_t node) {
+    return rpc_are_neighbors(x->topology, x->member_count, x->node, node);
+}
+
 void script_reject(struct script *x) {
     if (x->heard && !x->raised) outbox_reject(x->out, x->heard, QRT_DROP_CORRUPT);
 }
@@ -289,8 +339,21 @@ static void on_start(struct script *s, const struct event *e, struct outbox *out
     s->starting = false;
 }
 
+static void on_rpc(struct script *s, const struct message *m) {
+    struct buffer value = {0};
+    buffer_append(&value, rpc_body(m).data, rpc_body(m).size);
+    if (m->kind == WIRE_RPC_REPLY) {
+        buffer_append(&value, "\n", 1);
+        buffer_append(&value, m->as.rpc_reply.context.data, m->as.rpc_reply.context.size);
+    }
+    s->class->propose(s->class->context, s->own, s, 0, bytes_of(value.data, value.size));
+    buffer_free(&value);
+}
+
 static void on_message(struct script *s, const struct message *m, struct outbox *out) {
-    if (m->kind != WIRE_SCRIPT || m->as.script.form != SCRIPT_FORM || !is_member(s, m->from))
+    if (m->from > QRT_CLIENT && rpc_is(m))
+        on_rpc(s, m);
+    else if (m->kind != WIRE_SCRIPT || m->as.script.form != SCRIPT_FORM || !is_member(s, m->from))
         outbox_reject(out, m, QRT_DROP_FOREIGN);
     else
         s->class->message(s->class->context, s->own, s, m->from, m->as.script.data);
@@ -373,7 +436,7 @@ static void script_inspect(const void *state, inspect_fn *field, void *context) 
     buffer_free(&text);
 }
 
-static const struct option_spec option_specs[] = {{0}};
+static const struct option_spec option_specs[] = {RPC_OPTIONS_CLASS, {0}};
 /* The default fault model of a script: every fault except Byzantine nodes. */
 static const struct fault_model model = {
     MODEL_ASYNCHRONOUS,
@@ -389,7 +452,7 @@ const struct protocol protocol_script = {
     .leaderless = true,
     .values = true,
     .options = {"script", option_specs},
-    .options_size = 1,
+    .options_size = sizeof(struct rpc_options),
     .model = &model,
     .create = script_create,
     .destroy = script_destroy,
@@ -399,5 +462,5 @@ const struct protocol protocol_script = {
     .status = script_status_of,
     .inspect = script_inspect,
     .pictures = &(const struct protocol_pictures){.words = transaction_words, .ballots = true},
-    .user = &(const struct protocol_user){.save = script_state},
+    .user = &(const struct protocol_user){.save = script_state, .serves = RPC_CLASS},
 };

@@ -12,6 +12,7 @@
  *  3. `stored` is what the last persist gave, in this incarnation or before; every persist replaces the one before. */
 #pragma once
 
+#include "protocol/rpc.h"
 #include "protocol/untimed.h"
 
 #define SCRIPT_FORM 1                   /* of messages: the bytes of the script's own language */
@@ -41,6 +42,7 @@ struct script_class {
     /* NULL: the class ignores opinions. */
     void (*opinion)(void *context, uint64_t own, struct script *x, uint16_t peer, bool suspected, double suspicion);
     struct node_list byzantine; /* their notes do not reach the trace, so that checkers see honest nodes only */
+    int32_t topology;           /* for a node that is created without options */
 };
 
 /* The protocol that runs a class: copy it, set name, summary, judged_by, and user with a struct script_class. */
@@ -85,6 +87,14 @@ struct asker script_asker(const struct script *x);
 /* The encoded command, if the proposal under way is an operation of a client (protocol_user.operations); else no
  * bytes. */
 struct bytes script_command(const struct script *x);
+/* Named workloads (protocol/rpc.h). A request comes through `propose` with the ticket 0, and its value is its body. So
+ * does a service's answer, whose body is followed by a line feed and the context of its call. */
+void script_reply(struct script *x, const char *client, uint64_t number, struct bytes answer);
+/* error: a name or a code. text: JSON. leader 0: the client is not sent to another node. */
+void script_error(struct script *x, const char *client, uint64_t number, const char *error, const char *text,
+                  uint16_t leader);
+void script_call(struct script *x, const char *service, struct bytes body, struct bytes context);
+bool script_is_neighbor(const struct script *x, uint16_t node);
 void script_reject(struct script *x); /* the current message is malformed */
 uint64_t script_random(struct script *x);
 uint64_t script_below(struct script *x, uint64_t count); /* of one draw; count 0: 2^64 */

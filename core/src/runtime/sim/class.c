@@ -110,6 +110,12 @@ static void stop_clients(void *runtime) {
     sim_clients_stop(runtime);
 }
 
+static void workload(void *runtime, struct rpc_summary *out) {
+    const struct sim *s = runtime;
+    *out = *rpc_clients_summary(s->rpc);
+    out->faults = s->harms;
+}
+
 /* An immediate directive must name a message that is in flight. For a later directive there is no caller to receive the
  * error. */
 static qrt_status check_messages(const struct sim *s, const struct plan *plan, struct error *e) {
@@ -212,6 +218,7 @@ const struct runtime_class sim_class = {
     .client_room = client_room,
     .submit = submit,
     .stop_clients = stop_clients,
+    .workload = workload,
     .fault = fault,
     .question = question,
     .advise = advise,

@@ -2,6 +2,7 @@
 #include "runtime/sim/client.h"
 
 #include "runtime/clients.h"
+#include "runtime/sim/rpc.h"
 
 static struct sim_client *client_of(struct sim *s, uint16_t id) {
     return &s->clients[id - QRT_CLIENT - 1];
@@ -117,6 +118,7 @@ void sim_client_timer(struct sim *s, uint16_t id, uint32_t timer) {
 }
 
 void sim_clients_stop(struct sim *s) {
+    if (s->rpc) sim_rpc_stop(s);
     for (size_t i = 0; i < s->client_count; i++) {
         if (s->clients[i].manual) continue;
         client_stop(s->clients[i].client);

@@ -160,6 +160,7 @@ void sim_fault_tick(struct sim *s) {
     s->fault_queued = ALARM_NEVER;
     while (faults_take(s->faults, s->now, &a)) {
         s->counts.faults++;
+        s->harms += fault_verb_undo(a.directive.verb) != 0;
         qrt_event e = director_event(&a, s->now);
         trace_emit(&s->trace, &e);
         if (!a.applied && !act(s, &a)) director_count_idle(&s->counts, &a, s->now);

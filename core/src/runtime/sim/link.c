@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "runtime/sim/rpc.h"
 
 static uint64_t link_key(const struct sim *s, uint16_t from, uint16_t to) {
     return random_keyed((uint64_t)s->config.options.seed, RANDOM_LINK, (uint64_t)from << 16 | to);
@@ -80,6 +81,10 @@ put_frame(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint3
     sim_schedule(s, time, event_id);
 }
 
+void sim_put(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size, int64_t time) {
+    put_frame(s, from, to, frame, size, time, true);
+}
+
 void sim_drop(struct sim *s, uint16_t from, uint16_t to, uint8_t why, uint64_t id) {
     s->counts.dropped++;
     qrt_event e = {s->now, to, 0, QRT_KIND_DROP, why, from, 0, 0, id, 0};
@@ -117,6 +122,7 @@ static inline __attribute__((always_inline)) void send(struct sim *s, uint16_t f
     struct link *l = sim_link(s, from, to);
     uint64_t bits = random_mix(l->key + l->sequence++ * 0x9e3779b97f4a7c15u);
     int64_t time = leaves;
+    if (__builtin_expect(s->overtakes, 0)) l->last = 0;
     if (s->delay.kind == DIST_UNIFORM) {
         time += s->delay.a + (int64_t)random_scale(bits, (uint64_t)(s->delay.b - s->delay.a) + 1);
     } else if (!s->config.network) {
@@ -141,7 +147,10 @@ void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, u
 void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
     struct sim *s = runtime;
     uint16_t from = h->config.node;
-    if (__builtin_expect(to > QRT_CLIENT && (size_t)(to - QRT_CLIENT) > s->client_count, 0)) return;
+    if (__builtin_expect(to > QRT_CLIENT && (size_t)(to - QRT_CLIENT) > s->client_count, 0)) {
+        if (s->rpc) sim_rpc_send(s, from, to, frame, size);
+        return;
+    }
     send(s, from, to, frame, size, __builtin_expect(s->costly, 0) ? sim_leaves(s, from, size) : s->now);
 }
 
@@ -161,7 +170,10 @@ void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool
     uint16_t from = at->from, to = at->to;
     if (to > QRT_CLIENT) {
         s->counts.delivered++;
-        sim_client_deliver(s, to, bytes_of(queued_event_frame(at), at->size));
+        if (s->rpc)
+            sim_rpc_deliver(s, bytes_of(queued_event_frame(at), at->size));
+        else
+            sim_client_deliver(s, to, bytes_of(queued_event_frame(at), at->size));
         queued_event_release(s, at, event_id);
         return;
     }

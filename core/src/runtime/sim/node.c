@@ -1,6 +1,6 @@
 /* The simulator's part of a node's life cycle (runtime/life.h). */
 #include "runtime/sim/call_log.h"
-#include "runtime/sim/sim.h"
+#include "runtime/sim/rpc.h"
 #include "runtime/vitals.h"
 
 #define MEMORY_BASE 100000     /* a node's memory use without a log, in millionths */
@@ -153,6 +153,7 @@ void sim_node_restart(struct sim *s, uint16_t node) {
     sim_clock(s, n);
     life_begin(&n->life, how);
     sim_node_after(n);
+    if (s->rpc) sim_rpc_restarted(s, node);
 }
 
 /* Delivers the waiting messages now, in order. Then overdue timers fire. */

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/stopwatch.h"
 #include "node/replicas.h"
+#include "runtime/sim/rpc.h"
 
 uint32_t queued_event_new(struct sim *s) {
     uint32_t event_id = s->queued_event_count++;
@@ -65,12 +66,14 @@ bool sim_step(struct sim *s) {
     switch ((enum queued_event_type)at->type) {
     case QUEUED_FRAME: sim_deliver(s, at, event_id, s->held); break;
     case QUEUED_TIMER:
-        if (at->to >= QRT_CLIENT) {
+        if (at->to < QRT_CLIENT) {
+            node_timer(s, event_id, key.order);
+        } else if (s->rpc) {
+            sim_rpc_timer(s, key.order);
+        } else {
             struct sim_client *c = &s->clients[at->to - QRT_CLIENT - 1];
             struct alarm *a = &c->alarms.alarms[at->alarm];
             if (alarm_rings(&s->heap, a, key.order, s->now)) sim_client_timer(s, at->to, a->id);
-        } else {
-            node_timer(s, event_id, key.order);
         }
         break;
     case QUEUED_FLUSH: {
@@ -194,6 +197,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     const struct directive *first = config->plan && config->plan->count ? config->plan->directives : NULL;
     s->held = first && first->verb == FAULT_HOLD && !first->at; /* also holds timers that the first start sets to 0 */
     faults_single_requests(s->faults, protocol_operations(config->protocol));
+    if (runtime_workload(config)) sim_rpc_begin(s);
     for (uint16_t i = 1; i <= o->nodes; i++)
         if (sim_node_boot(s, i, e)) {
             sim_free(s);
@@ -245,6 +249,8 @@ void sim_free(struct sim *s) {
         outbox_free(&s->clients[i].out);
         alarms_free(&s->clients[i].alarms);
     }
+    if (s->rpc) rpc_clients_free(s->rpc);
+    alarms_free(&s->rpc_alarms);
     queued_events_free(s);
     free(s->nodes);
     free(s->clients);
@@ -306,6 +312,7 @@ struct sim *sim_clone(const struct sim *from, const struct runtime_config *confi
         s->clients[i].out = (struct outbox){.node = from->clients[i].out.node};
         alarms_clone(&s->clients[i].alarms, &from->clients[i].alarms);
     }
+    if (from->rpc) sim_rpc_clone(s, from);
     s->links = mem_copy_array(from->links, from->link_count, &s->link_capacity, sizeof *from->links);
     if (!from->dense) lookup_clone(&s->link_places, &from->link_places);
     history_clone(&s->history, &from->history);
@@ -319,6 +326,7 @@ uint64_t sim_fingerprint(const struct sim *s) {
     uint64_t f = 0;
     for (uint16_t i = 1; i <= s->config.options.nodes; i++) f = hash_fold(f, host_fingerprint(&s->nodes[i].host));
     for (size_t i = 0; i < s->client_count; i++) f = hash_fold(f, client_fingerprint(s->clients[i].client));
+    if (s->rpc) f = hash_fold(f, rpc_clients_fingerprint(s->rpc, s->now));
     f = hash_fold(f, faults_fingerprint(s->faults));
     if (s->repairer) f = hash_fold(f, repair_fingerprint(s->repairer, s->now));
     for (uint16_t i = 1; s->costly && i <= s->config.options.nodes; i++) f = hash_fold(f, sim_work_fingerprint(s, i));

@@ -17,6 +17,7 @@
 #include "base/alarms.h"
 #include "base/hot.h"
 #include "base/lookup.h"
+#include "client/rpc/clients.h"
 #include "fault/faults.h"
 #include "node/clock.h"
 #include "protocol/untimed.h"
@@ -118,6 +119,11 @@ struct sim {
     struct sim_client *clients; /* [0..m) */
     size_t client_count, client_capacity, client_turn;
     size_t clients_busy;
+    struct rpc_clients *rpc; /* of a named workload (rpc.h); they take the place of all other clients. NULL: none */
+    struct alarms rpc_alarms;
+    uint64_t rpc_sends;
+    uint64_t harms;     /* faults so far, without their ends */
+    bool overtakes;     /* links do not keep the order of messages */
     struct link *links; /* see sim_link */
     size_t link_count, link_capacity;
     uint16_t dense;            /* links between ids below it are a matrix: QRT_CLIENT; 0: only links in use are kept */
@@ -186,6 +192,8 @@ static inline void sim_node_after(struct sim_node *n) { /* after every input: ha
     if (__builtin_expect(n->host.dying, 0)) life_end(&n->life);
 }
 void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size);
+/* Queues a frame to arrive at that time, without a link and without faults. */
+void sim_put(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size, int64_t time);
 HOT void sim_port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame,
                        uint32_t size); /* host_port.send */
 HOT void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool held);

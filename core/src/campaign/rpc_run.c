@@ -1,0 +1,64 @@
+/* See rpc_run.h. */
+#include "campaign/rpc_run.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+bool is_workload_option(const char *name) {
+    static const struct option_spec specs[] = {RPC_OPTIONS_CLASS};
+    for (size_t i = 0; i < sizeof specs / sizeof *specs; i++)
+        if (!strcmp(specs[i].name, name)) return true;
+    return false;
+}
+
+bool spec_workload(const struct run_spec *spec, const struct protocol *p, struct rpc_options *out) {
+    if (!p->user || !p->user->serves) return false;
+    void *options = mem_zero(1, p->options_size);
+    bool sound = true;
+    option_defaults(&p->options, options);
+    for (size_t i = 0; sound && i < spec->settings; i++)
+        if (is_workload_option(spec->names[i]))
+            sound = !option_set(&p->options, &options, 1, spec->names[i], spec->values[i], &(struct error){0});
+    memcpy(out, options, sizeof *out);
+    free(options);
+    return sound && out->workload;
+}
+
+bool request_workload(const struct draw_request *request, struct rpc_options *out) {
+    struct run_spec spec;
+    spec_draw(&spec, request, 1);
+    bool serves = spec_workload(&spec, request->protocol, out);
+    spec_free(&spec);
+    return serves;
+}
+
+void spec_serve(struct run_spec *spec, const struct draw_request *request, const struct rpc_options *o) {
+    char text[40];
+    size_t kept = 0;
+    for (size_t i = 0; i < spec->settings; i++) {
+        const char *name = spec->names[i];
+        if (*o->nemesis && !text_lists("nodes seed", name) && !json_object_get(request->options, name)) continue;
+        memmove(spec->names[kept], name, sizeof *spec->names);
+        memmove(spec->values[kept++], spec->values[i], sizeof *spec->values);
+    }
+    spec->settings = kept;
+    spec->events_min = 0;
+    workload_standard(&spec->workload, "kv");
+    spec->workload.clients = 0;
+    /* The run's file shows these also where they are defaults, and shrinking changes the last two. */
+    spec_replace(spec, "workload", rpc_workload_name(o->workload));
+    text_format(text, sizeof text, "%lldns", (long long)o->time_limit);
+    spec_replace(spec, "time_limit", text);
+    text_format(text, sizeof text, "%.17g", o->rate);
+    spec_replace(spec, "rate", text);
+}
+
+void workload_to_options(json_t *root, const struct protocol *p) {
+    json_t *name = json_object_get(root, "workload");
+    const char *protocol = json_string_value(json_object_get(root, "protocol"));
+    if (!p && protocol) p = protocol_find(protocol);
+    if (!json_is_string(name) || !p || !p->user || !p->user->serves) return;
+    if (!json_is_object(json_object_get(root, "options"))) json_object_set_new(root, "options", json_object());
+    json_object_set(json_object_get(root, "options"), "workload", name);
+    json_object_del(root, "workload");
+}

@@ -1,0 +1,185 @@
+/* A search over pairs of a model's state and the set of operations that led to it, each visited once (Lowe 2017).
+ *
+ * An operation with an unknown outcome may take effect at any later time, so depth-first search would try all orders of
+ * these before it goes back a single step. This search takes the best pair first instead: the one with the most answered
+ * operations, less a penalty for each unknown one. It is complete, so a violation is proven. */
+#include "check/linear/own_model.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/lookup.h"
+#include "base/unicode.h"
+
+#define PENALTY 6 /* answered operations that an unknown one costs */
+#define MEMORY_MAX ((size_t)256 << 20)
+#define SHOWN_MAX 80
+
+struct pair {
+    size_t at, size; /* in `bytes`: a bit for each operation, and then the state */
+    int64_t score;
+    size_t answered;
+    bool unknowns; /* its answered successors exist already; those with an unknown operation are next */
+};
+
+struct search {
+    const struct history *history;
+    const struct own_model *model;
+    size_t words; /* bytes of a set */
+    struct buffer bytes, result, next, made;
+    struct pair *pairs;
+    size_t count, capacity;
+    struct lookup seen;
+    size_t *heap, heap_count, heap_capacity; /* of open pairs; the best is first */
+    size_t furthest;                         /* the operation at whose return the best order ended */
+    struct buffer expected;                  /* what the model gave for it */
+    uint64_t steps;
+    struct error failure;
+};
+
+static bool is_better(const struct search *s, size_t a, size_t b) {
+    return s->pairs[a].score != s->pairs[b].score ? s->pairs[a].score > s->pairs[b].score : a > b;
+}
+
+static void open_pair(struct search *s, size_t pair) {
+    s->heap = mem_grow(s->heap, &s->heap_capacity, s->heap_count + 1, sizeof *s->heap);
+    size_t at = s->heap_count++;
+    for (; at && is_better(s, pair, s->heap[(at - 1) / 2]); at = (at - 1) / 2) s->heap[at] = s->heap[(at - 1) / 2];
+    s->heap[at] = pair;
+}
+
+static size_t take_best(struct search *s) {
+    size_t best = s->heap[0], last = s->heap[--s->heap_count], at = 0;
+    for (size_t child; (child = 2 * at + 1) < s->heap_count; at = child) {
+        if (child + 1 < s->heap_count && is_better(s, s->heap[child + 1], s->heap[child])) child++;
+        if (!is_better(s, s->heap[child], last)) break;
+        s->heap[at] = s->heap[child];
+    }
+    s->heap[at] = last;
+    return best;
+}
+
+/* Adds the pair in s->made, unless it is known. */
+static void add_pair(struct search *s, int64_t score, size_t answered) {
+    uint64_t hash = hash_bytes(s->made.data, s->made.size, 0);
+    for (struct probe p = lookup_probe(&s->seen, hash); lookup_next(&p);) {
+        const struct pair *known = &s->pairs[p.place];
+        if (known->size == s->made.size && !memcmp(s->bytes.data + known->at, s->made.data, known->size)) return;
+    }
+    s->pairs = mem_grow(s->pairs, &s->capacity, s->count + 1, sizeof *s->pairs);
+    s->pairs[s->count] = (struct pair){s->bytes.size, s->made.size, score, answered, false};
+    buffer_append(&s->bytes, s->made.data, s->made.size);
+    lookup_add(&s->seen, hash, s->count);
+    open_pair(s, s->count++);
+}
+
+static bool has(const struct search *s, const struct pair *p, size_t operation) {
+    return s->bytes.data[p->at + operation / 8] >> operation % 8 & 1;
+}
+
+/* The answered operation that returned first among those that are left. */
+static size_t first_return(const struct search *s, const struct pair *p) {
+    const struct history_operation *ops = s->history->operations;
+    size_t first = SIZE_MAX;
+    for (size_t i = 0; i < s->history->count && (first == SIZE_MAX || ops[i].invoke_order < ops[first].return_order);
+         i++)
+        if (!has(s, p, i) && ops[i].outcome == HISTORY_OK &&
+            (first == SIZE_MAX || ops[i].return_order < ops[first].return_order))
+            first = i;
+    return first;
+}
+
+static void try_operation(struct search *s, const struct pair *p, size_t i) {
+    const struct history_operation *op = &s->history->operations[i];
+    struct bytes state = bytes_of(s->bytes.data + p->at + s->words, p->size - s->words);
+    bool answered = op->outcome == HISTORY_OK;
+    buffer_clear(&s->result);
+    buffer_clear(&s->next);
+    s->steps++;
+    if (!s->model->step(s->model->context, state, op, &s->result, &s->next, &s->failure)) return;
+    if (answered && !bytes_equal(op->result, bytes_of(s->result.data, s->result.size))) {
+        if (i == s->furthest && !s->expected.size)
+            buffer_printf(&s->expected, "%s", s->result.size ? buffer_text(&s->result) : "nil");
+        return;
+    }
+    if (!answered && bytes_equal(state, bytes_of(s->next.data, s->next.size))) return; /* as if it never happened */
+    buffer_clear(&s->made);
+    buffer_append(&s->made, s->bytes.data + p->at, s->words);
+    buffer_append(&s->made, s->next.data, s->next.size);
+    s->made.data[i / 8] |= (uint8_t)(1u << i % 8);
+    add_pair(s, p->score + (answered ? 1 : 0), p->answered + answered);
+}
+
+/* Tries each operation that may come next: first the answered ones, and the others when the pair is best again. */
+static void expand(struct search *s, size_t pair) {
+    const struct history_operation *ops = s->history->operations;
+    const struct pair p = s->pairs[pair];
+    size_t first = first_return(s, &p), end = first;
+    if (s->furthest == SIZE_MAX || ops[first].return_order > ops[s->furthest].return_order) {
+        s->furthest = first;
+        buffer_clear(&s->expected);
+    }
+    while (end < s->history->count && ops[end].invoke_order < ops[first].return_order) end++;
+    while (end-- && !s->failure.status) /* of equally good pairs, the last that was added is taken first */
+        if (!has(s, &p, end) && ops[end].outcome != HISTORY_FAILED && (ops[end].outcome != HISTORY_OK) == p.unknowns)
+            try_operation(s, &p, end);
+    if (p.unknowns) return;
+    s->pairs[pair].unknowns = true;
+    s->pairs[pair].score -= PENALTY;
+    open_pair(s, pair);
+}
+
+static void show(struct buffer *out, struct bytes text) {
+    if (unicode_show(out, text.data ? text : bytes_text("nil"), SHOWN_MAX, 0) < text.size) buffer_printf(out, "...");
+}
+
+static void say_violation(const struct search *s, struct own_model_result *out) {
+    const struct history_operation *op = &s->history->operations[s->furthest];
+    struct buffer text = {0};
+    buffer_printf(&text, "no order of the operations explains operation %zu at %.4g s: ", s->furthest,
+                  (double)op->return_ns / 1e9);
+    show(&text, op->key);
+    if (op->value.size > 2) buffer_printf(&text, " ");
+    if (op->value.size > 2) show(&text, op->value);
+    buffer_printf(&text, " returned ");
+    show(&text, op->result);
+    buffer_printf(&text, "; in the longest legal order the model returns ");
+    show(&text, bytes_of(s->expected.data, s->expected.size));
+    text_format(out->text, sizeof out->text, "%s", buffer_text(&text));
+    out->verdict = VERDICT_VIOLATED;
+    out->bad = s->furthest;
+    buffer_free(&text);
+}
+
+void own_model_check(const struct history *h, const struct own_model *model, uint64_t steps,
+                     struct own_model_result *out) {
+    struct search s = {.history = h, .model = model, .words = h->count / 8 + 1, .furthest = SIZE_MAX};
+    size_t outcomes[4];
+    history_outcomes(h, outcomes);
+    *out = (struct own_model_result){VERDICT_UNKNOWN, SIZE_MAX, outcomes[HISTORY_OK], "no operation was answered"};
+    memset(buffer_extend(&s.made, s.words), 0, s.words);
+    if (out->judged) add_pair(&s, 0, 0);
+    while (s.heap_count && s.steps < steps && s.bytes.size < MEMORY_MAX && !s.failure.status) {
+        if (s.pairs[s.heap[0]].answered == out->judged) {
+            *out = (struct own_model_result){VERDICT_OK, SIZE_MAX, out->judged, ""};
+            break;
+        }
+        expand(&s, take_best(&s));
+    }
+    if (s.failure.status)
+        text_format(out->text, sizeof out->text, "%s", s.failure.text);
+    else if (out->judged && !s.heap_count)
+        say_violation(&s, out);
+    else if (out->judged && out->verdict != VERDICT_OK)
+        text_format(
+            out->text, sizeof out->text,
+            "the search for an order gave up at operation %zu, after %llu steps of the model; %zu operations have "
+            "an unknown outcome: use fewer faults, or a shorter time_limit",
+            s.furthest, (unsigned long long)s.steps, outcomes[HISTORY_UNKNOWN]);
+    struct buffer *buffers[] = {&s.bytes, &s.result, &s.next, &s.made, &s.expected};
+    for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++) buffer_free(buffers[i]);
+    free(s.pairs);
+    free(s.heap);
+    lookup_free(&s.seen);
+}

@@ -1,0 +1,578 @@
+/* See clients.h. */
+#include "client/rpc/clients.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/unicode.h"
+#include "client/rpc/services.h"
+#include "history/record.h"
+
+#define NEVER INT64_MAX
+#define NO_OPERATION SIZE_MAX
+#define FINAL_TRIES 3     /* of a final read; of kafka's: polls in a row that fail or bring nothing */
+#define FINAL_POLLS 10000 /* of one client, so that a log without an end does not hold the run */
+#define SHOWN_MAX 110     /* characters of a body in a complaint */
+#define REWIND_ONE_IN 8   /* assignments of kafka that begin at offset 0, as after a crash of the client */
+
+enum phase { SETUP, LOAD, RECOVERY, FINAL, DONE };
+
+struct rpc_client {
+    uint16_t home, asked;
+    uint16_t hint;    /* the node for its next request; 0: home */
+    uint32_t process; /* in the history */
+    uint64_t number;  /* the msg_id of its latest request */
+
+    bool busy, resent;
+    struct buffer request;
+    size_t operation;
+    int64_t deadline, resend;
+    uint64_t *votes; /* if it waits for several replies: the hash of each node's reply, or 0 */
+
+    struct buffer offsets; /* kafka: what it polls next, as JSON */
+
+    uint8_t tries;        /* left for its final read; 0: it makes none, or is done */
+    uint32_t polls;       /* of kafka's final read */
+    int64_t next;         /* when it tries again */
+    bool owes, has_final; /* it is to make a final read; one was answered */
+};
+
+struct rpc_clients {
+    const struct protocol *protocol;
+    const struct rpc_options *options;
+    struct rpc_numbers numbers;
+    uint16_t nodes;
+    /* Those of the option concurrency come first. Then come as many as the final reads need, and then one for each
+     * program, which gives it the topology. */
+    struct rpc_client *all;
+    uint16_t count, first_setup, busy;
+    uint32_t processes;
+    enum phase phase;
+    int64_t end, next; /* the time limit; when the next request starts, or the recovery ends */
+    uint64_t faults;   /* up to the healing */
+    struct requests requests;
+    struct services services;
+    struct rpc_summary summary;
+};
+
+static uint16_t id_of(const struct rpc_clients *w, const struct rpc_client *c) {
+    return (uint16_t)(QRT_CLIENT + 1 + (c - w->all));
+}
+
+static bool is_byzantine(const struct rpc_clients *w, uint16_t node) {
+    return node_list_has(protocol_byzantine(w->protocol), node);
+}
+
+/* ---- complaints ---- */
+
+static void show(struct buffer *out, struct bytes body) {
+    if (unicode_show(out, body, SHOWN_MAX, 0) < body.size) buffer_printf(out, "...");
+}
+
+/* Records that a node has broken the protocol. c: the client whose request it answers, or NULL. */
+static void complain(struct rpc_clients *w, const struct rpc_io *io, uint16_t node, const struct rpc_client *c,
+                     const char *what, struct bytes body) {
+    struct rpc_summary *s = &w->summary;
+    struct buffer text = {0};
+    if (*s->complaint || is_byzantine(w, node)) return;
+    buffer_printf(&text, "n%u %s", rpc_node_number(w->protocol, node), what);
+    if (body.size) buffer_printf(&text, ": ");
+    if (body.size) show(&text, body);
+    if (c) buffer_printf(&text, "; the request was ");
+    if (c) show(&text, rpc_bytes(&c->request));
+    text_format(s->complaint, sizeof s->complaint, "%s", buffer_text(&text));
+    unicode_trim(s->complaint);
+    s->complaint_ns = io->now;
+    s->complaint_node = node;
+    s->complaint_operation = c ? c->operation : NO_OPERATION;
+    buffer_free(&text);
+}
+
+/* ---- requests ---- */
+
+static void send_request(struct rpc_clients *w, const struct rpc_io *io, const struct rpc_client *c, uint16_t to) {
+    struct message m = {.kind = WIRE_RPC_REQUEST, .from = id_of(w, c), .to = to};
+    m.as.rpc_request.body = rpc_bytes(&c->request);
+    w->summary.requests++;
+    io->port->send(io->runtime, &m);
+}
+
+static struct bytes field_text(const json_t *body, const char *field, struct buffer *room) {
+    if (field) rpc_print(json_object_get(body, field), room);
+    return rpc_bytes(room);
+}
+
+/* An operation of a user's model keeps its arguments and its result as JSON, because the model takes and gives that. */
+static size_t record_call(struct history *h, const struct history_request *r, json_t *body) {
+    struct buffer text = {0};
+    json_t *arguments = json_copy(body);
+    json_object_del(arguments, "type");
+    rpc_print(arguments, &text);
+    size_t number = history_invoke(h, &(struct history_operation){.process = r->process,
+                                                                  .function = HISTORY_CALL,
+                                                                  .flags = r->flags,
+                                                                  .invoke_ns = r->time_ns,
+                                                                  .key = bytes_text(rpc_text(body, "type")),
+                                                                  .value = rpc_bytes(&text),
+                                                                  .node = r->node});
+    json_decref(arguments);
+    buffer_free(&text);
+    return number;
+}
+
+static void record(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const struct request_type *t,
+                   json_t *body) {
+    struct buffer key = {0}, value = {0}, expected = {0};
+    struct history_request r = {
+        .process = c->process,
+        .node = HISTORY_NODE(rpc_node_number(w->protocol, c->asked)),
+        .function = t->function,
+        .flags = w->phase == FINAL ? HISTORY_FINAL : 0,
+        .time_ns = io->now,
+        .key = field_text(body, t->key, &key),
+        .value = field_text(body, t->value, &value),
+        .expected = field_text(body, t->expected, &expected),
+    };
+    c->operation =
+        t->function == HISTORY_CALL ? record_call(io->history, &r, body) : history_invoke_json(io->history, &r);
+    io->port->note(io->runtime, id_of(w, c), QRT_KIND_INVOKE, 0, c->operation);
+    buffer_free(&key);
+    buffer_free(&value);
+    buffer_free(&expected);
+}
+
+/* Takes the body. */
+static void begin(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, json_t *body) {
+    const struct request_type *t = request_type_of(w->options->workload, rpc_text(body, "type"));
+    bool pinned = w->phase == FINAL && w->numbers.replies == 1 && requests_converge(w->options->workload);
+    w->busy += !c->busy;
+    c->busy = true;
+    c->resent = false;
+    c->asked = c->hint && !pinned ? c->hint : c->home;
+    c->operation = NO_OPERATION;
+    c->deadline = io->now + w->numbers.timeout;
+    c->resend = w->options->resend_after && !pinned ? io->now + w->options->resend_after : NEVER;
+    if (c->votes) memset(c->votes, 0, (w->nodes + 1u) * sizeof *c->votes);
+    if (t->function) record(w, io, c, t, body);
+    json_object_set_new(body, "msg_id", json_integer((json_int_t)++c->number));
+    if (w->protocol->user->serves == RPC_CLASS)
+        json_object_set_new(body, "client", rpc_numbered("c", id_of(w, c) - QRT_CLIENT));
+    buffer_clear(&c->request);
+    rpc_print(body, &c->request);
+    json_decref(body);
+    send_request(w, io, c, c->asked);
+}
+
+static void begin_next(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c) {
+    json_t *offsets = rpc_parse(rpc_bytes(&c->offsets));
+    begin(w, io, c, requests_next(&w->requests, (uint16_t)(c - w->all), w->phase == FINAL, offsets));
+    json_decref(offsets);
+}
+
+static void begin_at_free_client(struct rpc_clients *w, const struct rpc_io *io) {
+    uint16_t free_count = 0;
+    for (uint16_t i = 0; i < w->numbers.clients; i++) free_count += !w->all[i].busy;
+    if (!free_count) return;
+    struct rpc_client *c = w->all;
+    for (uint64_t skipped = random_below(&w->requests.random, free_count); c->busy || skipped--;) c++;
+    begin_next(w, io, c);
+    double gap = random_unit(&w->requests.random) * 2e9 / w->options->rate;
+    w->next = gap < (double)w->end ? io->now + 1 + (int64_t)gap : NEVER;
+}
+
+/* ---- kafka's consumers ---- */
+
+/* A key that the client had before keeps its offset, and a new key begins at 0. */
+static void assign(struct rpc_clients *w, struct rpc_client *c, const json_t *keys) {
+    json_t *before = random_below(&w->requests.random, REWIND_ONE_IN) ? rpc_parse(rpc_bytes(&c->offsets)) : NULL;
+    json_t *offsets = json_object(), *key;
+    size_t i;
+    json_array_foreach(keys, i, key) {
+        json_int_t offset = json_integer_value(json_object_get(before, json_string_value(key)));
+        json_object_set_new(offsets, json_string_value(key), json_integer(offset));
+    }
+    buffer_clear(&c->offsets);
+    rpc_print(offsets, &c->offsets);
+    json_decref(offsets);
+    json_decref(before);
+}
+
+/* Moves the offsets past the polled messages. Returns the request that commits these; NULL: no offset has moved. */
+static json_t *consume(struct rpc_client *c, const json_t *messages) {
+    json_t *offsets = rpc_parse(rpc_bytes(&c->offsets)), *highest = json_object(), *next, *pair;
+    const char *key;
+    size_t i;
+    json_object_foreach(offsets, key, next) json_array_foreach(json_object_get(messages, key), i, pair) {
+        json_int_t offset = json_integer_value(json_array_get(pair, 0));
+        if (offset < json_integer_value(next) || offset == INT64_MAX) continue;
+        json_integer_set(next, offset + 1);
+        json_object_set_new(highest, key, json_integer(offset));
+    }
+    buffer_clear(&c->offsets);
+    rpc_print(offsets, &c->offsets);
+    json_decref(offsets);
+    if (json_object_size(highest)) return json_pack("{s:s, s:o}", "type", "commit_offsets", "offsets", highest);
+    json_decref(highest);
+    return NULL;
+}
+
+/* ---- ends of requests ---- */
+
+struct ending {
+    enum history_outcome outcome;
+    qrt_status status;
+    json_t *answer; /* NULL: none */
+};
+static const struct ending UNANSWERED = {HISTORY_UNKNOWN, QRT_EUNKNOWN, NULL};
+
+/* A node has answered, also if it said that a key is missing or has another value. */
+static bool is_answered(struct ending end) {
+    return end.status == QRT_OK || end.status == QRT_ENOTFOUND || end.status == QRT_ECAS;
+}
+
+/* brought: a poll has moved an offset. */
+static void end_final(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, uint8_t function,
+                      bool answered, bool brought) {
+    bool more = function == HISTORY_POLL || function == HISTORY_ASSIGN;
+    if (answered && function != HISTORY_ASSIGN && !c->has_final) {
+        c->has_final = true;
+        w->summary.given++;
+    }
+    bool advanced = brought || (answered && function == HISTORY_ASSIGN);
+    bool enough = !requests_converge(w->options->workload) && w->summary.given;
+    if (enough || (answered && !more) || ++c->polls == FINAL_POLLS)
+        c->tries = 0;
+    else
+        c->tries = advanced ? FINAL_TRIES : (uint8_t)(c->tries - 1);
+    c->next = io->now + (advanced ? 0 : w->numbers.timeout / 10);
+}
+
+static void finish(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const json_t *request,
+                   struct ending end) {
+    const struct request_type *t = request_type_of(w->options->workload, rpc_text(request, "type"));
+    struct buffer answer = {0};
+    c->busy = false;
+    w->busy--;
+    if (c->operation == NO_OPERATION) return;
+    if (end.outcome == HISTORY_UNKNOWN && t->harmless) end = (struct ending){HISTORY_FAILED, QRT_EFAILED, NULL};
+    if (end.answer && t->answer && !json_is_null(end.answer)) rpc_print(end.answer, &answer);
+    (t->function == HISTORY_CALL ? history_return : history_return_json)(io->history, c->operation, end.outcome,
+                                                                         end.status, rpc_bytes(&answer), io->now);
+    buffer_free(&answer);
+    io->port->note(io->runtime, id_of(w, c), QRT_KIND_RETURN, (uint8_t)(end.outcome - HISTORY_OK), c->operation);
+    if (end.outcome == HISTORY_UNKNOWN) {
+        c->process = ++w->processes;
+        buffer_clear(&c->offsets);
+        requests_gave_up(&w->requests, (uint16_t)(c - w->all));
+    }
+    bool ok = end.outcome == HISTORY_OK;
+    json_t *commit = ok && t->function == HISTORY_POLL ? consume(c, end.answer) : NULL;
+    if (ok && t->function == HISTORY_ASSIGN) assign(w, c, json_object_get(request, "keys"));
+    if (w->phase == FINAL) end_final(w, io, c, t->function, is_answered(end), commit);
+    if (commit) begin(w, io, c, commit);
+}
+
+static void time_out(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c) {
+    json_t *request = rpc_parse(rpc_bytes(&c->request));
+    if (c - w->all >= w->first_setup && !io->port->faults(io->runtime))
+        complain(w, io, c->asked, c, "did not answer with topology_ok", (struct bytes){0});
+    c->hint = 0;
+    finish(w, io, c, request, UNANSWERED);
+    json_decref(request);
+}
+
+/* ---- replies ---- */
+
+static bool is_type_ok(const char *type, const char *request_type) {
+    size_t length = strlen(request_type);
+    return !strncmp(type, request_type, length) && !strcmp(type + length, "_ok");
+}
+
+/* Says in `why` what is wrong with the fields of a body, apart from its answer. */
+static bool has_wrong_fields(json_t *body, const struct request_type *t, const char *asked, char *why, size_t size) {
+    const char *name;
+    json_t *value;
+    if (!is_type_ok(rpc_text(body, "type"), asked))
+        return text_format(why, size, "sent a reply whose type is neither %s_ok nor error", asked);
+    json_object_foreach(body, name, value) {
+        if (!strcmp(name, "msg_id") && !json_is_integer(value))
+            return text_format(why, size, "sent a reply whose msg_id is not a whole number");
+        if (!text_lists("type msg_id in_reply_to", name) && !(t->answer && !strcmp(name, t->answer)))
+            return text_format(why, size, "sent a reply with the field '%.30s', which %s_ok does not have", name,
+                               asked);
+    }
+    return false;
+}
+
+/* A class gives the answer alone. It may also give it under its name, as a program does. */
+static json_t *answer_of_class(json_t *given, const struct request_type *t) {
+    json_t *named = t->answer && t->function != HISTORY_CALL ? json_object_get(given, t->answer) : NULL;
+    return named ? named : given;
+}
+
+static struct ending ending_of_error(const struct rpc_clients *w, const struct rpc_client *c, const json_t *body) {
+    int64_t code = json_integer_value(json_object_get(body, "code"));
+    bool observes = w->options->workload == RPC_LIN_KV;
+    /* Another node may have executed a copy of the request. */
+    if (!rpc_error_is_definite(code) || (c->resent && w->numbers.replies == 1)) return UNANSWERED;
+    return (struct ending){HISTORY_FAILED, observes && code == RPC_NO_KEY         ? QRT_ENOTFOUND
+                                           : observes && code == RPC_PRECONDITION ? QRT_ECAS
+                                                                                  : QRT_EFAILED};
+}
+
+/* False: the reply is malformed, and a complaint was made. */
+static bool read_reply(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const struct message *m,
+                       const json_t *request, json_t *body, struct ending *end) {
+    const char *asked = rpc_text(request, "type");
+    const struct request_type *t = request_type_of(w->options->workload, asked);
+    bool bare = m->as.rpc_reply.number, sets_up = c - w->all >= w->first_setup;
+    char why[200];
+    w->summary.checked++;
+    if (!bare && !sets_up && !strcmp(rpc_text(body, "type"), "error")) {
+        *end = ending_of_error(w, c, body);
+        return true;
+    }
+    if (bare || !has_wrong_fields(body, t, asked, why, sizeof why)) {
+        json_t *answer = json_incref(bare        ? answer_of_class(body, t)
+                                     : t->answer ? json_object_get(body, t->answer)
+                                                 : NULL);
+        const char *wanted = answer_fault(t, request, &answer, bare, w->options->workload);
+        *end = (struct ending){HISTORY_OK, QRT_OK, answer};
+        if (!wanted) return true;
+        text_format(why, sizeof why, "sent a reply %s '%s'; it must be %s", answer ? "with a wrong" : "without",
+                    t->answer, wanted);
+        json_decref(answer);
+    }
+    complain(w, io, m->from, c, why, m->as.rpc_reply.body);
+    *end = UNANSWERED;
+    return false;
+}
+
+/* Counts a node's reply. True: enough nodes have given the same. */
+static bool is_confirmed(struct rpc_clients *w, struct rpc_client *c, uint16_t node, struct ending end) {
+    struct buffer text = {0};
+    unsigned equal = 0;
+    rpc_print(end.answer, &text);
+    c->votes[node] = hash_bytes(text.data, text.size, (uint64_t)end.status) | 1;
+    buffer_free(&text);
+    for (uint16_t i = 1; i <= w->nodes; i++) equal += c->votes[i] == c->votes[node];
+    return equal >= w->numbers.replies;
+}
+
+static void on_reply(struct rpc_clients *w, const struct rpc_io *io, struct rpc_client *c, const struct message *m,
+                     json_t *body) {
+    const struct wire_rpc_reply *reply = &m->as.rpc_reply;
+    const json_t *to = json_object_get(body, "in_reply_to");
+    json_t *request = rpc_parse(rpc_bytes(&c->request));
+    struct ending end = UNANSWERED;
+    if (!reply->number && !json_is_integer(to)) {
+        if (is_type_ok(rpc_text(body, "type"), rpc_text(request, "type")))
+            complain(w, io, m->from, c, "sent a reply without in_reply_to, the msg_id of the request", reply->body);
+    } else if ((reply->number ? reply->number : (uint64_t)json_integer_value(to)) == c->number) {
+        bool sound = read_reply(w, io, c, m, request, body, &end);
+        if (c->votes ? sound && is_confirmed(w, c, m->from, end) : sound || !is_byzantine(w, m->from)) {
+            bool follows = c->votes || end.outcome != HISTORY_OK; /* a refusal names the leader */
+            bool usable = reply->leader <= w->nodes && (c->votes || !is_byzantine(w, reply->leader));
+            if (follows && usable) c->hint = reply->leader;
+            finish(w, io, c, request, end);
+        }
+    }
+    json_decref(end.answer);
+    json_decref(request);
+}
+
+static void on_call(struct rpc_clients *w, const struct rpc_io *io, const struct message *m, json_t *body) {
+    const struct wire_rpc_request *call = &m->as.rpc_request;
+    struct message reply = {.kind = WIRE_RPC_REPLY, .from = m->to, .to = m->from};
+    struct buffer text = {0};
+    json_t *answer = services_answer(&w->services, m->to, call->asker ? call->asker : m->from, body);
+    json_t *number = json_object_get(body, "msg_id");
+    w->summary.checked++;
+    if (number) json_object_set(answer, "in_reply_to", number);
+    rpc_print(answer, &text);
+    reply.as.rpc_reply = (struct wire_rpc_reply){.body = rpc_bytes(&text), .context = call->context};
+    if (call->asker > QRT_CLIENT && call->asker - QRT_CLIENT <= w->count) {
+        struct rpc_client *c = &w->all[call->asker - QRT_CLIENT - 1];
+        reply.from = m->from; /* the node has handed the request on, so the answer counts as its own */
+        if (c->busy) on_reply(w, io, c, &reply, answer);
+    } else if (text.size + call->context.size <= RPC_BODY_MAX) {
+        w->summary.served++;
+        io->port->send(io->runtime, &reply);
+    }
+    json_decref(answer);
+    buffer_free(&text);
+}
+
+/* ---- phases ---- */
+
+static void begin_final(struct rpc_clients *w, const struct rpc_io *io) {
+    w->phase = FINAL;
+    for (uint16_t i = 0; i < (w->numbers.replies > 1 ? 1 : w->nodes); i++) {
+        struct rpc_client *c = &w->all[i];
+        bool gone = !w->protocol->model->crash_recovers && !io->port->is_up(io->runtime, c->home);
+        if (!c->votes && (gone || c->home != i + 1)) continue;
+        w->summary.owed++;
+        c->owes = true;
+        c->tries = FINAL_TRIES;
+        c->next = io->now;
+        buffer_clear(&c->offsets);
+    }
+}
+
+static void in_final(struct rpc_clients *w, const struct rpc_io *io) {
+    bool open = w->busy;
+    for (struct rpc_client *c = w->all; c < w->all + w->first_setup; c++) {
+        if (c->tries && !c->busy && c->next <= io->now) begin_next(w, io, c);
+        open = open || c->tries;
+    }
+    if (open) return;
+    w->phase = DONE;
+    w->summary.done = true;
+    w->summary.disturbed = io->port->faults(io->runtime) != w->faults;
+    for (uint16_t i = w->nodes; i-- > 0;)
+        if (w->all[i].owes && !w->all[i].has_final) w->summary.silent = w->all[i].home;
+}
+
+static void end_load(struct rpc_clients *w, const struct rpc_io *io) {
+    w->phase = RECOVERY;
+    bool healed = io->port->heal(io->runtime);
+    w->faults = io->port->faults(io->runtime);
+    w->next = io->now + (healed || requests_converge(w->options->workload) ? w->options->recovery : 0);
+}
+
+static void go_on(struct rpc_clients *w, const struct rpc_io *io) {
+    if (w->phase == SETUP && !w->busy) w->phase = LOAD;
+    if (w->phase <= LOAD && io->now >= w->end) end_load(w, io);
+    if (w->phase == LOAD && io->now >= w->next) begin_at_free_client(w, io);
+    if (w->phase == RECOVERY && io->now >= w->next && !w->busy) begin_final(w, io);
+    if (w->phase == FINAL) in_final(w, io);
+}
+
+/* ---- inputs ---- */
+
+int64_t rpc_clients_due(const struct rpc_clients *w) {
+    int64_t due = w->phase <= LOAD ? w->end : NEVER;
+    bool starts = w->phase == SETUP || w->phase == RECOVERY ? !w->busy : false;
+    for (const struct rpc_client *c = w->all; c < w->all + w->count; c++) {
+        int64_t own = c->busy ? (c->resend < c->deadline ? c->resend : c->deadline) : c->tries ? c->next : NEVER;
+        if (own < due) due = own;
+        if (w->phase == LOAD && !c->busy && c - w->all < w->numbers.clients) starts = true;
+    }
+    return w->phase == SETUP && starts ? 0 : starts && w->next < due ? w->next : due;
+}
+
+void rpc_clients_restarted(struct rpc_clients *w, const struct rpc_io *io, uint16_t node) {
+    if (w->first_setup < w->count && w->phase != DONE)
+        begin(w, io, &w->all[w->first_setup + node - 1], requests_topology(&w->requests));
+}
+
+void rpc_clients_timer(struct rpc_clients *w, const struct rpc_io *io) {
+    bool first = w->phase == SETUP && !w->summary.requests;
+    for (uint16_t node = 1; first && node <= w->nodes; node++) rpc_clients_restarted(w, io, node);
+    for (struct rpc_client *c = w->all; c < w->all + w->count; c++) {
+        if (c->busy && c->deadline <= io->now) time_out(w, io, c);
+        if (!c->busy || c->resend > io->now) continue;
+        c->resent = true;
+        c->resend = io->now + w->options->resend_after;
+        for (uint16_t node = 1; node <= w->nodes; node++) send_request(w, io, c, node);
+    }
+    go_on(w, io);
+}
+
+void rpc_clients_message(struct rpc_clients *w, const struct rpc_io *io, const struct message *m) {
+    struct bytes text = rpc_body(m);
+    bool call = m->to >= RPC_SERVICES, bare = !call && m->as.rpc_reply.number;
+    struct rpc_client *c = !call && m->to - QRT_CLIENT <= w->count ? &w->all[m->to - QRT_CLIENT - 1] : NULL;
+    json_t *body = rpc_parse(text);
+    char name[RPC_NAME_MAX], why[100];
+    if ((!call && !c) || !(bare ? body != NULL : json_is_object(body))) {
+        text_format(why, sizeof why,
+                    call || c ? "sent %s a body that is not a JSON object" : "sent to %s, which does not exist",
+                    rpc_name(m->to, name));
+        complain(w, io, m->from, NULL, why, text);
+    } else if (call && !json_object_get(body, "in_reply_to")) { /* a service does not answer a reply */
+        on_call(w, io, m, body);
+    } else if (c && c->busy) {
+        on_reply(w, io, c, m, body);
+    }
+    json_decref(body);
+    go_on(w, io);
+}
+
+void rpc_clients_stop(struct rpc_clients *w, int64_t now) {
+    if (now < w->end) w->end = now;
+}
+
+const struct rpc_summary *rpc_clients_summary(const struct rpc_clients *w) {
+    return &w->summary;
+}
+
+/* ---- making them ---- */
+
+/* A client that trusts one reply stays with an honest node. The others begin at node 1, the usual first leader. */
+static uint16_t home_of(const struct rpc_clients *w, uint16_t client) {
+    if (client >= w->first_setup) return (uint16_t)(client - w->first_setup + 1);
+    if (w->numbers.replies > 1) return 1;
+    uint16_t node = (uint16_t)(client % w->nodes + 1);
+    while (is_byzantine(w, node)) node = (uint16_t)(node % w->nodes + 1);
+    return node;
+}
+
+struct rpc_clients *rpc_clients_new(const struct protocol *p, const struct rpc_options *o, uint16_t nodes,
+                                    uint64_t seed) {
+    struct rpc_clients *w = mem_zero(1, sizeof *w);
+    *w = (struct rpc_clients){.protocol = p, .options = o, .nodes = nodes, .end = o->time_limit};
+    rpc_numbers(o, nodes, &w->numbers, &(struct error){0});
+    w->next = o->rate > 0 ? 0 : NEVER;
+    w->count = w->first_setup = w->numbers.clients > nodes ? w->numbers.clients : nodes;
+    if (p->user->serves == RPC_PROGRAM && o->workload == RPC_BROADCAST) w->count += nodes;
+    w->all = mem_zero(w->count, sizeof *w->all);
+    for (uint16_t i = 0; i < w->count; i++) {
+        w->all[i].home = home_of(w, i);
+        w->all[i].process = ++w->processes;
+        if (w->numbers.replies > 1 && i < w->first_setup) w->all[i].votes = mem_zero(nodes + 1u, sizeof(uint64_t));
+    }
+    w->requests = (struct requests){o, p->user->requests, nodes, w->numbers.clients};
+    requests_begin(&w->requests, seed);
+    w->services.random = random_stream(seed, 2, RANDOM_WORKLOAD);
+    return w;
+}
+
+struct rpc_clients *rpc_clients_clone(const struct rpc_clients *from, const struct rpc_options *o) {
+    struct rpc_clients *w = mem_copy(from, sizeof *from);
+    w->options = o;
+    w->all = mem_copy(from->all, from->count * sizeof *from->all);
+    for (struct rpc_client *c = w->all; c < w->all + w->count; c++) {
+        c->request = buffer_copy(&c->request);
+        c->offsets = buffer_copy(&c->offsets);
+        if (c->votes) c->votes = mem_copy(c->votes, (w->nodes + 1u) * sizeof *c->votes);
+    }
+    requests_clone(&w->requests, &from->requests, o);
+    services_clone(&w->services, &from->services);
+    return w;
+}
+
+void rpc_clients_free(struct rpc_clients *w) {
+    if (!w) return;
+    for (struct rpc_client *c = w->all; c < w->all + w->count; c++) {
+        buffer_free(&c->request);
+        buffer_free(&c->offsets);
+        free(c->votes);
+    }
+    requests_free(&w->requests);
+    services_free(&w->services);
+    free(w->all);
+    free(w);
+}
+
+uint64_t rpc_clients_fingerprint(const struct rpc_clients *w, int64_t now) {
+    uint64_t f = hash_fold_all(services_fingerprint(&w->services), w->requests.random.s, 4);
+    f = hash_fold(hash_fold(f, w->phase), w->phase <= LOAD ? (uint64_t)(w->end - now) : 0);
+    for (const struct rpc_client *c = w->all; c < w->all + w->count; c++) {
+        f = hash_bytes(c->request.data, c->request.size, hash_fold(f, c->busy ? (uint64_t)(c->deadline - now) : 0));
+        f = hash_bytes(c->offsets.data, c->offsets.size, hash_fold(hash_fold(f, c->hint), c->tries));
+        if (c->votes) f = hash_bytes(c->votes, (w->nodes + 1u) * sizeof *c->votes, f);
+    }
+    return f;
+}

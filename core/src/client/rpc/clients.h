@@ -1,0 +1,64 @@
+/* The clients of a named workload (protocol/rpc.h), and the services, as one actor with one timer.
+ *
+ *   SETUP --programs have their topology--> LOAD --time limit: heal--> RECOVERY --> FINAL --> DONE
+ *
+ * Client i stays with node i mod n. Requests start at the given rate, each at a random client that is free. A client
+ * has one request under way, and takes the reply from any node. After the recovery, a final read goes to every node. */
+#pragma once
+
+#include "client/rpc/requests.h"
+#include "history/history.h"
+
+#define RPC_COMPLAINT_MAX 512
+
+struct rpc_port {                                   /* what a runtime does for the clients */
+    void (*send)(void *runtime, struct message *m); /* from and to are set */
+    void (*note)(void *runtime, uint16_t client, uint8_t kind, uint8_t detail, size_t operation);
+    bool (*heal)(void *runtime); /* ends all faults; false: the run had none */
+    bool (*is_up)(void *runtime, uint16_t node);
+    uint64_t (*faults)(void *runtime); /* how many there were so far */
+};
+
+struct rpc_io {
+    const struct rpc_port *port;
+    void *runtime;
+    struct history *history;
+    int64_t now;
+};
+
+struct rpc_summary {
+    bool done;
+    bool disturbed;       /* a fault came after the healing */
+    uint64_t faults;      /* in the whole run; the runtime counts them */
+    uint64_t requests;    /* messages of clients */
+    uint64_t served;      /* replies of services */
+    uint64_t checked;     /* replies whose form was checked */
+    uint16_t owed, given; /* final reads */
+    uint16_t silent;      /* the first node that gave no final read; 0: none */
+    /* The first message that was malformed; "": none. */
+    char complaint[RPC_COMPLAINT_MAX];
+    int64_t complaint_ns;
+    uint16_t complaint_node;
+    size_t complaint_operation; /* SIZE_MAX: it belongs to none */
+};
+
+struct rpc_clients;
+/* The protocol and the options must outlive the result. rpc_numbers must have accepted the options. */
+struct rpc_clients *rpc_clients_new(const struct protocol *p, const struct rpc_options *o, uint16_t nodes,
+                                    uint64_t seed);
+struct rpc_clients *rpc_clients_clone(const struct rpc_clients *w, const struct rpc_options *o);
+void rpc_clients_free(struct rpc_clients *w);
+uint64_t rpc_clients_fingerprint(const struct rpc_clients *w, int64_t now);
+
+/* Each input may change when the timer is due. INT64_MAX: never. */
+int64_t rpc_clients_due(const struct rpc_clients *w);
+void rpc_clients_timer(struct rpc_clients *w, const struct rpc_io *io);
+void rpc_clients_message(struct rpc_clients *w, const struct rpc_io *io, const struct message *m);
+void rpc_clients_restarted(struct rpc_clients *w, const struct rpc_io *io, uint16_t node);
+void rpc_clients_stop(struct rpc_clients *w, int64_t now); /* the time limit is now */
+const struct rpc_summary *rpc_clients_summary(const struct rpc_clients *w);
+
+/* The number by which the user knows a node: programs count from 0. */
+static inline unsigned rpc_node_number(const struct protocol *p, uint16_t node) {
+    return node - (p->user->serves == RPC_PROGRAM ? 1u : 0u);
+}

@@ -1,0 +1,21 @@
+/* The JSON of bodies. Programs use whole numbers of more than 64 bits, for example as ids, and jansson refuses these.
+ * So such a number is a marked string while it is in a json_t. */
+#pragma once
+
+#include <jansson.h>
+
+#include "base/bytes.h"
+#include "base/memory.h"
+
+json_t *rpc_parse(struct bytes text); /* any value; NULL: it is not JSON */
+/* Appends one line. Equal values have equal text. NULL is printed as null. */
+void rpc_print(const json_t *value, struct buffer *out);
+static inline struct bytes rpc_bytes(const struct buffer *b) {
+    return bytes_of(b->data, b->size);
+}
+json_t *rpc_numbered(const char *prefix, int64_t number); /* a string such as "n3" */
+/* "" if the object has no such string. */
+static inline const char *rpc_text(const json_t *object, const char *field) {
+    const char *text = json_string_value(json_object_get(object, field));
+    return text ? text : "";
+}

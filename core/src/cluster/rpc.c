@@ -1,0 +1,247 @@
+/* See rpc.h. */
+#include "cluster/rpc.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/unicode.h"
+#include "check/linear/own_model.h"
+#include "check/transactions/levels.h"
+#include "check/workloads/workloads.h"
+#include "client/rpc/clients.h"
+#include "cluster/json/values.h"
+#include "cluster/json/workloads.h"
+#include "history/record.h"
+#include "runtime/nemesis.h"
+
+#define MODEL_STEPS 20000 /* for each second of a budget; counted, so that a verdict is the same on every machine */
+#define KINDS_MAX 64      /* of operations that are told apart */
+#define KIND_TRIES 5      /* after which a kind of operation must have been answered, in a run without faults */
+
+qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
+    const struct rpc_options *o = cluster_workload(c);
+    const char *levels = o->consistency_models, *remark;
+    struct rpc_numbers numbers;
+    struct plan plan = {0};
+    enum isolation level = ISOLATION_NONE;
+    if (o->workload == RPC_MODEL && !c->config.protocol->user->requests)
+        return error_set(e, QRT_EINVAL, "workload=model needs a class that declares a model; %s has none",
+                         c->config.protocol->name);
+    if (o->latency && c->config.network)
+        return error_set(e, QRT_EINVAL, "latency= and network= both set the delays: leave out one of them");
+    for (char word[RPC_LIST_MAX]; rpc_word(&levels, word);)
+        if (isolation_find(word, &level, &remark, e)) return e->status;
+    if (!level) return error_set(e, QRT_EINVAL, "consistency_models needs an isolation level, such as read-committed");
+    qrt_status s = rpc_numbers(o, (uint16_t)c->config.options.nodes, &numbers, e);
+    if (!s) s = nemesis_plan(&plan, o, (uint16_t)c->config.options.nodes, 1, e);
+    plan_free(&plan);
+    return s;
+}
+
+const char *rpc_property(const struct rpc_options *o) {
+    return o->workload == RPC_LIN_KV || o->workload == RPC_MODEL ? "linearizability" : rpc_workload_name(o->workload);
+}
+
+/* ---- verdicts ---- */
+
+static struct isolated *add(struct rpc_verdicts *v, const char *name, const char *says, struct evidence evidence) {
+    v->all[v->count] = (struct isolated){name, says, VERDICT_OK, SIZE_MAX, "", evidence};
+    return &v->all[v->count++];
+}
+
+static void set(struct isolated *p, enum verdict verdict, const char *text) {
+    p->verdict = verdict;
+    if (text_format(p->text, sizeof p->text, "%s", text) < strlen(text)) unicode_trim(p->text);
+}
+
+/* Transactions are judged at each level, until one does not hold. */
+static void judge_history(struct cluster *c, double seconds, struct isolated *p, json_t *figures) {
+    const struct rpc_options *o = cluster_workload(c);
+    const char *levels = o->consistency_models;
+    bool transacts = o->workload == RPC_LIST_APPEND || o->workload == RPC_RW_REGISTER;
+    for (char level[RPC_LIST_MAX]; p->verdict != VERDICT_VIOLATED && rpc_word(&levels, level);) {
+        struct workloads_options options = {
+            .model = rpc_workload_name(o->workload), .isolation = transacts ? level : NULL, .seconds = seconds};
+        struct workloads_result r;
+        struct error e;
+        if (workloads_check(cluster_history(c), &options, &r, &e)) return set(p, VERDICT_UNKNOWN, e.text);
+        if (r.verdict != VERDICT_OK) set(p, r.verdict, r.text);
+        p->says = r.says;
+        p->operation = r.bad;
+        p->evidence = evidence_of_operations(r.judged);
+        json_t *measures = workloads_measures_value(&r), *stable = json_object_get(measures, "stable-latencies");
+        if (stable) json_object_set(figures, "stable_latencies", stable);
+        json_object_set_new(figures, "counts", measures);
+        json_object_del(measures, "stable-latencies");
+        json_object_del(measures, "availability");
+        workloads_free(&r);
+        if (!transacts) break;
+    }
+}
+
+static bool model_step(void *user, struct bytes state, const struct history_operation *op, struct buffer *result,
+                       struct buffer *next, struct error *e) {
+    const struct protocol_user *u = user;
+    struct buffer both = {0};
+    char *call = mem_format("{\"type\":\"%.*s\"%s%.*s", (int)op->key.size, (const char *)op->key.data,
+                            op->value.size > 2 ? "," : "", (int)op->value.size - 1, (const char *)op->value.data + 1);
+    bool done = u->model(u->class, state, call, &both, e);
+    const uint8_t *end = done && both.size ? memchr(both.data, '\n', both.size) : NULL;
+    json_t *value = end ? rpc_parse(bytes_of(both.data, (size_t)(end - both.data))) : NULL;
+    if (done && !value) error_set(e, QRT_EINVAL, "the model's result is not a line of JSON");
+    if (value && !json_is_null(value)) rpc_print(value, result);
+    if (value) buffer_append(next, end + 1, both.size - (size_t)(end + 1 - both.data));
+    json_decref(value);
+    buffer_free(&both);
+    free(call);
+    return value;
+}
+
+static void judge_by_model(struct cluster *c, double seconds, struct isolated *p) {
+    const struct history *h = cluster_history(c);
+    struct own_model model = {model_step, (void *)c->config.protocol->user};
+    struct own_model_result r;
+    own_model_check(h, &model, (uint64_t)((seconds < 1e6 ? seconds : 1e6) * MODEL_STEPS) + 10 * h->count, &r);
+    set(p, r.verdict, r.text);
+    p->operation = r.bad;
+    p->evidence = evidence_of_operations(r.judged);
+}
+
+static void judge_workload(struct cluster *c, const struct rpc_summary *s, double seconds, struct rpc_verdicts *v) {
+    const struct rpc_options *o = cluster_workload(c);
+    struct isolated *p = add(v, rpc_property(o), LINEARIZABILITY_SAYS, evidence_of_operations(0));
+    if (o->workload == RPC_MODEL)
+        judge_by_model(c, seconds, p);
+    else
+        judge_history(c, seconds, p, v->figures);
+    if (!requests_converge(o->workload)) return;
+    if (!s->done)
+        set(p, VERDICT_UNKNOWN, "the final reads have not been made yet: load() runs the workload to its end");
+    else if (s->disturbed && p->verdict == VERDICT_VIOLATED)
+        set(p, VERDICT_UNKNOWN, "a fault came after the healing, so the final reads need not agree: raise time_limit");
+}
+
+static void judge_replies(const struct rpc_summary *s, struct rpc_verdicts *v) {
+    v->times[v->count] = s->complaint_ns;
+    struct isolated *p = add(v, "valid-replies", "every message to a client or a service has the form that it expects",
+                             (struct evidence){s->checked, "message(s)"});
+    if (!*s->complaint) return;
+    set(p, VERDICT_VIOLATED, s->complaint);
+    p->operation = s->complaint_operation;
+}
+
+static bool is_answered(const struct history_operation *op) {
+    return op->outcome == HISTORY_OK || op->status == QRT_ENOTFOUND || op->status == QRT_ECAS;
+}
+
+struct kind {
+    struct bytes name;
+    size_t ended, answered;
+    bool reads;
+};
+
+static size_t count_kinds(const struct history *h, struct kind kinds[KINDS_MAX], struct kind *all) {
+    size_t count = 0;
+    for (const struct history_operation *op = h->operations; op < h->operations + h->count; op++) {
+        struct bytes name = op->function == HISTORY_CALL ? op->key : bytes_text(history_function_name(op->function));
+        size_t i = 0;
+        if (op->outcome == HISTORY_PENDING) continue;
+        all->ended++;
+        all->answered += is_answered(op);
+        while (i < count && !bytes_equal(kinds[i].name, name)) i++;
+        if (i == KINDS_MAX) continue;
+        bool reads = op->function == HISTORY_READ || op->function == HISTORY_POLL || op->function == HISTORY_ASSIGN;
+        if (i == count) kinds[count++] = (struct kind){name, .reads = reads};
+        kinds[i].ended++;
+        kinds[i].answered += is_answered(op);
+    }
+    return count;
+}
+
+/* A kind of operation that never succeeds is not judged. Faults excuse that, unless nothing at all was changed. */
+static void judge_availability(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
+    struct kind kinds[KINDS_MAX], all = {0};
+    struct rpc_numbers numbers;
+    size_t count = count_kinds(cluster_history(c), kinds, &all), changes = 0;
+    double share = all.ended ? (double)all.answered / (double)all.ended : 0;
+    rpc_numbers(cluster_workload(c), (uint16_t)c->config.options.nodes, &numbers, &(struct error){0});
+    json_object_set_new(v->figures, "availability", all.ended ? json_real(share) : json_null());
+    v->times[v->count] = cluster_now(c);
+    struct isolated *p = add(v, "availability",
+                             numbers.availability < 0 ? "each kind of operation succeeds at least once"
+                                                      : "the required share of operations succeeds",
+                             evidence_of_operations(all.ended));
+    for (size_t i = 0; i < count; i++) changes += kinds[i].reads ? 0 : kinds[i].answered;
+    for (const struct kind *k = kinds; k < kinds + count; k++) {
+        if (k->answered || (changes && (s->faults || k->ended < KIND_TRIES))) continue;
+        p->verdict = VERDICT_UNKNOWN;
+        text_format(p->text, sizeof p->text, "no %.*s succeeded, of %zu, so these are not judged", (int)k->name.size,
+                    (const char *)k->name.data, k->ended);
+    }
+    if (!all.ended) set(p, VERDICT_UNKNOWN, "no operation has ended");
+    if (!all.ended || share >= numbers.availability || (!s->done && numbers.availability < 1)) return;
+    const struct history *h = cluster_history(c);
+    p->operation = 0;
+    while (is_answered(&h->operations[p->operation]) || !h->operations[p->operation].outcome) p->operation++;
+    p->verdict = VERDICT_VIOLATED;
+    text_format(p->text, sizeof p->text, "%zu of %zu operations succeeded (%.4g %%), but %.4g %% must", all.answered,
+                all.ended, 100 * share, 100 * numbers.availability);
+}
+
+static void judge_progress(struct cluster *c, const struct rpc_summary *s, struct rpc_verdicts *v) {
+    const struct rpc_options *o = cluster_workload(c);
+    bool each = requests_converge(o->workload);
+    v->times[v->count] = cluster_now(c);
+    struct isolated *p =
+        add(v, "progress", each ? "after the healing, every node answers a read" : "after the healing, a node answers",
+            (struct evidence){s->owed, "final request(s)"});
+    if (s->given && (!each || s->given == s->owed)) return;
+    if (s->disturbed) return set(p, VERDICT_UNKNOWN, "a fault came after the healing: raise time_limit");
+    if (!s->owed) return set(p, VERDICT_UNKNOWN, "no node runs any more");
+    p->verdict = VERDICT_VIOLATED;
+    const char *although = s->faults ? "although all faults were healed" : "although there was no fault";
+    if (each)
+        text_format(p->text, sizeof p->text, "n%u did not answer its final read, %s",
+                    rpc_node_number(c->config.protocol, s->silent), although);
+    else
+        text_format(p->text, sizeof p->text, "no node answered a final request, %s", although);
+}
+
+/* ---- figures ---- */
+
+static void add_messages(struct cluster *c, const struct rpc_summary *s, json_t *figures) {
+    struct runtime_counts counts;
+    c->class->counts(c->runtime, &counts);
+    json_int_t clients = (json_int_t)(s->requests + counts.to_clients);
+    json_int_t servers = (json_int_t)s->served - (json_int_t)counts.to_clients;
+    double operations = (double)cluster_history(c)->count;
+    for (uint16_t i = 1; i <= c->config.options.nodes; i++) servers += (json_int_t)cluster_view(c, i).counts.sent;
+    json_object_set_new(figures, "messages",
+                        json_pack("{s:I, s:I, s:I}", "servers", servers, "clients", clients, "all", servers + clients));
+    if (operations > 0)
+        json_object_set_new(figures, "messages_per_operation",
+                            json_pack("{s:f, s:f, s:f}", "servers", (double)servers / operations, "clients",
+                                      (double)clients / operations, "all", (double)(servers + clients) / operations));
+}
+
+void rpc_judge(struct cluster *c, double seconds, struct rpc_verdicts *v) {
+    const struct history *h = cluster_history(c);
+    struct rpc_summary s;
+    size_t of[4];
+    c->class->workload(c->runtime, &s);
+    history_outcomes(h, of);
+    *v = (struct rpc_verdicts){0};
+    v->figures = json_pack("{s:s, s:b, s:I, s:I, s:I, s:I}", "name", rpc_workload_name(cluster_workload(c)->workload),
+                           "done", s.done, "operations", (json_int_t)h->count, "ok", (json_int_t)of[HISTORY_OK],
+                           "failed", (json_int_t)of[HISTORY_FAILED], "unknown", (json_int_t)of[HISTORY_UNKNOWN]);
+    judge_replies(&s, v); /* first, because a malformed reply is the cause of what follows */
+    v->times[v->count] = cluster_now(c);
+    judge_workload(c, &s, seconds, v);
+    judge_availability(c, &s, v);
+    if (s.done) judge_progress(c, &s, v);
+    add_messages(c, &s, v->figures);
+    for (size_t i = 1; i < v->count; i++) {
+        int64_t ended = v->all[i].operation < h->count ? history_ended(&h->operations[v->all[i].operation]) : INT64_MAX;
+        if (ended < v->times[i]) v->times[i] = ended;
+    }
+}

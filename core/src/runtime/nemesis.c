@@ -1,0 +1,75 @@
+/* See nemesis.h. */
+#include "runtime/nemesis.h"
+
+#include <string.h>
+
+#define FIRINGS_MAX 5000 /* of one kind */
+
+enum { PARTITION, KILL, PAUSE, LOSS, DUPLICATE, REORDER, SKEW, KINDS };
+static const char *const names[KINDS] = {"partition", "kill", "pause", "loss", "duplicate", "reorder", "skew"};
+
+/* Appends the verb and the fields of a directive. */
+static void print_fault(int kind, uint16_t nodes, struct random *r, struct buffer *out) {
+    static const char *const shapes[] = {"one", "halves", "ring"};
+    static const char *const fixed[KINDS] = {
+        [KILL] = "\"crash\", \"node\": \"random\"",
+        [PAUSE] = "\"pause\", \"node\": \"random\"",
+        [LOSS] = "\"loss\", \"probability\": 0.3",
+        [DUPLICATE] = "\"duplicate\", \"probability\": 0.3, \"spread\": \"200ms\"",
+        [REORDER] = "\"reorder\", \"probability\": 0.3, \"spread\": \"200ms\"",
+    };
+    if (kind == PARTITION) {
+        buffer_printf(out, "\"partition\", \"shape\": \"%s\"", shapes[random_below(r, nodes < 4 ? 2 : 3)]);
+    } else if (kind == SKEW) {
+        long long ms = random_between(r, 50, 500);
+        buffer_printf(out, "\"skew\", \"node\": \"random\", \"offset\": \"%lldms\"", random_chance(r, 0.5) ? ms : -ms);
+    } else {
+        buffer_printf(out, "%s", fixed[kind]);
+    }
+}
+
+static void print_kind(int kind, const struct rpc_options *o, uint16_t nodes, uint64_t seed, struct buffer *out) {
+    struct random r = random_stream(seed, 100 + (uint64_t)kind, RANDOM_PLAN);
+    int64_t mean = o->nemesis_interval, end = o->time_limit;
+    for (int64_t at = random_between(&r, 1, mean < end / 2 ? mean : end / 2); at < end;) {
+        int64_t length = random_between(&r, 1, 2 * mean);
+        buffer_printf(out, "%s{\"at\": \"%lldns\", \"for\": \"%lldns\", \"do\": ", out->size > 1 ? ", " : "",
+                      (long long)at, (long long)(length < end - at ? length : end - at));
+        print_fault(kind, nodes, &r, out);
+        buffer_printf(out, "}");
+        at += length + random_between(&r, 1, 2 * mean);
+    }
+}
+
+static qrt_status read_kinds(const char *list, bool wanted[KINDS], struct error *e) {
+    for (char word[RPC_LIST_MAX]; rpc_word(&list, word);) {
+        int kind = strcmp(word, "crash") ? 0 : KILL;
+        while (kind < KINDS && strcmp(word, "crash") && strcmp(word, names[kind])) kind++;
+        if (kind < KINDS)
+            wanted[kind] = true;
+        else if (strcmp(word, "none"))
+            return error_set(
+                e, QRT_ENOTFOUND, "nemesis has no fault '%s'%s", word,
+                option_hint(word, names, KINDS, "; it has partition, kill, pause, loss, duplicate, reorder and skew"));
+    }
+    return QRT_OK;
+}
+
+qrt_status nemesis_plan(struct plan *plan, const struct rpc_options *o, uint16_t nodes, uint64_t seed,
+                        struct error *e) {
+    bool wanted[KINDS] = {false};
+    struct buffer text = {0};
+    qrt_status s = read_kinds(o->nemesis, wanted, e);
+    wanted[PARTITION] &= nodes > 1;
+    if (s || !memchr(wanted, true, sizeof wanted)) return s;
+    if (o->time_limit / o->nemesis_interval > 2 * FIRINGS_MAX)
+        return error_set(e, QRT_ERANGE, "this run would have more than %d faults of a kind: raise nemesis_interval",
+                         FIRINGS_MAX);
+    buffer_printf(&text, "[");
+    for (int kind = 0; kind < KINDS; kind++)
+        if (wanted[kind]) print_kind(kind, o, nodes, seed, &text);
+    buffer_printf(&text, "]");
+    s = plan_parse(plan, bytes_of(text.data, text.size), nodes, e);
+    buffer_free(&text);
+    return s;
+}

@@ -1,0 +1,134 @@
+/* See rpc.h. */
+#include "runtime/sim/rpc.h"
+
+#include "base/check.h"
+#include "runtime/clients.h"
+
+#define CLIENT_DELAY_NS 50000
+
+static struct client_place place_of(struct sim *s, uint16_t id) {
+    return (struct client_place){&s->trace, sim_cluster_id(s), s->now, id};
+}
+
+void sim_rpc_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size) {
+    int64_t delay = CLIENT_DELAY_NS;
+    if (from >= RPC_SERVICES || to >= RPC_SERVICES)
+        delay = runtime_workload(&s->config)->latency
+                    ? distribution_draw(&s->delay, random_keyed(sim_cluster_id(s), RANDOM_LINK, wire_id(frame)))
+                    : cluster_link_delay(&s->config.options).a;
+    s->counts.to_clients += to > QRT_CLIENT && to < RPC_SERVICES;
+    sim_put(s, from, to, frame, size, s->now + delay);
+}
+
+/* ---- the port ---- */
+
+static void port_send(void *sim, struct message *m) {
+    struct sim *s = sim;
+    struct client_place p = place_of(s, m->from);
+    struct buffer frame = {0};
+    struct effect e = {.peer = m->to, .size = (uint32_t)wire_append(m, &frame)};
+    if (e.size) { /* a topology of a thousand nodes may not fit a frame */
+        clients_seal(&p, &e, frame.data, ++s->rpc_sends);
+        if (s->heard) sim_hear(s, frame.data, e.size);
+        sim_rpc_send(s, m->from, m->to, frame.data, e.size);
+    }
+    buffer_free(&frame);
+}
+
+static void port_note(void *sim, uint16_t client, uint8_t kind, uint8_t detail, size_t operation) {
+    struct client_place p = place_of(sim, client);
+    clients_note(&p, &(struct effect){.a = kind, .b = detail, .c = operation});
+}
+
+static void add_verb(struct plan *plan, uint8_t verb, uint8_t target) {
+    plan_add(plan, &(struct directive){.verb = verb, .timing = FAULT_AT, .target = target, .effect = -1});
+}
+
+static bool port_heal(void *sim) {
+    struct sim *s = sim;
+    struct plan plan = {0};
+    bool troubled = s->counts.faults, strained = false;
+    for (uint16_t i = 1; i <= s->config.options.nodes; i++) {
+        struct fault_standing f;
+        for (size_t at = 0; faults_standing(s->faults, i, &at, &f);)
+            strained = strained || fault_strains(f.directive->verb) || f.directive->verb == FAULT_FILL;
+    }
+    if (faults_coming(s->faults)) add_verb(&plan, FAULT_CANCEL, FAULT_NODE);
+    if (troubled) add_verb(&plan, FAULT_HEAL, FAULT_NODE);
+    if (strained) add_verb(&plan, FAULT_FREE, FAULT_ALL);
+    if (strained) add_verb(&plan, FAULT_RELIEVE, FAULT_ALL);
+    if (troubled) add_verb(&plan, FAULT_RESUME, FAULT_ALL);
+    if (troubled && s->config.protocol->model->crash_recovers) add_verb(&plan, FAULT_RESTART, FAULT_ALL);
+    faults_add(s->faults, &plan, s->now);
+    sim_fault_tick(s);
+    plan_free(&plan);
+    return troubled;
+}
+
+static bool port_is_up(void *sim, uint16_t node) {
+    return ((const struct sim *)sim)->nodes[node].host.up;
+}
+
+static uint64_t port_faults(void *sim) {
+    return ((const struct sim *)sim)->harms;
+}
+
+static const struct rpc_port port = {port_send, port_note, port_heal, port_is_up, port_faults};
+
+/* ---- inputs ---- */
+
+static struct rpc_io io_of(struct sim *s) {
+    return (struct rpc_io){&port, s, &s->history, s->now};
+}
+
+static void set_timer(struct sim *s) {
+    int64_t due = rpc_clients_due(s->rpc);
+    s->clients_busy = !rpc_clients_summary(s->rpc)->done;
+    sim_alarm(s, &s->rpc_alarms, QRT_CLIENT, 0, 0, due < s->now ? s->now : due);
+}
+
+void sim_rpc_deliver(struct sim *s, struct bytes frame) {
+    struct rpc_io io = io_of(s);
+    struct message m;
+    bool sound = wire_decode_unsealed(frame, &m);
+    CHECK(sound); /* no fault has touched it */
+    qrt_event e = {s->now, m.to, 0, QRT_KIND_RECEIVE, m.kind, m.from, 0, 0, m.id, wire_checksum(frame.data)};
+    trace_emit(&s->trace, &e);
+    if (rpc_is(&m)) rpc_clients_message(s->rpc, &io, &m);
+    set_timer(s);
+}
+
+void sim_rpc_timer(struct sim *s, uint64_t order) {
+    struct rpc_io io = io_of(s);
+    if (!alarm_rings(&s->heap, s->rpc_alarms.alarms, order, s->now)) return;
+    rpc_clients_timer(s->rpc, &io);
+    set_timer(s);
+}
+
+void sim_rpc_restarted(struct sim *s, uint16_t node) {
+    struct rpc_io io = io_of(s);
+    rpc_clients_restarted(s->rpc, &io, node);
+    set_timer(s);
+}
+
+void sim_rpc_stop(struct sim *s) {
+    rpc_clients_stop(s->rpc, s->now);
+    set_timer(s);
+}
+
+void sim_rpc_begin(struct sim *s) {
+    static const uint8_t kinds[] = {DIST_CONSTANT, DIST_UNIFORM, DIST_EXPONENTIAL};
+    const struct rpc_options *o = runtime_workload(&s->config);
+    s->rpc =
+        rpc_clients_new(s->config.protocol, o, (uint16_t)s->config.options.nodes, (uint64_t)s->config.options.seed);
+    s->overtakes = o->latency && s->config.protocol->model->tolerates_reorder;
+    if (o->latency)
+        s->delay = (struct distribution){kinds[o->latency_dist], o->latency_dist == RPC_UNIFORM ? 0 : o->latency,
+                                         2 * o->latency};
+    set_timer(s);
+}
+
+void sim_rpc_clone(struct sim *to, const struct sim *from) {
+    to->rpc = rpc_clients_clone(from->rpc, runtime_workload(&to->config));
+    alarms_clone(&to->rpc_alarms, &from->rpc_alarms);
+}

@@ -1,0 +1,125 @@
+"""How a class serves a named workload: what it declares, and its requests and replies as JSON."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import pickle
+from collections.abc import Mapping
+from functools import lru_cache
+from typing import Any
+
+from quorate import plain
+from quorate._bridge.convert import option_text
+from quorate._bridge.ffi import c_text, encode, lib
+from quorate._user.callbacks import explain
+from quorate.errors import WrongTypeError
+
+_KEYS = [0, 1, 2]  # what an argument named `key` is drawn from
+
+
+def _listed(value: Any) -> list[Any]:
+    """Sets are sent as sorted lists, so that a run does not depend on their order."""
+    if isinstance(value, set | frozenset):
+        return sorted(value, key=lambda item: (0, item) if isinstance(item, int) else (1, written(item)))
+    raise TypeError(f"a reply or a call is JSON, which has no {type(value).__name__}: {value!r:.60}")
+
+
+written = json.JSONEncoder(separators=(",", ":"), sort_keys=True, allow_nan=False, default=_listed).encode
+
+
+class Neighbors:
+    """The ids of a node's neighbors by the option `topology`. A class may use the name for something else."""
+
+    def __get__(self, node: Any, kind: type) -> list[int]:
+        if node is None:
+            return self  # type: ignore[return-value]
+        x = node._ctx("neighbors")
+        return [peer for peer in node.peers if lib.qrt_ctx_is_neighbor(x, peer)]
+
+
+def address_of(request: Mapping[str, Any]) -> tuple[bytes, int]:
+    """The client and the number of a request."""
+    client, number = request.get("client"), request.get("msg_id")
+    if not isinstance(client, str) or not isinstance(number, int):
+        raise TypeError(f"a reply needs the request, or its 'client' and 'msg_id', not {request!r:.80}")
+    return c_text(client), number
+
+
+def delivery(value: bytes) -> tuple[str, list[Any]]:
+    """The handler for a request or a service's answer, and its arguments."""
+    body, answered, context = value.partition(b"\n")
+    if answered:
+        return "on_answer", [json.loads(body), plain.decode(context)]
+    return "on_request", [json.loads(body)]
+
+
+def model_of(kind: type, proposes: bool) -> type | None:
+    """The sequential model that a class declares. In a class that takes proposals, the name is its own."""
+    model = getattr(kind, "model", None)
+    return model if inspect.isclass(model) and not proposes else None
+
+
+def _operations(kind: type, model: type) -> Any:
+    """The operations that a class declares, or else the public methods of its model."""
+    declared = getattr(kind, "operations", None)
+    methods = dict(inspect.getmembers(model, inspect.isfunction))
+    if declared is not None and not isinstance(declared, Mapping):
+        raise WrongTypeError('operations are given by name: {"push": {"value": "unique"}, "pop": {}}')
+    for name in declared or ():
+        if name not in methods:
+            raise WrongTypeError(
+                f"{kind.__name__} has the operation {name!r}, but its model has no such method"
+            )
+    if declared is not None:
+        return json.loads(json.dumps(declared, default=list))
+    public = {
+        name: inspect.signature(f).parameters for name, f in methods.items() if not name.startswith("_")
+    }
+    return {
+        name: {argument: _KEYS if argument == "key" else "unique" for argument in list(parameters)[1:]}
+        for name, parameters in public.items()
+    }
+
+
+def declared(kind: type, proposes: bool) -> dict[str, Any]:
+    """What the class says about its clients, as fields of ``qrt_script.fault_model``."""
+    model, workload, clients = model_of(kind, proposes), getattr(kind, "workload", None), {}
+    if model is not None or isinstance(workload, str):
+        clients["workload"] = workload if isinstance(workload, str) else "model"
+    given = getattr(kind, "clients", None)
+    if isinstance(given, Mapping) and (clients or not proposes):
+        clients |= {name: option_text(name, value) for name, value in given.items()}
+    fields: dict[str, Any] = {"clients": clients} if clients else {}
+    if clients:
+        fields["source"] = source_of(kind)
+    return fields if model is None else {**fields, "operations": _operations(kind, model)}
+
+
+@lru_cache(maxsize=64)
+def source_of(kind: type) -> str:
+    """The file and the line at which a class, or its base, declares its workload."""
+    base = next((b for b in kind.__mro__ if {"workload", "clients", "model"} & set(vars(b))), kind)
+    try:
+        lines, first = inspect.getsourcelines(base)
+    except (OSError, TypeError):
+        return base.__name__
+    declares = (
+        i for i, line in enumerate(lines) if line.lstrip().startswith(("workload", "clients", "model"))
+    )
+    return f"{inspect.getfile(base)}:{first + next(declares, 0)}"
+
+
+def model_step(model: type, state: bytes, call: bytes) -> bytes:
+    """Executes one operation on a model in that state (empty: a new model). Returns the result as JSON, a
+    line feed, and the next state.
+    """
+    made = model.__new__(model) if state else model()  # type: ignore[call-overload]
+    if state:
+        vars(made).update(pickle.loads(state))
+    arguments = json.loads(call)
+    try:
+        result = getattr(made, arguments.pop("type"))(**arguments)
+    except Exception as error:
+        raise RuntimeError(explain(f"{model.__name__}", error)) from error
+    return encode(written(result)) + b"\n" + pickle.dumps(vars(made))
