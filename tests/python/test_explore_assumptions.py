@@ -163,6 +163,14 @@ def test_a_state_beyond_the_constraint_is_still_judged():
     assert q.explore(Counting, nodes=2, invariants=[in_order], constraint=lambda n: not n[2].state).confirmed
 
 
+def test_a_run_is_found_past_states_that_are_cut_off():
+    def not_reversed(nodes):
+        return nodes[2].state != [3, 2, 1]
+
+    result = q.explore(Counting, nodes=2, invariants=[not_reversed], constraint=lambda n: 1 not in n[2].state)
+    assert result.confirmed and len(result.steps) == 3
+
+
 def test_progress_is_searched_within_the_same_bounds():
     class Slow(Counting):
         def on_propose(self, value, ticket):

@@ -94,7 +94,7 @@ static void try_block(const struct search *s, struct system *system, struct shar
         const uint8_t *next = frontier_read(h->states[i].bytes, &h->from);
         if (i + 1 < h->block->count) h->states[i + 1].bytes = next;
         if (s->space) try_space(s, h);
-        h->states[i].done = s->space || try_system(s, system, h);
+        h->states[i].done = s->space || !h->from.count || try_system(s, system, h);
         if (!h->states[i].done) h->count = first;
         h->states[i].first = (uint32_t)first;
         h->states[i].count = (uint32_t)(h->count - first);
@@ -161,7 +161,8 @@ static void enter(struct walk *w, const struct words *words, const struct succes
     if (met != SEEN_NONE) return;
     if (s->space ? !next->violated : !violates(s, state)) {
         judge_images(s, state);
-        if (!s->pooled && search_follows(s, state, next->count)) frontier_put(&w->frontier, state, next->count);
+        /* The frontier numbers its states as `seen` does, so a state that is cut off is there too, without words. */
+        if (!s->pooled) frontier_put(&w->frontier, state, search_follows(s, state, next->count) ? next->count : 0);
         return;
     }
     s->end = SEARCH_VIOLATED;
