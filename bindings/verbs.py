@@ -97,6 +97,8 @@ from quorate._cluster.client import Client
 Node = SupportsIndex | str  # a number, "n1", "leader", "follower", "random", "all", "majority", "minority"
 Nodes = Node | Iterable[Node]
 End = Node | Client  # or "any"
+Claim = Callable[[dict[int, Any]], object]  # a function of the nodes of your protocol, by id
+Claims = Claim | Iterable[Claim] | Mapping[str, Claim]
 Link = Sequence[End]  # from, to
 Delay = Seconds | Mapping[str, object]  # seconds, or a distribution: {"uniform": [a, b]}
 '''

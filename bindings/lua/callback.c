@@ -40,6 +40,7 @@ struct own {
         qrt_script script;
         qrt_watcher watcher;
     } table;
+    qrt_extension extension; /* of a script */
 };
 
 struct call { /* the argument passed through lua_pcall */
@@ -335,6 +336,9 @@ const qrt_script *script_of(lua_State *L, int driver) {
     script->cargo_size = launch.cargo_size;
     if (lua_getfield(L, driver, "opinion"), !lua_toboolean(L, -1)) script->opinion = NULL;
     lua_pop(L, 1);
+    own->extension = extension_callbacks;
+    own->extension.specification = text_of(L, driver, "specification", "a script's specification");
+    qrt_script_extend(script, &own->extension);
     return script;
 }
 

@@ -737,6 +737,12 @@ QRT_API void qrt_ctx_decide(qrt_ctx *x, uint64_t instance, uint64_t ballot, uint
  * conditions also use role (peer: the leader), term and commit. */
 QRT_API void qrt_ctx_note(qrt_ctx *x, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,
                           uint64_t link, uint64_t value);
+/* The arguments of qrt_ctx_note for a kind and a detail by their names: "vote" and "yes". detail NULL: 0. A name of
+ * your own, as the kind or as the detail of "note", "state" or "role", gives a qrt_named, with the name in `link`.
+ * QRT_ENOTFOUND: the name looks like a misspelt one, or the kind has no such detail. */
+typedef enum qrt_named { QRT_NAMED_ROLE = 254, QRT_NAMED_NOTE = 255 } qrt_named;
+QRT_API qrt_status qrt_note_numbers(const char *kind, const char *detail, uint8_t *kind_number, uint8_t *detail_number,
+                                    uint64_t *link);
 /* Within propose: the client that proposes, and the number of its request. A client that gets no answer sends its
  * request again, and the network may duplicate it: both numbers are then the same, and a protocol that must not execute
  * a request twice remembers them. Session 0: the caller of qrt_cluster_propose, which sends nothing again. */
@@ -794,6 +800,26 @@ typedef struct qrt_script {
     const uint8_t *cargo;      /* bytes that the program can read from descriptor 7 (/proc/self/fd/7) */
     size_t cargo_size;
 } qrt_script;
+
+/* What a protocol may have besides. Its callbacks get the script's context, and each may be NULL. */
+typedef struct qrt_extension {
+    /* What must hold (docs/guides/specification.md), or NULL: {"invariants": [names], "eventually": [names],
+     * "sometimes": [names], "settle": "5s", "deadlock": false}. */
+    const char *specification;
+    /* Judges one of these names; they are numbered from 0, in that order. nodes: by id - 1, 0 if down or Byzantine.
+     * Any text in reply says why it is false. qrt_reply_raise: the function itself is wrong, which violates it. */
+    void (*judge)(void *context, uint32_t claim, const uint64_t *nodes, size_t count, qrt_reply *reply);
+    /* Gives a new node the state of another one. Then `load` is never called, and `save` only compares states. */
+    void (*copy)(void *context, uint64_t node, uint64_t from, qrt_reply *reply);
+    /* The node's fields for people: name, NUL, text, NUL, and so on. "state.x" is a part of what `describe` gives. */
+    void (*attributes)(void *context, uint64_t node, qrt_reply *reply);
+    qrt_script before; /* set by qrt_script_extend */
+} qrt_extension;
+/* Adds the extension to a script whose callbacks and context are set. Call it once. The extension must live as long as
+ * you pass that script to functions. */
+QRT_API void qrt_script_extend(qrt_script *script, qrt_extension *extension);
+/* The number that `create` gave to a running node of a simulated cluster; else 0. */
+QRT_API qrt_status qrt_cluster_own(qrt_cluster *c, uint16_t node, uint64_t *number);
 
 /* As qrt_cluster_new, with your own protocol. The struct is copied; its callbacks and context must outlive the
  * cluster. If the cluster is live, each node is a process (transport ipc or tcp), started as `launch` says. */

@@ -117,10 +117,12 @@ local function prepare(given)
    local class = type(spec.protocol) == "table" and spec.protocol or nil
    local byzantine = spec.byzantine
    spec.byzantine = nil
+   local specified = node.specified(node.mixed(class, byzantine), spec)
    if class or spec.properties or byzantine or own_machine then
-      own = ownruns.new(node.mixed(class, byzantine), spec.properties, spec.grade and spec, own_machine)
+      own = ownruns.new(specified, spec.properties, spec.grade and spec, own_machine)
       spec.protocol, spec.properties = class and own.driver.name or spec.protocol, nil
-      spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine, own_machine) or nil
+      spec.code = not spec.grade and owncode.code(class, own.names, own.functions, byzantine, own_machine, specified)
+         or nil
    end
    return spec, own
 end

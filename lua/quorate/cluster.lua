@@ -2,6 +2,7 @@
 local arguments = require "quorate.arguments"
 local client = require "quorate.client"
 local core = require "quorate.core"
+local fields = require "quorate.fields"
 local livenode = require "quorate.livenode"
 local machine = require "quorate.machine"
 local pending = require "quorate.pending"
@@ -415,8 +416,29 @@ end
 
 local node_metatable = { __tostring = results.kind "node".__tostring, __index = arguments.hinting "node" }
 
+--- Copies of the fields of a user's node, if it is simulated and runs.
+local function own_fields(cluster, node)
+   local driver = debug.getuservalue(cluster)
+   local own = driver and driver.latest and driver[cluster:_own(node) or 0]
+   return own and fields.copied(own, driver.known)
+end
+
+local KEPT <const> = { state = true, node = true, up = true, paused = true } -- no field of a user's node hides these
+
 function Cluster:node(node)
-   return results.through(function(found) return setmetatable(found, node_metatable) end, self:_node(node))
+   return results.through(function(found)
+      local own = own_fields(self, found.node)
+      if not own then
+         return setmetatable(found, node_metatable)
+      end
+      local text = tostring(setmetatable(arguments.copy(found), node_metatable))
+      for name, value in pairs(own) do
+         if not KEPT[name] then
+            found[name] = value
+         end
+      end
+      return setmetatable(found, { __tostring = function() return text end, __index = node_metatable.__index })
+   end, self:_node(node))
 end
 
 function Cluster:diagnose()
@@ -440,6 +462,10 @@ function Cluster:state(node)
    local driver = debug.getuservalue(self)
    if not (driver and driver.latest) then
       return self:_inspect(node)
+   end
+   local own = own_fields(self, node)
+   if own then
+      return own.state
    end
    return results.through(core.plain_decode, self:_state(node))
 end
@@ -528,7 +554,7 @@ end
 function cluster.new(given)
    arguments.is(given, "table nil", "options are named: cluster { protocol = \"raft\", nodes = 5 }, not a")
    local options = arguments.with_protocol(given)
-   local protocol = scripts.mixed(options.protocol or "raft", options.byzantine)
+   local protocol = scripts.specified(scripts.mixed(options.protocol or "raft", options.byzantine), options)
    local own, repair = options.machine, options.repair
    options.protocol, options.byzantine = nil, nil
    options.repair = type(repair) == "function" and "ask" or repair

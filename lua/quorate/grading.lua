@@ -38,7 +38,7 @@ end
 --- class: a protocol, or the path of a hand-in. One that cannot be loaded earns no points; `hints` says why.
 function grading.grade(class, named)
    named = arguments.named(named, "grade", "events", "nodes", "outside", "plan", "points", "properties", "secret",
-      "seeds", "workload")
+      "seeds", "workload", "invariants", "eventually", "sometimes", "settle")
    local wanted = { points = named.points, secret = named.secret, unheard = {} }
    if type(class) == "string" then
       wanted.name = class
@@ -57,6 +57,7 @@ function grading.grade(class, named)
    local found, message = campaign.run {
       protocol = class, properties = named.properties or {}, seeds = named.seeds or 400, first = 0, grade = wanted,
       events = named.events, nodes = named.nodes, outside = named.outside, plan = named.plan, workload = named.workload,
+      invariants = named.invariants, eventually = named.eventually, sometimes = named.sometimes, settle = named.settle,
    }
    return results.as("grade", (found or arguments.misuse("%s", message)).grade)
 end

@@ -37,6 +37,7 @@ function livenode.main(kind)
       return require(kind == "machine" and "quorate.machine" or "quorate.node").driver(given)
    end, debug.traceback)
    if done then
+      driver.apart = true
       os.exit((kind == "machine" and core.node_machine or core.node_main)(driver), false)
    end
    core.node_traceback(driver)

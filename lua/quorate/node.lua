@@ -2,7 +2,9 @@
 --- docs/guides/scripts.md has the handlers, the actions, the limits, and what a handler may not do.
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
+local fields = require "quorate.fields"
 local requests = require "quorate.requests"
+local specification = require "quorate.specification"
 
 local Base = core.Node
 
@@ -142,25 +144,42 @@ local function named_bytes(value)
    return type(value) == "string" and value or encode(value, "the value")
 end
 
+local NUMBERS = {} -- by kind and detail
+
+--- The kind, detail and link of an event with these names.
+local function numbers(kind, detail)
+   local key = core.format("%s %s", kind, detail)
+   if not NUMBERS[key] then
+      local found = { core.note_numbers(kind, detail) }
+      NUMBERS[key] = found[1] and found or arguments.misuse("%s", found[2])
+   end
+   return table.unpack(NUMBERS[key])
+end
+
 function Base:decide(instance, value, named)
    named = named_for("decide", named)
-   self:_decide(instance, named.ballot or 0, named.outcome or 0, named_bytes(value))
+   local outcome = type(named.outcome) == "string" and select(2, numbers("decide", named.outcome)) or named.outcome
+   self:_decide(instance, named.ballot or 0, outcome or 0, named_bytes(value))
 end
 
 function Base:hash(value)
    return core.hash(named_bytes(value))
 end
 
-function Base:note(kind, fields)
-   local f = named_for("note", fields)
-   note(self, core.kind[kind] or arguments.misuse("there is no kind of event '%s'", kind), f.detail or 0, f.peer,
-      f.term or 0, f.index or 0, f.link or 0, f.value or 0)
+function Base:note(kind, named)
+   local f = named_for("note", named)
+   local by_name = type(f.detail) == "string"
+   local number, detail, name = numbers(kind, by_name and f.detail or nil)
+   arguments.need(name == 0 or not (f.link or f.detail and not by_name),
+      "the note '%s' has a name of your own, so it takes no detail and no link", kind)
+   note(self, number, not by_name and f.detail or detail, f.peer, f.term or 0, f.index or 0, f.link or name,
+      f.value or 0)
 end
 
-function Base:become(role, fields)
-   local f = named_for("become", fields)
-   note(self, core.kind.role, core.role[role] or arguments.misuse("there is no role '%s'", role), f.leader,
-      f.term or 0, 0, 0, 0)
+function Base:become(role, named)
+   local f = named_for("become", named)
+   local kind, detail, name = numbers("role", role or arguments.misuse("become takes a role, such as \"leader\""))
+   note(self, kind, detail, f.leader, f.term or 0, 0, name, 0)
 end
 
 Base.session, Base.sequence = Base._session, Base._sequence
@@ -213,10 +232,9 @@ function Base:on_propose(_, ticket)
    answer(self, ticket, core.status.eunsupported, nil, 0, 0, "")
 end
 
-local FIELDS = { id = true, peers = true, state = true, how = true, stored = true }
 local STARTS = { "format", "recovered", "wiped", "damaged" }
 
-local node = {}
+local node = { numbers = numbers }
 
 node.HANDLERS = {
    on_start = true, on_message = true, on_timer = true, on_propose = true, on_opinion = true,
@@ -235,20 +253,6 @@ function node.quietly(call, ...)
    return call(...)
 end
 
-local function shown(value, depth)
-   if type(value) ~= "table" then
-      return type(value) == "string" and string.format("%q", value) or core.format("%s", value)
-   elseif depth > 8 then
-      return "{..}"
-   end
-   local parts = {}
-   for name, held in pairs(value) do
-      parts[#parts + 1] = core.format("%s = %s", name, shown(held, depth + 1))
-   end
-   table.sort(parts)
-   return "{ " .. table.concat(parts, ", ") .. " }"
-end
-
 local function validate(class)
    arguments.is(class, "table", "a protocol is a name, or a table with on_message and its like, not a")
    local any = false
@@ -260,8 +264,12 @@ local function validate(class)
       any = any or requests.HANDLERS[name] or name == "model"
    end
    arguments.need(any, "a protocol has at least one of on_start, on_message, on_timer, on_propose")
-   if getmetatable(class) == nil then
-      setmetatable(class, { __index = Base })
+   local root = class
+   while type(getmetatable(root)) == "table" and type(getmetatable(root).__index) == "table" do
+      root = getmetatable(root).__index
+   end
+   if root ~= Base and getmetatable(root) == nil then
+      setmetatable(root, { __index = Base })
    end
 end
 
@@ -330,6 +338,28 @@ function node.mixed(class, byzantine)
    return mixed
 end
 
+--- The protocol with the specification among these arguments, which it takes out of them. Call it after `mixed`.
+function node.specified(class, named)
+   local given = arguments.copy(specification.given[class])
+   local any
+   for _, name in ipairs { "invariants", "eventually", "sometimes", "settle", "deadlock", "affirms" } do
+      local is_kind = name == "invariants" or name == "eventually" or name == "sometimes"
+      if named[name] ~= nil and (name ~= "eventually" or type(named[name]) ~= "string") then
+         given[name] = is_kind and specification.named(name, named[name]) or named[name]
+         any, named[name] = name, nil
+      end
+   end
+   if not any then
+      return class
+   end
+   arguments.need(type(class) == "table",
+      "%s can be given only for a protocol of your own: a built-in protocol is judged by its checkers", any)
+   validate(class)
+   local copy = setmetatable(arguments.copy(class), getmetatable(class))
+   specification.given[copy] = given
+   return copy
+end
+
 --- The history judges a register; checkers of decisions do only if its table names them.
 local function judged_by(class)
    if not is_register(class) then
@@ -350,8 +380,15 @@ function node.driver(class, copied)
    warn_of_unheard(class)
    local made, instance = 0, { __index = class }
    local model, opinion = model_of(class)
+   local classes = { class }
+   for _, liar in pairs(class.byzantine or {}) do
+      classes[#classes + 1] = liar
+   end
+   local known = fields.known(classes)
+   local claims = specification.new(class, known)
    local driver = {
-      class = class,
+      class = class, classes = classes, known = known, claims = claims,
+      specification = claims.json,
       name = type(class.name) == "string" and class.name or "script",
       judged_by = judged_by(class),
       fault_model = core.json_encode(model, true),
@@ -385,28 +422,35 @@ function node.driver(class, copied)
       propose(driver[number], ticket, value)
    end
 
-   --- The state as bytes. Raises an error that names a field outside `self.state`, which would not be saved.
+   --- The state as bytes. A live node is asked only for `self.state`.
    function driver.save(number)
-      local own = driver[number]
-      for name in pairs(own) do
-         if not FIELDS[name] then
-            error(string.format("n%d has the field '%s' beside self.state; only self.state is copied, so put it there",
-               own.id, tostring(name)), 0)
-         end
-      end
-      return encode(own.state, "self.state")
+      return driver.apart and encode(driver[number].state, "self.state") or fields.saved(driver[number], known)
    end
 
-   function driver.load(number, bytes)
-      if number == 0 then
-         local call, state = bytes:match "^([^\n]*)\n(.*)$"
-         return requests.model_step(class.model, state, call)
-      end
-      driver[number].state = decode(bytes)
+   --- Executes a call on the model. Nodes are copied, and never loaded.
+   function driver.load(_, bytes)
+      local call, state = bytes:match "^([^\n]*)\n(.*)$"
+      return requests.model_step(class.model, state, call)
+   end
+
+   function driver.copy(number, original)
+      fields.copy(driver[number], driver[original], known)
    end
 
    function driver.describe(number)
-      return shown(driver[number].state, 0)
+      return fields.shown(driver[number].state, 0)
+   end
+
+   function driver.attributes(number)
+      return fields.described(driver[number])
+   end
+
+   function driver.judge(claim, running)
+      local nodes = {}
+      for id, number in ipairs(running) do
+         nodes[id] = driver[number]
+      end
+      return claims:judge(claim, nodes)
    end
 
    return driver

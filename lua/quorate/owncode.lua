@@ -2,6 +2,7 @@
 local arguments = require "quorate.arguments"
 local core = require "quorate.core"
 local node = require "quorate.node"
+local specification = require "quorate.specification"
 
 local owncode = {}
 
@@ -23,7 +24,8 @@ local function file_of(thing)
             found = value -- prefer a handler: other functions may be defined elsewhere
          end
       end
-      return found and file_of(found)
+      local base = getmetatable(thing) and getmetatable(thing).__index
+      return found and file_of(found) or type(base) == "table" and base ~= core.Node and file_of(base) or nil
    end
    local path = debug.getinfo(thing, "S").source:match "^@(.*)"
    local folder = os.getenv "PWD"
@@ -40,8 +42,21 @@ local function place_of(name, thing)
    return text and { name = name, file = path, hash = hash_of(text) } or { name = name }
 end
 
---- The entry about your own code in a run file.
-function owncode.code(class, names, functions, byzantine, machine)
+--- The places of the claims that a protocol carries as arguments, or nil.
+local function places_of_claims(given)
+   local places = {}
+   for _, kind in ipairs(specification.KINDS) do
+      for _, name in ipairs(arguments.names(given[kind] or {})) do
+         places[#places + 1] = place_of(name, given[kind][name])
+         places[#places].kind = kind
+      end
+   end
+   return places[1] and places
+end
+
+--- The entry about your own code in a run file. specified: the protocol as node.specified returns it.
+function owncode.code(class, names, functions, byzantine, machine, specified)
+   local given = specification.given[specified or class] or {}
    local places, liars, entry_of = {}, {}, {}
    for i, name in ipairs(names) do
       places[i] = place_of(name, functions[name])
@@ -56,7 +71,7 @@ function owncode.code(class, names, functions, byzantine, machine)
    end
    return {
       language = "lua", protocol = class and place_of(class.name or "script", class), properties = places,
-      byzantine = liars[1] and liars,
+      byzantine = liars[1] and liars, specification = places_of_claims(given), affirms = given.affirms,
       machine = machine and place_of(type(machine) == "table" and machine.name or "machine", machine),
    }
 end
@@ -88,6 +103,23 @@ local function find(place, beside)
    return thing, same
 end
 
+--- The protocol with the claims that were arguments of the saved run, or with those that are given now.
+local function with_claims(class, code, given, beside)
+   local named = { settle = given.settle, affirms = type(code.affirms) == "table" and code.affirms or nil }
+   arguments.need(type(code.specification or {}) == "table", UNSOUND)
+   for _, kind in ipairs(specification.KINDS) do
+      named[kind] = given[kind]
+      for _, place in ipairs(not given[kind] and code.specification or {}) do
+         if type(place) ~= "table" or place.kind == kind then
+            local found = find(place, beside)
+            named[kind] = named[kind] or {}
+            named[kind][place.name] = found
+         end
+      end
+   end
+   return node.specified(class, named)
+end
+
 --- From a run's data: its protocol if it is your own, the properties that judge it, by name, whether the code is
 --- unchanged, and its state machine if that is your own. What `given` has is taken from there.
 function owncode.recall(run, given, beside)
@@ -115,6 +147,9 @@ function owncode.recall(run, given, beside)
       end
       class = node.mixed(class, liars)
    end
+   class = with_claims(class, code, given, beside)
+   same = same and not (given.invariants or given.eventually or given.settle) -- these may change how long a run is
+   run.settle = not given.settle and run.settle or nil
    if not properties and code.properties and #code.properties > 0 then
       properties = {}
       for _, place in ipairs(code.properties) do

@@ -51,6 +51,15 @@ function Run:events(kind)
    return found
 end
 
+--- The events of `note(name)` with a name of your own.
+function Run:notes(name)
+   local found, _, detail, link = {}, node.numbers("note", name)
+   for _, event in ipairs(self:events "note") do
+      found[#found + 1] = event.detail == detail and event.link == link and event or nil
+   end
+   return found
+end
+
 arguments.guard(Run)
 
 --- The violation that a property reports: by an error, false, a text, or nil with a message. nil: it holds.
@@ -65,7 +74,7 @@ local function judge(property, run)
    return done and answer == false and "it does not hold" or tostring(answer)
 end
 
-local ownruns = { judge = judge }
+local ownruns = {}
 
 local Runs = {}
 Runs.__index = Runs
@@ -121,6 +130,12 @@ function ownruns.all(of, make, enter, runs, progress)
       end
       count = count + 1
       progress(count)
+   end
+end
+
+function Runs:prepare()
+   if self.driver and self.driver.claims then
+      self.driver.claims:begin()
    end
 end
 

@@ -50,7 +50,8 @@ local function repeated(given, what, own)
       end
       text, beside = found, given:match "^(.*)/[^/]*$" or "."
    end
-   local called = own.protocol or own.properties or own.machine or text:find('"code"', 1, true)
+   local called = own.protocol or own.properties or own.machine or own.invariants or own.eventually
+      or text:find('"code"', 1, true)
    local data, class, properties, machine = called and core.json_decode(text), nil, nil, nil
    if type(data) == "table" then -- else the core says what is wrong with it
       local same
@@ -78,7 +79,8 @@ function replays.replay(given, bug, record, named)
    elseif type(bug) == "table" and named == nil then
       named = bug
    end
-   named = arguments.named(named, "replay", "machine", "properties", "protocol")
+   named = arguments.named(named, "replay", "machine", "properties", "protocol", "invariants", "eventually",
+      "sometimes", "settle")
    local made, message, name = repeated(given, "replay", named)
    if not made then
       return nil, message, name
@@ -88,7 +90,8 @@ end
 
 --- progress(tries, directives): how many runs were tried, and how many faults are left.
 function replays.shrink(given, progress, named)
-   named = arguments.named(named, "shrink", "keep", "machine", "properties", "protocol")
+   named = arguments.named(named, "shrink", "keep", "machine", "properties", "protocol", "invariants", "eventually",
+      "sometimes", "settle")
    arguments.need(not is_capture(given),
       "a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
    local c <close>, runs, what = repeated(given, "shrink", named)

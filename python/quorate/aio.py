@@ -30,8 +30,8 @@ from typing import TYPE_CHECKING, Any, cast
 
 from quorate._bench import benchmarks
 from quorate._bridge import boundary
-from quorate._bridge.convert import several, take_own_machine, with_byzantine
-from quorate._bridge.ffi import Handle, c_text, lib
+from quorate._bridge.convert import several, take_own_machine, with_byzantine, with_specification
+from quorate._bridge.ffi import Handle, Seconds, c_text, lib
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.event_loop import BRIEF_NS, close, in_thread, until_done
 from quorate._cluster.plan import Plan
@@ -52,7 +52,7 @@ from quorate.errors import ArgumentError, QuorateError
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-    from quorate.types import CampaignOptions, ProtocolName
+    from quorate.types import CampaignOptions, Claims, ProtocolName
 
 __all__ = ["bench", "campaign", "cluster", "compare", "grade", "replay", "soak", "sweep", "twice"]
 
@@ -103,6 +103,10 @@ async def campaign(
     properties: Iterable[PropertyFunction] = (),
     executor: Executor | None = None,
     byzantine: Mapping[int, type[Node]] | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
     **options: Unpack[CampaignOptions],
 ) -> CampaignResult:
     """Like :func:`quorate.campaign`. Cancelling it stops its threads."""
@@ -110,6 +114,9 @@ async def campaign(
     fields |= {"damage": damage, "changes": changes, "events": events, "save": str(save) if save else None}
     fields |= {"workload": workload, "options": options}
     protocol, machine = with_byzantine(protocol, byzantine), take_own_machine(options)
+    protocol = with_specification(
+        protocol, invariants=invariants, eventually=eventually, sometimes=sometimes, settle=settle
+    )
     name = protocol if isinstance(protocol, str) else "script"
     spec = campaigns.campaign_spec(name, seeds, fields)
     whole = campaigns.Campaign(spec, campaigns.own_runs(protocol, properties, machine))
@@ -128,13 +135,28 @@ async def replay(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
     machine: MachineFactory | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
 ) -> Any:
     """Like :func:`quorate.replay`, for a run or a capture."""
     if captures.is_capture(run):
         captured = captures.capture_handle(cast("str | Path", run), bug, record)
         await until_done(captured, False, lambda: captured.more(lib.qrt_replay_run))
         return captures.capture_report(captured)
-    begun = replays.replay_begun(run, bug, record, protocol=protocol, properties=properties, machine=machine)
+    begun = replays.replay_begun(
+        run,
+        bug,
+        record,
+        protocol=protocol,
+        properties=properties,
+        machine=machine,
+        invariants=invariants,
+        eventually=eventually,
+        sometimes=sometimes,
+        settle=settle,
+    )
     begun[0].call(lib.qrt_slice, BRIEF_NS)
     cluster = await _run_steps(replays.replay_steps(*begun))
     begun[0].call(lib.qrt_slice, -1)
@@ -148,10 +170,23 @@ async def shrink(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
     machine: MachineFactory | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
 ) -> Run:
     """Like :func:`quorate.shrink`, in short slices."""
     own = {"protocol": protocol, "properties": properties, "machine": machine}
-    steps = shrinking.shrink_steps(run, keep, BRIEF_NS, **own)
+    steps = shrinking.shrink_steps(
+        run,
+        keep,
+        BRIEF_NS,
+        invariants=invariants,
+        eventually=eventually,
+        sometimes=sometimes,
+        settle=settle,
+        **own,
+    )
     small: Run = await _run_steps(steps)
     return small
 

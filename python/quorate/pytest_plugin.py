@@ -69,6 +69,7 @@ def cluster(request: pytest.FixtureRequest, seed: int) -> Iterator[Clusters]:
     made = request.node.stash[_made] = Clusters(seed)
     yield made
     made.judge()
+    made.warn_of_unreached()
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -12,6 +12,7 @@ import re
 import shlex
 import sys
 import tempfile
+import warnings
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -25,6 +26,7 @@ from quorate._cluster.plan import Plan, directive
 from quorate._results.catalogue import verbs, version
 
 TRIES = 200  # the most runs of a test while its failure is shrunk
+SETTLINGS = 3  # how often a cluster runs on for `eventually`; a fault or a request begins the wait again
 # Exceptions that end a test without a failure.
 ENDS = (pytest.skip.Exception, pytest.xfail.Exception, pytest.exit.Exception)
 
@@ -40,6 +42,25 @@ def hidden() -> Iterator[None]:
     finally:
         for module in ours:
             vars(module).pop("__tracebackhide__", None)  # some modules have two names
+
+
+def _violations(cluster: Cluster, reached: dict[str, int]) -> str:
+    """What a cluster has violated, in words. First it gets the time that its `eventually` needs."""
+    result = cluster.check()
+    for _ in range(SETTLINGS):
+        if result.violations or not result.settles_in:
+            break
+        cluster.run(result.settles_in)
+        result = cluster.check()
+    for name, count in result.sometimes.items():
+        reached[name] = reached.get(name, 0) + count
+    if not result.violations:
+        return ""
+    first = str(result.explain())
+    others = [
+        f"{p.name} is violated too: {p.text}" for p in result.violations if not first.startswith(f"{p.name} ")
+    ]
+    return "\n".join([first, *others])
 
 
 class Watched(Cluster):
@@ -84,6 +105,7 @@ class Clusters:
     """
 
     def __init__(self, seed: int) -> None:
+        self.reached: dict[str, int] = {}  # how many clusters of the test have reached each `sometimes`
         self.begin(seed)
 
     def begin(self, seed: int, without: Collection[int] = (), draw: bool = False) -> None:
@@ -116,11 +138,10 @@ class Clusters:
         """Judges a cluster, and keeps its violation, unless there already is one."""
         if self.harm:
             return
+        if not cluster.tracebacks:
+            self.harm = _violations(cluster, self.reached)
         if cluster.tracebacks:
             self.harm = "code of the test's own has failed on a node:\n" + cluster.tracebacks[0].rstrip()
-        else:
-            result = cluster.check()
-            self.harm = str(result.explain()) if result.violations else ""
         if self._draw:
             self.page = cluster.trace.html(events=20000)
 
@@ -128,6 +149,11 @@ class Clusters:
         """Judges and closes them all."""
         for cluster in self._made:
             cluster.close()
+
+    def warn_of_unreached(self) -> None:
+        """Warns of each `sometimes` that no seed of a test has reached."""
+        for name in () if self.harm else [name for name, count in self.reached.items() if not count]:
+            warnings.warn(f"{name} was never reached in this test", stacklevel=2)
 
     def judge(self) -> None:
         """Closes all clusters, and fails the test if one of them has violated a property."""

@@ -100,7 +100,7 @@ function TestScript:test_errors_and_limits()
       deep = "the message.names[2] is a function",
       meta = "has a metatable",
       kind = "there is no kind of event 'appendix'",
-      self = "it is itself",
+      stranger = "it is not a member",
       infinite = "is inf, which is not plain data",
    }
    local Bad = { name = "Bad" }
@@ -112,7 +112,7 @@ function TestScript:test_errors_and_limits()
          deep = function() self:send_all { names = { 1, print } } end,
          meta = function() self:send_all(setmetatable({}, {})) end,
          kind = function() self:note "appendix" end,
-         self = function() self:send(self.id, "x") end,
+         stranger = function() self:send(9, "x") end,
          infinite = function() self:persist { 1 / 0 } end,
       }
       wishes[value]()
@@ -161,11 +161,11 @@ function TestScript:test_coroutines()
    end
 end
 
--- A fork is a copy of the state and of the random stream; a field beside self.state refuses by name.
+-- A fork is a copy of the state and of the random stream; a field that hides its state is refused.
 function TestScript:test_forks()
    local Dice = { name = "Dice", state = { 0 } }
    function Dice:on_propose(value, ticket)
-      self.extra = value == "extra" or nil
+      self.extra = value == "extra" and coroutine.create(print) or nil
       self.state = { self:random(6), self:random(-5, 5), self:random() }
       self:reply(ticket, table.concat(self.state, " "))
    end
@@ -176,7 +176,7 @@ function TestScript:test_forks()
    lu.assertEquals(assert(f:propose("x", { node = 1 })).answer, first)
    lu.assertEquals(c.fingerprint, f.fingerprint)
    assert(c:propose("extra", { node = 1 }))
-   lu.assertErrorMsgContains("n1 has the field 'extra'", c.fork, c)
+   lu.assertErrorMsgContains("n1 holds a thread", c.fork, c)
 end
 
 -- Persisted values are recovered, and `how` says how the node started.

@@ -383,7 +383,7 @@ def test_what_a_search_cannot_see_is_refused(kind: type[q.Node], says: str):
         (q.WrongTypeError, "invariants are a list of functions", {"invariants": print}),
         (q.WrongTypeError, "a class derived from quorate.Node", {"protocol": dict}),
         (q.RangeError, "byzantine names n4", {"byzantine": {4: Vote}}),
-        (q.OptionError, "instead of safety", {"invariants": [print], "eventually": "decided"}),
+        (q.OptionError, 'must be "decided"', {"invariants": [print], "eventually": "settled"}),
         (
             q.OptionError,
             "disk_loss changes nothing for Mine: .* stays down",

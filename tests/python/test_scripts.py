@@ -220,13 +220,14 @@ def test_limits_and_mistakes_in_a_handler():
                     self.send_all("x")
             if value == "set":
                 self.send(self.peers[0], {"names": [1, {2, 3}]})
-            if value == "self":
-                self.send(self.id, "x")
+            if value == "stranger":
+                self.send(9, "x")
             if value == "kind":
                 self.note("appendix")
             self.reply(ticket)
 
-    words = {"flood": "endless loop", "set": "the message['names'][1] is of type set", "self": "it is itself"}
+    words = {"flood": "endless loop", "set": "the message['names'][1] is of type set"}
+    words["stranger"] = "it is not a member"
     words["kind"] = "there is no kind of event 'appendix'"
     for value, text in words.items():
         with q.Cluster(Greedy, seed=2) as c:
@@ -246,9 +247,7 @@ def _nodes_of(kind):
 
 
 def test_forks_copy_the_state_and_nothing_else():
-    """Both clusters go on alike, independently. A field other than self.state, or state that is not plain
-    data, is refused by name.
-    """
+    """Both clusters go on alike, independently. A field that hides its state is refused by name."""
     with q.Cluster(Echo, seed=3) as c:
         c.propose("one")
         with c.fork() as f:
@@ -261,15 +260,15 @@ def test_forks_copy_the_state_and_nothing_else():
     class Field(Echo):
         def on_start(self):
             super().on_start()
-            self.cache = {}
+            self.cache = (letter for letter in "ab")
 
-    class Tuple(Echo):
+    class Nested(Echo):
         def on_start(self):
-            self.state = {"a": [1, (2, 3)]}
+            self.state = {"a": [1, (letter for letter in "ab")]}
 
     for kind, words in (
-        (Field, r"n1 has the field self\.cache"),
-        (Tuple, r"self\.state\['a'\]\[1\] is a tuple"),
+        (Field, r"self\.cache of n1 holds a generator"),
+        (Nested, r"self\.state of n1 holds a generator"),
     ):
         with q.Cluster(kind, seed=3) as c:
             with pytest.raises(q.UnsupportedError, match=words):

@@ -45,6 +45,11 @@ void own_machine_unref(struct own_machine *m);
 const struct machine_class *own_machine_class(const struct own_machine *m);
 struct own_script *own_script_new(const qrt_script *user, struct error *e);
 const struct protocol *own_script_protocol(const struct own_script *s); /* NULL if s is NULL */
+/* Adds invariants by their names, which a search's watcher judges. The watcher outlives the script. */
+qrt_status own_script_watch(struct own_script *s, const json_t *names, const qrt_watcher *w, struct error *e);
+/* specification.c. text NULL: nothing is claimed. The caller sets `judge`. */
+qrt_status specification_read(struct specification *s, const char *text, struct error *e);
+qrt_status specification_add(struct specification *s, uint8_t kind, const json_t *names, struct error *e);
 struct own_script *own_script_ref(struct own_script *s);
 void own_script_unref(struct own_script *s);
 /* Before a run: sets the time that the script's code may take in it, in ns; 0: no limit. After the run: why the limit

@@ -1,6 +1,9 @@
 /* The search through every order of events, across the ABI. */
 #include "explore/explore.h"
 #include "abi/cluster.h"
+#include "base/text.h"
+
+#include <string.h>
 
 static _Thread_local struct buffer text;
 
@@ -31,7 +34,10 @@ QRT_API const char *qrt_explore_script(const qrt_script *script, const char *spe
                                     .progress = w.progress ? tell : NULL,
                                     .judge = w.judge ? judge : NULL};
     struct buffer report = {0}; /* a callback may start another search */
-    qrt_status status = explore_for(&caller, bytes_text(spec_json), &report, &e);
+    json_t *spec = s ? text_to_json(spec_json, strlen(spec_json), 0, NULL) : NULL;
+    qrt_status status = s ? own_script_watch(s, json_object_get(spec, "invariants"), &w, &e) : QRT_OK;
+    json_decref(spec);
+    if (!status) status = explore_for(&caller, bytes_text(spec_json), &report, &e);
     struct error unsaved = {0};
     if (own_script_failed(s, &unsaved))
         status = error_set(&e, unsaved.status, "%s cannot be explored: %s", caller.own->name, unsaved.text);

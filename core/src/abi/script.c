@@ -14,6 +14,7 @@
 #include "cluster/json/values.h"
 #include "protocol/script/script.h"
 #include "protocol/shared/models.h"
+#include "trace/named.h"
 #ifdef QRT_HAVE_LIVE
 #include "runtime/live/process/share.h"
 #endif
@@ -24,6 +25,10 @@
 struct own_script {
     int references;
     qrt_script user;
+    qrt_extension extension;
+    struct specification specification;
+    const qrt_watcher *watcher; /* judges the claims from `watched` on; NULL: the extension judges all */
+    uint32_t watched;
     char name[64], judged_by[128], crashes[32];
     struct fault_model model;
     struct script_class class;
@@ -163,6 +168,34 @@ static void own_describe(void *context, uint64_t own, struct buffer *out) {
     struct qrt_reply r = {.out = out};
     s->user.describe(s->user.context, own, &r);
     if (r.raised) buffer_append(out, r.text, strlen(r.text));
+}
+
+static void own_copy(void *context, uint64_t own, uint64_t from) {
+    struct own_script *s = context;
+    struct buffer ignored = {0};
+    struct qrt_reply r = {.out = &ignored};
+    s->extension.copy(s->user.context, own, from, &r);
+    buffer_free(&ignored);
+    settle(s, &r);
+}
+
+static void own_attributes(void *context, uint64_t own, struct buffer *out) {
+    const struct own_script *s = context;
+    struct qrt_reply r = {.out = out};
+    s->extension.attributes(s->user.context, own, &r);
+}
+
+static enum claim_answer own_judge(void *context, uint32_t claim, const uint64_t *nodes, size_t count,
+                                   struct buffer *why) {
+    const struct own_script *s = context;
+    struct qrt_reply r = {.out = why};
+    size_t before = why->size;
+    if (s->watcher && claim >= s->watched)
+        s->watcher->judge(s->watcher->context, claim - s->watched, nodes, count, &r);
+    else
+        s->extension.judge(s->user.context, claim, nodes, count, &r);
+    if (r.raised) buffer_printf(why, "%s", *r.text ? r.text : "it raised an error");
+    return r.raised ? CLAIM_FAILED : why->size > before ? CLAIM_FALSE : CLAIM_TRUE;
 }
 
 static void own_start(void *context, uint64_t own, struct script *x, uint8_t how, bool has_stored,
@@ -381,6 +414,54 @@ static qrt_status find_checkers(struct own_script *s, const char *words, struct 
     return QRT_OK;
 }
 
+/* ---- its extension ---- */
+
+/* qrt_script cannot grow. So an extended script has this `create` as a mark, and the extension as its context. */
+static uint64_t create_extended(void *context, uint16_t id, const uint16_t *peers, size_t count) {
+    const qrt_script *before = &((const qrt_extension *)context)->before;
+    return before->create(before->context, id, peers, count);
+}
+
+QRT_API void qrt_script_extend(qrt_script *script, qrt_extension *extension) {
+    if (!script || !extension || !script->create || script->create == create_extended) return;
+    extension->before = *script;
+    script->context = extension;
+    script->create = create_extended;
+}
+
+static void show_specification(struct own_script *s) {
+    s->specification.context = s;
+    s->specification.judge = own_judge;
+    if (s->specification.count || s->specification.deadlock) s->code.specification = &s->specification;
+}
+
+static qrt_status take_extension(struct own_script *s, struct error *e) {
+    if (s->user.create == create_extended) {
+        s->extension = *(const qrt_extension *)s->user.context;
+        s->user.context = s->extension.before.context;
+        s->user.create = s->extension.before.create;
+    }
+    if (s->extension.copy) s->class.copy = own_copy;
+    if (s->extension.attributes) s->class.attributes = own_attributes;
+    if (specification_read(&s->specification, s->extension.specification, e)) return e->status;
+    if (s->specification.count && !s->extension.judge)
+        return error_set(e, QRT_EINVAL, "a specification with functions needs the extension's `judge`");
+    show_specification(s);
+    return QRT_OK;
+}
+
+qrt_status own_script_watch(struct own_script *s, const json_t *names, const qrt_watcher *w, struct error *e) {
+    bool texts = json_is_array(names) || !names;
+    for (size_t i = 0; i < json_array_size(names); i++) texts = texts && json_is_string(json_array_get(names, i));
+    if (!texts || (json_array_size(names) && !w->judge))
+        return error_set(e, QRT_ETYPE, "invariants are a list of names, which the watcher's `judge` judges");
+    s->watcher = w;
+    s->watched = (uint32_t)s->specification.count;
+    if (specification_add(&s->specification, CLAIM_INVARIANT, names, e)) return e->status;
+    show_specification(s);
+    return QRT_OK;
+}
+
 /* ---- creating and freeing ---- */
 
 struct own_script *own_script_new(const qrt_script *user, struct error *e) {
@@ -412,14 +493,16 @@ struct own_script *own_script_new(const qrt_script *user, struct error *e) {
     s->protocol = protocol_script;
     s->protocol.name = s->name;
     s->protocol.judged_by = s->judged_by;
-    s->code =
-        (struct protocol_user){&s->class, protocol_script.user->save, .serves = RPC_CLASS, .usual = !user->judged_by};
+    s->code = *protocol_script.user;
+    s->code.class = &s->class;
+    s->code.usual = !user->judged_by;
     for (size_t i = 0; protocol_script.options.specs[i].name; i++) s->options[i] = protocol_script.options.specs[i];
     s->protocol.options.specs = s->options;
     s->protocol.user = &s->code;
     s->protocol.model = &s->model;
     own_launch_copy(&s->launch, user->launch, user->cargo, user->cargo_size);
-    if (!parse_model(s, user->fault_model, e) && !find_checkers(s, user->judged_by ? user->judged_by : "consensus", e))
+    if (!take_extension(s, e) && !parse_model(s, user->fault_model, e) &&
+        !find_checkers(s, user->judged_by ? user->judged_by : "consensus", e))
         return s;
     own_script_unref(s);
     return NULL;
@@ -490,6 +573,17 @@ QRT_API qrt_status qrt_cluster_seed(qrt_cluster **out, const qrt_script *script,
     }
     *out = abi_cluster_of_run(r, s);
     return QRT_OK;
+}
+
+QRT_API qrt_status qrt_cluster_own(qrt_cluster *c, uint16_t node, uint64_t *number) {
+    if (!number) return handle_null(c, "number");
+    *number = 0;
+    ENTER(c);
+    uint16_t place = cluster_place(c->cluster, node, &c->handle.error);
+    if (!place) return handle_leave(&c->handle, c->handle.error.status);
+    const void *state = c->script ? cluster_view(c->cluster, place).state : NULL;
+    if (state) *number = script_own(state);
+    return handle_leave(&c->handle, QRT_OK);
 }
 
 /* ---- an interpreter as a live node ---- */
@@ -630,6 +724,17 @@ QRT_API void qrt_ctx_decide(qrt_ctx *x, uint64_t instance, uint64_t ballot, uint
 QRT_API void qrt_ctx_note(qrt_ctx *x, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,
                           uint64_t link, uint64_t value) {
     if (x) script_note(node_of(x), kind, detail, peer, term, index, link, value);
+}
+
+QRT_API qrt_status qrt_note_numbers(const char *kind, const char *detail, uint8_t *kind_number, uint8_t *detail_number,
+                                    uint64_t *link) {
+    struct error e = {0};
+    qrt_event event = {0};
+    if (!kind || !kind_number || !detail_number || !link)
+        return last_error_null("kind, and the places for its numbers");
+    if (trace_event_named(kind, detail, &event, &e)) return last_error_set(&e);
+    *kind_number = event.kind, *detail_number = event.detail, *link = event.link;
+    return QRT_OK;
 }
 
 QRT_API uint64_t qrt_ctx_random(qrt_ctx *x) {

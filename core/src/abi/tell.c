@@ -11,6 +11,7 @@ struct view_run cluster_words(const struct cluster *c) {
                              .words = p->pictures ? p->pictures->words : NULL,
                              .elections = p->pictures ? p->pictures->elections : NULL,
                              .elects = p->elects,
+                             .own = p->user && p->user->parts,
                              .replicates = p->log && !p->values,
                              .ballots = p->pictures && p->pictures->ballots};
 }

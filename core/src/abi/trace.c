@@ -170,6 +170,7 @@ QRT_API qrt_status qrt_cluster_trace(qrt_cluster *c, qrt_trace **out) {
     static const uint8_t copies[MEMORY_PARTS] = {[MEMORY_TRACE] = 1, [MEMORY_CALLS] = 1};
     if (memory_budget_allows(&c->cluster->budget, copies, "a copy of the trace", &c->handle.error))
         return handle_leave(&c->handle, QRT_ENOMEM);
+    specified_look(c->cluster);
     *out = trace_snapshot(cluster_trace(c->cluster), c->cluster, UINT64_MAX);
     (*out)->run.values = (*out)->proposed = cluster_proposed(c->cluster);
     (*out)->machine = own_machine_ref(c->machine);
@@ -251,7 +252,7 @@ static size_t first_events(const qrt_trace *t, uint64_t *numbers) {
     for (uint64_t i = t->columns.first; i < t->trace.count && count <= EXPLAIN_MAX; i++) {
         const qrt_event *e = trace_at(&t->trace, i);
         bool crowds = t->run.nodes > FAULT_NODES_MAX && e->kind == QRT_KIND_START && e->detail == QRT_START_FORMAT;
-        if (crowds || !diagram_draws(e)) continue;
+        if (crowds || !diagram_draws(&t->run, e)) continue;
         if (count < EXPLAIN_MAX) numbers[count] = i;
         count++;
     }
@@ -391,7 +392,7 @@ static size_t events_between(const qrt_trace *t, int64_t from, int64_t to, uint6
     size_t count = 0;
     for (size_t i = 0; i < t->columns.count && count <= EXPLAIN_MAX; i++)
         if (t->columns.time[i] >= from && t->columns.time[i] <= to &&
-            diagram_draws(trace_at(&t->trace, t->columns.first + i)))
+            diagram_draws(&t->run, trace_at(&t->trace, t->columns.first + i)))
             numbers[count++] = t->columns.first + i;
     return count;
 }

@@ -111,3 +111,42 @@ void cbor_print(struct bytes data, char *out, size_t size) {
     }
     buffer_free(&text);
 }
+
+static bool skip_item(struct printer *p, unsigned depth) {
+    struct head h;
+    if (depth > DEPTH_MAX || !read_head(p, &h)) return false;
+    if (h.major == MAJOR_SIMPLE || h.major <= MAJOR_NEGATIVE) return true;
+    if (h.major > MAJOR_MAP || h.argument > (uint64_t)(p->end - p->at)) return false;
+    if (h.major <= MAJOR_TEXT) return p->at += h.argument, true;
+    for (uint64_t i = 0; i < (h.major == MAJOR_MAP ? 2 * h.argument : h.argument); i++)
+        if (!skip_item(p, depth + 1)) return false;
+    return true;
+}
+
+/* Whether the next item is a text that is not empty. The reader does not move. */
+static bool peek_text(struct printer p, struct bytes *text) {
+    struct head h;
+    if (!read_head(&p, &h) || h.major != MAJOR_TEXT || !h.argument || h.argument > (uint64_t)(p.end - p.at))
+        return false;
+    *text = bytes_of(p.at, (size_t)h.argument);
+    return true;
+}
+
+bool cbor_type(struct bytes data, struct bytes *type) {
+    if (!data.size) return false;
+    struct printer p = {data.data, data.data + data.size};
+    struct head h;
+    struct bytes key;
+    bool found = false;
+    if (peek_text(p, type)) return true;
+    if (!read_head(&p, &h) || !h.argument) return false;
+    if (h.major == MAJOR_ARRAY) return peek_text(p, type);
+    for (uint64_t i = 0; h.major == MAJOR_MAP && i < h.argument; i++) { /* "type" comes after "kind", and wins */
+        bool names =
+            peek_text(p, &key) && (bytes_equal(key, bytes_text("type")) || bytes_equal(key, bytes_text("kind")));
+        if (!skip_item(&p, 1)) return false;
+        found = (names && peek_text(p, type)) || found;
+        if (!skip_item(&p, 1)) return false;
+    }
+    return found;
+}

@@ -11,3 +11,6 @@ void cbor_print_brief(struct bytes data, struct buffer *out);
 /* For the view, which escapes all text itself. The text is cut to fit `size`. A byte string, and data that is not
  * CBOR, is printed as its length. */
 void cbor_print(struct bytes data, char *out, size_t size);
+/* Finds a message's type, as a part of the data: the first item of a list, the entry "type" or "kind" of a map, or the
+ * message itself. False: that is not a text. */
+bool cbor_type(struct bytes data, struct bytes *type);

@@ -220,7 +220,7 @@ void option_defaults(const struct option_table *table, void *options) {
 #define WORD_MAX 64
 
 /* Two swapped letters count as one edit. */
-static size_t edit_distance(const char *a, const char *b) {
+size_t option_edits(const char *a, const char *b) {
     size_t n = strlen(b), m = strlen(a), rows[3][WORD_MAX];
     if (n >= WORD_MAX || m >= WORD_MAX) return WORD_MAX;
     for (size_t i = 0; i <= m; i++)
@@ -258,7 +258,7 @@ const char *option_nearest(const char *name, const char *const *known, size_t co
     size_t length = strlen(name);
     for (size_t i = 0; i < count; i++) {
         const char *word = known[i] + strspn(known[i], "-");
-        size_t d = edit_distance(name, word);
+        size_t d = option_edits(name, word);
         if (d > typos_allowed(name, word)) d = length >= 4 && !strncmp(name, word, length) ? WORD_MAX - 1 : WORD_MAX;
         if (d >= least) continue;
         least = d;

@@ -79,6 +79,7 @@ void option_warn_of_seconds(const char *name, double seconds);
 /* The known name that `name` is a synonym of (base/synonyms.h), a typo of, or the beginning of; or NULL. Spelling alone
  * never leads to a name whose effect cannot be undone. */
 const char *option_nearest(const char *name, const char *const *known, size_t count);
+size_t option_edits(const char *a, const char *b); /* how many typos lie between two words */
 /* For the end of a sentence: "; did you mean 'delay'?", or `otherwise` when nothing is near. Valid until this thread's
  * next call. */
 const char *option_hint(const char *name, const char *const *known, size_t count, const char *otherwise);

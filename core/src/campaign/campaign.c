@@ -53,7 +53,7 @@ struct campaign {
     struct failure *failures;
     size_t failure_count, failure_capacity, saved_count;
     struct save save;
-    uint64_t sometimes[COVERAGE_COUNT];
+    uint64_t sometimes[COVERAGE_COUNT + CLAIMS_MAX]; /* seeds, by condition of coverage and then by claim */
     const char *properties[RUN_PROPERTIES_MAX];
     uint64_t property_hits[RUN_PROPERTIES_MAX];
     struct total totals[RUN_PROPERTIES_MAX];
@@ -275,6 +275,7 @@ static char *run_file(struct campaign *c, uint64_t seed, const struct run_result
     struct run_spec spec;
     struct buffer out = {0};
     spec_draw(&spec, &c->request, seed);
+    spec.settle = run_settle(c->own);
     spec_print(&spec, result->hash, result, &out);
     spec_free(&spec);
     return buffer_text(&out);
@@ -309,6 +310,7 @@ static void enter_seed(struct campaign *c, uint64_t i, const struct run_result *
         row->violated |= 1ull << slot;
     }
     for (size_t k = 0; k < COVERAGE_COUNT; k++) c->sometimes[k] += r->sometimes >> k & 1;
+    for (uint64_t left = r->reached; left; left &= left - 1) c->sometimes[COVERAGE_COUNT + __builtin_ctzll(left)]++;
     if (differed) row->verdict = RUN_VIOLATED;
     if (!c->grade && (row->verdict == RUN_VIOLATED || row->verdict == RUN_STUCK))
         note_failure(c, row->seed, r, differed);
@@ -501,7 +503,7 @@ const char *campaign_part(struct campaign *c) {
         json_array_append_new(hits, json_integer((json_int_t)c->property_hits[i]));
         json_array_append_new(totals, total_part(&c->totals[i]));
     }
-    for (size_t i = 0; i < COVERAGE_COUNT; i++)
+    for (size_t i = 0; i < COVERAGE_COUNT + CLAIMS_MAX; i++)
         json_array_append_new(sometimes, json_integer((json_int_t)c->sometimes[i]));
     json_t *root = json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s}", "version", version_text(), "rows", rows, "failures",
                              failures, "properties", names, "hits", hits, "sometimes", sometimes, "error", c->error);
@@ -581,7 +583,8 @@ static bool add_part(struct campaign *c, json_t *root) {
         c->property_hits[slots[i]] += (uint64_t)json_integer_value(json_array_get(hits, i));
         if (!total_add(&c->totals[slots[i]], json_array_get(json_object_get(root, "totals"), i))) return false;
     }
-    for (i = 0; i < COVERAGE_COUNT; i++) c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
+    for (i = 0; i < COVERAGE_COUNT + CLAIMS_MAX; i++)
+        c->sometimes[i] += (uint64_t)json_integer_value(json_array_get(sometimes, i));
     json_array_foreach(rows, i, one) if (!add_row(c, one, slots, json_array_size(names))) return false;
     json_array_foreach(failures, i, one) if (!add_failure(c, one)) return false;
     if (c->grade && !grade_add(c->grade, json_object_get(root, "grade"))) return false;
@@ -645,12 +648,20 @@ static uint64_t add_counts(const struct campaign *c, json_t *root) {
     }
     json_object_set_new(root, "properties", properties);
     json_object_set_new(root, "sometimes", sometimes);
+    specified_add_sometimes(protocol_specification(c->own), c->sometimes + COVERAGE_COUNT, "in any seed", root);
     json_object_set_new(root, "events", json_integer((json_int_t)events));
     json_object_set_new(root, "events_least", json_integer((json_int_t)events_least));
     json_object_set_new(root, "faults_least", json_integer((json_int_t)faults_least));
     json_object_set_new(root, "unknown", json_integer((json_int_t)unknown));
     json_object_set_new(root, "hash", hash_value(hash));
     return events;
+}
+
+static bool is_claim(const struct campaign *c, const char *property) {
+    const struct specification *s = protocol_specification(c->own);
+    for (size_t i = 0; s && i < s->count; i++)
+        if (!strcmp(s->claims[i].name, property)) return true;
+    return false;
 }
 
 /* Adds what each property has judged. False: a checker met an event that it could not judge. */
@@ -665,7 +676,7 @@ static bool add_totals(const struct campaign *c, json_t *root) {
         if (!t->unknown) continue;
         total_why(t, t->first_unknown, why);
         json_object_set_new(why_unknown, c->properties[i], words_value(why));
-        known = known && !checkers_acts(c->properties[i]);
+        known = known && !checkers_acts(c->properties[i]) && !is_claim(c, c->properties[i]);
     }
     json_object_set_new(root, "judged", judged);
     json_object_set_new(root, "evidence", evidence);
@@ -700,6 +711,7 @@ const char *campaign_report(struct campaign *c) {
         json_object_set_new(
             root, "grade",
             grade_value(c->grade, c->pool.done, events, (double)(c->ended - c->started) / 1e9, left_out));
+    json_array_extend(json_object_get(json_object_get(root, "grade"), "hints"), json_object_get(root, "warnings"));
     return dump_value(root, &c->report, 12);
 }
 

@@ -52,7 +52,7 @@ static void begin_trial(struct culprit *c, uint64_t without, uint64_t until) {
     c->acts.without = without;
     c->acts.until = until;
     c->trial = runner_new_with(&spec, NULL, true, &c->acts, &e);
-    bool early = !run_judged_late(c->property);
+    bool early = !run_judged_late(NULL, c->property);
     if (!c->trial)
         c->stage = STAGE_DONE;
     else if (early && c->stage != STAGE_WHOLE)

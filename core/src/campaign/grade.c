@@ -69,6 +69,9 @@ static void list_checked(struct grade *g, const struct protocol *own) {
     const struct property *p = checkers_properties(c, &count);
     for (size_t i = 0; i < count; i++) row_of(g, p[i].name, true);
     checkers_free(c);
+    const struct specification *s = protocol_specification(own);
+    for (size_t i = 0; s && i < s->count; i++)
+        if (s->claims[i].kind != CLAIM_SOMETIMES) row_of(g, s->claims[i].name, true);
 }
 
 static void list_served(struct grade *g, const struct rpc_options *served) {

@@ -25,6 +25,8 @@
 #define SLICE_NS 20000000
 #define MOVES_NS INT64_C(60000000000) /* a mover that has met silence waits seconds before it resends */
 #define SWEEP_ROUNDS 30               /* rounds of the sweeper after which no transaction may be open */
+#define SETTLES_MAX 10     /* times `settle`: nodes that keep crashing end the wait for `eventually` no later */
+#define OTHER_PROPERTIES 8 /* that a run may have besides those of checkers and the user's claims */
 #define LAST_TRANSACTIONS 20
 #define CHECK_MEMORY ((size_t)128 << 20)
 
@@ -41,6 +43,25 @@ static int64_t plan_end(const struct plan *p, int64_t least) {
         if ((d->timing == FAULT_DURING || d->gap.kind) && d->until != INT64_MAX && d->until > end) end = d->until;
     }
     return end;
+}
+
+int64_t run_settle(const struct protocol *p) {
+    const struct specification *s = protocol_specification(p);
+    return s && s->of[CLAIM_EVENTUALLY] ? s->settle : 0;
+}
+
+static qrt_status take_claims(struct runner *r, struct error *e) {
+    const struct specification *s = protocol_specification(r->own);
+    size_t checked = 0;
+    if (!s || !r->cluster->checkers) return QRT_OK;
+    if (!r->spec.settle) r->spec.settle = run_settle(r->own);
+    specified_set_settle(r->cluster, r->spec.settle);
+    checkers_properties(r->cluster->checkers, &checked);
+    size_t count = s->count - (size_t)__builtin_popcountll(s->of[CLAIM_SOMETIMES]);
+    if (checked + count + OTHER_PROPERTIES <= RUN_PROPERTIES_MAX) return QRT_OK;
+    return error_set(e, QRT_ERANGE,
+                     "%s has %zu invariants and eventually, but its runs have room for %zu; join some in one function",
+                     r->own->name, count, RUN_PROPERTIES_MAX - OTHER_PROPERTIES - checked);
 }
 
 struct runner *runner_new(struct run_spec *spec, bool keep, struct error *e) {
@@ -61,7 +82,8 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     struct cluster_extras extras = {
         .plan = &r->spec.plan, .wrap = coverage_wrap, .context = &r->coverage, .protocol = own, .acts = acts};
     r->cluster = cluster_new_with(r->spec.protocol, settings, r->spec.settings + 1, r->spec.machine, &extras, e);
-    if (!r->cluster || (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
+    if (!r->cluster || take_claims(r, e) ||
+        (r->spec.workload.clients && cluster_load(r->cluster, &r->spec.workload, e))) {
         runner_free(r);
         return NULL;
     }
@@ -226,7 +248,8 @@ static void begin_progress(struct runner *r) {
 }
 
 static bool violated(struct runner *r) {
-    return r->result.violated || (r->cluster->checkers && checkers_violated(r->cluster->checkers));
+    return r->result.violated || specified_violations(r->cluster) ||
+           (r->cluster->checkers && checkers_violated(r->cluster->checkers));
 }
 
 /* Beyond its fault model, a protocol does not promise that members catch up. */
@@ -305,7 +328,7 @@ static bool waits(const struct runner *r, uint16_t node) {
     struct bytes answer;
     if (untimed && untimed->waits) return state && untimed->waits(state);
     for (uint64_t number = 1; c->class->ticket(c->runtime, number, &t, &answer); number++) {
-        bool refused = t.done && t.status != QRT_OK && t.status != QRT_EUNKNOWN;
+        bool refused = r->spec.stall == RUN_UNDECIDED && t.done && t.status != QRT_OK && t.status != QRT_EUNKNOWN;
         if (t.node == node && (!t.done || (refused && !is_retried(&r->spec.plan, number)))) return true;
     }
     return false;
@@ -316,11 +339,15 @@ static void await_decisions(struct runner *r) {
     struct buffer text = {0};
     advance(r, r->spec.decided_by);
     if (now_of(r) < r->spec.decided_by) return;
+    if (r->spec.stall == RUN_UNSETTLED) return specified_end(r->cluster, true);
+    const char *name = r->spec.stall == RUN_DEADLOCK ? DEADLOCK : RUN_DECIDED;
+    const char *lack = r->spec.stall == RUN_DEADLOCK ? "nothing more happens, and no answer has come from "
+                                                     : "no decision has reached ";
     for (uint16_t i = 1; i <= r->result.nodes; i++)
-        if (waits(r, i)) buffer_printf(&text, "%sn%u", text.size ? ", " : "no decision has reached ", i);
+        if (waits(r, i)) buffer_printf(&text, "%sn%u", text.size ? ", " : lack, i);
     if (text.size) buffer_printf(&text, " by %.4g s", (double)now_of(r) / 1e9);
-    judge(r, RUN_DECIDED, text.size ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), buffer_text(&text), once(true));
-    cluster_judged(r->cluster, RUN_DECIDED, text.size ? buffer_text(&text) : NULL);
+    judge(r, name, text.size ? VERDICT_VIOLATED : VERDICT_OK, now_of(r), buffer_text(&text), once(true));
+    cluster_judged(r->cluster, name, text.size ? buffer_text(&text) : NULL);
     buffer_free(&text);
 }
 
@@ -621,7 +648,67 @@ static void judge_states(struct runner *r) {
         s->evidence[s->property_count - 1] = (struct evidence){pairs, "pair(s) of nodes"};
 }
 
+/* A claim may have the name of another property. Then the two share a verdict, which is the worse one. */
+static void judge_claim(struct runner *r, const struct property *p) {
+    struct run_result *s = &r->result;
+    size_t i = 0, count = s->property_count;
+    while (i < count && strcmp(s->properties[i], p->name)) i++;
+    if (i == RUN_PROPERTIES_MAX || (i < count && s->violated >> i & 1)) return;
+    s->property_count = i;
+    judge(r, p->name, p->verdict, p->time, p->text, p->evidence);
+    if (i < count) s->property_count = count;
+}
+
+static void judge_claims(struct runner *r) {
+    if (!r->result.probed) specified_end(r->cluster, false);
+    specified_look(r->cluster);
+    for (size_t i = 0; i < CLAIMS_MAX; i++)
+        if (specified_property(r->cluster, i)) judge_claim(r, specified_property(r->cluster, i));
+    r->result.reached = specified_reached(r->cluster);
+}
+
+/* Interns a property's name for the life of the process: results point to names, and outlive their runs. */
+static const char *kept_name(const char *name, bool add) {
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static struct kept_name {
+        struct kept_name *next;
+        char name[PROPERTY_NAME_MAX];
+    } * names;
+    pthread_mutex_lock(&lock);
+    struct kept_name *k = names;
+    while (k && strcmp(k->name, name)) k = k->next;
+    if (!k && add) {
+        k = mem_zero(1, sizeof *k);
+        snprintf(k->name, sizeof k->name, "%s", name);
+        k->next = names;
+        names = k;
+    }
+    pthread_mutex_unlock(&lock);
+    return k ? k->name : NULL;
+}
+
+/* A saved violation must not replay as ok only because its function is missing. */
+static void judge_missing(struct runner *r) {
+    char name[PROPERTY_NAME_MAX];
+    for (const char *at = r->spec.broken; *at; at += strcspn(at, "\n") + 1) {
+        size_t i = 0;
+        text_format(name, sizeof name, "%.*s", (int)strcspn(at, "\n"), at);
+        while (i < r->result.property_count && strcmp(r->result.properties[i], name)) i++;
+        if (i == r->result.property_count) cluster_unjudged(r->cluster, kept_name(name, true));
+    }
+}
+
+/* Runs on, without faults and clients, for the user's `eventually`. False: that is over. */
+static bool settles(struct runner *r) {
+    if (!r->settle_end) r->settle_end = now_of(r) + SETTLES_MAX * r->spec.settle;
+    int64_t until = specified_until(r->cluster) < r->settle_end ? specified_until(r->cluster) : r->settle_end;
+    if (!r->result.probed || now_of(r) >= until) return false;
+    advance(r, until);
+    return true;
+}
+
 static void in_check(struct runner *r) {
+    if (settles(r)) return;
     size_t count = 0;
     const struct property *p = r->cluster->checkers ? checkers_properties(r->cluster->checkers, &count) : NULL;
     bool stuck = r->result.verdict == RUN_STUCK;
@@ -647,6 +734,8 @@ static void in_check(struct runner *r) {
     r->result.sometimes = r->coverage.seen;
     r->phase = r->explains && r->result.violated && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
     if (r->own || r->spec.machine) judge_own(r, &counts);
+    if (r->own) judge_claims(r);
+    if (r->own) judge_missing(r);
     if (r->spec.machine && r->phase == RUN_DONE) judge_states(r);
 }
 
@@ -659,27 +748,6 @@ static const char *advertised(const struct run_spec *spec) {
 }
 
 /* ---- what the caller judges ---- */
-
-/* Interns a property's name for the life of the process: results point to names, and outlive their runs. */
-static const char *kept_name(const char *name, bool add) {
-    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-    static struct kept_name {
-        struct kept_name *next;
-        char name[PROPERTY_NAME_MAX];
-    } * names;
-    pthread_mutex_lock(&lock);
-    struct kept_name *k = names;
-    while (k && strcmp(k->name, name)) k = k->next;
-    if (!k && add) {
-        k = mem_zero(1, sizeof *k);
-        snprintf(k->name, sizeof k->name, "%s", name);
-        k->next = names;
-        names = k;
-    }
-    pthread_mutex_unlock(&lock);
-    return k ? k->name : NULL;
-}
-
 qrt_status runner_judge(struct runner *r, const char *property, const char *text, struct error *e) {
     struct run_result *s = &r->result;
     size_t i = 0;
@@ -730,7 +798,10 @@ const char *runner_text(const struct runner *r, size_t i) {
     return text ? text : "it does not hold";
 }
 
-bool run_judged_late(const char *property) {
+bool run_judged_late(const struct protocol *own, const char *property) {
+    const struct specification *s = protocol_specification(own);
+    for (size_t i = 0; s && i < s->count; i++)
+        if (s->claims[i].kind == CLAIM_EVENTUALLY && !strcmp(s->claims[i].name, property)) return true;
     return !strcmp(property, "linearizability") || !strcmp(property, READ_COMMITTED) || !strcmp(property, "progress") ||
            !strcmp(property, CONVERGENCE) || !strcmp(property, STRICT_SERIALIZABILITY) ||
            !strcmp(property, BANK_TOTAL) || kept_name(property, false);

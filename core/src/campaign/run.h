@@ -14,16 +14,20 @@
 #include "campaign/coverage.h"
 #include "cluster/assumption.h"
 #include "cluster/cluster.h"
+#include "cluster/specified.h"
 
 #define RUN_SETTINGS_MAX 48
 #define RUN_OPTIONS_MAX 16 /* options that a campaign fixes; the other settings are for drawn options */
-#define RUN_CODE_MAX 2048  /* bytes that say where code of the user's own is found */
+#define RUN_CODE_MAX 8192  /* bytes that say where code of the user's own is found */
 #define RUN_AFTERMATH_EVENTS 1000
 #define RUN_TIME_SCALE_NS INT64_C(150000000) /* where a protocol has no election timeout */
 #define RUN_PATIENCE 10                      /* election timeouts within which a healed core must commit */
 /* For randomised elections: if all nodes of the core must agree, one run in 50,000 needs more than ten timeouts. */
 #define RUN_PATIENCE_ELECTING 40
 #define RUN_DECIDED "eventually-decided"
+
+/* What a search has found at run_spec.decided_by. */
+enum run_stall { RUN_UNDECIDED = 0, RUN_DEADLOCK, RUN_UNSETTLED };
 
 struct run_spec {
     char protocol[64];
@@ -38,11 +42,14 @@ struct run_spec {
     int64_t patience;                  /* RUN_PATIENCE, or RUN_PATIENCE_ELECTING */
     uint16_t nodes, spares, witnesses; /* nodes: with the witnesses */
     int64_t election_timeout;          /* ns; the unit in which progress is measured */
-    int64_t decided_by;      /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
-    int64_t until;           /* ns: then the run is judged, without healing and progress; 0: it has all phases */
-    bool catch_up;           /* at the end, every member must catch up (campaign/catch_up.h) */
-    bool slow_link;          /* before that, one member must catch up over a slow link, under load */
-    uint64_t hash;           /* of the recorded run; 0 unknown */
+    int64_t decided_by; /* ns: then no running node may wait for a decision (RUN_DECIDED); 0: it is not judged */
+    uint8_t stall;      /* enum run_stall */
+    int64_t settle;     /* ns, for the user's `eventually`; 0: that of the protocol */
+    char broken[PROPERTY_TEXT_MAX]; /* what the saved run of a user's protocol has violated; a line for each name */
+    int64_t until;                  /* ns: then the run is judged, without healing and progress; 0: it has all phases */
+    bool catch_up;                  /* at the end, every member must catch up (campaign/catch_up.h) */
+    bool slow_link;                 /* before that, one member must catch up over a slow link, under load */
+    uint64_t hash;                  /* of the recorded run; 0 unknown */
     char code[RUN_CODE_MAX]; /* JSON from the binding that finds the user's code, kept as it is; "": no such code */
     const struct machine_class *machine; /* the user's own, which outlives the run and is not in its file; else NULL */
 };
@@ -114,6 +121,7 @@ struct run_result {
     uint64_t raisers[SIM_NODE_WORDS]; /* as in struct runtime_counts */
     char why_raised[PROPERTY_TEXT_MAX];
     uint64_t sometimes;              /* bit per coverage condition */
+    uint64_t reached;                /* the user's `sometimes`, as a set of claims */
     struct broken_assumption broken; /* what its plan does beyond the protocol's fault model */
     bool probed;                     /* progress was demanded */
     bool worked;                     /* a request was answered; if the protocol takes no requests, a message was sent */
@@ -134,8 +142,9 @@ struct runner {
     int64_t end, deadline;
     uint64_t aftermath_end, probe;
     int64_t probe_deadline;
-    uint64_t probes; /* so far */
-    uint16_t reader; /* the client that probes with a read; 0: not created yet */
+    int64_t settle_end; /* it waits for `eventually` no longer than this; 0: it has not begun to */
+    uint64_t probes;    /* so far */
+    uint16_t reader;    /* the client that probes with a read; 0: not created yet */
     struct run_result result;
     bool answered;                 /* progress was made */
     bool spent;                    /* it ended at its budget of memory */
@@ -165,7 +174,9 @@ void runner_late(struct runner *r, const char *why);
 /* What violates property i of its result. */
 const char *runner_text(const struct runner *r, size_t i);
 /* Whether a property is judged at the end of a run only, so that the run must not be cut short. */
-bool run_judged_late(const char *property);
+bool run_judged_late(const struct protocol *own, const char *property);
+/* run_spec.settle of a protocol's runs; 0: it has no `eventually`. p may be NULL. */
+int64_t run_settle(const struct protocol *p);
 bool run_violates(const struct run_result *result, const char *property);
 /* The main property of a failing run: the one that its bug is known to violate, if violated; else the first
  * violated. */

@@ -73,7 +73,7 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
     spec_clone(&s->spec, &of->spec);
     s->keep = kept;
     s->own = of->own;
-    s->shortens = of->own || of->spec.machine || run_judged_late(kept);
+    s->shortens = of->own || of->spec.machine || run_judged_late(s->own, kept);
     s->result = of->result;
     s->before = of->spec.plan.count;
     s->events_before = s->events = run_events_until(of, kept);
@@ -189,7 +189,7 @@ static void begin_trial(struct shrinker *s) {
     s->trial = runner_new_with(&spec, s->own, true, NULL, &e);
     if (!s->trial)
         report(s, NULL); /* the remaining options conflict */
-    else if (s->rounds && !run_judged_late(s->keep))
+    else if (s->rounds && !run_judged_late(s->own, s->keep))
         s->trial->give_up = latest(s);
 }
 

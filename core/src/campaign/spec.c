@@ -13,6 +13,8 @@
 #define EVENTS_MAX 1000000000 /* the same limit as in a campaign */
 #define PATIENCE_MAX 10000
 
+static const char *const STALLS[] = {"undecided", "deadlock", "eventually"}; /* by enum run_stall */
+
 void spec_free(struct run_spec *spec) {
     plan_free(&spec->plan);
     blob_unref(&spec->network);
@@ -93,6 +95,9 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
     }
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->decided_by);
     if (spec->decided_by) json_object_set_new(root, "decided_by", json_string(hex));
+    if (spec->stall) json_object_set_new(root, "stall", json_string(STALLS[spec->stall]));
+    snprintf(hex, sizeof hex, "%lldns", (long long)spec->settle);
+    if (spec->settle) json_object_set_new(root, "settle", json_string(hex));
     snprintf(hex, sizeof hex, "%lldns", (long long)spec->until);
     if (spec->until) json_object_set_new(root, "until", json_string(hex));
     if (spec->patience != RUN_PATIENCE) json_object_set_new(root, "patience", json_integer(spec->patience));
@@ -153,6 +158,24 @@ static qrt_status parse_time(const json_t *root, const char *name, int64_t *ns, 
     return error_set(e, QRT_ERANGE, "the run file's %s is a time above 0, like 150ms", name);
 }
 
+static qrt_status parse_stall(struct run_spec *spec, const json_t *stall, struct error *e) {
+    for (; json_is_string(stall) && spec->stall <= RUN_UNSETTLED; spec->stall++)
+        if (!strcmp(json_string_value(stall), STALLS[spec->stall])) return QRT_OK;
+    return stall ? error_set(e, QRT_EPARSE, "the run file's stall is \"deadlock\" or \"eventually\"") : QRT_OK;
+}
+
+/* Properties are judged by the caller, after the run. With them, the run cannot tell whether one is missing. */
+static void parse_broken(struct run_spec *spec, const json_t *root) {
+    size_t i, used = 0;
+    json_t *name;
+    if (json_array_size(json_object_get(json_object_get(root, "code"), "properties"))) return;
+    json_array_foreach(json_object_get(root, "violated"), i, name) {
+        size_t size = json_string_length(name);
+        if (size && size < PROPERTY_NAME_MAX && used + size + 1 < sizeof spec->broken)
+            used += text_format(spec->broken + used, sizeof spec->broken - used, "%s\n", json_string_value(name));
+    }
+}
+
 static qrt_status parse_part(json_t *part, const char *what, struct run_spec *spec, struct error *e) {
     if (!json_is_object(part)) return error_set(e, QRT_EPARSE, "the run file has no %s object", what);
     char *text = text_of_json(part, 0);
@@ -202,6 +225,9 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
     if (!s) s = parse_scale(spec, json_object_get(root, "time_scale"), e);
     if (!s) s = parse_patience(spec, json_object_get(root, "patience"), e);
     if (!s) s = parse_time(root, "decided_by", &spec->decided_by, e);
+    if (!s) s = parse_stall(spec, json_object_get(root, "stall"), e);
+    if (!s) s = parse_time(root, "settle", &spec->settle, e);
+    if (!s && spec->settle > SETTLE_MAX_NS) s = error_set(e, QRT_ERANGE, "the run file's settle is at most a day");
     if (!s) s = parse_time(root, "until", &spec->until, e);
     if (!s) s = spec_parse_code(spec->code, json_object_get(root, "code"), e);
     workload_standard(&spec->workload, "kv");
@@ -216,6 +242,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
         spec->events_min = (uint64_t)json_integer_value(events);
         spec->catch_up = json_is_true(json_object_get(root, "catch_up"));
         spec->slow_link = json_is_true(json_object_get(root, "slow_link"));
+        parse_broken(spec, root);
         spec->hash = hash ? strtoull(hash, NULL, 16) : 0;
     }
     json_decref(root);

@@ -8,6 +8,7 @@
 #include "check/transactions/transactions.h"
 #include "cluster/calls.h"
 #include "cluster/rpc.h"
+#include "cluster/specified.h"
 #include "runtime/nemesis.h"
 
 #define LIVE_RECORD_LAST 500000 /* events that a live cluster keeps when nothing is said */
@@ -246,10 +247,12 @@ struct cluster *cluster_new_with(const char *protocol, const qrt_option *setting
         nemesis_plan(&nemesis, cluster_workload(c), (uint16_t)o->nodes, (uint64_t)o->seed, e); /* it was checked */
         c->config.plan = &nemesis;
     }
+    specified_attach(c, NULL);
     c->runtime = c->class->create(&c->config, sink, e);
     plan_free(&nemesis);
     c->config.plan = NULL;
     c->config.place = NULL;
+    if (c->runtime) specified_begin(c);
     if (c->runtime) return c;
 fail:
     cluster_free(c);
@@ -269,6 +272,7 @@ void cluster_free(struct cluster *c) {
     free(c->work.before);
     free(c->order);
     free(c->judged);
+    specified_free(c->specified);
     for (uint64_t i = 1; i <= c->proposals.last; i = ledger_next(&c->proposals, i)) {
         struct proposal *p = ledger_at(&c->proposals, i);
         if (p) blob_unref(&p->data);
@@ -303,7 +307,9 @@ struct cluster *cluster_fork(struct cluster *c, struct error *e) {
     if (c->work.before) f->work.before = mem_copy(c->work.before, (c->work.count + 1u) * sizeof *c->work.before);
     f->order = mem_copy(c->order, c->order_count * sizeof *c->order);
     f->judged = mem_copy(c->judged, c->judged_count * sizeof *c->judged);
+    specified_attach(f, c);
     f->runtime = c->class->clone(c->runtime, &f->config, cluster_sink(f, false));
+    specified_begin(f);
     return f;
 }
 /* ---- running ---- */
@@ -333,6 +339,11 @@ static bool say_lagging(struct cluster *c, uint64_t applied, char *out, size_t s
                        (unsigned long long)v.status.applied);
 }
 
+static size_t violations(const void *cluster) {
+    const struct cluster *c = cluster;
+    return checkers_violations(c->checkers) + specified_violations(c);
+}
+
 static void describe_timeout(struct cluster *c, const struct condition *condition, const char *text, struct error *e) {
     char why[ERROR_TEXT_MAX - 128];
     bool led = cluster_is_led(c, why, sizeof why);
@@ -340,7 +351,7 @@ static void describe_timeout(struct cluster *c, const struct condition *conditio
         size_t all;
         checkers_properties(c->checkers, &all);
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: %zu of %zu properties are violated", text,
-                  checkers_violations(c->checkers), all);
+                  violations(c), all + c->judged_count);
     } else if (condition->kind == CONDITION_LEADER && led && condition->except) {
         error_set(e, QRT_ETIMEOUT, "'%s' was not reached in time: n%u still leads", text,
                   cluster_number(c, condition->except));
@@ -405,8 +416,8 @@ qrt_status cluster_run(struct cluster *c, int64_t until, const char *text, int64
                              text);
         if (!c->checkers)
             return error_set(e, QRT_EINVAL, "'%s': this cluster checks nothing; make it with check=true", text);
-        condition.violations = checkers_violations;
-        condition.judges = c->checkers;
+        condition.violations = violations;
+        condition.judges = c;
     }
     if (condition.except > c->config.options.nodes)
         condition.except = cluster_place(c, condition.except, &(struct error){0});

@@ -87,7 +87,8 @@ struct cluster {
     struct act_found act;         /* of a replay */
     struct property *judged;      /* properties that the caller has judged */
     size_t judged_count;
-    struct buffer text; /* JSON handed out by other calls */
+    struct specified *specified; /* specified.h; NULL: no claims are judged */
+    struct buffer text;          /* JSON handed out by other calls */
 };
 
 /* machine: NULL, or the user's own (copied). */
@@ -251,6 +252,8 @@ void cluster_check_reset(struct cluster *c);
 /* Sets the verdict of a property that the caller judges; reports and pictures include it from now on. name: kept,
  * and must be the same pointer each time. text: the violation; NULL: the property holds. */
 void cluster_judged(struct cluster *c, const char *name, const char *text);
+/* The same for a property that a saved run has violated, and that nothing judges now. It is unknown. */
+void cluster_unjudged(struct cluster *c, const char *name);
 /* The model of its state machine; 0: it has no model, or histories need not be linearizable. */
 enum linear_model cluster_linear_model(const struct cluster *c);
 /* Whether its protocol, with the options it has, promises that client histories are linearizable. */

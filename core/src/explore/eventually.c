@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "explore/own.h"
+#include "protocol/specification.h"
+
 static qrt_status refuse_protocol(struct wanted *w) {
     struct buffer names = {0};
     const struct protocol *p;
@@ -43,7 +46,7 @@ static qrt_status read_coins(struct wanted *w) {
         return error_set(w->e, QRT_EOPTION,
                          "fixed_coins changes nothing for %s: it tosses no coins; leave the option out",
                          w->protocol->name);
-    if (w->fixed_coins && !w->eventually)
+    if (w->fixed_coins && !eventually_has_goals(w))
         return error_set(
             w->e, QRT_EOPTION,
             "fixed_coins needs eventually: safety must hold for every outcome of a coin; set eventually to "
@@ -51,15 +54,31 @@ static qrt_status read_coins(struct wanted *w) {
     return QRT_OK;
 }
 
+/* A user's bounds serve both passes. The second one needs none on timeouts, unless it only looks for a deadlock. */
+static void begin_pass(struct wanted *w) {
+    w->eventually = w->second;
+    w->fixed_coins = w->fixed_coins && w->second;
+    if (!w->second) return;
+    w->goals.own = w->own;
+    w->bounds.symmetry = w->bounds.partial_order = false;
+    if (!w->goals.decided && !w->goals.settles) return;
+    w->goals.timeouts = w->bounds.timeouts;
+    w->bounds.timeouts = BOUND_NONE;
+}
+
 qrt_status eventually_read(struct wanted *w) {
     const json_t *goal = json_object_get(w->root, "eventually");
+    const struct specification *own = protocol_specification(w->protocol);
     w->eventually = goal && !json_is_null(goal);
+    w->goals = (struct goals){w->eventually, own && own->of[CLAIM_EVENTUALLY], own && own->deadlock};
     qrt_status s = read_coins(w);
-    if (s || !w->eventually) return s;
+    if (own) begin_pass(w);
+    if (s || !w->goals.decided) return s;
     if (!json_is_string(goal) || strcmp(json_string_value(goal), "decided") != 0)
-        return error_set(
-            w->e, json_is_string(goal) ? QRT_EOPTION : QRT_ETYPE,
-            "eventually of an exploration must be \"decided\": no running node waits for a decision for ever");
+        return error_set(w->e, json_is_string(goal) ? QRT_EOPTION : QRT_ETYPE,
+                         "eventually of an exploration must be \"decided\": no running node waits for a decision for "
+                         "ever. A protocol of your own may have functions instead");
+    if (own) return QRT_OK;
     if (!w->protocol->untimed->waits) return refuse_protocol(w);
     w->bounds.timeouts = BOUND_NONE;
     w->bounds.rounds = 0;
@@ -89,18 +108,46 @@ static void say_stall(const struct search *s, const struct stall *stall, struct 
     if (stall->down) say_nodes(stall->down, "stays down", "stay down", violated);
 }
 
-void eventually_verdict(const struct search *s, const struct stall *stall, struct verdicts *v) {
+void eventually_verdicts(const struct wanted *w, const struct search *s, const struct stall *stall,
+                         struct verdicts *v) {
     struct buffer why = {0};
-    struct finding f = {"eventually-decided", .judged = s->waiting, .unit = "waiting state"};
-    if (s->end == SEARCH_VIOLATED) {
-        say_stall(s, stall, &why);
-        f.violated = buffer_text(&why);
+    bool violated = w->eventually && s->end == SEARCH_VIOLATED;
+    struct finding f = {.judged = s->waiting, .unit = "waiting state"};
+    if (!w->eventually && v->complete) return; /* the second pass follows */
+    if (violated && stall->kind == STALL_UNDECIDED) say_stall(s, stall, &why);
+    if (violated && stall->kind == STALL_DEADLOCK) {
+        buffer_printf(&why, "nothing can happen, but ");
+        say_nodes(stall->waiting, "has an open request", "have open requests", &why);
     }
-    verdicts_add(v, f);
+    f.name = "eventually-decided";
+    f.violated = why.size && stall->kind == STALL_UNDECIDED ? buffer_text(&why) : NULL;
+    if (w->goals.decided) verdicts_add(v, f);
+    f.name = DEADLOCK;
+    f.violated = why.size && stall->kind == STALL_DEADLOCK ? buffer_text(&why) : NULL;
+    if (w->goals.deadlock) verdicts_add(v, f);
     buffer_free(&why);
 }
 
+const char *eventually_goal(const struct wanted *w, bool met) {
+    if (w->goals.settles && met) return "in every fair run, each eventually becomes true and stays true";
+    if (w->goals.settles) return "a fair run that never settles may still exist; with `timeouts`, the search may end";
+    if (w->goals.decided) return met ? "every fair run decides" : "a fair run that never decides may still exist";
+    return met ? "no state is a deadlock" : "a deadlock may still exist";
+}
+
+json_t *eventually_untried(const struct wanted *w, const struct stall *stall, struct buffer *text) {
+    json_t *list = json_array();
+    if (stall->cut)
+        json_array_append_new(list, json_string("some runs end at a bound, and their progress is not judged"));
+    if (w->protocol->model->tolerates_loss)
+        json_array_append_new(list, json_string("progress is judged without lost messages; run a campaign for those"));
+    for (size_t i = 0; i < json_array_size(list); i++)
+        buffer_printf(text, "%s\n- %s", i ? "" : "\nwithin these bounds:", json_string_value(json_array_get(list, i)));
+    return list;
+}
+
 void eventually_say_rest(const struct stall *stall, struct buffer *out) {
+    if (stall->kind == STALL_UNSAFE) return;
     if (stall->stem == stall->count)
         buffer_printf(out, "\nthen the run ends: no timer is set, and no message between running nodes is under way");
     else if (stall->stem + 1 == stall->count)

@@ -7,7 +7,14 @@
 
 /* After all other bounds are read: it lifts those on timeouts and rounds, and switches the reductions off. */
 qrt_status eventually_read(struct wanted *w);
-/* Adds the only property. */
-void eventually_verdict(const struct search *s, const struct stall *stall, struct verdicts *v);
-/* What follows the last step: "steps 5 to 8 repeat for ever". */
+static inline bool eventually_has_goals(const struct wanted *w) {
+    return w->goals.decided || w->goals.settles || w->goals.deadlock;
+}
+/* Adds the properties eventually-decided and no-deadlock, if they are wanted. */
+void eventually_verdicts(const struct wanted *w, const struct search *s, const struct stall *stall, struct verdicts *v);
+/* What a search of progress has shown, if it is complete (`met`); or else what it leaves open. */
+const char *eventually_goal(const struct wanted *w, bool met);
+/* As untried_list, for a second pass. */
+json_t *eventually_untried(const struct wanted *w, const struct stall *stall, struct buffer *text);
+/* Appends what follows the steps of that run. */
 void eventually_say_rest(const struct stall *stall, struct buffer *out);

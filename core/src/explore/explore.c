@@ -6,8 +6,10 @@
 #include "base/interrupt.h"
 #include "base/stopwatch.h"
 #include "explore/constraint.h"
+#include "explore/eventually.h"
 #include "explore/found.h"
 #include "explore/own.h"
+#include "explore/passes.h"
 #include "explore/symmetric.h"
 #include "protocol/acts.h"
 
@@ -83,11 +85,12 @@ static qrt_status run(const struct wanted *w, struct buffer *report) {
     s.system.nodes.eventually = w->eventually;
     s.system.nodes.fifo = w->bounds.fifo;
     s.system.nodes.clients = w->clients;
+    s.system.nodes.retries = w->eventually && w->goals.decided;
     s.system.nodes.fixed_coins = w->fixed_coins;
     struct stall stall = {0};
     interrupt_watch();
     if (w->eventually)
-        progress_run(&s, &stall);
+        progress_pursue(&s, &w->goals, &stall);
     else
         search_run(&s);
     if (w->own && (s.end == SEARCH_COMPLETE || s.end == SEARCH_VIOLATED)) own_show_orders(w->own, shows_more, &watch);
@@ -109,17 +112,32 @@ qrt_status explore(struct bytes spec_json, struct buffer *report, struct error *
     return explore_for(&(struct explore_caller){0}, spec_json, report, e);
 }
 
-/* A user's protocol is searched again if the order of its dicts turns out to matter. */
-qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_json, struct buffer *report,
-                       struct error *e) {
-    int64_t since = stopwatch_ns();
-    for (bool ordered = false;; ordered = true) {
-        struct wanted w = {.e = e, .caller = caller, .ordered = ordered, .since = since};
+/* A user's protocol is searched again if the order of its dicts turns out to matter. Afterwards `pass` has what the next
+ * one needs: ordered, reached and goals. */
+static qrt_status run_pass(struct wanted *pass, struct bytes spec_json, struct buffer *report) {
+    for (;; pass->ordered = true) {
+        struct wanted w = *pass;
         qrt_status status = wanted_read(&w, spec_json);
         if (!status) status = run(&w, report);
         bool again = !status && w.own && own_needs_order(w.own);
-        if (!status && !again && w.own && own_refused(w.own)->status) status = (*e = *own_refused(w.own)).status;
+        if (!status && !again && w.own && own_refused(w.own)->status) status = (*w.e = *own_refused(w.own)).status;
+        if (!status && w.own) pass->reached = own_reached(w.own);
+        pass->goals = w.goals;
         wanted_free(&w);
         if (!again) return status;
     }
+}
+
+qrt_status explore_for(const struct explore_caller *caller, struct bytes spec_json, struct buffer *report,
+                       struct error *e) {
+    const struct specification *own = protocol_specification(caller->own);
+    struct wanted pass = {.e = e, .caller = caller, .since = stopwatch_ns()};
+    struct buffer second = {0};
+    qrt_status status = run_pass(&pass, spec_json, report);
+    if (status || !own) return status;
+    pass.second = eventually_has_goals(&pass) && passes_complete(report);
+    if (pass.second) status = run_pass(&pass, spec_json, &second);
+    if (!status) passes_join(own, pass.reached, &second, report);
+    buffer_free(&second);
+    return status;
 }

@@ -129,7 +129,10 @@ static void say_end(const struct wanted *w, const struct search *s, struct verdi
                   (unsigned long long)w->nodes, w->nodes == 1 ? "" : "s", s->system.bounds.proposals,
                   w->clients ? "operation" : "proposal", s->system.bounds.proposals == 1 ? "" : "s",
                   s->system.bounds.crashes, s->system.bounds.crashes == 1 ? "" : "es");
-    if (w->eventually)
+    if (w->goals.timeouts)
+        buffer_printf(text, " and the states that %u timeout%s can reach", w->goals.timeouts,
+                      w->goals.timeouts == 1 ? "" : "s");
+    else if (s->system.bounds.timeouts == BOUND_NONE)
         buffer_printf(text, " and any number of timeouts%s", w->fixed_coins ? "; the coins are fixed" : "");
     else
         buffer_printf(text, " and %u timeout%s", s->system.bounds.timeouts, s->system.bounds.timeouts == 1 ? "" : "s");
@@ -153,11 +156,11 @@ static void say_end(const struct wanted *w, const struct search *s, struct verdi
         say_cut(w, s, text);
     else if (s->end == SEARCH_COMPLETE)
         buffer_printf(text, "complete: %s",
-                      w->eventually ? "every fair run decides" : "no order of events violates a property");
+                      w->eventually ? eventually_goal(w, true) : "no order of events violates a property");
     else if (s->end == SEARCH_VIOLATED)
         buffer_printf(text, "%s", buffer_text(&v->violated));
     else if (w->eventually)
-        buffer_printf(text, "not complete: %s; a fair run that never decides may still exist", spent[s->end]);
+        buffer_printf(text, "not complete: %s; %s", spent[s->end], eventually_goal(w, false));
     else
         buffer_printf(text, "not complete: %s; no run of up to %u steps violates a property", spent[s->end], s->depth);
     buffer_printf(text, "\n%llu states, %zu of them distinct; depth %u", (unsigned long long)s->steps + 1, s->count,
@@ -176,16 +179,21 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
     struct buffer text = {0};
     struct verdicts v;
     verdicts_init(&v, s->end == SEARCH_COMPLETE);
-    if (w->eventually) eventually_verdict(s, stall, &v);
     if (!w->eventually) verdicts_add_checkers(&v, &s->system.judges, s->last_account);
-    if (!w->eventually && w->own) own_verdicts(w->own, &v);
+    if (w->own && w->eventually == w->second) own_verdicts(w->own, stall->cut || s->cut, &v);
+    eventually_verdicts(w, s, stall, &v);
     if (!w->eventually && w->clients) add_linearizability(w->clients, &v);
     const char *verdict = s->end == SEARCH_VIOLATED ? "violated" : v.unknown || !v.complete ? "unknown" : "ok";
     say_end(w, s, &v, &text);
     verdicts_say(&v, &text);
-    json_t *never = v.complete ? untried_list(w, &s->system, &text) : json_array();
+    json_t *never = !v.complete ? json_array()
+                    : w->second ? eventually_untried(w, stall, &text)
+                                : untried_list(w, &s->system, &text);
     if (s->end == SEARCH_VIOLATED)
-        buffer_printf(&text, "\n%s run that does this:", w->eventually ? "a fair" : "the shortest");
+        buffer_printf(&text, "\n%s run that does this:",
+                      !w->eventually                ? "the shortest"
+                      : stall->kind == STALL_UNSAFE ? "a"
+                                                    : "a fair");
     size_t count = stall->count;
     struct step *path = s->end == SEARCH_VIOLATED && !stall->path ? search_path(s, s->last, &count) : stall->path;
     json_t *steps = steps_of(s, path, count, &text);
@@ -196,7 +204,8 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
                   (json_int_t)s->steps + 1, "distinct", (json_int_t)s->count, "depth", (json_int_t)s->depth, "memory",
                   (json_int_t)s->memory, "kept", (json_int_t)s->kept, "collision", seen_collision(s->count), "seconds",
                   seconds, "properties", v.properties, "steps", steps, "repeats_after",
-                  stall->path ? json_integer((json_int_t)stall->stem) : json_null(), "violations", "confirmed");
+                  stall->path && stall->kind != STALL_UNSAFE ? json_integer((json_int_t)stall->stem) : json_null(),
+                  "violations", "confirmed");
     json_object_set_new(root, "ok", json_boolean(!strcmp(verdict, "ok")));
     json_object_set_new(root, "evidence", v.evidence);
     json_object_set_new(root, "judged", v.judged);
@@ -205,7 +214,7 @@ void found_print(const struct wanted *w, struct search *s, const struct stall *s
     json_object_set_new(root, "cut", cuts_of(s));
     if (w->own) own_say(w->own, &text);
     if (s->end == SEARCH_VIOLATED)
-        simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, root, &text);
+        simulated_report(w, &s->system.nodes, path, stall->path ? stall->unrolled : count, stall->kind, root, &text);
     json_object_set_new(root, "text", words_value(buffer_text(&text)));
     print_value(root, JSON_INDENT(1), report);
     free(path);

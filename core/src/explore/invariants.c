@@ -5,37 +5,60 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/unicode.h"
 
 #define SHOWN_MAX 100000u /* combinations of orders; the earliest states get them */
 #define SAMPLES 2u        /* combinations for each later one */
 
-/* Returns the first invariant that is violated. choice: its digits choose a log of each state; 0: the first ones. */
-static size_t judge(struct invariants *v, const struct combination *states, uint64_t choice, struct buffer *why) {
-    struct input_logs *l = v->logs;
-    uint64_t nodes[EXPLORE_NODES_MAX] = {0};
+/* choice: its digits choose a log of each state; 0: the first ones. */
+static void find_nodes(struct input_logs *l, const struct combination *states, uint64_t choice, uint64_t *nodes) {
     for (size_t i = 0; i < l->member_count; i++) {
         if (!states->of[i]) continue;
         uint32_t orders = l->states[states->of[i] - 1].log_count;
         nodes[i] = input_logs_node(l, states->of[i] - 1, (uint32_t)(choice % orders));
         choice /= orders;
     }
-    for (size_t i = 0; i < json_array_size(v->names) && !l->refused.status; i++) {
-        v->caller->judge(v->caller->context, (uint32_t)i, nodes, l->member_count, why);
-        if (why->size) return i;
-    }
-    return INVARIANTS_HOLD;
 }
 
-bool invariants_violated(struct invariants *v, const struct combination *states, struct buffer *why) {
-    if (!json_array_size(v->names) || !memcmp(states, &(struct combination){0}, sizeof *states)) return false;
+/* Returns the wanted claims that are not true. fatal: those that are violated if they are false; a verdict is kept only
+ * for the first order. */
+static uint64_t judge(struct invariants *v, const struct combination *states, uint64_t choice, uint64_t fatal) {
+    uint64_t nodes[EXPLORE_NODES_MAX] = {0}, unmet = 0;
+    struct buffer why = {0};
+    find_nodes(v->logs, states, choice, nodes);
+    uint64_t asked = v->wanted | (v->of->of[CLAIM_SOMETIMES] & ~v->reached);
+    for (; asked && !v->logs->refused.status; asked &= asked - 1) {
+        uint32_t i = (uint32_t)__builtin_ctzll(asked);
+        buffer_clear(&why);
+        enum claim_answer answer = v->of->judge(v->of->context, i, nodes, v->logs->member_count, &why);
+        *(answer == CLAIM_TRUE ? &v->reached : &unmet) |= claim_bit(i);
+        if (choice || answer == CLAIM_TRUE || (answer == CLAIM_FALSE && !(fatal & claim_bit(i)))) continue;
+        v->violated |= claim_bit(i);
+        buffer_clear(&v->why[i]);
+        unicode_show_lines(&v->why[i], bytes_of(why.data, why.size));
+    }
+    buffer_free(&why);
+    return unmet & v->wanted;
+}
+
+uint64_t invariants_judge(struct invariants *v, const struct combination *states) {
+    v->violated = 0;
+    if (!v->of || !v->of->count || !memcmp(states, &(struct combination){0}, sizeof *states)) return 0;
     uint64_t hash = hash_bytes(states, sizeof *states, 0);
-    for (struct probe p = lookup_probe(&v->judged_by, hash); lookup_next(&p);)
-        if (!memcmp(&v->judged[p.place], states, sizeof *states)) return false;
+    for (struct probe p = lookup_probe(&v->judged_by, hash); lookup_next(&p);) {
+        if (memcmp(&v->judged[p.place].states, states, sizeof *states)) continue;
+        v->violated = v->judged[p.place].violated;
+        return v->judged[p.place].unmet;
+    }
+    uint64_t unmet = judge(v, states, 0, v->of->of[CLAIM_INVARIANT]);
     v->judged = mem_grow(v->judged, &v->capacity, v->count + 1, sizeof *v->judged);
     lookup_add(&v->judged_by, hash, v->count);
-    v->judged[v->count++] = *states;
-    v->violated = judge(v, states, 0, why);
-    return v->violated != INVARIANTS_HOLD;
+    v->judged[v->count++] = (struct judged_state){*states, unmet, v->violated};
+    return unmet;
+}
+
+void invariants_recur(struct invariants *v, const struct combination *states) {
+    judge(v, states, 0, v->wanted);
 }
 
 static uint64_t orders_of(const struct input_logs *l, const struct combination *states) {
@@ -46,21 +69,16 @@ static uint64_t orders_of(const struct input_logs *l, const struct combination *
 }
 
 bool invariants_need_order(struct invariants *v, bool (*goes_on)(void *context), void *context) {
-    struct buffer why = {0};
     uint64_t left = SHOWN_MAX;
     bool differs = false;
     for (size_t i = 0; i < v->count && !differs && goes_on(context); i++) {
-        uint64_t others = orders_of(v->logs, &v->judged[i]) - 1;
-        size_t expected = i + 1 == v->count ? v->violated : INVARIANTS_HOLD;
+        uint64_t others = orders_of(v->logs, &v->judged[i].states) - 1;
         bool all = others <= left || others <= SAMPLES;
         v->sampled = v->sampled || !all;
         left -= others <= left ? others : 0;
-        for (uint64_t k = 0; k < (all ? others : SAMPLES) && !differs && goes_on(context); k++) {
-            buffer_clear(&why);
-            differs = judge(v, &v->judged[i], 1 + (all ? k : hash_fold(i, k) % others), &why) != expected;
-        }
+        for (uint64_t k = 0; k < (all ? others : SAMPLES) && !differs && goes_on(context); k++)
+            differs = judge(v, &v->judged[i].states, 1 + (all ? k : hash_fold(i, k) % others), 0) != v->judged[i].unmet;
     }
-    buffer_free(&why);
     return differs;
 }
 
@@ -69,6 +87,7 @@ uint64_t invariants_memory(const struct invariants *v) {
 }
 
 void invariants_free(struct invariants *v) {
+    for (size_t i = 0; i < CLAIMS_MAX; i++) buffer_free(&v->why[i]);
     free(v->judged);
     lookup_free(&v->judged_by);
 }

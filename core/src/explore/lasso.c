@@ -30,6 +30,7 @@ struct finder {
     uint32_t *tally; /* by duty; all 0 between two uses */
     uint32_t orders;
     uint32_t entry; /* the nearest state of a fair component; NONE */
+    bool recurs;    /* the components are those of all known states, and the entry must be unmet */
 };
 
 static bool is_step(const struct edge *e) {
@@ -40,6 +41,12 @@ static const struct edge *edges_begin(const struct graph *g, uint32_t state) {
 }
 static const struct edge *edges_end(const struct graph *g, uint32_t state) {
     return edges_begin(g, state) + g->vertices[state].count;
+}
+static bool takes_part(const struct finder *f, uint32_t state) {
+    return f->recurs ? f->g->vertices[state].known : f->g->vertices[state].waits;
+}
+static uint32_t entry_distance(const struct finder *f, uint32_t state) {
+    return !f->recurs || f->g->vertices[state].unmet ? f->marks[state].distance : NONE;
 }
 static bool is_within(const struct finder *f, uint32_t state, uint32_t root) {
     return f->marks[state].order == NONE && f->marks[state].low == root;
@@ -80,10 +87,10 @@ static void close_component(struct finder *f, uint32_t root) {
         state = f->stack[--f->stack_count];
         f->marks[state].order = NONE;
         f->marks[state].low = root;
-        if (f->marks[state].distance < f->marks[nearest].distance) nearest = state;
+        if (entry_distance(f, state) < entry_distance(f, nearest)) nearest = state;
     } while (state != root);
     uint32_t best = f->entry == NONE ? NONE : f->marks[f->entry].distance;
-    if (f->marks[nearest].distance < best && is_fair(f, f->stack + f->stack_count, end - f->stack_count, root))
+    if (entry_distance(f, nearest) < best && is_fair(f, f->stack + f->stack_count, end - f->stack_count, root))
         f->entry = nearest;
 }
 
@@ -98,7 +105,7 @@ static void move(struct finder *f) {
     struct mark *m = &f->marks[state];
     if (m->next < f->g->vertices[state].count) {
         const struct edge *e = edges_begin(f->g, state) + m->next++;
-        if (!is_step(e) || !f->g->vertices[e->to].waits) return;
+        if (!is_step(e) || !takes_part(f, e->to)) return;
         if (!f->marks[e->to].order)
             open_state(f, e->to);
         else if (f->marks[e->to].order < m->low)
@@ -117,7 +124,7 @@ static void move(struct finder *f) {
 static bool find_components(struct finder *f, bool (*goes_on)(void *context), void *context) {
     uint64_t moves = 0;
     for (uint32_t state = 0; state < f->g->vertex_count; state++) {
-        if (f->g->vertices[state].waits && !f->marks[state].order) open_state(f, state);
+        if (takes_part(f, state) && !f->marks[state].order) open_state(f, state);
         for (; f->call_count; move(f))
             if (moves++ % ASK_EVERY == 0 && !goes_on(context)) return false;
     }
@@ -210,13 +217,24 @@ static void append_cycle(struct finder *f, struct lasso *l) {
     for (uint32_t state = f->entry; count || state != f->entry;) state = go_on(f, state, f->tally, &count, l);
 }
 
-bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found) {
-    struct finder f = {.g = g,
-                       .marks = mem_zero(g->vertex_count, sizeof *f.marks),
-                       .stack = mem_zero(g->vertex_count, sizeof *f.stack),
-                       .calls = mem_zero(g->vertex_count, sizeof *f.calls),
-                       .tally = mem_zero(g->duties, sizeof *f.tally),
-                       .entry = NONE};
+static struct finder finder_of(const struct graph *g, bool recurs) {
+    return (struct finder){.g = g,
+                           .marks = mem_zero(g->vertex_count, sizeof(struct mark)),
+                           .stack = mem_zero(g->vertex_count, sizeof(uint32_t)),
+                           .calls = mem_zero(g->vertex_count, sizeof(uint32_t)),
+                           .tally = mem_zero(g->duties, sizeof(uint32_t)),
+                           .entry = NONE,
+                           .recurs = recurs};
+}
+
+static void finder_free(struct finder *f) {
+    free(f->marks);
+    free(f->stack);
+    free(f->calls);
+    free(f->tally);
+}
+
+static bool find(struct finder f, bool (*goes_on)(void *context), void *context, struct lasso *found) {
     *found = (struct lasso){.depth = measure(&f)};
     bool fair = find_components(&f, goes_on, context) && f.entry != NONE;
     if (fair) {
@@ -224,9 +242,22 @@ bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *con
         found->stem = found->count;
         append_cycle(&f, found);
     }
-    free(f.marks);
-    free(f.stack);
-    free(f.calls);
-    free(f.tally);
+    finder_free(&f);
     return fair;
+}
+
+bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found) {
+    return find(finder_of(g, false), goes_on, context, found);
+}
+
+bool lasso_find_unmet(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found) {
+    return find(finder_of(g, true), goes_on, context, found);
+}
+
+void lasso_to(const struct graph *g, uint32_t state, struct lasso *found) {
+    struct finder f = finder_of(g, false);
+    *found = (struct lasso){.depth = measure(&f)};
+    append_walk(&f, state, found);
+    found->stem = found->count;
+    finder_free(&f);
 }

@@ -23,6 +23,8 @@ struct edge {
 struct vertex {
     uint32_t first, count; /* its entries, in `edges` */
     bool waits;            /* no run should stay in such states. False while its entries are not known */
+    bool known;            /* its entries are known, with all that it owes */
+    bool unmet;            /* no run should pass such states again and again, or end in one */
 };
 
 struct graph {
@@ -42,3 +44,7 @@ struct lasso {
 /* Whether a fair run stays in waiting states for ever. Then `found` is the one with the shortest stem. `goes_on` is
  * asked now and then; if it returns false, the result is false and means nothing. */
 bool lasso_find(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found);
+/* The same for a fair run that passes an unmet state again and again. Its cycle begins in that state. */
+bool lasso_find_unmet(const struct graph *g, bool (*goes_on)(void *context), void *context, struct lasso *found);
+/* The fewest steps to that state, without a cycle. */
+void lasso_to(const struct graph *g, uint32_t state, struct lasso *found);

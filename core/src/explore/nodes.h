@@ -102,6 +102,7 @@ struct nodes {
     struct reaction now; /* the step under way */
     bool eventually;     /* progress is searched (progress.h) */
     bool fifo;           /* links keep the order of messages */
+    bool retries;        /* see nodes_retry */
     bool fixed_coins;    /* struct draws: `fixed` is the node's id */
     bool frozen, missed; /* a frozen copy computes no step: it sets `missed`, and answers that nothing happens */
 };
@@ -125,9 +126,9 @@ static inline bool nodes_tracked(const struct nodes *n) {
 static inline bool nodes_restart_at_once(const struct nodes *n) {
     return !nodes_tracked(n) && n->protocol->model->crash_recovers;
 }
-/* Whether a proposal that is refused or fails is made again. A search of progress needs this for a user's protocol. */
+/* Whether a proposal that is refused or fails is made again. A user's protocol needs this for "decided". */
 static inline bool nodes_retry(const struct nodes *n) {
-    return n->eventually && n->protocol->user && !n->clients;
+    return n->retries && n->protocol->user && !n->clients;
 }
 static inline uint8_t nodes_kind(const struct nodes *n, uint32_t message) {
     return n->bytes.data[n->parcels[message].at + 9];

@@ -19,8 +19,10 @@ struct own {
     struct input_logs logs;
     struct invariants invariants;
     struct combination last; /* the states that were judged last */
-    bool eventually;
-    struct buffer why; /* of an invariant, or else of no-exception; empty: nothing is violated */
+    uint64_t unmet;          /* see own_unmet */
+    bool eventually;         /* refused proposals are made again */
+    bool second;             /* see struct wanted */
+    struct buffer why;       /* of no-exception; empty: it is not violated */
 };
 
 /* ---- the proxy protocol ---- */
@@ -161,7 +163,7 @@ static void own_step(void *state, const struct event *e, struct outbox *out) {
     if (l->refused.status) return;
     const struct trial *t = draw(s, &l->trials[first]);
     copy_effects(s, t, out);
-    if (s->own->eventually) refuse_exception(l, t);
+    if (s->own->eventually && !s->own->second) refuse_exception(l, t);
     s->state = t->to;
 }
 
@@ -220,10 +222,7 @@ static qrt_status check_class(const struct wanted *w) {
                          "disk_loss changes nothing for %s: its fault_model says that a crashed node stays down; leave "
                          "the option out",
                          p->name);
-    if (w->eventually && json_array_size(w->own->invariants.names))
-        return error_set(w->e, QRT_EOPTION,
-                         "eventually checks progress instead of safety; judge invariants in a search of their own");
-    if (w->eventually && !w->bounds.proposals)
+    if (w->goals.decided && !w->bounds.proposals)
         return error_set(w->e, QRT_EINVAL,
                          "eventually needs a list of proposals: it checks that %s answers each of them", p->name);
     if (node_list_last(protocol_byzantine(p)) > w->nodes)
@@ -250,7 +249,7 @@ static qrt_status check_beginning(const struct wanted *w) {
         if (l->states[t->to].phase == OWN_RAISED) return QRT_OK;
         for (uint32_t i = 0; i < t->effect_count; i++) {
             uint8_t kind = l->done.effects[t->effect + i].kind;
-            acts = acts || kind == FX_SEND || (kind == FX_TIMER && w->bounds.timeouts);
+            acts = acts || kind == FX_SEND || (kind == FX_TIMER && (w->bounds.timeouts || w->goals.settles));
         }
         if (!w->bounds.proposals) continue;
         e = (struct event){.kind = EVENT_PROPOSE,
@@ -269,13 +268,6 @@ static qrt_status check_beginning(const struct wanted *w) {
                      w->protocol->name);
 }
 
-static qrt_status check_invariants(const struct wanted *w, const json_t *names) {
-    bool texts = json_is_array(names) || !names;
-    for (size_t i = 0; i < json_array_size(names); i++) texts = texts && json_is_string(json_array_get(names, i));
-    if (texts && (!json_array_size(names) || w->caller->judge)) return QRT_OK;
-    return error_set(w->e, QRT_ETYPE, "invariants are a list of names, which the watcher's `judge` judges");
-}
-
 qrt_status own_read(struct wanted *w) {
     const struct explore_caller *caller = w->caller;
     const json_t *ordered = json_object_get(w->root, "ordered");
@@ -283,8 +275,10 @@ qrt_status own_read(struct wanted *w) {
         return error_set(w->e, QRT_ETYPE, "ordered of an exploration must be true or false");
     struct own *o = w->own = mem_zero(1, sizeof *o);
     o->logs.protocol = caller->own;
-    o->user = (struct protocol_user){
-        .class = o, .operations = protocol_operations(caller->own), .byzantine = protocol_byzantine(caller->own)};
+    o->user = (struct protocol_user){.class = o,
+                                     .operations = protocol_operations(caller->own),
+                                     .byzantine = protocol_byzantine(caller->own),
+                                     .specification = protocol_specification(caller->own)};
     o->protocol = *caller->own;
     o->protocol.create = own_create;
     o->protocol.destroy = free;
@@ -297,18 +291,22 @@ qrt_status own_read(struct wanted *w) {
     o->protocol.untimed = &o->untimed;
     o->protocol.user = &o->user;
     o->logs.ordered = w->ordered || json_is_true(ordered);
-    o->invariants =
-        (struct invariants){caller, json_object_get(w->root, "invariants"), &o->logs, .violated = INVARIANTS_HOLD};
     w->protocol = &o->protocol;
-    return check_invariants(w, o->invariants.names);
+    const struct specification *of = o->invariants.of = o->user.specification;
+    o->invariants.logs = &o->logs;
+    if (of) o->invariants.wanted = of->of[CLAIM_INVARIANT] | (w->second ? of->of[CLAIM_EVENTUALLY] : 0);
+    o->invariants.reached = w->reached;
+    o->second = w->second;
+    return QRT_OK;
 }
 
 qrt_status own_fits(struct wanted *w) {
     struct input_logs *l = &w->own->logs;
-    w->own->eventually = w->eventually;
+    w->own->eventually = w->eventually && w->goals.decided;
     w->own->clients = w->clients;
     /* A pool may be a state that no run has, and the user's functions must not see such states. */
-    w->own->untimed.pools = w->clients && !w->constrained && !json_array_size(w->own->invariants.names);
+    w->own->untimed.pools = w->clients && !w->constrained && !(w->own->invariants.of && w->own->invariants.of->count);
+    if (w->second) w->bounds.copies = w->bounds.lossless; /* to merge equal messages loses one */
     l->member_count = (uint16_t)w->nodes;
     memcpy(l->members, w->members, sizeof l->members);
     qrt_status s = check_class(w);
@@ -368,26 +366,54 @@ bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places) 
         o->why.size = strcspn(buffer_text(&o->why), "\n");
         return true;
     }
-    return l->refused.status || invariants_violated(&o->invariants, &o->last, &o->why);
+    if (l->refused.status) return true;
+    o->unmet = invariants_judge(&o->invariants, &o->last);
+    return o->invariants.violated;
 }
 
-void own_verdicts(const struct own *o, struct verdicts *v) {
+uint64_t own_unmet(const struct own *o) {
+    return o->unmet;
+}
+
+void own_recurs(struct own *o) {
+    invariants_recur(&o->invariants, &o->last);
+}
+
+uint64_t own_reached(const struct own *o) {
+    return o->invariants.reached;
+}
+
+/* Each pass lists its own claims, and what it has found violated. A first pass that is the last lists all. */
+static bool is_listed(const struct own *o, size_t claim, const struct verdicts *v) {
+    uint8_t kind = o->invariants.of->claims[claim].kind;
+    if (o->invariants.violated & claim_bit(claim)) return true;
+    return kind == CLAIM_EVENTUALLY ? o->second || !v->complete : kind == CLAIM_INVARIANT && !o->second;
+}
+
+void own_verdicts(const struct own *o, bool cut, struct verdicts *v) {
+    const struct invariants *all = &o->invariants;
     struct buffer why = {0};
     unicode_show_lines(&why, bytes_of(o->why.data, o->why.size));
-    const char *violated = o->why.size ? buffer_text(&why) : NULL;
-    verdicts_add(v, (struct finding){"no-exception", .judged = o->logs.trial_count, .unit = "different step",
-                                     .violated = o->invariants.violated == INVARIANTS_HOLD ? violated : NULL});
-    for (size_t i = 0; i < json_array_size(o->invariants.names); i++)
-        verdicts_add(v, (struct finding){json_string_value(json_array_get(o->invariants.names, i)),
-                                         .judged = o->invariants.count, .unit = "different state",
-                                         .violated = o->invariants.violated == i ? violated : NULL});
+    if (why.size || !o->second)
+        verdicts_add(v, (struct finding){"no-exception", .judged = o->logs.trial_count, .unit = "different step",
+                                         .violated = why.size ? buffer_text(&why) : NULL});
+    for (size_t i = 0; all->of && i < all->of->count; i++) {
+        if (!is_listed(o, i, v)) continue;
+        struct finding f = {all->of->claims[i].name, all->wanted & claim_bit(i) ? all->count : 0, "different state"};
+        buffer_clear(&why);
+        buffer_append(&why, all->why[i].data, all->why[i].size);
+        if (all->violated & claim_bit(i)) f.violated = buffer_text(&why);
+        if (cut && !(all->reached & claim_bit(i)))
+            f.unknown = "it is never true before the bounds end a run; raise them";
+        verdicts_add(v, f);
+    }
     buffer_free(&why);
 }
 
 bool own_say(struct own *o, struct buffer *text) {
     const struct script_class *class = protocol_class(o->logs.protocol);
     struct buffer state = {0};
-    if (o->invariants.violated == INVARIANTS_HOLD) return false;
+    if (!o->invariants.violated) return false;
     buffer_printf(text, "\nthen the nodes have:");
     for (uint16_t i = 0; i < o->logs.member_count; i++) {
         if (!o->last.of[i]) continue;

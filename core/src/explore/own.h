@@ -25,7 +25,11 @@ uint64_t own_memory(const struct own *o); /* bytes, roughly */
 uint64_t own_node(struct own *o, const struct place *p);
 /* See search.violates. */
 bool own_violates(struct own *o, const struct nodes *n, const uint32_t *places);
-/* Adds the properties that are judged here. */
-void own_verdicts(const struct own *o, struct verdicts *v);
+/* The `eventually` that are false in the state that own_violates has seen last, as a set of claims. */
+uint64_t own_unmet(const struct own *o);
+void own_recurs(struct own *o);            /* that state recurs for ever, which violates them */
+uint64_t own_reached(const struct own *o); /* the claims that were true in some state */
+/* Adds the properties that are judged here. cut: a bound has ended some runs of a search of progress. */
+void own_verdicts(const struct own *o, bool cut, struct verdicts *v);
 /* Appends the states of the nodes that violate an invariant; false: all invariants hold. */
 bool own_say(struct own *o, struct buffer *text);

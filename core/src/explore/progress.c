@@ -16,6 +16,7 @@
 #include "base/stopwatch.h"
 #include "explore/forms.h"
 #include "explore/lasso.h"
+#include "explore/own.h"
 
 #define BACKLOGS 256
 #define UPSET_BACKLOG 4   /* of a crash, or of a timeout while messages are under way: each multiplies the states */
@@ -27,7 +28,7 @@ enum { DUTY_PROPOSALS = 32, DUTY_NODE = 64, DUTY_MESSAGES = (EXPLORE_NODES_MAX +
 
 struct met {
     struct fingerprint print; /* of the state's normal form */
-    uint32_t upsets;          /* the fewest on a known way to it */
+    uint32_t upsets;          /* the fewest on a known way to it. With goals.timeouts: the fewest timeouts */
     uint32_t depth;           /* of the first way to it */
     bool expanded;
 };
@@ -35,6 +36,7 @@ struct met {
 struct progress {
     struct search *search;
     struct system *system;
+    const struct goals *goals;
     struct forms forms;
     struct graph graph;
     struct met *met; /* by the numbers of the graph */
@@ -91,6 +93,7 @@ static struct fingerprint print_of(struct progress *p, const struct words *state
  * only orders the search. With a bound on depth, the search is breadth first. */
 static size_t backlog_of(struct progress *p, const struct words *state, uint64_t base, uint32_t upsets) {
     if (p->system->bounds.depth) return 0;
+    if (p->goals->timeouts) return upsets; /* so that a state is expanded when its fewest timeouts are known */
     uint64_t backlog = state->count - system_header(p->system) + (uint64_t)upsets * UPSET_BACKLOG;
     for (size_t i = 0; i < p->system->node_count; i++) {
         uint64_t round = form_at(p, state, i, 0).highest;
@@ -115,7 +118,7 @@ static uint32_t number_of(struct progress *p, struct fingerprint print) {
 static uint32_t meet(struct progress *p, const struct words *state, uint64_t base, uint32_t upsets) {
     uint32_t number = number_of(p, print_of(p, state, base));
     struct met *m = &p->met[number];
-    if (m->expanded || m->upsets <= upsets) return number;
+    if (m->expanded || m->upsets <= upsets || (p->goals->timeouts && upsets > p->goals->timeouts)) return number;
     m->upsets = upsets;
     struct words *queue = &p->queues[backlog_of(p, state, base, upsets)];
     words_put(queue, (uint32_t)state->count);
@@ -219,21 +222,37 @@ static void expand(struct progress *p, uint32_t number) {
     uint32_t first = (uint32_t)g->edge_count;
     bool waits = waiting_in(p, &p->now) || system_refused(p->system, p->now.at);
     system_actions(p->system, p->now.at, p->now.count, &p->actions);
-    if (waits) add_owed(p, base);
+    bool owes = waits || p->goals->settles;
+    if (owes) add_owed(p, base);
     for (size_t i = 0; i < p->actions.count; i++) {
         const struct action *a = &p->actions.at[i];
         take(p, a);
         uint64_t next_base = lowest_round(p, &p->to);
         bool early = a->input.kind == INPUT_TIMER && p->now.count > system_header(p->system);
         bool upset = early || a->input.kind == INPUT_CRASH || a->input.crash;
+        if (p->goals->timeouts) upset = a->input.kind == INPUT_TIMER;
         add_edge(g, meet(p, &p->to, next_base, p->met[number].upsets + upset), duty_of(p, a, base));
-        if (!waits) continue;
+        if (!owes) continue;
         add_timers(g, EDGE_ALSO, a->node, nodes_step(&p->system->nodes, p->now.at[a->node - 1], a->input)->armed);
         if (next_base > base) add_overtaken(p, base);
     }
     p->search->steps += p->actions.count;
     p->search->waiting += waits;
-    g->vertices[number] = (struct vertex){first, (uint32_t)g->edge_count - first, waits};
+    g->vertices[number] =
+        (struct vertex){first, (uint32_t)g->edge_count - first, waits, owes, p->goals->own && own_unmet(p->goals->own)};
+}
+
+/* Whether a request is open at an honest node, and nothing but a crash can happen. Call it after expand. A timer that
+ * is set could fire with a higher bound. */
+static bool is_deadlock(const struct progress *p) {
+    uint32_t waiting = waiting_in(p, &p->now);
+    for (uint16_t node = 1; node <= p->system->node_count; node++) {
+        if (place_in(p, &p->now, node)->timers) return false;
+        if (node_list_has(protocol_byzantine(p->system->nodes.protocol), node)) waiting &= ~(1u << (node - 1));
+    }
+    for (size_t i = 0; i < p->actions.count; i++)
+        if (p->actions.at[i].input.kind != INPUT_CRASH) return false;
+    return waiting;
 }
 
 /* A state beyond the bounds has no steps, and does not wait. So no lasso ends there. */
@@ -305,13 +324,38 @@ static bool goes_on(void *context) {
 }
 
 static void find_lasso(struct progress *p, struct stall *found) {
-    struct lasso l;
-    if (lasso_find(&p->graph, goes_on, p, &l)) {
+    struct lasso l = {0};
+    struct own *own = p->goals->own;
+    bool undecided = p->goals->decided && lasso_find(&p->graph, goes_on, p, &l);
+    if (undecided || (p->goals->settles && lasso_find_unmet(&p->graph, goes_on, p, &l))) {
         p->search->end = SEARCH_VIOLATED;
         unroll(p, &l, found);
+        if (!undecided) found->kind = STALL_UNSETTLED;
+        if (!undecided && !own_violates(own, &p->system->nodes, p->now.at)) own_recurs(own);
     }
+    if (!p->goals->decided && !p->goals->settles) lasso_to(&p->graph, 0, &l);
     p->search->depth = l.depth;
     free(l.edges);
+}
+
+static void end_at(struct progress *p, uint32_t number, enum stall_kind kind, struct stall *found) {
+    struct lasso l;
+    p->search->end = own_refused(p->goals->own)->status ? SEARCH_INTERRUPTED : SEARCH_VIOLATED;
+    if (p->search->end != SEARCH_VIOLATED) return;
+    lasso_to(&p->graph, number, &l);
+    unroll(p, &l, found);
+    found->kind = kind;
+    p->search->depth = l.depth;
+    free(l.edges);
+}
+
+/* Judges p->now, and tries its steps. */
+static void visit(struct progress *p, uint32_t number, struct stall *found) {
+    if (p->goals->own && own_violates(p->goals->own, &p->system->nodes, p->now.at))
+        return end_at(p, number, STALL_UNSAFE, found);
+    if (is_settled(p) || !is_within_bounds(p, number)) return;
+    expand(p, number);
+    if (p->goals->deadlock && is_deadlock(p)) end_at(p, number, STALL_DEADLOCK, found);
 }
 
 static void progress_free(struct progress *p) {
@@ -327,8 +371,8 @@ static void progress_free(struct progress *p) {
     free(p->actions.at);
 }
 
-void progress_run(struct search *s, struct stall *found) {
-    struct progress p = {.search = s, .system = &s->system, .graph.duties = 1, .since = stopwatch_ns()};
+void progress_pursue(struct search *s, const struct goals *goals, struct stall *found) {
+    struct progress p = {.search = s, .system = &s->system, .goals = goals, .graph.duties = 1, .since = stopwatch_ns()};
     uint64_t expanded = 0, due = FIRST_FIND;
     uint32_t number;
     system_begin(p.system, &p.now);
@@ -337,8 +381,8 @@ void progress_run(struct search *s, struct stall *found) {
         if (p.met[number].expanded) continue;
         p.met[number].expanded = true;
         p.depth = p.met[number].depth + 1;
-        if (!is_settled(&p) && is_within_bounds(&p, number)) expand(&p, number);
-        if (++expanded % LOOK_EVERY || !goes_on(&p)) continue;
+        visit(&p, number, found);
+        if (s->end != SEARCH_COMPLETE || ++expanded % LOOK_EVERY || !goes_on(&p)) continue;
         if (memory_of(&p) > p.system->bounds.memory || p.graph.edge_count > UINT32_MAX / 2) {
             s->end = SEARCH_MEMORY;
         } else if (expanded == due) {
@@ -348,6 +392,7 @@ void progress_run(struct search *s, struct stall *found) {
     }
     if (s->end == SEARCH_COMPLETE || s->end == SEARCH_MEMORY) find_lasso(&p, found);
     s->count = p.graph.vertex_count;
+    for (size_t i = 0; s->end == SEARCH_COMPLETE && i < s->count; i++) found->cut += !p.met[i].expanded;
     s->memory = memory_of(&p);
     progress_free(&p);
 }

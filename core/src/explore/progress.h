@@ -9,14 +9,29 @@
  *
  * In a user's protocol, a proposal that was refused or has failed waits too, and is made again (system.h).
  *
- * No crash and no restart is owed. Timeouts and rounds have no bound, so no run ends because it has used one up. */
+ * No crash and no restart is owed. Timeouts and rounds have no bound, so no run ends because it has used one up.
+ *
+ * The same graph serves a user's specification: no fair run passes a state again and again in which an `eventually` is
+ * false, and no state is a deadlock. */
 #pragma once
 
 #include "explore/search.h"
 
 #define STALL_LAPS 3 /* how often the steps that repeat are in the path */
 
-struct stall {              /* a fair run that never decides */
+struct own;
+
+struct goals {
+    bool decided, settles, deadlock; /* which of the three is judged; settles: the user's `eventually` */
+    uint32_t timeouts;               /* a state is not expanded if every way to it needs more; 0: no bound */
+    struct own *own;                 /* judges the user's claims in each state; NULL: nothing is claimed */
+};
+
+enum stall_kind { STALL_UNDECIDED = 0, STALL_DEADLOCK, STALL_UNSETTLED, STALL_UNSAFE };
+
+struct stall { /* a fair run that never decides, or the run to another violation */
+    enum stall_kind kind;
+    uint64_t cut;           /* states that were not expanded because of a bound; also without a violation */
     struct step *path;      /* free() it */
     size_t count, unrolled; /* steps up to the end of the first lap, and of all */
     size_t stem;            /* the steps before the cycle. If it equals `count`, the run ends, and nothing is owed */
@@ -26,4 +41,7 @@ struct stall {              /* a fair run that never decides */
 };
 
 /* Like search_run, for a system whose nodes have `eventually` set. With SEARCH_VIOLATED, `found` is the run. */
-void progress_run(struct search *s, struct stall *found);
+void progress_pursue(struct search *s, const struct goals *goals, struct stall *found);
+static inline void progress_run(struct search *s, struct stall *found) {
+    progress_pursue(s, &(struct goals){.decided = true}, found);
+}

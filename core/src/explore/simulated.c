@@ -32,9 +32,8 @@ struct follower {
     struct run_spec spec;
     struct cluster *cluster;
     bool raised;           /* a handler raised before the hold ended. A run's result does not say when */
-    const char *invariant; /* the user's invariant that is violated after the last step; NULL: all hold */
-    struct buffer why;
-    struct error error; /* why the simulator does not confirm the search */
+    enum stall_kind stall; /* of a search of progress */
+    struct error error;    /* why the simulator does not confirm the search */
 };
 
 static void wait_for(struct follower *f, int64_t ns) {
@@ -271,24 +270,7 @@ static struct runner *start(struct follower *f) {
     return runner_new_with(&copy, f->own, true, NULL, &f->error);
 }
 
-/* Shows the simulator's nodes to the invariant that the search has found violated. A run file has no invariants. */
-static void judge_invariants(struct follower *f, const struct wanted *w, const json_t *properties) {
-    uint64_t nodes[EXPLORE_NODES_MAX] = {0};
-    size_t i;
-    json_t *name;
-    for (uint16_t node = 1; node <= w->nodes; node++) {
-        const void *state = cluster_view(f->cluster, node).state;
-        if (state && !node_list_has(protocol_byzantine(f->own), node)) nodes[node - 1] = script_own(state);
-    }
-    json_array_foreach(json_object_get(w->root, "invariants"), i, name) {
-        const char *verdict = json_string_value(json_object_get(properties, json_string_value(name)));
-        if (!verdict || strcmp(verdict, "violated") != 0) continue;
-        w->caller->judge(w->caller->context, (uint32_t)i, nodes, (size_t)w->nodes, &f->why);
-        if (f->why.size) f->invariant = json_string_value(name);
-    }
-}
-
-static void write_plan(struct follower *f, const struct wanted *w, const json_t *properties) {
+static void write_plan(struct follower *f, const struct wanted *w) {
     struct runner *r = start(f);
     if (!r) return;
     f->cluster = r->cluster;
@@ -297,8 +279,9 @@ static void write_plan(struct follower *f, const struct wanted *w, const json_t 
     direct(f, (struct directive){.verb = FAULT_HOLD});
     for (; f->taken < f->count && !f->error.status; f->taken++) take(f, &f->path[f->taken]);
     wait_for(f, STEP_NS);
-    if (f->own && !f->error.status) judge_invariants(f, w, properties);
-    if (w->eventually) f->spec.decided_by = cluster_now(f->cluster);
+    if (w->eventually && f->stall != STALL_UNSAFE) f->spec.decided_by = cluster_now(f->cluster);
+    if (f->stall == STALL_DEADLOCK) f->spec.stall = RUN_DEADLOCK;
+    if (f->stall == STALL_UNSETTLED) f->spec.stall = RUN_UNSETTLED;
     /* Without the hold, a user's protocol may send without end, and so outgrow any budget. */
     if (f->own) f->spec.until = cluster_now(f->cluster) + STEP_NS / 2;
     wait_for(f, STEP_NS);
@@ -317,7 +300,6 @@ static void judge(struct follower *f, const struct run_result *result, json_t *p
     json_t *verdict;
     json_object_foreach(properties, name, verdict) {
         bool met = strcmp(json_string_value(verdict), "violated") != 0 || (f->raised && !strcmp(name, "no-exception"));
-        met = met || (f->invariant && !strcmp(name, f->invariant));
         for (size_t i = 0; i < result->property_count; i++)
             met = met || (result->violated >> i & 1 && result->times[i] < end && !strcmp(result->properties[i], name));
         if (!met) error_set(&f->error, QRT_EFAILED, "%s is not violated there", name);
@@ -354,12 +336,11 @@ static struct runner *follow(struct follower *f, const struct wanted *w, unsigne
     describe(w, seed, &f->spec);
     describe_options(w, &f->spec);
     spec_parse_code(f->spec.code, json_object_get(w->root, "code"), &f->error);
-    write_plan(f, w, properties);
+    write_plan(f, w);
     struct runner *r = f->error.status ? NULL : start(f);
     if (!r) return NULL;
     runner_step(r, 0);
     if (runner_spent(r, &f->error)) return r;
-    if (f->invariant) runner_judge(r, f->invariant, buffer_text(&f->why), &f->error);
     judge(f, &r->result, properties);
     return r;
 }
@@ -371,17 +352,20 @@ static bool is_late(const struct wanted *w) {
 static void follower_free(struct follower *f, struct runner *r) {
     if (r) runner_free(r);
     spec_free(&f->spec);
-    buffer_free(&f->why);
 }
 
 /* The seed decides which sector the simulator damages, so a path that needs a certain sector may need several. */
-void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count, json_t *report,
-                      struct buffer *text) {
+void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count,
+                      enum stall_kind stall, json_t *report, struct buffer *text) {
     struct follower f;
     struct runner *r;
     for (unsigned seed = 1;; seed++) {
-        f = (struct follower){
-            .own = w->own ? w->caller->own : NULL, .nodes = n, .path = path, .count = count, .draw = -1};
+        f = (struct follower){.own = w->own ? w->caller->own : NULL,
+                              .nodes = n,
+                              .path = path,
+                              .count = count,
+                              .draw = -1,
+                              .stall = stall};
         r = follow(&f, w, seed, json_object_get(report, "properties"));
         if (!f.error.status || !f.damages || seed == SEEDS_MAX || is_late(w)) break;
         follower_free(&f, r);
@@ -397,7 +381,6 @@ void simulated_report(const struct wanted *w, struct nodes *n, const struct step
             f.error.text);
     } else {
         buffer_printf(text, "\nthe simulator has repeated this run, with the same violation");
-        if (f.invariant) buffer_printf(text, "; a replay shows its steps, but does not judge invariants");
         json_array_append_new(json_object_get(report, "violations"), violation_of(w, r, text));
     }
     json_object_set_new(report, "confirmed", json_boolean(fails_at_once || !f.error.status));

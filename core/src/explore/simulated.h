@@ -8,5 +8,5 @@
 
 /* Adds "violations" and "confirmed" to the report, and a line to its text. `properties` of the report says what must be
  * violated. */
-void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count, json_t *report,
-                      struct buffer *text);
+void simulated_report(const struct wanted *w, struct nodes *n, const struct step *path, size_t count,
+                      enum stall_kind stall, json_t *report, struct buffer *text);

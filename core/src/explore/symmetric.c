@@ -58,7 +58,7 @@ static void say_property(const struct wanted *w, struct buffer *out) {
     const char *name;
     json_t *verdict;
     verdicts_init(&v, false);
-    own_verdicts(w->own, &v);
+    own_verdicts(w->own, false, &v);
     json_object_foreach(v.properties, name, verdict) {
         if (strcmp(json_string_value(verdict), "violated") != 0) continue;
         buffer_printf(out, "%s", name);

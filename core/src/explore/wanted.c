@@ -191,7 +191,8 @@ static qrt_status read_faults(struct wanted *w) {
                          "%s cannot be explored with disk_loss: its untimed mode assumes that synced writes survive; "
                          "leave the option out",
                          w->protocol->name);
-    if (w->eventually && (w->bounds.disk_loss || w->bounds.copies))
+    if (w->second) w->bounds.disk_loss = false;
+    if (w->eventually && !w->second && (w->bounds.disk_loss || w->bounds.copies))
         return error_set(w->e, QRT_EOPTION,
                          "%s cannot be used with eventually: it is a bound of the search for safety; leave it out",
                          w->bounds.disk_loss ? "disk_loss" : "duplicates");
@@ -238,7 +239,7 @@ static qrt_status refuse_known(struct wanted *w, const char *name) {
                                 "your own, pass invariants, which must hold in every state"},
                  {"ordered", "it is about the dicts in a protocol of your own; leave it out"},
                  {"clients", "they use a register of your own; a built-in protocol takes proposals"},
-                 {"invariants constraint",
+                 {"invariants sometimes deadlock constraint",
                   "they judge the nodes of a protocol of your own; a built-in protocol is judged by its checkers"}};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++)
         if (text_lists(known[i].names, name))

@@ -4,7 +4,7 @@
 #include <jansson.h>
 
 #include "explore/explore.h"
-#include "explore/system.h"
+#include "explore/progress.h"
 
 struct wanted {
     struct error *e;
@@ -22,6 +22,10 @@ struct wanted {
     struct bytes proposals[EXPLORE_PROPOSALS_MAX];
     struct bounds bounds;
     bool eventually, fixed_coins; /* see struct nodes */
+    /* A user's specification with goals takes two passes: one for safety, and then one for progress. */
+    struct goals goals;
+    bool second;
+    uint64_t reached; /* the claims that were true in some state of the first pass */
     uint16_t members[EXPLORE_NODES_MAX];
 };
 

@@ -361,7 +361,8 @@ static inline __attribute__((always_inline)) void receive(struct host *h, struct
     bool request = m.kind == WIRE_CLIENT_REQUEST, from_client = m.from > QRT_CLIENT;
     bool for_clients = request || m.kind == WIRE_LEASE_RELEASE; /* only clients may send these */
     if (__builtin_expect(from_client, 0) && rpc_is(&m)) for_clients = h->config.protocol->user;
-    bool sound = m.to == h->config.node && m.from != h->config.node && m.from != 0 && for_clients == from_client;
+    bool from_peer = m.from != h->config.node || m.kind == WIRE_SCRIPT; /* only a user's node sends to itself */
+    bool sound = m.to == h->config.node && from_peer && m.from != 0 && for_clients == from_client;
     if (__builtin_expect(!sound || !in || m.kind == WIRE_SHARD_MEMBERS, 0)) {
         if (sound && replicas_takes(h, &m))
             receive_for_node(h, &m, frame);

@@ -450,6 +450,12 @@ static inline uint16_t node_list_last(struct node_list list) {
 }
 
 enum { RPC_CLASS = 1, RPC_PROGRAM = 2 };
+struct user_node {
+    uint64_t number;          /* by which the binding knows it */
+    uint64_t steps, requests; /* that it has handled since it started */
+    uint64_t role;            /* the name that it gave its role (base/names.h); 0: its qrt_role says it */
+};
+struct specification;
 
 /* Needed when the nodes run user code that is loaded at run time. */
 struct protocol_user {
@@ -466,6 +472,10 @@ struct protocol_user {
     /* With `requests`: executes a call, which is JSON, on its sequential model. Appends the result as a line of JSON,
      * and the next state. */
     bool (*model)(const void *class, struct bytes state, const char *call, struct buffer *out, struct error *e);
+    const struct specification *specification; /* NULL: nothing is claimed */
+    struct user_node (*node)(const void *state);
+    /* As `inspect`, but only the user's own fields, and a large one in its parts. May be NULL. */
+    void (*parts)(const void *state, inspect_fn *field, void *context);
 };
 
 #define KEY_REPLICAS_MAX 16
@@ -543,6 +553,9 @@ static inline uint32_t protocol_operations(const struct protocol *p) {
 }
 static inline struct node_list protocol_byzantine(const struct protocol *p) {
     return p->user ? p->user->byzantine : (struct node_list){0};
+}
+static inline const struct specification *protocol_specification(const struct protocol *p) {
+    return p && p->user ? p->user->specification : NULL;
 }
 /* Whether an operator can change its leader or its members. */
 static inline bool protocol_changes(const struct protocol *p) {

@@ -72,6 +72,7 @@ void write_campaign(struct sheet *s, const json_t *r) {
                whole_at(r, "unknown"), text_at(r, "hash"));
     write_properties(s, r);
     write_sometimes(s, json_object_get(r, "sometimes"));
+    json_array_foreach(json_object_get(r, "warnings"), i, one) sheet_line(s, "%s", text_of(one));
     json_array_foreach(violations, i, one) if (i < LISTED) write_violation(s, one);
     json_array_foreach(stuck, i, one) if (i < LISTED) write_failure(s, one, "makes no progress");
     /* The timing comes last, because the lines before it are the same in every run. */

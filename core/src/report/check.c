@@ -111,6 +111,7 @@ void write_check(struct sheet *s, const json_t *r) {
     write_properties(s, json_object_get(r, "properties"));
     write_not_judged(s, r);
     write_raised(s, r);
+    json_array_foreach(json_object_get(r, "warnings"), i, note) sheet_line(s, "%s", text_of(note));
     json_array_foreach(json_object_get(r, "notes"), i, note) sheet_line(s, "%s", text_of(note));
     sheet_line(s, "%s", text_at(json_object_get(r, "availability"), "text"));
     write_figures(s, r);

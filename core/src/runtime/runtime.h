@@ -25,6 +25,15 @@ struct launch {
     struct bytes cargo;
 };
 
+struct step_seen { /* a simulated node, after one of its inputs or a fault */
+    uint16_t node;
+    const void *state; /* NULL: it is down */
+    bool paused;
+    bool troubled; /* a fault of links is active */
+    int64_t now;
+    uint64_t events, faults; /* so far */
+};
+
 struct runtime_config {
     struct cluster_options options;
     const struct protocol *protocol;
@@ -46,6 +55,8 @@ struct runtime_config {
     const void *place; /* the hosting's own settings for these nodes; copied */
     /* NULL: protocol and machine are built-in ones, or may be called anywhere; outlives the runtime. */
     const struct launch *launch;
+    void (*watch_step)(void *watcher, const struct step_seen *seen); /* NULL: nothing watches */
+    void *watcher;
 };
 
 static inline uint16_t runtime_witnesses(const struct runtime_config *c) {

@@ -3,6 +3,7 @@
 
 #include "base/memory.h"
 #include "protocol/rpc.h"
+#include "trace/named.h"
 #include "trace/trace.h"
 
 #define ROUND_BITS 16       /* a ballot is round << 16 | node */
@@ -65,7 +66,7 @@ static const char *state_name(uint8_t state) {
     return state <= QRT_TRANSACTION_TERMINATING ? transaction[state] : "";
 }
 
-static const char *detail_name(const qrt_event *e) {
+const char *trace_detail_name(const qrt_event *e) {
     static const char *const votes[] = {"", "yes", "no", "read-only"};
     static const char *const ballots[] = {"", "prepare", "promise", "accept", "accepted", "refuse"};
     static const char *const decisions[] = {"", "commit", "abort"};
@@ -101,7 +102,9 @@ size_t trace_print(const qrt_event *e, char *out, size_t size) {
     char node[16], peer[16] = "";
     trace_print_node(node, sizeof node, e->node);
     if (e->peer) trace_print_node(peer, sizeof peer, e->peer);
-    const char *detail = detail_name(e);
+    char own[NAME_TEXT_MAX];
+    bool named = trace_own_name(e, own);
+    const char *detail = named ? own : trace_detail_name(e);
     size_t used = text_format(out, size, "%" PRId64 ".%09" PRId64 "  %-4s %-10s%s%s%s%s", e->time / 1000000000,
                               e->time % 1000000000, node, trace_kind_name(e->kind), *detail ? " " : "", detail,
                               *peer ? (e->kind == QRT_KIND_SEND ? " to " : " peer ") : "", peer);
@@ -118,7 +121,7 @@ size_t trace_print(const qrt_event *e, char *out, size_t size) {
         used += text_format(out + used, size - used, " (t");
         used += trace_print_term(out + used, size - used, e->link, true);
         used += text_format(out + used, size - used, ")");
-    } else if (e->link) {
+    } else if (e->link && !named) {
         used += text_format(out + used, size - used, " #%" PRIx64, e->link);
     }
     if (e->value) used += text_format(out + used, size - used, " =%" PRIx64, e->value);

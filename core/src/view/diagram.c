@@ -19,15 +19,15 @@ struct diagram {
     struct buffer *out;
 };
 
-bool diagram_draws(const qrt_event *e) {
+bool diagram_draws(const struct view_run *run, const qrt_event *e) {
     switch (e->kind) {
-    case QRT_KIND_TIMER:
+    case QRT_KIND_TIMER: return run->own; /* if its step has changed something */
     case QRT_KIND_PERSIST:
     case QRT_KIND_STORED:
     case QRT_KIND_TERM:
     case QRT_KIND_APPLY:
     case QRT_KIND_BALLOT: return false; /* its message is drawn */
-    case QRT_KIND_STATE: return e->index != 0;
+    case QRT_KIND_STATE: return e->index != 0 || e->detail == QRT_NAMED_NOTE;
     default: return true;
     }
 }

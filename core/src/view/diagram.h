@@ -29,4 +29,4 @@ struct diagram_of { /* what is drawn */
  * is drawn. Returns 0 if there are too many nodes. */
 size_t diagram_svg(const struct diagram_of *of, struct buffer *out);
 /* Whether an event may get its own mark in a diagram. */
-bool diagram_draws(const qrt_event *e);
+bool diagram_draws(const struct view_run *run, const qrt_event *e);

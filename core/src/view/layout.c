@@ -76,10 +76,15 @@ static void label_event(struct layout *l, size_t i, struct scene_event *s) {
     const uint64_t *numbers = l->of.numbers;
     struct layout_label *label = &l->labels[i];
     struct event_words *w = &s->words;
-    if (!diagram_draws(e) && i != l->highlight) return;
+    char changed[sizeof label->changed] = "";
+    if (!diagram_draws(l->of.run, e) && i != l->highlight) return;
+    if (l->of.run->own && l->of.run->rerun && s->step == numbers[i] && e->kind != QRT_KIND_START)
+        rerun_say_changes(l->of.run->rerun, s->step, e->node, changed, sizeof changed);
+    if (e->kind == QRT_KIND_TIMER && !*changed && i != l->highlight) return;
     if (e->kind == QRT_KIND_APPEND) join_appends(l, numbers[i], i ? numbers[i - 1] : UINT64_MAX, w);
     if (i == l->highlight && !*w->says) text_format(w->says, sizeof w->says, "%s %s", trace_kind_name(e->kind), w->all);
     *label = (struct layout_label){.step = s->step, .part = s->part, .look = w->look, .side = s->side};
+    memcpy(label->changed, changed, sizeof changed);
     if (!s->part && *w->says) label->part = PART_DOES;
     if (scene_is_message(s->part))
         label_message(l, label, s);
@@ -135,11 +140,10 @@ static void begin_step(struct layout *l, size_t i, int column) {
     if (s->side > 0) s->own_x = s->name_x + wide + BETWEEN;
 }
 
-static void add_words(struct layout *l, struct layout_step *s, const struct layout_label *label) {
+static void add_words(struct layout *l, struct layout_step *s, const char *says, uint8_t look) {
     size_t used = strlen(s->own);
-    if (label->look > s->look) s->look = label->look;
-    if (strcmp(s->own, label->says) != 0)
-        text_format(s->own + used, sizeof s->own - used, used ? ", %s" : "%s", label->says);
+    if (look > s->look) s->look = look;
+    if (strcmp(s->own, says) != 0) text_format(s->own + used, sizeof s->own - used, used ? ", %s" : "%s", says);
     if (l->of.slide) cut(s->own, l->width - BORDER - s->own_x);
 }
 
@@ -152,7 +156,8 @@ static void make_steps(struct layout *l) {
         if (column == LAYOUT_NONE) continue;
         if (!l->step_count || !joins(l, &l->steps[l->step_count - 1], label)) begin_step(l, i, column);
         l->step[i] = (int)l->step_count - 1;
-        if (!scene_is_message(label->part)) add_words(l, &l->steps[l->step[i]], label);
+        if (!scene_is_message(label->part)) add_words(l, &l->steps[l->step[i]], label->says, label->look);
+        if (*label->changed) add_words(l, &l->steps[l->step[i]], label->changed, LOOK_PLAIN);
     }
     for (size_t i = 0; i < l->step_count; i++) {
         struct layout_step *s = &l->steps[i];
@@ -202,6 +207,7 @@ static void measure(const struct layout *l, int *gap, int *end) {
         const qrt_event *e = &l->events[i];
         bool arrives = scene_arrives(l->labels[i].part);
         int wide = layout_text(l->labels[i].says) + (arrives ? LAYOUT_TIP + ARROW : LAYOUT_OWN + BETWEEN);
+        if (*l->labels[i].changed) wide += layout_text(l->labels[i].changed) + BETWEEN;
         if (e->kind == QRT_KIND_SEND) continue;
         if (wide > *gap) *gap = wide;
         int over = wide - (last - layout_column(l, e->node)) * GAP_MIN;

@@ -16,8 +16,9 @@ enum {
 
 struct layout_label { /* of an event */
     char says[MESSAGE_SAYS_MAX + VIEW_SAYS_MAX];
-    size_t message; /* of a lost message: bytes of `says` before the reason */
-    size_t sent;    /* of an arrival: the position of its send; count: the send is not included */
+    char changed[VIEW_SAYS_MAX]; /* by its step, in a user's node; only the step's first event has it */
+    size_t message;              /* of a lost message: bytes of `says` before the reason */
+    size_t sent;                 /* of an arrival: the position of its send; count: the send is not included */
     uint64_t step;
     uint8_t part, look;
     uint8_t life; /* of its node, after it */

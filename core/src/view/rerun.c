@@ -82,8 +82,10 @@ static void say_bytes(struct sentence *s, const char *name, struct bytes value) 
 
 static void say_script(struct sentence *s, struct bytes data) {
     cbor_print(data, s->all, sizeof s->all);
-    text_format(s->name, sizeof s->name - 3, "%s", s->all);
-    if (strlen(s->all) < sizeof s->name - 3) return;
+    struct bytes label;
+    if (!cbor_type(data, &label)) label = bytes_text(s->all);
+    text_format(s->name, sizeof s->name - 3, "%.*s", (int)label.size, (const char *)label.data);
+    if (label.size < sizeof s->name - 3) return;
     unicode_trim(s->name);
     text_format(s->name + strlen(s->name), 4, "...");
 }
@@ -192,9 +194,10 @@ void rerun_frame(void *rerun, struct bytes frame) {
 
 static void change(struct rerun *t, struct rerun_field *f, uint32_t value) {
     if (f->value == value) return;
-    f->value = value;
     t->changes = mem_grow(t->changes, &t->change_capacity, t->change_count + 1, sizeof *t->changes);
-    t->changes[t->change_count++] = (struct rerun_change){t->event, f->name, value, t->node};
+    t->changes[t->change_count++] =
+        (struct rerun_change){t->event, f->name, value, f->value, t->node, t->nodes[t->node].looks == 1};
+    f->value = value;
 }
 
 /* Fields usually come in the same order as last time, so the search starts after the previous match. */
@@ -224,7 +227,7 @@ void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct proto
     t->node = node;
     n->looks++;
     n->at = 0;
-    if (state) p->inspect(state, take_field, t);
+    if (state) (p->user && p->user->parts ? p->user->parts : p->inspect)(state, take_field, t);
     for (size_t i = 0; i < n->count;) {
         if (n->fields[i].seen == n->looks) {
             i++;
@@ -233,6 +236,49 @@ void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct proto
         change(t, &n->fields[i], 0);
         memmove(&n->fields[i], &n->fields[i + 1], (--n->count - i) * sizeof *n->fields);
     }
+}
+
+/* ---- what a step has changed ---- */
+
+#define CHANGE_MAX 28 /* characters of a value */
+
+static struct bytes text_numbered(const struct texts *t, uint32_t number) {
+    return bytes_of(t->all.data + t->starts[number], t->starts[number + 1] - t->starts[number]);
+}
+
+/* If a list, a set or a table has only grown at its end, the items that it has gained. */
+static bool has_grown(struct bytes before, struct bytes *value) {
+    if (before.size < 3 || value->size <= before.size || !strchr("]}", before.data[before.size - 1])) return false;
+    uint32_t end = before.data[before.size - 2] == ' ' ? 2 : 1, kept = before.size - end;
+    if (value->size < before.size + 3 || memcmp(before.data, value->data, kept) || value->data[kept] != ',')
+        return false;
+    *value = bytes_of(value->data + kept + 2, value->size - kept - 2 - end);
+    return true;
+}
+
+static void say_change(const struct rerun *t, const struct rerun_change *c, struct buffer *out) {
+    struct bytes name = text_numbered(&t->texts, c->field), value = text_numbered(&t->texts, c->value);
+    if (name.size > 6 && !memcmp(name.data, "state.", 6)) name = bytes_of(name.data + 6, name.size - 6);
+    if (out->size) buffer_printf(out, ", ");
+    unicode_show(out, name, CHANGE_MAX, 0);
+    buffer_printf(out, has_grown(text_numbered(&t->texts, c->before), &value) ? " += " : " = ");
+    if (unicode_show(out, value, CHANGE_MAX, 0) < value.size) buffer_printf(out, "...");
+}
+
+void rerun_say_changes(const struct rerun *t, uint64_t step, uint16_t node, char *out, size_t size) {
+    struct buffer text = {0};
+    for (size_t i = 0; i < t->change_count; i++) {
+        const struct rerun_change *c = &t->changes[i];
+        if (c->event == step && c->node == node && c->value && !c->first) say_change(t, c, &text);
+    }
+    if (text.size >= size) {
+        text_format(out, size - 3, "%s", buffer_text(&text));
+        unicode_trim(out);
+        text_format(out + strlen(out), 4, "...");
+    } else {
+        text_format(out, size, "%s", buffer_text(&text));
+    }
+    buffer_free(&text);
 }
 
 void rerun_free(struct rerun *t) {

@@ -17,7 +17,9 @@ struct rerun_message {
 struct rerun_change { /* a node's own field, after that event */
     uint64_t event;
     uint32_t field, value; /* numbers in `texts`; value "": the field is gone */
+    uint32_t before;       /* the value before that; 0: the field is new */
     uint16_t node;
+    bool first; /* nothing is known of the time before */
 };
 
 struct rerun_field {
@@ -50,3 +52,5 @@ void rerun_frame(void *rerun, struct bytes frame);
 void rerun_state(void *rerun, uint64_t number, uint16_t node, const struct protocol *p, const void *state);
 /* NULL: the rerun did not see that message. */
 const struct rerun_message *rerun_message(const struct rerun *t, uint64_t id);
+/* What the step that begins with that event has changed in a user's node: "count = 2, log += 'a'". */
+void rerun_say_changes(const struct rerun *t, uint64_t step, uint16_t node, char *out, size_t size);

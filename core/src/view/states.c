@@ -1,5 +1,6 @@
 /* The nodes' states, derived from their events. See view.h. */
 
+#include "trace/named.h"
 #include "view/view.h"
 
 const char *const view_field_names[VIEW_FIELDS] = {"role",   "term", "vote",  "promised", "accepted",
@@ -46,11 +47,15 @@ static void matter(struct changes *c, const qrt_event *e, const char *says) {
 
 size_t states_of(const struct view_run *run, const qrt_event *e, const char *says, struct field_change *changes) {
     struct changes c = {changes, 0};
+    char name[NAME_TEXT_MAX];
     if (!e->node || e->node >= QRT_CLIENT) return 0;
     switch (e->kind) {
     case QRT_KIND_START: start(&c, e); break;
     case QRT_KIND_CRASH: change(&c, FIELD_ROLE, "down"); break;
     case QRT_KIND_ROLE: change(&c, FIELD_ROLE, trace_role_name(e->detail)); break;
+    case QRT_KIND_NOTE:
+        if (e->detail == QRT_NAMED_ROLE && trace_own_name(e, name)) change(&c, FIELD_ROLE, name);
+        break;
     case QRT_KIND_TERM:
         change_term(&c, FIELD_TERM, e->term, run->ballots);
         if (run->replicates) change(&c, FIELD_VOTE, "");

@@ -62,6 +62,7 @@ struct view_run { /* what the events do not say */
     const char *elections;         /* the names of election messages */
     const struct history *clients; /* their requests and replies; NULL: unknown */
     bool elects, replicates;       /* what its other messages are about */
+    bool own;                      /* its protocol is a user's: pictures show what steps change */
     bool ballots;                  /* its terms are ballots: a round and a node */
     uint64_t hash;
     const char *standstill; /* of view_standstill */

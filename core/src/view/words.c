@@ -5,6 +5,7 @@
 #include "base/unicode.h"
 #include "fault/plan.h"
 #include "protocol/message.h"
+#include "trace/named.h"
 #include "view/view.h"
 
 #define VALUE_MAX 20 /* characters of a value */
@@ -68,6 +69,14 @@ static bool say_own(const struct word *words, const qrt_event *e, const char *pe
     uint8_t look = e->kind == QRT_KIND_DECIDE ? LOOK_GOOD : LOOK_PLAIN;
     say(w, own->bad ? LOOK_BAD : look, own->says, own->of_peer ? peer : "");
     return true;
+}
+
+/* A note, a role or a state with a name of the user's. */
+static void say_named(const qrt_event *e, const char *name, const char *index, struct event_words *w) {
+    if (e->detail == QRT_NAMED_ROLE)
+        say(w, LOOK_PLAIN, "becomes", name);
+    else
+        say(w, LOOK_PLAIN, name, e->index && e->kind == QRT_KIND_NOTE ? index : "");
 }
 
 /* Whether a value is readable text. A transaction's bytes are not. */
@@ -201,7 +210,10 @@ void words_of(const struct view_run *run, const struct trace *t, uint64_t number
     trace_print_index(index, sizeof index, e->index);
     if (e->peer) trace_print_node(peer, sizeof peer, e->peer);
     say_all(e, term, index, w);
-    if (e->kind == QRT_KIND_SEND || e->kind == QRT_KIND_RECEIVE || e->kind == QRT_KIND_DROP)
+    char name[NAME_TEXT_MAX];
+    if (trace_own_name(e, name))
+        say_named(e, name, index, w);
+    else if (e->kind == QRT_KIND_SEND || e->kind == QRT_KIND_RECEIVE || e->kind == QRT_KIND_DROP)
         say_message(e, term, w);
     else if (e->kind == QRT_KIND_CRASH || e->kind == QRT_KIND_START)
         say_life(e, w);

@@ -66,6 +66,16 @@ def with_byzantine(protocol: T, byzantine: Mapping[int, Any] | None) -> T:
     return cast(T, mixed(protocol, byzantine))
 
 
+def with_specification(protocol: T, **given: Any) -> T:
+    """The protocol to run: `protocol` itself, or a subclass with the invariants and so on that are given."""
+    given = {name: one for name, one in given.items() if one is not None and one not in ((), [])}
+    if not given:
+        return protocol
+    from quorate._user.specification import specified
+
+    return cast(T, specified(protocol, **given))
+
+
 def take_own_machine(options: Any) -> Any:
     """Removes the option `machine` and returns it, if it is a state machine of the user's own. Else None."""
     return options.pop("machine") if callable(options.get("machine")) else None

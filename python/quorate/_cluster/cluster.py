@@ -14,7 +14,16 @@ from weakref import ref
 
 import quorate
 from quorate import plain
-from quorate._bridge.convert import NodeName, listed, node_id, option_array, several, whole, with_byzantine
+from quorate._bridge.convert import (
+    NodeName,
+    listed,
+    node_id,
+    option_array,
+    several,
+    whole,
+    with_byzantine,
+    with_specification,
+)
 from quorate._bridge.ffi import (
     NEVER,
     Handle,
@@ -70,7 +79,7 @@ if TYPE_CHECKING:
     from quorate._user.machine import MachineFactory, Machines
     from quorate._user.node import Node
     from quorate._user.scripts import Scripts
-    from quorate.types import ClusterOptions, ProtocolName, WorkloadFields
+    from quorate.types import Claims, ClusterOptions, ProtocolName, WorkloadFields
 
 Nodes = NodeName | Iterable[NodeName]
 Work = Mapping[Any, Value] | Nodes  # the participants of a transaction, with their tasks
@@ -112,6 +121,7 @@ class Cluster(Faults, Led, Hinted):
 
     `machine` is the replicated state machine: "kv", "register", "counter", "lock", or your own class (see
     :class:`quorate.StateMachine`). `protocol` may also be your own class (see :class:`quorate.Node`).
+    `invariants`, `eventually`, `sometimes` and `settle` add to its specification, which ``check()`` judges.
     `repair` may be a function that takes a :class:`quorate.RepairRequest` and returns "restart", "replace",
     "hand-over" or None. Every other keyword is an option; ``q.options("raft")`` lists them. Times are
     seconds, or text with a unit: ``delay="2ms"``.
@@ -150,9 +160,16 @@ class Cluster(Faults, Led, Hinted):
         machine: str | MachineFactory = "kv",
         repair: str | Repair = "none",
         byzantine: Mapping[int, type[Node]] | None = None,
+        invariants: Claims | None = None,
+        eventually: Claims | None = None,
+        sometimes: Claims | None = None,
+        settle: Seconds | None = None,
         **options: Unpack[ClusterOptions],
     ) -> None:
         protocol = with_byzantine(protocol, byzantine)
+        protocol = with_specification(
+            protocol, invariants=invariants, eventually=eventually, sometimes=sometimes, settle=settle
+        )
         given: dict[str, Any] = {"nodes": nodes, "seed": seed, "runtime": runtime, **options}
         if callable(repair):
             self._repair, repair = repair, "ask"
@@ -757,6 +774,8 @@ class Cluster(Faults, Led, Hinted):
         """
         if not self._has_user_protocol:
             return dict(self._handle.json(lib.qrt_cluster_inspect, self._id(node)))
+        if own := self._own_values(node, "state"):
+            return own["state"]
         data, size = ffi.new("uint8_t **"), ffi.new("size_t *")
         with self._handle.held():
             self._call(lib.qrt_cluster_state, self._id(node), data, size)
@@ -764,10 +783,27 @@ class Cluster(Faults, Led, Hinted):
 
     def node(self, node: NodeName) -> NodeStatus:
         """The state of one node now: ``c.node(1).term``, ``c.node("leader").commit``. A running node also has
-        the fields of :meth:`inspect`, with numbers as numbers. Raises NotFoundError.
+        the fields of :meth:`inspect`, with numbers as numbers. A simulated node of your own class has a
+        copy of each of its attributes, even if a field has that name. Raises NotFoundError.
         """
         report = self._handle.json(lib.qrt_cluster_node, self._id(node))
-        return quorate.NodeStatus.from_report({**report, "suspects": tuple(report["suspects"])})
+        report["suspects"] = tuple(report["suspects"])
+        own = self._own_values(report["node"]) if self._has_user_protocol else {}
+        own = {name: value for name, value in own.items() if name not in ("state", "node", "up", "paused")}
+        return quorate.NodeStatus.from_report({**report, **own, "_report": report} if own else report)
+
+    def _own_values(self, node: NodeName, only: str = "") -> dict[str, Any]:
+        """Copies of the attributes of a user's node, if it is simulated and runs."""
+        from quorate._user.attributes import own_attributes, shown
+        from quorate._user.scripts import node_of
+
+        number = ffi.new("uint64_t *")
+        with self._handle.held():
+            self._call(lib.qrt_cluster_own, self._id(node), number)
+            if not number[0]:
+                return {}
+            own = node_of(number[0])
+            return {name: shown(own, one) for name, one in own_attributes(own).items() if only in ("", name)}
 
     def inspect(self, node: NodeName) -> dict[str, str]:
         """The protocol's own fields of one running node, as text. Raises NodeDownError, NotFoundError."""

@@ -54,6 +54,8 @@ class CheckResult(Report, kind="check"):
     (assumes, broken_by, time, text). `not_judged` has the properties that are left out of the verdict, each
     with the reason. `raised` has the nodes that died of an exception, and `why_raised` one such exception.
     `workload` has the figures of a named workload: messages per operation, stable latencies, availability.
+    `sometimes` has 1 for each such function of yours that was reached, else 0, and `warnings` a line for each
+    0. `settles_in`: the seconds that the cluster must still run to show that your `eventually` stays true.
     """
 
     verdict: str
@@ -74,6 +76,9 @@ class CheckResult(Report, kind="check"):
     raised: Sequence[int] = ()
     why_raised: str = ""
     workload: Mapping[str, Any] = field(default_factory=dict)
+    sometimes: Mapping[str, int] = field(default_factory=dict)
+    warnings: Sequence[str] = ()
+    settles_in: float = 0.0
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CheckResult:

@@ -51,6 +51,11 @@ class NodeStatus(Report, kind="node"):
     part: str = "voter"  # or "learner"; "": it was removed, or not yet added
     removed: bool = False  # a deployed node that is no longer a member
 
+    def _data(self) -> Mapping[str, Any]:
+        """Without the attributes of a user's node, which may be anything."""
+        data: Mapping[str, Any] = vars(self).get("_report", vars(self))
+        return data
+
     def __index__(self) -> int:
         return self.node
 

@@ -11,9 +11,9 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.convert import option_choices, take_own_machine, with_byzantine
+from quorate._bridge.convert import option_choices, take_own_machine, with_byzantine, with_specification
 from quorate._bridge.extras import need
-from quorate._bridge.ffi import Handle, encode, ffi, lib, library_text, view
+from quorate._bridge.ffi import Handle, Seconds, encode, ffi, lib, library_text, view
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._cluster.plan import Plan
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from quorate._runs.user_runs import OwnRuns
     from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
-    from quorate.types import CampaignOptions, ProtocolName
+    from quorate.types import CampaignOptions, Claims, ProtocolName
 
 Run = dict[str, Any]  # a failing run's file: versions, options, profile, workload, plan, seed, hash
 
@@ -112,6 +112,7 @@ class CampaignResult(Report, kind="campaign"):
     evidence: Mapping[str, str] = field(default_factory=dict)
     why_unknown: Mapping[str, str] = field(default_factory=dict)
     not_judged: Mapping[str, str] = field(default_factory=dict)
+    warnings: Sequence[str] = ()  # a line for each `sometimes` of yours that no seed has reached
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> CampaignResult:
@@ -337,6 +338,10 @@ def campaign(
     properties: Iterable[PropertyFunction] = (),
     executor: Executor | None = None,
     byzantine: Mapping[int, type[Node]] | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
     **options: Unpack[CampaignOptions],
 ) -> CampaignResult:
     """Runs that many seeds (or a range of them) and judges every run. Each has at least `events` events, and
@@ -357,7 +362,8 @@ def campaign(
     With `jobs` above 1 they run in that many copies of this process, so what they change stays there. The
     workers of an `executor` must be able to import them. `byzantine` gives some nodes classes
     of their own: ``{4: Liar}``. The option `machine` may be your own class too; the workload's `commands` say
-    what clients send to it.
+    what clients send to it. `invariants`, `eventually`, `sometimes` and `settle` add to the specification of
+    your class (docs/guides/specification.md).
 
     Raises NotFoundError, ArgumentError, RangeError; StorageError if no file can be written to `save`.
     """
@@ -366,6 +372,9 @@ def campaign(
     machine = take_own_machine(options)
     fields |= {"workload": workload, "options": options}
     protocol = with_byzantine(protocol, byzantine)
+    protocol = with_specification(
+        protocol, invariants=invariants, eventually=eventually, sometimes=sometimes, settle=settle
+    )
     name = protocol if isinstance(protocol, str) else "script"
     whole = Campaign(campaign_spec(name, seeds, fields), own_runs(protocol, properties, machine))
     try:

@@ -14,13 +14,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from quorate._bridge.convert import several, with_byzantine
+from quorate._bridge.convert import several, with_byzantine, with_specification
 from quorate._bridge.ffi import Seconds, encode, ffi, lib, library_text, shown
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._results.display import Report
 from quorate._runs.campaigns import Violation
-from quorate._runs.seed_run import judge_one, name_of, names_of
+from quorate._runs.seed_run import name_of
+from quorate._user.attributes import form_of
 from quorate._user.callbacks import Callbacks, explain
 from quorate._user.canonical import Form, attributes
 from quorate._user.lines import lines_of
@@ -33,7 +34,7 @@ from quorate.errors import ArgumentError, UnsupportedError, WrongTypeError
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-    from quorate.types import ExploreOptions, ProtocolName
+    from quorate.types import Claims, ExploreOptions, ProtocolName
 
 
 @dataclass(frozen=True)
@@ -51,7 +52,8 @@ class Exploration(Report, kind="exploration"):
     was on. `never`: what never happened in a complete search, and which bound would allow it.
     `cut`: the bounds that have cut runs off, such as "depth 5" or "the constraint". Then "ok" holds only
     within them, and `complete` is false.
-    `traceback`: of the exception that violates ``no-exception``.
+    `traceback`: of the exception that violates ``no-exception``. `sometimes` has 1 for each such function
+    that was reached, else 0, and `warnings` a line for each 0.
     """
 
     verdict: str
@@ -73,6 +75,8 @@ class Exploration(Report, kind="exploration"):
     bug: str | None = None
     never: list[str] = field(default_factory=list, repr=False)
     cut: list[str] = field(default_factory=list)
+    sometimes: dict[str, int] = field(default_factory=dict, repr=False)
+    warnings: list[str] = field(default_factory=list, repr=False)
 
     @classmethod
     def from_report(cls, report: Mapping[str, Any]) -> Exploration:
@@ -100,14 +104,17 @@ def explore(
     symmetry: bool | None = None,
     partial_order: bool | None = None,
     rounds: int | None = None,
-    eventually: str | None = None,
+    eventually: str | Claims | None = None,
     fixed_coins: bool = False,
     bug: str | None = None,
     memory: int = 1 << 30,
     seconds: Seconds = 0,
     jobs: int | None = None,
     save: str | Path | None = None,
-    invariants: Iterable[Callable[[dict[int, Any]], object]] = (),
+    invariants: Claims = (),
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
+    deadlock: bool | None = None,
     ordered: bool = False,
     byzantine: Mapping[int, type[Node]] | None = None,
     links: str | None = None,
@@ -143,7 +150,10 @@ def explore(
 
     `protocol` may be a class derived from Node, with `byzantine` as in a cluster;
     see docs/guides/explore-own.md.
-    `invariants` are functions of its nodes, by id, that must hold in every state.
+    `invariants` are functions of its nodes, by id, that must hold in every state. `eventually` may be such
+    functions too, which must become true and stay true in every fair run, and `sometimes` those that must be
+    reached. With `deadlock`, a state violates ``no-deadlock`` if nothing can happen while a request is open.
+    All add to what the class declares (docs/guides/specification.md). A search ignores `settle`.
     `clients`: for a register, the operations of each client: ``[["write a"], ["read", "read"]]``, which is
     the default.
     `ordered`: the order of a dict is part of a state, even if no test has shown that it matters.
@@ -165,7 +175,7 @@ def explore(
         "symmetry": symmetry,
         "partial_order": partial_order,
         "rounds": rounds,
-        "eventually": eventually,
+        "eventually": eventually if isinstance(eventually, str) else None,
         "fixed_coins": fixed_coins,
         "bug": bug,
         "memory": memory,
@@ -180,10 +190,12 @@ def explore(
         **({} if clients is None else {"clients": clients}),
         **options,
     }
-    return _search(with_byzantine(protocol, byzantine), invariants, spec)
+    functions = None if isinstance(eventually, str) else eventually
+    claims = {"invariants": invariants, "eventually": functions, "sometimes": sometimes, "deadlock": deadlock}
+    return _search(with_byzantine(protocol, byzantine), claims, spec)
 
 
-def _search(protocol: str | type[Node], invariants: Iterable[Any], spec: dict[str, Any]) -> Exploration:
+def _search(protocol: str | type[Node], claims: dict[str, Any], spec: dict[str, Any]) -> Exploration:
     """Runs the search. Functions cannot be sent as JSON. Where they are not allowed, the core gets a flag
     instead, and raises the error that explains it.
     """
@@ -193,9 +205,9 @@ def _search(protocol: str | type[Node], invariants: Iterable[Any], spec: dict[st
     if constraint is not None:
         spec["constraint"] = True
     if not isinstance(protocol, str):
-        return OwnWatcher(protocol, invariants, constraint).search(spec, Exploration.from_report)
-    if invariants:
-        spec["invariants"] = True
+        watcher = OwnWatcher(with_specification(protocol, **claims), constraint)
+        return watcher.search(spec, Exploration.from_report)
+    spec |= {name: True for name, given in claims.items() if given}
     return Watcher().search(spec, Exploration.from_report)
 
 
@@ -212,10 +224,8 @@ class Watcher:
         self._handle = ffi.new_handle(self)
         self.struct = ffi.new("qrt_watcher *", [self._handle, lib.watcher_progress, lib.watcher_judge])
 
-    def judge(self, invariant: int, numbers: list[int]) -> str:
-        """Describes how these nodes violate the invariant, or returns "". Only a user's protocol has
-        invariants.
-        """
+    def judge(self, numbers: list[int]) -> str:
+        """Returns "" if these nodes meet the constraint. Only a user's protocol has one."""
         raise NotImplementedError
 
     def report(self, text: str) -> dict[str, Any]:
@@ -253,7 +263,7 @@ def watcher_progress(context: Any, distinct: int, depth: int) -> bool:
 @ffi.def_extern(onerror=_keep_callback_error)  # type: ignore[untyped-decorator]
 def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: Any) -> None:
     watcher = ffi.from_handle(context)
-    if watcher.callbacks.interrupted is None and (why := watcher.judge(invariant, list(nodes[0:count]))):
+    if watcher.callbacks.interrupted is None and (why := watcher.judge(list(nodes[0:count]))):
         data = why.encode("utf-8", "replace")
         lib.qrt_reply_put(reply, data, len(data))
 
@@ -261,7 +271,6 @@ def watcher_judge(context: Any, invariant: int, nodes: Any, count: int, reply: A
 # Large shared data is compared after each of the first 500 steps, and then after every 500th.
 _COMPARE_EVERY = 500
 _LARGE = 5000  # characters of its form
-_NODE_ATTRIBUTES = {"_scripts", "_x"}  # the library's own, which are not part of a node's state
 
 
 def _is_usual(name: str, value: object) -> bool:
@@ -299,15 +308,7 @@ class Searched(Scripts):
         due = self._shared.size < _LARGE or self._steps < _COMPARE_EVERY or self._steps % _COMPARE_EVERY == 0
         if due and (why := self.changed()):
             raise TypeError(why)
-        form, parts = Form([node]), []
-        for name, value in sorted(attributes(node).items()):
-            try:
-                parts += [] if name in _NODE_ATTRIBUTES else [name, form.of(value)]
-            except TypeError as error:
-                raise TypeError(f"self.{name} of n{node.id} holds {error}; keep data there") from None
-            except RecursionError:
-                raise TypeError(f"self.{name} of n{node.id} is nested too deeply to be compared") from None
-        return "\n".join(parts).encode("utf-8", "surrogatepass")
+        return form_of(node)
 
     def describe(self, node: Node) -> bytes:
         form = Form([node], for_people=True)
@@ -319,23 +320,18 @@ class Searched(Scripts):
 class OwnWatcher(Watcher):
     """The callbacks of a search of a user's class."""
 
-    def __init__(
-        self, kind: type[Node], invariants: Iterable[Callable[[Any], object]], constraint: Any
-    ) -> None:
+    def __init__(self, kind: type[Node], constraint: Any) -> None:
         super().__init__()
-        if callable(invariants) or not all(map(callable, invariants := tuple(invariants))):
-            raise WrongTypeError(f"invariants are a list of functions, not {invariants!r:.80}")
         if constraint is not None and not callable(constraint):
             raise WrongTypeError(f"constraint is a function of the nodes, not {constraint!r:.80}")
         self._constraint = constraint
-        self._invariants = list(invariants)
         self.callbacks = self._nodes = Searched(kind)
         self.script = self._nodes.struct
 
     def search(self, spec: Mapping[str, Any], result_of: Callable[[dict[str, Any]], R]) -> R:
-        spec = {**spec, "protocol": None, "invariants": names_of(self._invariants)}
+        spec = {**spec, "protocol": None}
         if (symmetric := self._nodes.kind.symmetric) is not False:
-            functions = dict(zip(spec["invariants"], self._invariants, strict=True))
+            functions = {claim.name: claim.function for claim in self._nodes.specification.claims}
             lines = lines_of(self._nodes.kind, {**functions, "constraint": self._constraint})
             spec |= {"symmetric": symmetric, "lines": lines}
         result = super().search({**spec, "code": code_of(self._nodes.kind, ())}, result_of)
@@ -343,11 +339,9 @@ class OwnWatcher(Watcher):
             raise UnsupportedError(f"{self._nodes.kind.__name__} cannot be explored: {why}")
         return result
 
-    def judge(self, invariant: int, numbers: list[int]) -> str:
+    def judge(self, numbers: list[int]) -> str:
         nodes = {at: node_of(number) for at, number in enumerate(numbers, 1) if number}
-        if invariant == len(self._invariants):
-            return "" if self._admits(nodes) else "no"
-        return judge_one(self._invariants[invariant], nodes)
+        return "" if self._admits(nodes) else "no"
 
     def _admits(self, nodes: dict[int, Node]) -> bool:
         """Calls the constraint. An error in it must not pass for "false", which would hide states."""

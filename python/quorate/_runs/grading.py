@@ -10,9 +10,10 @@ from contextlib import redirect_stdout
 from dataclasses import asdict, dataclass, field
 from io import StringIO
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.ffi import checked_path
+from quorate._bridge.convert import with_specification
+from quorate._bridge.ffi import Seconds, checked_path
 from quorate._cluster.plan import Plan
 from quorate._results.display import Report, Result
 from quorate._runs.campaigns import Campaign, list_plan
@@ -23,6 +24,9 @@ from quorate._user import watchdog
 from quorate._user.locate import class_of
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, NotFoundError
+
+if TYPE_CHECKING:
+    from quorate.types import Claims
 
 
 @dataclass(frozen=True)
@@ -102,6 +106,10 @@ def grade(
     outside: bool = False,
     workload: str | None = None,
     executor: Executor | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
 ) -> Grade:
     """Grades a class derived from Node: runs `seeds` seeds as a campaign does, with faults drawn inside its
     `fault_model` (with `outside`, beyond it), and gives points for each property that held on all of them.
@@ -116,11 +124,13 @@ def grade(
     sets the points of each property (default: 1). With a `secret`, seeds are drawn from it, and the grade
     does not name them. `executor`: any ``concurrent.futures.Executor`` runs the seeds; its workers must be
     able to import the class. With a `workload`, such as "broadcast", its properties are judged.
+    Each of the class's `invariants` and `eventually`, and of those given here, is a property too.
 
     A property that nothing could have violated earns no points: code that answers no request earns none. The
     grade ends without points at the first seed on which the handlers take longer than 10 s plus a millisecond
     for each of the `events`.
     """
+    claims = {"invariants": invariants, "eventually": eventually, "sometimes": sometimes, "settle": settle}
     whole = graded(
         implementation,
         seeds,
@@ -132,6 +142,7 @@ def grade(
         plan=plan,
         outside=outside,
         workload=workload,
+        specification=claims,
     )
     return grade_of(whole.run(executor).report)
 
@@ -144,6 +155,7 @@ def graded(
     points: Mapping[str, float] | None = None,
     secret: str | None = None,
     plan: Plan | str | Mapping[str, Any] | None = None,
+    specification: Mapping[str, Any] | None = None,
     **drawn: Any,
 ) -> Campaign:
     """Builds the campaign whose report contains the grade."""
@@ -168,6 +180,7 @@ def graded(
     ]
     spec = {"seeds": len(numbers), "first": 0, "grade": wanted, "plan": list_plan(plan) if plan else None}
     spec.update({name: value for name, value in drawn.items() if value is not None})
+    implementation = with_specification(implementation, **specification or {})
     return Campaign(spec, OwnRuns(implementation, judges))
 
 

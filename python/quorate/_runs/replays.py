@@ -7,7 +7,7 @@ from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, cast, overload
 
-from quorate._bridge.ffi import Handle, c_text, file_text, lib, of_file
+from quorate._bridge.ffi import Handle, Seconds, c_text, file_text, lib, of_file
 from quorate._bridge.json import written
 from quorate._bridge.progress import Progress
 from quorate._cluster.cluster import Cluster
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from quorate._runs.user_runs import OwnRuns
     from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
+    from quorate.types import Claims
 
 
 @overload
@@ -32,6 +33,10 @@ def replay(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
     machine: MachineFactory | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
 ) -> Cluster: ...
 @overload
 def replay(run: str | Path, bug: str, record: int | None = None) -> CaptureReplay: ...
@@ -48,6 +53,10 @@ def replay(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
     machine: MachineFactory | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
 ) -> Cluster | Any: ...
 def replay(
     run: str | Path | Run,
@@ -57,12 +66,17 @@ def replay(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
     machine: MachineFactory | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
 ) -> Cluster | CaptureReplay:
     """Repeats a failing run from its run file (path, JSON text or data) and returns the Cluster at the end,
     for inspection.
 
     If a protocol, state machine or properties are your own, the run file names their files. They are loaded
     from there, with a warning if a file has changed since; or pass `protocol`, `machine` and `properties`.
+    The run keeps its `invariants`, `eventually`, `sometimes` and `settle`; each that you pass replaces them.
 
     For the folder of a capture (option ``capture``), feeds the captured inputs to the nodes again, with the
     mistake `bug` switched on if given, and returns a :class:`CaptureReplay`, which says what differs. Its
@@ -73,7 +87,18 @@ def replay(
     """
     if is_capture(run):
         return replay_capture(cast("str | Path", run), bug, record)
-    begun = replay_begun(run, bug, record, protocol=protocol, properties=properties, machine=machine)
+    begun = replay_begun(
+        run,
+        bug,
+        record,
+        protocol=protocol,
+        properties=properties,
+        machine=machine,
+        invariants=invariants,
+        eventually=eventually,
+        sometimes=sometimes,
+        settle=settle,
+    )
     cluster: Cluster = Progress.through("replay", begun[0], replay_steps(*begun))
     return cluster
 
@@ -95,6 +120,7 @@ def replay_begun(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
     machine: MachineFactory | None = None,
+    **specification: Any,
 ) -> tuple[Handle, OwnRuns | None]:
     """Opens a run file for a replay, without running it. Also returns the object that calls
     user code in it.
@@ -111,7 +137,7 @@ def replay_begun(
     else:
         text, beside = file_text(run), Path(run).resolve().parent
     with nullcontext() if beside is None else of_file(str(run)):
-        text, kind, judges, machine = recall(text, beside, protocol, properties, machine)
+        text, kind, judges, machine = recall(text, beside, protocol, properties, machine, **specification)
         own = own_runs(kind, judges, machine)
         if own:
             replayer = own.choose(lib.qrt_cluster_replay_script, lib.qrt_cluster_replay_machine)

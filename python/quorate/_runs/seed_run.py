@@ -16,7 +16,7 @@ from quorate._results.display import Result
 from quorate._results.trace import Trace
 from quorate._user.callbacks import explain
 from quorate._user.machine import Machines
-from quorate._user.node import Node
+from quorate._user.node import Node, note_numbers
 from quorate._user.scripts import Scripts
 from quorate.errors import ArgumentError, NotFoundError, UsageError
 
@@ -130,6 +130,11 @@ class SeedRun:
             for i, k in enumerate(kinds)
             if k == number
         ]
+
+    def notes(self, name: str) -> list[dict[str, int]]:
+        """The events of ``note(name)`` with a name of your own, as `events` gives them."""
+        _, detail, link = note_numbers(name)
+        return [e for e in self.events("note") if (e["detail"], e["link"]) == (detail, link)]
 
     @cached_property
     def decisions(self) -> list[Decision]:

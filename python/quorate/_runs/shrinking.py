@@ -6,7 +6,7 @@ from collections.abc import Generator, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.ffi import c_text, ffi, lib
+from quorate._bridge.ffi import Seconds, c_text, ffi, lib
 from quorate._bridge.progress import Progress
 from quorate._runs.campaigns import Run
 from quorate._runs.captures import is_capture
@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from quorate._runs.seed_run import PropertyFunction
     from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
+    from quorate.types import Claims
 
 __all__ = ["shrink"]
 
@@ -28,6 +29,10 @@ def shrink(
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
     machine: MachineFactory | None = None,
+    invariants: Claims | None = None,
+    eventually: Claims | None = None,
+    sometimes: Claims | None = None,
+    settle: Seconds | None = None,
 ) -> Run:
     """Finds a smaller run with the same failure, as data for :func:`quorate.replay`.
 
@@ -43,7 +48,17 @@ def shrink(
     `replay` does.
     """
     with Progress("shrink", unit=" runs") as progress:
-        steps = shrink_steps(run, keep, protocol=protocol, properties=properties, machine=machine)
+        steps = shrink_steps(
+            run,
+            keep,
+            protocol=protocol,
+            properties=properties,
+            machine=machine,
+            invariants=invariants,
+            eventually=eventually,
+            sometimes=sometimes,
+            settle=settle,
+        )
         while True:
             try:
                 progress.update(next(steps))

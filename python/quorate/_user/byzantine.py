@@ -2,19 +2,12 @@
 
 from __future__ import annotations
 
-import copyreg
-from abc import ABCMeta
 from collections.abc import Mapping
 from typing import Any
 
+from quorate._user.derived import derive
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, WrongTypeError
-
-
-class Mixed(ABCMeta):
-    """The metaclass of a class that ``byzantine=`` derives from a user's class. Such a class is in no module,
-    so it is pickled and saved as its parts.
-    """
 
 
 def classes_of(given: Any) -> dict[int, type[Node]]:
@@ -37,22 +30,8 @@ def mixed(kind: Any, byzantine: Mapping[int, type[Node]]) -> Any:
             f"byzantine needs a protocol of your own, not {kind!r:.60}; "
             "the fault `lie` falsifies messages of a built-in protocol"
         )
-    kind = honest(kind)
-    fields = {"byzantine": classes_of(byzantine), "__module__": kind.__module__}
-    return Mixed(kind.__name__, (kind,), fields)
-
-
-def honest(kind: Any) -> Any:
-    """Undoes `mixed`. Any other class is returned unchanged."""
-    return kind.__base__ if isinstance(kind, Mixed) else kind
+    return derive(kind, {"byzantine": classes_of(byzantine)})
 
 
 def _is_node(kind: Any) -> bool:
     return isinstance(kind, type) and issubclass(kind, Node)
-
-
-def _reduce(kind: Any) -> tuple[Any, ...]:
-    return mixed, (honest(kind), kind.byzantine)
-
-
-copyreg.pickle(Mixed, _reduce)

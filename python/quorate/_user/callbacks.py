@@ -87,7 +87,7 @@ class Callbacks:
             raise error
 
 
-def _is_library(file: str) -> bool:
+def is_library(file: str) -> bool:
     """Whether a file is part of the library. The protocols of the museum count as user code."""
     return os.path.dirname(file) == _PACKAGE or file.startswith(os.path.join(_PACKAGE, "_"))
 
@@ -97,7 +97,7 @@ def explain(method: str, error: BaseException) -> str:
     truncates long text.
     """
     frames = traceback.extract_tb(error.__traceback__)
-    last = [frame for frame in frames if not _is_library(frame.filename)][-1:]
+    last = [frame for frame in frames if not is_library(frame.filename)][-1:]
     where = f" ({last[0].filename.rsplit('/', 1)[-1]}, line {last[0].lineno}: {last[0].line})" if last else ""
     return f"{method}() raised {type(error).__name__}: {error}{_meant(error)}{where}"
 

@@ -75,6 +75,10 @@ class Form:
             del self._seen[id(value)]
         return text
 
+    def objects(self) -> list[Any]:
+        """The objects that it has written, and that can change."""
+        return [one for _, one in self._seen.values()]
+
     def _joined(self, values: Iterable[Any]) -> str:
         return ", ".join([repr(one) if type(one) in SCALARS else self.of(one) for one in values])
 

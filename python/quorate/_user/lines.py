@@ -17,10 +17,11 @@ def lines_of(kind: type[Node], functions: Mapping[str, Any]) -> dict[str, str]:
     handlers = {name: getattr(kind, name) for name in dir(Node) if name.startswith("on_")}
     codes = {name: getattr(one, "__code__", None) for name, one in {**handlers, **functions}.items()}
     lines = {name: _line(code.co_filename, code.co_firstlineno) for name, code in codes.items() if code}
-    return lines | _line_of_attribute(kind, "symmetric")
+    return lines | line_of_attribute(kind, "symmetric")
 
 
-def _line_of_attribute(kind: type, name: str) -> dict[str, str]:
+def line_of_attribute(kind: type, name: str) -> dict[str, str]:
+    """The same for one attribute of the class."""
     owner = next(base for base in kind.__mro__ if name in vars(base))
     try:
         file, (source, first) = inspect.getfile(owner), inspect.getsourcelines(owner)

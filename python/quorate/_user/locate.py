@@ -16,8 +16,10 @@ from types import ModuleType
 from typing import Any
 
 from quorate._bridge.ffi import checked_path, lib
-from quorate._user.byzantine import honest, mixed
+from quorate._user.byzantine import mixed
+from quorate._user.derived import as_written, given_to
 from quorate._user.node import Node
+from quorate._user.specification import KINDS, claims_of, specified
 from quorate.errors import ArgumentError, NotFoundError, ParseError
 
 _AS_LOADED = "__quorate_hash__"  # an attribute of a module loaded here: the hash of its file at that time
@@ -25,6 +27,9 @@ _AS_LOADED = "__quorate_hash__"  # an attribute of a module loaded here: the has
 # Where a class or function is: "name"; and if it is in a file, also "file", "module" and "hash" (of the
 # file).
 Place = Mapping[str, str]
+
+# Lambdas and local functions of this process's specifications. No file has them under a name.
+_met: dict[tuple[str, str, str], Callable[..., Any]] = {}
 
 
 def place_of(what: Callable[..., Any]) -> dict[str, str]:
@@ -42,10 +47,16 @@ def code_of(
 ) -> dict[str, Any]:
     """The entry "code" of a run file, which locates the user's code."""
     places = [place_of(function) for function in properties]
-    code = {"language": "python", "protocol": place_of(honest(kind)) if kind else None, "properties": places}
+    code = {
+        "language": "python",
+        "protocol": place_of(as_written(kind)) if kind else None,
+        "properties": places,
+    }
     if machine is not None:
         code["machine"] = place_of(machine)
-    if kind is honest(kind):
+    if kind is not None and given_to(kind).keys() & KINDS:
+        code["specification"] = [_place_of_claim(*claim[:3]) for claim in claims_of(kind) if claim.given]
+    if "byzantine" not in given_to(kind):
         return code
     byzantine: dict[type, list[str]] = {}
     for node, other_class in vars(kind)["byzantine"].items():
@@ -56,6 +67,30 @@ def code_of(
             {**place_of(other_class), "nodes": " ".join(ids)} for other_class, ids in byzantine.items()
         ],
     }
+
+
+def _place_of_claim(kind: str, name: str, function: Callable[..., Any]) -> dict[str, str]:
+    place = {**place_of(function), "kind": kind, "as": name}
+    if "file" not in place:
+        code = getattr(function, "__code__", None)
+        place["at"] = f"{code.co_filename}:{code.co_firstlineno}" if code else ""
+        _met[place["name"], place["at"], name] = function
+    return place
+
+
+def _with_claims(kind: type, places: Any, beside: Path | None, given: Mapping[str, Any]) -> type:
+    """The protocol with the claims that were arguments of the saved run, or with those that are given now."""
+    if not isinstance(places, list) or not all(
+        _is_place(place) and place.get("kind") in KINDS and "as" in place for place in places
+    ):
+        raise ParseError('the run file\'s "code" does not say where its specification is found')
+    claims: dict[str, dict[str, Any]] = {}
+    for place in places:
+        if given.get(place["kind"]) is None:
+            known = _met.get((place["name"], place.get("at", ""), place["as"]))
+            claims.setdefault(place["kind"], {})[place["as"]] = known or find(place, beside)[0]
+    named = {**claims, **{name: one for name, one in given.items() if one is not None}}
+    return specified(kind, **named) if named else kind
 
 
 def _is_place(given: Any) -> bool:
@@ -79,7 +114,7 @@ def find(place: Place, beside: Path | None = None) -> tuple[Any, bool]:
         if found is None:
             raise NotFoundError(
                 f"the run needs {name}, which was in no file (in a notebook, for example): define it again, "
-                "or pass it as protocol= or properties= or machine="
+                f"or pass it as {place.get('kind', 'protocol= or properties= or machine')}="
             )
         return found, True
     path = file
@@ -156,11 +191,26 @@ def class_of(where: str) -> type[Node]:
         raise NotFoundError(f"{path} has no class {name} derived from quorate.Node; it has {list(found)}")
     if not found:
         raise NotFoundError(f"{path} has no class derived from quorate.Node")
+    if not name:
+        found = _most_derived(found)
     if not name and len(found) != 1:
         raise ArgumentError(
             f"{path} has the classes {list(found)} derived from quorate.Node; say which: FILE:CLASS"
         )
     return found[name or next(iter(found))]
+
+
+def _most_derived(classes: dict[str, type[Node]]) -> dict[str, type[Node]]:
+    """Leaves out the classes that only serve another: its Byzantine nodes, and then its bases."""
+    liars = [
+        liar
+        for one in classes.values()
+        if isinstance(one.byzantine, Mapping)
+        for liar in one.byzantine.values()
+    ]
+    honest = {one: name for name, one in reversed(classes.items()) if one not in liars}
+    last = [one for one in reversed(honest) if not any(one in other.__mro__[1:] for other in honest)]
+    return {honest[one]: one for one in last} or classes
 
 
 def _with_byzantine_nodes(kind: type, places: Any, beside: Path | None) -> tuple[type, bool]:
@@ -180,6 +230,7 @@ def recall(
     kind: type | None,
     judges: Iterable[Callable[..., Any]] | None,
     machine: Callable[..., Any] | None = None,
+    **specification: Any,
 ) -> tuple[str, type | None, Iterable[Callable[..., Any]], Callable[..., Any] | None]:
     """Returns a run file's text, and what it has of the user's: protocol, properties and state machine. They
     come from the arguments if given, otherwise from the files that the run names.
@@ -213,6 +264,13 @@ def recall(
     if kind is not None and code.get("byzantine") and not getattr(kind, "byzantine", None):
         kind, unchanged = _with_byzantine_nodes(kind, code["byzantine"], beside)
         same = same and unchanged
+    if kind is not None:
+        kind = _with_claims(kind, code.get("specification", []), beside, specification)
+    elif any(one is not None for one in specification.values()):
+        specified(str(run.get("protocol")), **specification)  # refuses a built-in protocol
+    if specification.get("settle") is not None:
+        run.pop("settle", None)
+    same = same and all(one is None for one in specification.values())  # `eventually` makes a run longer
     if judges is None:
         judges = [find(place, beside)[0] for place in places]
     if not same:

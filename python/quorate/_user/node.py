@@ -21,9 +21,9 @@
 
 It runs beside the built-in protocols, under the same faults, trace and checkers: simulated, or live with an
 interpreter for each node (see docs/guides/scripts.md).
-``self.state``, one value of plain data (see quorate.plain),
-is what a node knows: ``fork()`` copies it, ``fingerprint`` hashes it, and a crash loses it. `persist` what
-must survive a crash. Messages are plain data as well. A handler must be deterministic: its only randomness is
+Its attributes are what a node knows: ``fork()`` copies them, ``fingerprint`` hashes them, and a crash loses
+them. `persist` what must survive a crash. That and messages are plain data (see quorate.plain).
+A handler must be deterministic: its only randomness is
 ``self.random``, its only clocks are ``self.now`` and ``self.wall``, and it must not depend on the order of a
 set. It must not call the cluster: that raises an error.
 
@@ -36,17 +36,16 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from typing import Any, ClassVar
 
 from quorate import plain
-from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, lib, text_at, to_ns
+from quorate._bridge.ffi import NEVER, Seconds, c_text, encode, ffi, lib, text_at, to_ns
 from quorate._user.randomness import NodeRandom
 from quorate._user.requests import Neighbors, address_of, written
 from quorate.errors import UsageError
 
 Ticket = int | dict[str, Any]  # of a proposal; or a request of a workload
-_KINDS = {text_at(lib.qrt_kind_name(i)): i for i in range(1, 32)}
-_ROLES = {text_at(lib.qrt_role_name(i)): i for i in range(lib.QRT_ROLE_RECOVERING + 1)}
 OPERATIONS = ("on_read", "on_write", "on_cas")
 _OUTCOMES = {None: lib.QRT_ENOTFOUND, True: lib.QRT_OK, False: lib.QRT_ECAS}
 _START = {
@@ -62,9 +61,9 @@ class Node:
     (docs/guides/scripts.md).
 
     Override the handlers ``on_start``, ``on_message``, ``on_timer`` and ``on_propose``. `id` counts from 1,
-    and `peers` are the ids of the other nodes. Keep what a node knows in ``self.state``, as plain data: None,
-    bool, int, float, str, bytes, lists and dicts. A crash loses it, so `persist` what must survive. Messages
-    are plain data too.
+    and `peers` are the ids of the other nodes. Keep what a node knows in ordinary attributes, or in
+    ``self.state``. A crash loses them, so `persist` what must survive. That and messages are plain data:
+    None, bool, int, float, str, bytes, lists and dicts.
 
     A handler must be deterministic. Its only randomness is ``self.random``, its only clocks are ``self.now``
     and ``self.wall``, and it must not depend on the order of a set. It must not call the cluster. An error in
@@ -80,6 +79,8 @@ class Node:
     `workload` names what its clients ask, such as "broadcast";
     or `model` is a class whose methods are operations of your own. `clients` gives options of the workload
     other defaults (docs/guides/requests.md).
+    `invariants`, `eventually`, `sometimes`, `settle` and `deadlock` say what must hold
+    (docs/guides/specification.md).
     """
 
     __slots__ = {
@@ -99,6 +100,9 @@ class Node:
     symmetric: ClassVar[bool | Sequence[int]] = (
         False  # True: all nodes are alike; or the ids of those that are
     )
+    invariants: ClassVar[Any] = None  # functions of the nodes, by id, that hold in every state
+    eventually: ClassVar[Any] = None  # such functions that become true after the last fault, and stay true
+    sometimes: ClassVar[Any] = None  # such functions that must be true in some state
 
     neighbors = Neighbors()
 
@@ -117,7 +121,7 @@ class Node:
         """Called when the node starts or restarts."""
 
     def on_message(self, sender: int, message: Any) -> None:
-        """Called when a message from another node arrives."""
+        """Called when a message arrives."""
         _warn_missing_handler(self, "on_message", "a message came")
 
     def on_timer(self, name: str) -> None:
@@ -173,8 +177,8 @@ class Node:
     # --- effects and clocks, which handlers use ---
 
     def send(self, to: int, message: Any, *, at_once: bool = False) -> None:
-        """Sends plain data to another node, once everything persisted before is durable (with `at_once`:
-        without waiting for that)."""
+        """Sends plain data to a node, which may be this one, once everything persisted before is durable
+        (with `at_once`: without waiting for that)."""
         x = self._x
         if x is None:
             raise _outside_handler_error("send")
@@ -245,28 +249,30 @@ class Node:
         data = plain.encode(context, "the context")
         lib.qrt_ctx_call(self._ctx("call"), c_text(service), written(request).encode(), data, len(data))
 
-    def decide(self, instance: int, value: Any, *, ballot: int = 0, outcome: int = 0) -> None:
+    def decide(self, instance: int, value: Any, *, ballot: int = 0, outcome: int | str = 0) -> None:
         """Decides a value (text and bytes as they were proposed, or plain data) in an instance. Checkers
-        judge this event. `outcome` of a transaction: 1 commit, 2 abort."""
+        judge this event. `outcome` of a transaction: "commit" or "abort"."""
         x = self._ctx("decide")
         data = encode(value) if isinstance(value, str | bytes) else plain.encode(value, "the decided value")
         self._scripts.values[int(lib.qrt_hash(data, len(data)))] = value
+        outcome = _numbers("decide", outcome)[1] if isinstance(outcome, str) else outcome
         lib.qrt_ctx_decide(x, instance, ballot, outcome, data, len(data))
 
-    def note(self, kind: str, *, detail: int = 0, peer: int = 0, term: int = 0, index: int = 0, link: int = 0,
-             value: int = 0) -> None:  # fmt: skip
-        """Adds an event to the trace, of a kind that protocols use: "term", "vote", "append", "commit",
-        "state", "note", ...; quorate.h describes its fields."""
+    def note(self, kind: str, *, detail: int | str = 0, peer: int = 0, term: int = 0, index: int = 0,
+             link: int = 0, value: int = 0) -> None:  # fmt: skip
+        """Adds an event to the trace. `kind` is a name of your own, such as "enters", or a kind that checkers
+        read: "term", "vote", "append", "commit", "state", ... Its `detail` has a name too: "yes"."""
         x = self._ctx("note")
-        if kind not in _KINDS:
-            raise ValueError(f"there is no kind of event {kind!r}; there are {', '.join(_KINDS)}")
-        lib.qrt_ctx_note(x, _KINDS[kind], detail, peer, term, index, link, value)
+        number, named, name = _numbers(kind, detail if isinstance(detail, str) else None)
+        if name and (link or (detail and not isinstance(detail, str))):
+            raise ValueError(f"the note {kind!r} has a name of your own, so it takes no detail and no link")
+        lib.qrt_ctx_note(x, number, named if name or isinstance(detail, str) else detail, peer, term, index,
+                         name or link, value)  # fmt: skip
 
     def become(self, role: str, *, term: int = 0, leader: int | None = None) -> None:
-        """Reports the node's role, "leader", "follower", "candidate", ..., and the leader that it knows."""
-        if role not in _ROLES:
-            raise ValueError(f"there is no role {role!r}; there are {', '.join(_ROLES)}")
-        self.note("role", detail=_ROLES[role], term=term, peer=leader or 0)
+        """Reports the node's role, and the leader that it knows. Checkers know "leader", "follower" and
+        "candidate". A name of your own, such as "coordinator", counts as a follower."""
+        self.note("role", detail=role, term=term, peer=leader or 0)
 
     @staticmethod
     def hash(value: Any) -> int:
@@ -314,6 +320,22 @@ class Node:
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} n{self.id}: {self.__dict__.get('state')!r}>"
+
+
+@lru_cache(maxsize=1024)
+def _numbers(kind: str, detail: str | None) -> tuple[int, int, int]:
+    """The kind, detail and link of an event with these names."""
+    kinds, details, links = ffi.new("uint8_t *"), ffi.new("uint8_t *"), ffi.new("uint64_t *")
+    if lib.qrt_note_numbers(
+        c_text(kind), ffi.NULL if detail is None else c_text(detail), kinds, details, links
+    ):
+        raise ValueError(text_at(lib.qrt_last_error(ffi.NULL)))
+    return kinds[0], details[0], links[0]
+
+
+def note_numbers(name: str) -> tuple[int, int, int]:
+    """The kind, detail and link of a note with a name of the user's."""
+    return _numbers("note", name)
 
 
 def _warn_missing_handler(node: Node, handler: str, what: str) -> None:

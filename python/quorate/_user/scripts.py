@@ -10,11 +10,13 @@ from typing import Any
 from quorate import plain
 from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, text_at, warn
 from quorate._user import requests, watchdog
+from quorate._user.attributes import copy_node, described, plain_state, saved
 from quorate._user.byzantine import classes_of
 from quorate._user.callbacks import Callbacks, explain
 from quorate._user.live_node import Launch
 from quorate._user.node import OPERATIONS, Node, how_text
 from quorate._user.randomness import NodeRandom
+from quorate._user.specification import Specification
 from quorate.errors import WrongTypeError
 
 _HANDLERS = ("on_start", "on_message", "on_timer", "on_propose")
@@ -64,6 +66,11 @@ class Scripts(Callbacks):
             setattr(self.struct, name, getattr(lib, f"script_{name}"))
         if any(_overrides(one, "on_opinion") for one in (kind, *self.byzantine.values())):
             self.struct.opinion = lib.script_opinion
+        self.specification = Specification(kind)
+        self._texts.append(ffi.new("char[]", encode(json.dumps(self.specification.fields, default=repr))))
+        callbacks = [lib.extension_judge, lib.extension_copy, lib.extension_attributes]
+        self._extension = ffi.new("qrt_extension *", [self._texts[-1], *callbacks])
+        lib.qrt_script_extend(self.struct, self._extension)
         watchdog.watch(self)
 
     @property
@@ -81,6 +88,7 @@ class Scripts(Callbacks):
         """Clears what one run has left, before another run of the same class."""
         for known in (self.nodes, self.values, self.tracebacks):
             known.clear()
+        self.specification.begin()
 
     def create(self, node: int, nodes: int) -> int:
         """Makes a node, and returns its number. Returns 0 if its constructor raises an error."""
@@ -103,8 +111,8 @@ class Scripts(Callbacks):
         return number
 
     def save(self, node: Node) -> bytes:
-        """The node's whole state."""
-        return save(node)
+        """The node's whole state. A live node is asked only for ``self.state``."""
+        return plain_state(node) if self.apart else saved(node)
 
     def describe(self, node: Node) -> bytes:
         """The node's state as text for people."""
@@ -164,20 +172,6 @@ def _names_judges(kind: type[Node]) -> bool:
     return any("judged_by" in vars(base) for base in kind.__mro__ if base is not Node)
 
 
-def save(node: Node) -> bytes:
-    """The node's state as bytes. Raises TypeError, naming the field, if the node has state that cannot be
-    saved.
-    """
-    for name in vars(node):
-        if name != "state":
-            raise TypeError(
-                f"n{node.id} has the field self.{name} beside self.state; "
-                "only self.state is copied, so put it there"
-            )
-    plain.explain(node.state, "self.state", tuples=False)
-    return plain.encode(node.state, "self.state")
-
-
 def _run(node: Node, x: Any, method: str, *args: Any) -> None:
     node._x = x
     try:
@@ -197,11 +191,6 @@ def _reply_with(node: Node, reply: Any, function: Any, *args: Any) -> None:
             lib.qrt_reply_put(reply, data, len(data))
     except Exception as error:
         lib.qrt_reply_raise(reply, encode(str(error)))
-
-
-def _load(node: Node, data: bytes) -> None:
-    vars(node).clear()
-    node.state = plain.decode(data)
 
 
 _escaped: list[BaseException] = []  # exceptions of callbacks outside any node's step
@@ -255,16 +244,39 @@ def script_save(context: Any, node: int, reply: Any) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_load(context: Any, node: int, state: Any, size: int, reply: Any) -> None:
-    if not node:
-        call, _, before = bytes_at(state, size).partition(b"\n")
-        _reply_with(ffi.from_handle(context).kind.model, reply, requests.model_step, before, call)
-        return
-    _reply_with(_nodes[node], reply, _load, bytes_at(state, size))
+    """Executes a call on the model. Nodes are copied, and never loaded."""
+    call, _, before = bytes_at(state, size).partition(b"\n")
+    _reply_with(ffi.from_handle(context).kind.model, reply, requests.model_step, before, call)
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_describe(context: Any, node: int, reply: Any) -> None:
     _reply_with(_nodes[node], reply, _nodes[node]._scripts.describe)
+
+
+@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
+def extension_copy(context: Any, node: int, original: int, reply: Any) -> None:
+    _reply_with(_nodes[node], reply, copy_node, _nodes[original])
+
+
+@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
+def extension_attributes(context: Any, node: int, reply: Any) -> None:
+    _reply_with(_nodes[node], reply, described)
+
+
+@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
+def extension_judge(context: Any, claim: int, numbers: Any, count: int, reply: Any) -> None:
+    scripts = ffi.from_handle(context)
+    nodes = {at: _nodes[number] for at, number in enumerate(ffi.unpack(numbers, count), 1) if number}
+    try:
+        why, failed = scripts.specification.judge(claim, nodes, count)
+    except BaseException as error:  # such as Ctrl-C
+        scripts.interrupted, why, failed = error, "it was interrupted", True
+    data = why.encode("utf-8", "replace")
+    if failed:
+        lib.qrt_reply_raise(reply, data)
+    elif data:
+        lib.qrt_reply_put(reply, data, len(data))
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
@@ -318,4 +330,4 @@ def script_opinion(context: Any, node: int, x: Any, peer: int, suspected: bool, 
 
 _STEPS = (script_start, script_message, script_timer, script_propose, script_opinion)
 HANDLERS = frozenset(f.__code__ for f in _STEPS)
-watchdog.HANDLERS |= HANDLERS
+watchdog.HANDLERS |= HANDLERS | {extension_judge.__code__}

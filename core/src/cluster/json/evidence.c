@@ -5,6 +5,7 @@
 
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
+#include "protocol/specification.h"
 
 void add_evidence(json_t *property, struct evidence e) {
     json_object_set_new(property, "judged", json_integer((json_int_t)e.judged));
@@ -18,6 +19,12 @@ json_t *left_out_value(const struct cluster *c) {
         json_object_set_new(all, name, json_string(why));
     if (c && c->config.machine == &c->machine && cluster_promises_linearizability(c))
         json_object_set_new(all, "linearizability", json_string("there is no model of your own state machine"));
+    const struct specification *s = c && c->checkers && c->config.options.runtime == RUNTIME_LIVE
+                                        ? protocol_specification(c->config.protocol)
+                                        : NULL;
+    for (size_t i = 0; s && i < s->count; i++)
+        json_object_set_new(all, s->claims[i].name,
+                            json_string("it reads all nodes at once, which only a simulation can"));
     return all;
 }
 

@@ -5,6 +5,7 @@
 #include "cluster/cluster.h"
 #include "cluster/json/values.h"
 #include "cluster/own_machine.h"
+#include "cluster/specified.h"
 
 static int by_event(const void *a, const void *b) {
     const struct explanation *x = a, *y = b;
@@ -21,6 +22,7 @@ void cluster_judged(struct cluster *c, const char *name, const char *text) {
         .name = name,
         .says = !strcmp(name, "no-exception")         ? "no handler raises"
                 : !strcmp(name, SAME_STATE)           ? "nodes that have applied the same entries have the same state"
+                : !strcmp(name, DEADLOCK)             ? "something can happen while a request is open"
                 : !strcmp(name, "eventually-decided") ? "no running node waits for a decision for ever"
                                                       : "a property of your own",
         .verdict = text ? VERDICT_VIOLATED : VERDICT_OK,
@@ -30,11 +32,21 @@ void cluster_judged(struct cluster *c, const char *name, const char *text) {
     text_format(p->text, sizeof p->text, "%s", text ? text : "");
 }
 
+void cluster_unjudged(struct cluster *c, const char *name) {
+    cluster_judged(c, name, "the saved run violated it, but its function is missing here; pass it to the replay");
+    for (size_t i = 0; i < c->judged_count; i++) {
+        if (c->judged[i].name != name) continue;
+        c->judged[i].verdict = VERDICT_UNKNOWN;
+        c->judged[i].evidence.judged = 0;
+    }
+}
+
 void cluster_explain_one(struct cluster *c, const struct property *p, struct explanation *out) {
     explain_violation(cluster_trace(c), p, out);
     if (c->act.property && !strcmp(c->act.property, p->name)) out->act = c->act.point;
     for (size_t i = 0; i < c->judged_count; i++) /* it is about the whole run, not about its last event */
-        if (p == &c->judged[i]) out->event = (struct explain_point){.number = EXPLAIN_NONE};
+        if (p == &c->judged[i] && !(specified_has(c, p) && p->node))
+            out->event = (struct explain_point){.number = EXPLAIN_NONE};
 }
 
 size_t cluster_explain(struct cluster *c, struct explanation *list, size_t max) {

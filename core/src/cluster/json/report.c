@@ -1,4 +1,5 @@
 /* What users read, as JSON: the verdicts of a check, the table of nodes, one node's fields, a workload's figures. */
+#include "base/names.h"
 #include "base/text.h"
 #include "check/linear/committed.h"
 #include "cluster/json/availability.h"
@@ -7,6 +8,7 @@
 #include "cluster/json/work.h"
 #include "cluster/own_machine.h"
 #include "cluster/rpc.h"
+#include "cluster/specified.h"
 #include "cluster/timeout_advice.h"
 #include "cluster/transaction.h"
 #include "cluster/versioned.h"
@@ -43,6 +45,24 @@ static void add_properties(struct cluster *c, json_t *list, const struct propert
         json_array_append_new(list, value);
         worsen(&c->verdict, p[i].verdict);
     }
+}
+
+static int weight_of(const json_t *property) {
+    const char *verdict = json_string_value(json_object_get(property, "verdict"));
+    if (strcmp(verdict, "ok")) return strcmp(verdict, "violated") ? 2 : 3;
+    return json_integer_value(json_object_get(property, "judged")) > 0;
+}
+
+/* A user's claim may have the name of a checker's property. Of the two, the one that says more stays. */
+static void drop_namesakes(json_t *list) {
+    for (size_t i = json_array_size(list); i-- > 0;)
+        for (size_t k = 0; k < i; k++) {
+            json_t *later = json_array_get(list, i), *earlier = json_array_get(list, k);
+            if (!json_equal(json_object_get(later, "name"), json_object_get(earlier, "name"))) continue;
+            if (weight_of(later) > weight_of(earlier)) json_array_set(list, k, later);
+            json_array_remove(list, i);
+            break;
+        }
 }
 
 static json_t *history_value(const struct history *h, const struct linear_result *r) {
@@ -242,7 +262,9 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (cluster_workload(c)) rpc_judge(c, c->check_seconds, &served);
     if (served.count) add_of_history(c, list, served.all, served.count);
     if (linear || (transacted && !inherited)) add_committed(c, list, h);
+    specified_look(c);
     add_properties(c, list, c->judged, c->judged_count);
+    drop_namesakes(list);
     bool judged = json_array_size(list) > 0;
     if (!judged) c->verdict = VERDICT_UNKNOWN;
     json_t *root =
@@ -252,6 +274,7 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     add_measures(c, root);
     versioned_report(c, root);
     if (served.figures) json_object_set_new(root, "workload", served.figures);
+    specified_report(c, root);
     json_t *notes = json_array();
     json_object_set_new(root, "availability", availability_value(c, note, sizeof note));
     if (!judged) json_array_append_new(notes, json_string(NOTHING_JUDGED));
@@ -292,6 +315,16 @@ static const char *role_word(const struct cluster *c, const struct node_view *v,
     return trace_role_name(v->status.role);
 }
 
+/* The name that a user's simulated node has given its role. */
+static void add_own_role(const struct cluster *c, const struct node_view *v, json_t *node) {
+    const struct protocol_user *user = c->config.protocol->user;
+    char name[NAME_TEXT_MAX];
+    if (!v->state || !user || !user->node || !user->node(v->state).role || node_list_has(user->byzantine, v->node))
+        return;
+    name_text(user->node(v->state).role, name);
+    json_object_set_new(node, "role", words_value(name));
+}
+
 /* Null: not known. */
 static json_t *sample_value(const struct vitals *s) {
     json_t *o = json_object();
@@ -310,6 +343,7 @@ static json_t *node_value(struct cluster *c, uint16_t place, const struct shard_
                           v.paused, "role", role_word(c, &v, shards), "term", (json_int_t)s->term, "leader", s->leader,
                           "first", (json_int_t)s->first, "last", (json_int_t)s->last, "commit", (json_int_t)s->commit,
                           "applied", (json_int_t)s->applied);
+    add_own_role(c, &v, o);
     json_t *counts = json_pack("{s:I, s:I, s:I, s:I, s:I}", "sent", (json_int_t)v.counts.sent, "received",
                                (json_int_t)v.counts.received, "rejected", (json_int_t)v.counts.rejected, "persisted",
                                (json_int_t)v.counts.persisted, "bytes_sent", (json_int_t)v.counts.bytes_sent);

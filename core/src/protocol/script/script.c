@@ -25,6 +25,7 @@ struct script {
     uint8_t role;
     uint16_t leader;
     uint64_t term, commit;
+    uint64_t named_role, steps, requests; /* see struct user_node */
 
     struct outbox *out; /* of the step under way; NULL between steps */
     int64_t mono, wall;
@@ -67,7 +68,9 @@ static void script_destroy(void *state) {
 static uint64_t clone_own(const struct script *s) {
     struct buffer saved = {0};
     uint64_t own = s->own ? s->class->create(s->class->context, s->node, s->member_count) : 0;
-    if (own && s->class->save(s->class->context, s->own, &saved))
+    if (own && s->class->copy)
+        s->class->copy(s->class->context, own, s->own);
+    else if (own && s->class->save(s->class->context, s->own, &saved))
         s->class->load(s->class->context, own, bytes_of(saved.data, saved.size));
     buffer_free(&saved);
     return own;
@@ -91,6 +94,7 @@ static uint64_t script_fingerprint(const void *state) {
     f = hash_fold_all(f, s->random.s, 4);
     f = hash_bytes(s->stored.data, s->stored.size, hash_fold(f, s->persists > 0));
     f = hash_fold(hash_fold(f, s->role), s->leader);
+    if (s->named_role) f = hash_fold(f, s->named_role);
     return hash_fold(hash_fold(f, s->term), s->commit);
 }
 
@@ -149,13 +153,11 @@ static void send_one(struct script *x, uint16_t to, struct bytes data, uint8_t f
 
 void script_send(struct script *x, uint16_t to, struct bytes data, bool before_durable) {
     uint8_t flags = before_durable ? FX_BEFORE_DURABLE : 0;
-    if (to != x->node && is_member(x, to)) {
+    if (is_member(x, to)) {
         send_one(x, to, data, flags);
         return;
     }
-    if (to)
-        raise_made(x, mem_format("n%u cannot send to n%u: it is %s", x->node, to,
-                                 to == x->node ? "itself" : "not a member of the cluster"));
+    if (to) raise_made(x, mem_format("n%u cannot send to n%u: it is not a member of the cluster", x->node, to));
     for (uint16_t i = 1; !to && i <= x->member_count; i++)
         if (i != x->node) send_one(x, i, data, flags);
 }
@@ -229,6 +231,11 @@ void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, 
         e->peer = peer, e->term = term, e->index = index, e->c = link, e->d = value;
         return;
     }
+    if (kind == QRT_KIND_NOTE && detail == QRT_NAMED_ROLE) { /* to the checkers, such a node is a follower */
+        if (x->role != QRT_ROLE_FOLLOWER) script_note(x, QRT_KIND_ROLE, QRT_ROLE_FOLLOWER, peer, term, 0, 0, 0);
+        x->named_role = link, x->leader = peer, x->term = term;
+    }
+    if (kind == QRT_KIND_ROLE) x->named_role = 0;
     if (kind == QRT_KIND_ROLE) x->role = detail <= QRT_ROLE_RECOVERING ? detail : QRT_ROLE_FOLLOWER;
     if (kind == QRT_KIND_ROLE) x->leader = peer;
     if (kind == QRT_KIND_ROLE || kind == QRT_KIND_TERM) x->term = term;
@@ -390,6 +397,8 @@ static void script_step(void *state, const struct event *e, struct outbox *out) 
     s->mono = e->mono;
     s->wall = e->wall;
     s->raised = false;
+    s->steps += e->kind != EVENT_STORED;
+    s->requests += e->kind == EVENT_PROPOSE || (e->kind == EVENT_MESSAGE && e->as.message->kind == WIRE_RPC_REQUEST);
     s->heard = e->kind == EVENT_MESSAGE ? e->as.message : NULL;
     s->asker = e->kind == EVENT_PROPOSE ? e->as.propose.asker : (struct asker){0};
     switch ((enum event_kind)e->kind) {
@@ -423,11 +432,44 @@ static bool script_state(const void *state, struct buffer *out) {
     return s->own && s->class->save(s->class->context, s->own, out);
 }
 
-static void script_inspect(const void *state, inspect_fn *field, void *context) {
+static struct user_node script_node(const void *state) {
     const struct script *s = state;
+    return (struct user_node){s->own, s->steps, s->requests, s->named_role};
+}
+
+/* parts: with those of the field "state". Returns whether it has any. */
+static bool list_attributes(const struct script *s, bool parts, inspect_fn *field, void *context) {
+    struct buffer all = {0};
+    bool split = false;
+    if (s->own && s->class->attributes) s->class->attributes(s->class->context, s->own, &all);
+    for (const char *name = buffer_text(&all), *end = name + all.size; name + strlen(name) < end;) {
+        const char *text = name + strlen(name) + 1;
+        bool part = !strncmp(name, SCRIPT_STATE_PART, strlen(SCRIPT_STATE_PART));
+        if (parts || !part) field(context, name, text);
+        split = split || part;
+        if (text + strlen(text) == end) break;
+        name = text + strlen(text) + 1;
+    }
+    buffer_free(&all);
+    return split;
+}
+
+static void describe_state(const struct script *s, inspect_fn *field, void *context) {
     struct buffer text = {0};
     if (s->own) s->class->describe(s->class->context, s->own, &text);
     field(context, "state", buffer_text(&text));
+    buffer_free(&text);
+}
+
+static void script_parts(const void *state, inspect_fn *field, void *context) {
+    if (!list_attributes(state, true, field, context)) describe_state(state, field, context);
+}
+
+static void script_inspect(const void *state, inspect_fn *field, void *context) {
+    const struct script *s = state;
+    struct buffer text = {0};
+    describe_state(s, field, context);
+    list_attributes(s, false, field, context);
     for (uint32_t id = 0; id < s->timers.count; id++) { /* a plan names a timer by its number */
         buffer_clear(&text);
         buffer_printf(&text, SCRIPT_TIMER_FIELD "%u", id);
@@ -462,5 +504,7 @@ const struct protocol protocol_script = {
     .status = script_status_of,
     .inspect = script_inspect,
     .pictures = &(const struct protocol_pictures){.words = transaction_words, .ballots = true},
-    .user = &(const struct protocol_user){.save = script_state, .serves = RPC_CLASS},
+    .user =
+        &(const struct protocol_user){
+            .save = script_state, .node = script_node, .parts = script_parts, .serves = RPC_CLASS},
 };

@@ -22,6 +22,7 @@
 #define SCRIPT_BYTES_MAX (4u << 20)     /* sent, persisted and answered in one step */
 #define SCRIPT_MESSAGE_MAX (512u << 10) /* of one message, record or answer */
 #define SCRIPT_TIMER_FIELD "timer_"     /* prefix of the `inspect` field that has a timer's name; the id follows */
+#define SCRIPT_STATE_PART "state."      /* prefix of an attribute that is a part of the field "state" */
 
 struct script;
 
@@ -41,6 +42,10 @@ struct script_class {
     void (*propose)(void *context, uint64_t own, struct script *x, uint64_t ticket, struct bytes value);
     /* NULL: the class ignores opinions. */
     void (*opinion)(void *context, uint64_t own, struct script *x, uint16_t peer, bool suspected, double suspicion);
+    /* NULL: save and load copy a node. */
+    void (*copy)(void *context, uint64_t own, uint64_t from);
+    /* Appends names and texts, each with a NUL. NULL: `describe` says all. */
+    void (*attributes)(void *context, uint64_t own, struct buffer *out);
     struct node_list byzantine; /* their notes do not reach the trace, so that checkers see honest nodes only */
     int32_t topology;           /* for a node that is created without options */
 };
@@ -71,7 +76,7 @@ uint64_t script_own(const void *state); /* the user's node */
 
 /* The node's code failed or made an invalid request, so the node crashes here. Only the first reason is kept. */
 void script_raise(struct script *x, const char *text);
-/* to 0: all other members. before_durable: does not wait for what was persisted before it. */
+/* to: any member, also this one; 0: all other members. before_durable: does not wait for what was persisted before it. */
 void script_send(struct script *x, uint16_t to, struct bytes data, bool before_durable);
 void script_timer(struct script *x, const char *name, int64_t delay_ns); /* INT64_MAX clears */
 void script_persist(struct script *x, struct bytes data);

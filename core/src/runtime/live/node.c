@@ -13,12 +13,15 @@
 /* ---- the port ---- */
 
 static void port_send(void *runtime, struct host *h, uint16_t to, const uint8_t *frame, uint32_t size) {
+    struct live_node *n = live_node_of(h);
     (void)runtime;
-    actor_send(&live_node_of(h)->actor, h->config.node, to, frame, size);
+    if (to != h->config.node) return actor_send(&n->actor, h->config.node, to, frame, size);
+    buffer_append(&n->looped, &size, sizeof size);
+    buffer_append(&n->looped, frame, size);
 }
 
 static void port_send_large(void *runtime, struct host *h, uint16_t to, struct blob *frame) {
-    (void)runtime;
+    if (to == h->config.node) return port_send(runtime, h, to, frame->data + OUTBOX_ROOM, frame->size - OUTBOX_ROOM);
     actor_send_large(&live_node_of(h)->actor, h->config.node, to, frame);
 }
 
@@ -103,6 +106,23 @@ static void on_arrival(void *self, const struct arrival *arrival) {
         host_receive(&n->host, arrival->frame);
     }
     node_input_end(n);
+}
+
+/* Delivers what the node has sent to itself so far. */
+static bool loop_back(struct live_node *n) {
+    struct buffer frames = n->looped;
+    uint32_t size;
+    if (!frames.size) return false;
+    n->looped = (struct buffer){0};
+    for (size_t at = 0; at < frames.size && n->host.up; at += sizeof size + size) {
+        memcpy(&size, frames.data + at, sizeof size);
+        node_input(n, n->actor.time);
+        n->actor.counts.delivered++;
+        host_receive(&n->host, bytes_of(frames.data + at + sizeof size, size));
+        node_input_end(n);
+    }
+    buffer_free(&frames);
+    return true;
 }
 
 /* Records a timer that fired later than the protocol's bound on delays, because of a stopped process or a busy
@@ -328,13 +348,14 @@ static bool burst(struct live_node *n) {
         arrived = hosting->arrivals(&n->actor, on_arrival, n);
         busy = load_propose(n) || arrived;
         busy |= ring_timers(n);
+        busy |= loop_back(n);
         node_look(n);
         busy |= take_saved(n);
         flush(n);
     }
     burst_end(n);
     if (busy) node_publish(n);
-    return arrived == LIVE_BURST ||
+    return arrived == LIVE_BURST || (n->looped.size && !n->life.paused) ||
            (n->actor.live->net.answers && busy); /* sending through the inbox may have consumed its signal */
 }
 
@@ -381,5 +402,6 @@ void node_free(struct live_node *n) {
     if (n->life.disk) n->life.disk->class->free(n->life.disk);
     load_free(n);
     if (n->shown == &n->own_shown) pthread_mutex_destroy(&n->own_shown.mutex);
+    buffer_free(&n->looped);
     actor_free(&n->actor);
 }

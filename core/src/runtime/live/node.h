@@ -53,6 +53,7 @@ struct live_node {
     int64_t room_at;                      /* when it next checks for disk space */
     uint8_t start;                        /* qrt_start of the first incarnation */
     struct order *waiting, *waiting_last; /* proposals that came while paused */
+    struct buffer looped;                 /* frames that it has sent to itself, each after its size */
     struct load *load;                    /* the load that it generates (load.h); NULL: never requested */
     struct node_clock *clock, own_clock;
     uint64_t slow_flushes;

@@ -113,6 +113,7 @@ struct sim_rerun *sim_rerun_new(const struct sim *s) {
     *r->config.options.capture = 0;
     r->config.launch = NULL;
     r->config.budget = NULL;
+    r->config.watch_step = NULL;
     r->calls = call_log_clone(s->calls);
     r->config.plan = &r->calls->plans[0];
     r->events = s->events;
@@ -161,6 +162,12 @@ static void told_send(void *runtime, struct host *h, uint16_t to, const uint8_t 
     struct sim_rerun *r = s->rerun;
     if (listens(r, s)) r->onlooker->frame(r->onlooker->context, bytes_of(frame, size));
     sim_port_send(runtime, h, to, frame, size);
+}
+
+static void told_first(void *rerun, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
+    const struct sim_rerun *r = rerun;
+    (void)from, (void)to, (void)arrives;
+    r->onlooker->frame(r->onlooker->context, frame);
 }
 
 /* Shows the onlooker the state of each node that has stepped. The first time, shows all nodes. */
@@ -233,6 +240,7 @@ bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
     r->port = sim_port;
     r->port.send = told_send;
     for (uint16_t i = 1; i <= r->config.options.nodes; i++) s->nodes[i].host.port = &r->port;
+    if (onlooker->frame) sim_under_way(s, told_first, r); /* what the nodes sent when they started */
     look(r, s);
     const uint8_t *data = r->calls->data.data;
     for (size_t i = 0; i < r->calls->count && s->trace.count < onlooker->to && !r->parted; i++) {

@@ -61,6 +61,7 @@ static void hit(void *sim, const struct fault_action *a, uint16_t node) {
     case FAULT_PROPOSE:
     case FAULT_BANDWIDTH: CHECK(false && "these hit no nodes");
     }
+    if (n->watched && !n->host.dying) sim_node_show(n);
 }
 
 static void partition(void *sim, const struct fault_action *a, uint16_t named) {

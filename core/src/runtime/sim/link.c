@@ -2,7 +2,7 @@
  *
  * A message's delay is a keyed draw from (seed, link, position on the link), its fate a keyed draw of the fault engine,
  * so that removing one message or fault leaves all others unchanged. A partition drops what is sent or would be
- * delivered while it is active. */
+ * delivered while it is active. No fault of a link touches a message from a node to itself. */
 #include "runtime/sim/sim.h"
 
 #include <stdlib.h>
@@ -10,6 +10,8 @@
 
 #include "base/check.h"
 #include "runtime/sim/rpc.h"
+
+#define LOOPBACK_NS 10000 /* from a node to itself, in a network with regions */
 
 static uint64_t link_key(const struct sim *s, uint16_t from, uint16_t to) {
     return random_keyed((uint64_t)s->config.options.seed, RANDOM_LINK, (uint64_t)from << 16 | to);
@@ -127,10 +129,12 @@ static inline __attribute__((always_inline)) void send(struct sim *s, uint16_t f
         time += s->delay.a + (int64_t)random_scale(bits, (uint64_t)(s->delay.b - s->delay.a) + 1);
     } else if (!s->config.network) {
         time += distribution_draw(&s->delay, bits);
+    } else if (from == to) {
+        time += LOOPBACK_NS;
     } else if (!cross_network(s, from, to, frame, bits, &time)) {
         return;
     }
-    if (__builtin_expect(!faults_calm(s->faults), 0)) {
+    if (__builtin_expect(!faults_calm(s->faults), 0) && from != to) {
         send_troubled(s, from, to, frame, size, l, leaves, time);
         return;
     }
@@ -184,7 +188,7 @@ void sim_deliver(struct sim *s, struct queued_event *at, uint32_t event_id, bool
     }
     if (!n->host.up) {
         sim_drop(s, from, to, QRT_DROP_DOWN, wire_id(queued_event_frame(at)));
-    } else if (__builtin_expect(!faults_calm(s->faults), 0) && at->stage != STAGE_SERVED &&
+    } else if (__builtin_expect(!faults_calm(s->faults), 0) && at->stage != STAGE_SERVED && from != to &&
                faults_cut(s->faults, from, to)) {
         sim_drop(s, from, to, QRT_DROP_PARTITION, wire_id(queued_event_frame(at)));
     } else if (__builtin_expect(s->costly, 0) && sim_works(s, n, at, event_id)) {

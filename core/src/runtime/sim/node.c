@@ -122,6 +122,19 @@ void sim_node_attach(struct sim *s, struct sim_node *n) {
     n->life.host = &n->host;
     n->life.counts = &s->counts;
     n->life.means = &means;
+    n->watched = s->config.watch_step;
+}
+
+void sim_node_show(const struct sim_node *n) {
+    const struct sim *s = n->host.runtime;
+    struct step_seen seen = {.node = n->host.config.node,
+                             .state = n->host.up ? n->host.instances->state : NULL,
+                             .paused = n->host.up && n->life.paused,
+                             .troubled = s->held || !faults_calm(s->faults),
+                             .now = s->now,
+                             .events = s->trace.count,
+                             .faults = s->counts.faults};
+    s->config.watch_step(s->config.watcher, &seen);
 }
 
 qrt_status sim_node_boot(struct sim *s, uint16_t node, struct error *e) {

@@ -71,8 +71,8 @@ struct sim_node {
     struct alarms alarms;
     struct node_clock clock;
     struct life life;
-    bool flush_busy;
-    uint64_t flush_order; /* identifies the current flush's heap entry */
+    bool flush_busy, watched; /* watched: see runtime_config.watch_step */
+    uint64_t flush_order;     /* identifies the current flush's heap entry */
     /* Queued events that arrived while it was paused or busy, in order: [waiting_first, waiting_count). */
     uint32_t *waiting;
     size_t waiting_first, waiting_count, waiting_capacity;
@@ -188,8 +188,10 @@ static inline const uint8_t *queued_event_frame(const struct queued_event *at) {
 static inline void sim_clock(const struct sim *s, struct sim_node *n) {
     clock_read(&n->clock, s->now, &n->host);
 }
+void sim_node_show(const struct sim_node *n);
 static inline void sim_node_after(struct sim_node *n) { /* after every input: handles its death */
     if (__builtin_expect(n->host.dying, 0)) life_end(&n->life);
+    if (__builtin_expect(n->watched, 0)) sim_node_show(n);
 }
 void sim_send(struct sim *s, uint16_t from, uint16_t to, const uint8_t *frame, uint32_t size);
 /* Queues a frame to arrive at that time, without a link and without faults. */

@@ -1,0 +1,66 @@
+/* See names.h. */
+#include "base/names.h"
+
+#include <pthread.h>
+#include <string.h>
+
+#include "base/hash.h"
+#include "base/lookup.h"
+#include "base/memory.h"
+#include "base/unicode.h"
+
+#define LONG_MARK 0xffu /* the highest byte of a long name's number; UTF-8 has no such byte */
+#define LONG_BEGIN 3    /* bytes of a long name that its number has */
+#define KEPT_MAX 65536  /* long names */
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct {
+    struct long_name {
+        uint64_t number;
+        char text[NAME_TEXT_MAX];
+    } * all;
+    size_t count, capacity;
+    struct lookup by_number;
+} kept;
+
+static const struct long_name *find(uint64_t number) {
+    for (struct probe p = lookup_probe(&kept.by_number, hash_fold(0, number)); lookup_next(&p);)
+        if (kept.all[p.place].number == number) return &kept.all[p.place];
+    return NULL;
+}
+
+static void keep(uint64_t number, const char *name) {
+    pthread_mutex_lock(&lock);
+    if (!find(number) && kept.count < KEPT_MAX) {
+        kept.all = mem_grow(kept.all, &kept.capacity, kept.count + 1, sizeof *kept.all);
+        kept.all[kept.count].number = number;
+        text_format(kept.all[kept.count].text, NAME_TEXT_MAX, "%s", name);
+        lookup_add(&kept.by_number, hash_fold(0, number), kept.count++);
+    }
+    pthread_mutex_unlock(&lock);
+}
+
+uint64_t name_number(const char *name) {
+    size_t size = strlen(name);
+    uint64_t number = 0;
+    for (size_t i = 0; i < (size > 8 ? LONG_BEGIN : size); i++) number |= (uint64_t)(uint8_t)name[i] << 8 * i;
+    if (size <= 8) return number;
+    number |= (uint64_t)LONG_MARK << 56 | (hash_bytes(name, size, 0) & UINT32_MAX) << 8 * LONG_BEGIN;
+    keep(number, name);
+    return number;
+}
+
+void name_text(uint64_t number, char out[NAME_TEXT_MAX]) {
+    bool is_long = number >> 56 == LONG_MARK;
+    memset(out, 0, NAME_TEXT_MAX);
+    for (size_t i = 0; i < (is_long ? LONG_BEGIN : 8); i++) out[i] = (char)(number >> 8 * i);
+    unicode_trim(out);
+    if (!is_long) return;
+    pthread_mutex_lock(&lock);
+    const struct long_name *known = find(number);
+    if (known)
+        memcpy(out, known->text, NAME_TEXT_MAX);
+    else
+        memcpy(out + strlen(out), "...", 4);
+    pthread_mutex_unlock(&lock);
+}

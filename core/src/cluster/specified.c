@@ -1,0 +1,284 @@
+/* See specified.h. */
+#include "cluster/specified.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/unicode.h"
+#include "cluster/cluster.h"
+#include "cluster/json/values.h"
+
+struct watched_node {
+    struct user_node user;
+    bool paused;
+};
+
+struct specified {
+    const struct specification *of;
+    struct watched_node *nodes; /* by id - 1, as is `shown` */
+    uint64_t *shown;            /* the numbers of the honest nodes that run */
+    uint16_t count, running, paused;
+    bool begun, troubled;
+    uint64_t faults, events;
+    int64_t settle, disturbed; /* the time of the last fault or request */
+    uint64_t unmet, reached;   /* the `eventually` that are false now; the `sometimes` that were true */
+    uint64_t ended;            /* the claims that are no longer judged */
+    struct claimed {
+        size_t place; /* 1 + its index in cluster.judged; 0: it is not there */
+        char why[PROPERTY_TEXT_MAX];
+    } claims[];
+};
+
+static const char *const RULES[CLAIM_KINDS] = {"your invariant holds in every state",
+                                               "your function becomes true after the last fault, and stays true",
+                                               "your function is true in some state"};
+
+static struct property *property_of(struct cluster *c, size_t i) {
+    struct specified *s = c->specified;
+    const struct claim *claim = &s->of->claims[i];
+    if (!s->claims[i].place) {
+        c->judged = mem_resize(c->judged, ++c->judged_count * sizeof *c->judged);
+        s->claims[i].place = c->judged_count;
+        c->judged[c->judged_count - 1] =
+            (struct property){.name = claim->name, .says = RULES[claim->kind], .evidence.unit = "state(s)"};
+    }
+    return &c->judged[s->claims[i].place - 1];
+}
+
+static void violate(struct cluster *c, size_t i, int64_t time, uint16_t node, const char *text) {
+    struct property *p = property_of(c, i);
+    p->verdict = VERDICT_VIOLATED;
+    p->event = c->specified->events ? c->specified->events - 1 : EXPLAIN_NONE;
+    p->time = time;
+    p->node = node;
+    text_format(p->text, sizeof p->text, "%s", text);
+    unicode_trim(p->text);
+}
+
+/* ---- eventually ---- */
+
+static bool is_disturbed(const struct specified *s) {
+    return s->troubled || s->paused;
+}
+
+/* The state has not changed since it was judged, and lasts until `now`. */
+static void pass_time(struct cluster *c, int64_t now) {
+    struct specified *s = c->specified;
+    char text[2 * PROPERTY_TEXT_MAX];
+    if (is_disturbed(s)) s->disturbed = now;
+    if (now - s->disturbed <= s->settle) return;
+    for (uint64_t left = s->unmet & ~s->ended; left; left &= left - 1) {
+        size_t i = (size_t)__builtin_ctzll(left);
+        if (property_of(c, i)->verdict == VERDICT_VIOLATED) continue;
+        int64_t changed = property_of(c, i)->time, due = s->disturbed + s->settle;
+        text_format(text, sizeof text, "it %s %.4g s after the last fault or request (settle is %.4g s): %s",
+                    changed > due ? "becomes false again" : "is still false",
+                    (double)((changed > due ? changed : due) - s->disturbed) / 1e9, (double)s->settle / 1e9,
+                    s->claims[i].why);
+        violate(c, i, changed > due ? changed : due, 0, text);
+    }
+}
+
+static void excuse(struct cluster *c, uint64_t claims) {
+    for (; claims; claims &= claims - 1) {
+        struct property *p = property_of(c, (size_t)__builtin_ctzll(claims));
+        p->verdict = VERDICT_OK;
+        *p->text = 0;
+    }
+}
+
+static uint64_t open_eventually(const struct specified *s) {
+    return s ? s->of->of[CLAIM_EVENTUALLY] & ~s->ended : 0;
+}
+
+void specified_look(struct cluster *c) {
+    struct specified *s = c->specified;
+    if (!open_eventually(s)) return;
+    pass_time(c, cluster_now(c));
+    for (uint64_t left = open_eventually(s); left; left &= left - 1) {
+        size_t i = (size_t)__builtin_ctzll(left);
+        struct property *p = property_of(c, i);
+        if (p->verdict == VERDICT_VIOLATED) continue;
+        p->verdict = VERDICT_UNKNOWN;
+        if (!s->running)
+            text_format(p->text, sizeof p->text, "no honest node runs; restart one");
+        else if (!(s->unmet & claim_bit(i)))
+            excuse(c, claim_bit(i));
+        else if (is_disturbed(s))
+            text_format(p->text, sizeof p->text, "it is false while a fault lasts; heal, resume and run on: %s",
+                        s->claims[i].why);
+        else
+            text_format(p->text, sizeof p->text, "it is not true yet, and has %.4g s more to settle; run on: %s",
+                        (double)(s->disturbed + s->settle - cluster_now(c)) / 1e9, s->claims[i].why);
+        unicode_trim(p->text);
+    }
+}
+
+int64_t specified_until(const struct cluster *c) {
+    const struct specified *s = c->specified;
+    return open_eventually(s) && !is_disturbed(s) ? s->disturbed + 2 * s->settle : 0;
+}
+
+void specified_end(struct cluster *c, bool for_ever) {
+    struct specified *s = c->specified;
+    char text[2 * PROPERTY_TEXT_MAX];
+    excuse(c, open_eventually(s));
+    for (uint64_t left = open_eventually(s); left; left &= left - 1) {
+        size_t i = (size_t)__builtin_ctzll(left);
+        text_format(text, sizeof text, "it is false in a state that recurs for ever in a fair run: %s",
+                    s->claims[i].why);
+        if (for_ever && s->unmet & claim_bit(i)) violate(c, i, cluster_now(c), 0, text);
+        if (!for_ever) property_of(c, i)->evidence.judged = 0;
+        s->ended |= claim_bit(i);
+    }
+}
+
+/* ---- states ---- */
+
+static void judge_claim(struct cluster *c, size_t i, int64_t now, uint16_t node) {
+    struct specified *s = c->specified;
+    struct buffer why = {0}, shown = {0};
+    enum claim_answer answer = s->of->judge(s->of->context, (uint32_t)i, s->shown, s->count, &why);
+    uint8_t kind = s->of->claims[i].kind;
+    if (kind != CLAIM_SOMETIMES) property_of(c, i)->evidence.judged++;
+    if (answer != CLAIM_TRUE) unicode_show_lines(&shown, bytes_of(why.data, why.size));
+    if (answer == CLAIM_FAILED || (answer == CLAIM_FALSE && kind == CLAIM_INVARIANT)) {
+        violate(c, i, now, node, buffer_text(&shown));
+        s->ended |= claim_bit(i);
+    } else if (answer == CLAIM_TRUE) {
+        s->unmet &= ~claim_bit(i);
+        if (kind == CLAIM_SOMETIMES) s->reached |= claim_bit(i);
+    } else if (kind == CLAIM_EVENTUALLY) {
+        if (!(s->unmet & claim_bit(i)) && property_of(c, i)->verdict != VERDICT_VIOLATED) property_of(c, i)->time = now;
+        s->unmet |= claim_bit(i);
+        text_format(s->claims[i].why, sizeof s->claims[i].why, "%s", buffer_text(&shown));
+    }
+    buffer_free(&why);
+    buffer_free(&shown);
+}
+
+static void judge_state(struct cluster *c, int64_t now, uint16_t node) {
+    struct specified *s = c->specified;
+    if (!s->running) s->unmet = 0;
+    for (size_t i = 0; i < s->of->count && s->running; i++)
+        if (!((s->ended | s->reached) & claim_bit(i))) judge_claim(c, i, now, node);
+}
+
+static void set_node(struct cluster *c, uint16_t node, const void *state, bool paused) {
+    struct specified *s = c->specified;
+    struct watched_node *n = &s->nodes[node - 1];
+    s->paused = (uint16_t)(s->paused + paused - n->paused);
+    *n = (struct watched_node){state ? c->config.protocol->user->node(state) : (struct user_node){0}, paused};
+    if (node_list_has(protocol_byzantine(c->config.protocol), node)) return;
+    s->running = (uint16_t)(s->running + (n->user.number != 0) - (s->shown[node - 1] != 0));
+    s->shown[node - 1] = n->user.number;
+}
+
+static void on_step(void *cluster, const struct step_seen *seen) {
+    struct cluster *c = cluster;
+    struct specified *s = c->specified;
+    if (!s->begun) return;
+    pass_time(c, seen->now);
+    const struct user_node was = s->nodes[seen->node - 1].user, *is = &s->nodes[seen->node - 1].user;
+    set_node(c, seen->node, seen->state, seen->paused);
+    bool fault = seen->faults != s->faults || is->number != was.number;
+    if (fault) excuse(c, open_eventually(s));
+    if (fault || is->requests != was.requests) s->disturbed = seen->now;
+    s->faults = seen->faults;
+    s->events = seen->events;
+    s->troubled = seen->troubled;
+    if (is->number == was.number && is->steps == was.steps) return;
+    judge_state(c, seen->now, seen->node);
+    pass_time(c, seen->now);
+}
+
+/* ---- lifecycle ---- */
+
+void specified_attach(struct cluster *c, const struct cluster *from) {
+    const struct specification *of = protocol_specification(c->config.protocol);
+    if (!of || !of->count || !c->checkers || c->config.options.runtime == RUNTIME_LIVE) return;
+    size_t size = sizeof(struct specified) + of->count * sizeof(struct claimed);
+    struct specified *s = c->specified = from ? mem_copy(from->specified, size) : mem_zero(1, size);
+    if (!from) s->settle = of->settle;
+    s->of = of;
+    s->count = (uint16_t)c->config.options.nodes;
+    s->running = s->paused = 0;
+    s->nodes = mem_zero(s->count, sizeof *s->nodes);
+    s->shown = mem_zero(s->count, sizeof *s->shown);
+    c->config.watch_step = on_step;
+    c->config.watcher = c;
+}
+
+void specified_begin(struct cluster *c) {
+    struct specified *s = c->specified;
+    for (uint16_t node = 1; s && node <= s->count; node++) {
+        struct node_view v = cluster_view(c, node);
+        set_node(c, node, v.state, v.up && v.paused);
+    }
+    if (!s || s->begun) return;
+    s->begun = true;
+    s->events = cluster_trace(c)->count;
+    for (size_t i = 0; i < s->of->count; i++)
+        if (s->of->claims[i].kind != CLAIM_SOMETIMES) property_of(c, i);
+    judge_state(c, 0, 0);
+}
+
+void specified_free(struct specified *s) {
+    if (!s) return;
+    free(s->nodes);
+    free(s->shown);
+    free(s);
+}
+
+void specified_set_settle(struct cluster *c, int64_t settle) {
+    if (c->specified) c->specified->settle = settle;
+}
+
+/* ---- results ---- */
+
+const struct property *specified_property(const struct cluster *c, size_t claim) {
+    const struct specified *s = c->specified;
+    return s && claim < s->of->count && s->claims[claim].place ? &c->judged[s->claims[claim].place - 1] : NULL;
+}
+
+bool specified_has(const struct cluster *c, const struct property *p) {
+    for (size_t i = 0; c->specified && i < c->specified->of->count; i++)
+        if (specified_property(c, i) == p) return true;
+    return false;
+}
+
+size_t specified_violations(const struct cluster *c) {
+    size_t count = 0;
+    for (uint64_t left = c->specified ? c->specified->ended : 0; left; left &= left - 1)
+        count += specified_property(c, (size_t)__builtin_ctzll(left))->verdict == VERDICT_VIOLATED;
+    return count;
+}
+
+uint64_t specified_reached(const struct cluster *c) {
+    return c->specified ? c->specified->reached : 0;
+}
+
+void specified_add_sometimes(const struct specification *s, const uint64_t *counts, const char *where, json_t *report) {
+    char text[PROPERTY_TEXT_MAX];
+    if (!s || !s->of[CLAIM_SOMETIMES]) return;
+    if (!json_object_get(report, "sometimes")) json_object_set_new(report, "sometimes", json_object());
+    if (!json_object_get(report, "warnings")) json_object_set_new(report, "warnings", json_array());
+    for (size_t i = 0; i < s->count; i++) {
+        const char *name = s->claims[i].name;
+        if (s->claims[i].kind != CLAIM_SOMETIMES) continue;
+        json_object_set_new(json_object_get(report, "sometimes"), name, json_integer((json_int_t)counts[i]));
+        if (counts[i] || !where) continue;
+        text_format(text, sizeof text, "warning: %s was never reached %s, so the verdicts say nothing about that case",
+                    name, where);
+        json_array_append_new(json_object_get(report, "warnings"), words_value(text));
+    }
+}
+
+void specified_report(const struct cluster *c, json_t *report) {
+    uint64_t counts[CLAIMS_MAX];
+    if (!c->specified) return;
+    for (size_t i = 0; i < CLAIMS_MAX; i++) counts[i] = c->specified->reached >> i & 1;
+    specified_add_sometimes(c->specified->of, counts, "in this run", report);
+    int64_t left = specified_until(c) - cluster_now(c);
+    json_object_set_new(report, "settles_in", seconds_value(left > 0 ? left : 0));
+}

@@ -1,0 +1,43 @@
+/* A user's specification (protocol/specification.h) in a simulated run. It is judged after each step and each fault.
+ * The verdicts are among those that the caller judges (cluster.judged).
+ *
+ * Invariants
+ *  1. The first state that breaks an invariant violates it. The other claims are still judged.
+ *  2. An `eventually` is violated if it is false later than `settle` after the last fault or request. A fault of links,
+ *     or a pause, lasts until it is undone. A new fault takes the violation back, as it was not after the last one.
+ *  3. While it is false and still has time, it is unknown. */
+#pragma once
+
+#include <jansson.h>
+
+#include "check/check.h"
+#include "protocol/specification.h"
+
+struct cluster;
+struct specified;
+
+/* Before the runtime is created or cloned. from: the cluster that is forked, or NULL. Does nothing without claims, and
+ * all other functions allow that. */
+void specified_attach(struct cluster *c, const struct cluster *from);
+void specified_begin(struct cluster *c); /* after that */
+void specified_free(struct specified *s);
+void specified_set_settle(struct cluster *c, int64_t settle);
+
+/* Brings the verdicts of `eventually` up to the present time. */
+void specified_look(struct cluster *c);
+/* Until when the run must go on to see that every `eventually` becomes true and stays true; 0: it need not. */
+int64_t specified_until(const struct cluster *c);
+/* Ends the judging of `eventually`. for_ever: the present state recurs without end, so it must hold now. Otherwise the
+ * run was cut short, and there is nothing to judge. */
+void specified_end(struct cluster *c, bool for_ever);
+/* The verdict on a claim; NULL: it has none, as a `sometimes` without a mistake. */
+const struct property *specified_property(const struct cluster *c, size_t claim);
+bool specified_has(const struct cluster *c, const struct property *p);
+size_t specified_violations(const struct cluster *c); /* that no later event can take back */
+uint64_t specified_reached(const struct cluster *c);  /* a set of claims */
+
+/* Adds each `sometimes` to the report's table of that name, and a line to its "warnings" if the count is 0. counts: by
+ * claim. where: "in this run"; NULL: no warnings. s may be NULL. */
+void specified_add_sometimes(const struct specification *s, const uint64_t *counts, const char *where, json_t *report);
+/* Adds what a check reports besides the verdicts. */
+void specified_report(const struct cluster *c, json_t *report);

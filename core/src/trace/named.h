@@ -1,0 +1,12 @@
+/* Events by the names of their kinds and details, and events with names that a user has invented. */
+#pragma once
+
+#include "base/names.h"
+#include "base/status.h"
+#include "quorate.h"
+
+/* Sets kind, detail and link; see qrt_note_numbers. */
+qrt_status trace_event_named(const char *kind, const char *detail, qrt_event *out, struct error *e);
+/* False: the event has no name of a user's. */
+bool trace_own_name(const qrt_event *e, char name[NAME_TEXT_MAX]);
+const char *trace_detail_name(const qrt_event *e); /* names.c; "": it has no name */

@@ -1,0 +1,241 @@
+"""What must hold in a user's protocol: collects the functions, and calls them for the core.
+
+A claim is one function of `invariants`, `eventually` or `sometimes`. The core decides when to call it, and
+what its answers mean (docs/guides/specification.md).
+"""
+
+from __future__ import annotations
+
+import dis
+import inspect
+import itertools
+import os
+import pickle
+import traceback
+from collections.abc import Callable, Iterable, Mapping
+from types import MemberDescriptorType
+from typing import Any, NamedTuple
+
+from quorate._bridge.ffi import to_ns, warn
+from quorate._user.attributes import form_of, own_attributes
+from quorate._user.callbacks import explain, is_library
+from quorate._user.derived import as_written, derive, given_to
+from quorate._user.lines import line_of_attribute
+from quorate._user.node import Node
+from quorate._user.watchdog import EndlessLoop
+from quorate.errors import ArgumentError, OptionError, UsageError, WrongTypeError
+
+KINDS = ("invariants", "eventually", "sometimes")
+# Bytes of nodes that may be compared to see that claims change nothing: in a run, and more with each call.
+_COMPARED_FIRST, _COMPARED_EACH = 1 << 20, 1024
+
+Function = Callable[[dict[int, Any]], object]
+
+
+class Claim(NamedTuple):
+    """One function of a specification."""
+
+    kind: str
+    name: str
+    function: Function
+    given: bool  # as an argument; else the class declares it
+
+
+def specified(protocol: Any, **given: Any) -> Any:
+    """The protocol with these arguments: `KINDS`, `settle` and `deadlock`. None is left out."""
+    given = {name: value for name, value in given.items() if value is not None}
+    if not (isinstance(protocol, type) and issubclass(protocol, Node)):
+        if not isinstance(protocol, str):
+            return protocol  # its caller refuses it
+        raise OptionError(
+            f"{', '.join(given)} can be given only for a protocol of your own: {protocol} is judged by its "
+            "checkers, and in a campaign by your `properties`"
+        )
+    frame = [one for one in traceback.extract_stack() if not is_library(one.filename)][-1]
+    place = f"{os.path.basename(frame.filename)}, line {frame.lineno}"
+    if callable(given.get("invariants")):
+        raise WrongTypeError(f"invariants are a list of functions, not {given['invariants']!r:.80} ({place})")
+    listed = {kind: _listed(kind, given[kind], lambda: place) for kind in KINDS if kind in given}
+    return derive(protocol, {**given, **listed})
+
+
+def _listed(kind: str, given: Any, place: Callable[[], str]) -> list[tuple[str, Function]]:
+    """Functions with their names. A lambda in a list has the name ""."""
+    pairs: list[tuple[Any, Any]]
+    if isinstance(given, Mapping):
+        pairs = list(given.items())
+    else:
+        several = isinstance(given, Iterable) and not isinstance(given, str | bytes)
+        pairs = [(None, one) for one in (given if several else [given])]
+    found = []
+    for name, one in pairs:
+        function = one.__func__ if isinstance(one, staticmethod) else one
+        if not callable(function):
+            raise WrongTypeError(
+                f"{kind} takes functions of the nodes, but {one!r:.80} is no function ({place()})"
+            )
+        own = str(name or getattr(function, "__name__", "<lambda>"))
+        if not _takes_nodes(function):
+            raise WrongTypeError(
+                f"{own} of {kind} must take one argument, the nodes ({_place(function) or place()})"
+            )
+        found.append(("" if own == "<lambda>" else own.replace("_", "-"), function))
+    return found
+
+
+def _takes_nodes(function: Any) -> bool:
+    try:
+        inspect.signature(function).bind({})
+    except TypeError:
+        return False
+    except ValueError:  # a function in C without a signature
+        pass
+    return True
+
+
+def _place(function: Any) -> str:
+    code = getattr(inspect.unwrap(getattr(function, "func", function)), "__code__", None)
+    return f"{os.path.basename(code.co_filename)}, line {code.co_firstlineno}" if code else ""
+
+
+def _declared(kind: type, name: str) -> Any:
+    """A class's attribute. A method or property of that name is the class's own, and no specification."""
+    value = getattr(kind, name, None)
+    code = getattr(value, "__code__", None)
+    method = code is not None and code.co_varnames[:1] == ("self",) and not inspect.ismethod(value)
+    if method and name in KINDS:
+        warn(
+            f"{kind.__name__}.{name} takes self, so it is not judged; let it take the nodes ({_place(value)})"
+        )
+    own = isinstance(value, property | MemberDescriptorType) or (name not in KINDS and callable(value))
+    return None if method or own else value
+
+
+def claims_of(protocol: type[Node]) -> list[Claim]:
+    """In the order of `KINDS`. An argument replaces a declared function of the same name."""
+    claims: list[Claim] = []
+    written = as_written(protocol)
+    for kind in KINDS:
+        value, given = _declared(written, kind), given_to(protocol).get(kind, [])
+        declared = (
+            []
+            if value is None
+            else _listed(
+                kind, value, lambda kind=kind: line_of_attribute(written, kind).get(kind, written.__name__)
+            )
+        )  # type: ignore[misc]
+        names, functions = [name for name, _ in given if name], [function for _, function in given]
+        declared = [(name, one) for name, one in declared if name not in names and one not in functions]
+        for at, (name, function) in enumerate([*declared, *given]):
+            claims.append(Claim(kind, _free_name(kind, name, claims), function, at >= len(declared)))
+    return claims
+
+
+def _free_name(kind: str, name: str, claims: list[Claim]) -> str:
+    taken = {claim.name: claim.kind for claim in claims}
+    if name and taken.get(name) == kind:
+        raise ArgumentError(f"two properties are called {name}: give each a name of its own")
+    if name:
+        return f"{kind}-{name}" if name in taken else name
+    name = "<lambda>" if kind == "invariants" else kind
+    return next(
+        one
+        for one in itertools.chain([name], (f"{name}-{i}" for i in itertools.count(2)))
+        if one not in taken
+    )
+
+
+def _only_objects(function: Any) -> bool:
+    """Whether None means true: the function says only what is wrong, and otherwise returns nothing. The
+    None of ``a and b``, or that of a function which also returns True, is false.
+    """
+    code = getattr(inspect.unwrap(getattr(function, "func", function)), "__code__", None)
+    if code is None:
+        return True
+    steps = list(dis.get_instructions(code))
+    returned = [step.argval for step in steps if step.opname == "RETURN_CONST"]
+    returned += [
+        a.argval
+        for a, b in itertools.pairwise(steps)
+        if (a.opname, b.opname) == ("LOAD_CONST", "RETURN_VALUE")
+    ]
+    return any(one is None for one in returned) and not any(one is True for one in returned)
+
+
+class Specification:
+    """The claims of a class, for the runs or the search of one call."""
+
+    def __init__(self, kind: type[Node]) -> None:
+        self.claims = claims_of(kind)
+        self.fields: dict[str, Any] = {one: [c.name for c in self.claims if c.kind == one] for one in KINDS}
+        for name in ("settle", "deadlock"):
+            value = given_to(kind).get(name, _declared(kind, name))
+            if value is not None:
+                self.fields[name] = f"{to_ns(value)}ns" if name == "settle" else value
+        self._none_holds = [
+            claim.kind == "invariants" or _only_objects(claim.function) for claim in self.claims
+        ]
+        self._pickles = True
+        self.begin()
+
+    def begin(self) -> None:
+        """Prepares for a run. What is compared in it must not depend on earlier runs."""
+        self._credit = _COMPARED_FIRST
+
+    def judge(self, number: int, nodes: dict[int, Node], count: int) -> tuple[str, bool]:
+        """Why a claim is false, or ""; and whether the function itself is wrong."""
+        claim = self.claims[number]
+        self._credit += _COMPARED_EACH
+        before = self._look(nodes) if self._credit > 0 else None
+        answer = self._call(number, dict(nodes), count)
+        if before is None:
+            return answer
+        self._credit -= sum(map(len, before))
+        pickles = self._pickles
+        after = self._look(nodes)
+        if after == before:
+            return answer
+        changed = next(at for at, a, b in zip(nodes, before, after, strict=True) if a != b)
+        which = f"n{changed}" if pickles == self._pickles else "a node"
+        return f"{claim.name}() changes {which}, but may only read the nodes ({_place(claim.function)})", True
+
+    def _look(self, nodes: dict[int, Node]) -> list[bytes]:
+        """Bytes that differ if a node has changed. Pickles are much faster than forms."""
+        if self._pickles:
+            try:
+                return [pickle.dumps((_state_of(node), node.id, node.peers), -1) for node in nodes.values()]
+            except Exception:
+                self._pickles = False
+        return [_form_or_text(node) for node in nodes.values()]
+
+    def _call(self, number: int, nodes: dict[int, Node], count: int) -> tuple[str, bool]:
+        claim = self.claims[number]
+        try:
+            answer = claim.function(nodes)
+            if answer is True or (answer is None and self._none_holds[number]):
+                return "", False
+            if isinstance(answer, str):
+                return answer, False
+            if claim.kind == "invariants" and answer is not False:
+                return str(answer), False
+            return "" if answer else "it does not hold", False
+        except AssertionError as error:
+            return str(error) or "an assertion failed", False
+        except (Exception, EndlessLoop) as error:
+            text = explain(claim.name, error)
+            missing = error.args[0] if isinstance(error, KeyError) and error.args else None
+            if missing in range(1, count + 1) and missing not in nodes:
+                text += f"; n{missing} is down or Byzantine, and so not among the nodes"
+            # `eventually` need not make sense in every state. If the error stays, it is the reason.
+            return text, claim.kind != "eventually" or isinstance(error, EndlessLoop | UsageError)
+
+
+def _state_of(node: Node) -> dict[str, Any]:
+    return vars(node) if type(node).__slots__ is Node.__slots__ else own_attributes(node)
+
+
+def _form_or_text(node: Node) -> bytes:
+    try:
+        return form_of(node)
+    except TypeError:  # it holds a generator, for example
+        return repr(own_attributes(node)).encode("utf-8", "replace")

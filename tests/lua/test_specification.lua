@@ -1,0 +1,148 @@
+-- One specification, and protocols that are written as any table: fields, inheritance, messages to oneself, names.
+local lu = require "luaunit"
+local q = require "quorate"
+
+TestSpecification = {}
+
+local function holders(nodes)
+   local count = 0
+   for _, node in pairs(nodes) do
+      count = count + (node.holds and 1 or 0)
+   end
+   return count
+end
+
+local LOCK <const> = {
+   one_holder = function(nodes) assert(holders(nodes) <= 1, "two nodes hold it") end,
+   no_crowd = function(nodes) return holders(nodes) < 2 end,
+}
+
+local function grab(name, invariants)
+   local Grab = { name = name, judged_by = "", invariants = invariants }
+   function Grab:on_propose(_, ticket)
+      self.holds = true
+      self:reply(ticket)
+   end
+   return Grab
+end
+
+local function agreed(nodes)
+   local best
+   for _, node in pairs(nodes) do
+      if best and best ~= node.best then
+         return false
+      end
+      best = node.best
+   end
+   return true
+end
+
+local Own = { name = "Own", judged_by = "", eventually = { agreed = agreed }, settle = 0.5 }
+Own.sometimes = { differ = function(nodes) return not agreed(nodes) end }
+function Own:on_start() self.best = self.id end
+function Own:on_propose(_, ticket) self:reply(ticket) end
+
+local Gossip = setmetatable({ name = "Gossip" }, { __index = Own })
+function Gossip:on_start()
+   Own.on_start(self)
+   self:set_timer("again", 0.1)
+end
+function Gossip:on_timer()
+   self:send_all(self.best)
+   self:set_timer("again", 0.1)
+end
+function Gossip:on_message(_, best) self.best = math.max(self.best, best) end
+
+function TestSpecification:test_a_saved_violation_never_replays_as_ok()
+   for _, given in ipairs { { protocol = grab("Declared", LOCK) }, { protocol = grab "Given", invariants = LOCK } } do
+      local found = q.campaign { given.protocol, invariants = given.invariants, seeds = 2, events = 200, nodes = 3 }
+      local searched = q.explore { given.protocol, invariants = given.invariants, proposals = { "a", "b" } }
+      for _, violation in ipairs { found.violations[1], searched.violations[1] } do
+         lu.assertEquals(violation.properties, { "no-crowd", "one-holder" })
+         local c <close> = assert(q.replay(violation.run))
+         lu.assertEquals(c:check().verdicts["one-holder"], "violated")
+      end
+   end
+end
+
+function TestSpecification:test_nil_replays_as_a_violation()
+   local function vague(nodes) return nodes[1].holds and true end
+   local found = q.explore { grab "Vague", proposals = { "a" }, invariants = { vague = vague } }
+   local c <close> = assert(q.replay(found.violations[1].run))
+   lu.assertEquals(c:check().verdicts.vague, "violated")
+end
+
+function TestSpecification:test_eventually_and_sometimes()
+   local good = q.campaign { Gossip, seeds = 4, events = 200, sometimes = { never = function() end } }
+   lu.assertTrue(good.ok)
+   lu.assertEquals(good.sometimes, { differ = 4, never = 0 })
+   lu.assertStrContains(tostring(good), "never was never reached")
+   local run = q.campaign { Own, seeds = 1, events = 100, nodes = 3, settle = 0.75 }.violations[1].run
+   local c <close> = assert(q.replay(q.shrink(run)))
+   lu.assertStrContains(tostring(c:check()), "settle is 0.75 s")
+   lu.assertTrue(q.explore { Gossip, nodes = 2 }.ok)
+   lu.assertEquals(q.explore { Own, proposals = { "a" } }.properties.agreed, "violated")
+   lu.assertStrMatches(tostring(q.grade(Own, { seeds = 1, events = 100 })), ".*agreed +violated.*")
+end
+
+function TestSpecification:test_deadlock()
+   local Silent = { judged_by = "", on_propose = function() end }
+   lu.assertEquals(q.explore { Silent, proposals = { "a" }, deadlock = true }.properties["no-deadlock"], "violated")
+   lu.assertTrue(q.explore { grab "Answers", proposals = { "a" }, deadlock = true }.ok)
+end
+
+function TestSpecification:test_wrong_functions_are_named_with_their_line()
+   local line = debug.getinfo(1, "l").currentline
+   local wrong = {
+      raises = function(nodes) return nodes[1].missing.field end,
+      changes = function(nodes) table.insert(nodes[2].peers, 2) end,
+   }
+   for _, kind in ipairs { "invariants", "eventually", "sometimes" } do
+      local c <close> = q.cluster { grab "Grab", [kind] = wrong }
+      c:run(6)
+      local text = tostring(c:check())
+      lu.assertStrContains(text, ("test_specification.lua:%d: attempt to index"):format(line + 2))
+      lu.assertStrMatches(text, (".*changes n2.*test_specification.lua:%d.*"):format(line + 3))
+   end
+   lu.assertErrorMsgMatches(".*test_specification.lua:%d+: .*safe is a boolean.*", function()
+      q.cluster { grab("Grab", { safe = true }) }
+   end)
+   lu.assertErrorMsgContains("only for a protocol of your own", q.campaign, { "raft", invariants = LOCK })
+end
+
+function TestSpecification:test_fields_are_state()
+   local Stack = { __index = { push = table.insert } }
+   local Ordinary = { judged_by = "" }
+   function Ordinary:on_start()
+      local calls = 0
+      self.log, self.term = setmetatable({}, Stack), 7
+      self.same = self.log
+      self.count = function()
+         calls = calls + 1
+         return calls + #self.same
+      end
+      self:become "waiting"
+   end
+   function Ordinary:on_propose(value, ticket)
+      self.log:push(value)
+      self:note("vote", { index = 1, detail = "yes" })
+      self:send(self.id, { "again", ticket })
+   end
+   function Ordinary:on_message(_, message)
+      self:note "answers"
+      self:reply(message[2], tostring(self.count()))
+   end
+   local c <close> = q.cluster { Ordinary }
+   assert(c:propose("a", { node = 1 }))
+   local f <close> = c:fork()
+   lu.assertEquals(f.fingerprint, c.fingerprint)
+   lu.assertEquals(assert(f:propose("b", { node = 1 })).answer, "4")
+   lu.assertEquals({ #c:node(1).log, #f:node(1).log, c:node(1).term, c:node(1).role }, { 1, 2, 7, "waiting" })
+   lu.assertEquals(assert(c:propose("b", { node = 1 })).answer, "4")
+   lu.assertEquals(f.fingerprint, c.fingerprint)
+   for _, text in ipairs { ">again<", "log += ", "answers" } do
+      lu.assertStrContains(c.trace:svg(), text)
+   end
+end
+
+os.exit(lu.LuaUnit.run())
