@@ -1,0 +1,137 @@
+#include "runtime/program/child.h"
+
+#ifdef __linux__
+#include <stdlib.h>
+
+#include "runtime/program/driver.h"
+#include "runtime/program/keeper.h"
+
+struct child {
+    struct keeper keeper;
+    struct pipes pipes;
+    const struct driver *driver;
+    void *driven; /* the driver's state; NULL: no process runs */
+    struct error error;
+
+    /* The arguments and results of the keeper's current job. */
+    const struct child_config *config;
+    int64_t mono, wall, due;
+};
+
+/* ---- on the keeper's thread ---- */
+
+static void start(void *child) {
+    struct child *c = child;
+    if (pipes_open(&c->pipes, &c->config->log, &c->error)) return;
+    c->driven = c->driver->start(c->config, &c->pipes, &c->error);
+    pipes_close_theirs(&c->pipes);
+}
+
+static void stop(void *child) {
+    struct child *c = child;
+    if (c->driven) c->driver->stop(c->driven);
+    c->driven = NULL;
+    pipes_drain(&c->pipes);
+}
+
+static void step(void *child) {
+    struct child *c = child;
+    if (c->driver->step(c->driven, c->mono, c->wall, &c->due, &c->error)) pipes_check(&c->pipes, &c->error);
+}
+
+static void idle(void *child) {
+    struct child *c = child;
+    if (c->driven) c->driver->idle(c->driven);
+}
+
+static void move(void *child, int processor) {
+    struct child *c = child;
+    c->driver->move(c->driven, processor);
+}
+
+/* ---- on the caller's thread ---- */
+
+static int64_t watch(void *child) {
+    struct child *c = child;
+    return c->driver->watch(c->driven);
+}
+
+const char *child_lacks_tracing(void) {
+#ifdef PROGRAM_TRACING
+    return virtual_time_lacks();
+#else
+    return "virtual time needs Linux on x86-64";
+#endif
+}
+
+struct child *child_start(const struct child_config *config, struct error *e) {
+    struct child *c = mem_zero(1, sizeof *c);
+    c->config = config;
+    c->driver = &real_time_driver;
+#ifdef PROGRAM_TRACING
+    if (!config->real_time) c->driver = &virtual_time_driver;
+#endif
+    pipes_init(&c->pipes);
+    if (!keeper_start(&c->keeper, c, c->driver->idle ? idle : NULL, &c->error))
+        keeper_do(&c->keeper, (struct keeper_job){.work = start});
+    if (c->driven) return c;
+    *e = c->error;
+    child_stop(c);
+    return NULL;
+}
+
+bool child_step(struct child *c, int64_t mono, int64_t wall, struct bytes input, struct buffer *output, int64_t *due,
+                struct error *e) {
+    if (c->driven) {
+        c->mono = mono;
+        c->wall = wall;
+        pipes_begin_step(&c->pipes, mono, input);
+        keeper_do(&c->keeper,
+                  (struct keeper_job){step, c->driver->watch ? watch : NULL, c->driver->move ? move : NULL});
+        if (c->error.status) keeper_do(&c->keeper, (struct keeper_job){.work = stop});
+        pipes_take_output(&c->pipes, output);
+    }
+    *due = c->due;
+    if (!c->driven) *e = c->error;
+    return c->driven;
+}
+
+struct bytes child_log(const struct child *c) {
+    return bytes_of(c->pipes.tail.data, c->pipes.tail.size);
+}
+
+void child_stop(struct child *c) {
+    if (!c) return;
+    if (!keeper_is_inherited(&c->keeper)) {
+        if (c->driven) keeper_do(&c->keeper, (struct keeper_job){.work = stop});
+        keeper_end(&c->keeper);
+    }
+    pipes_free(&c->pipes);
+    free(c);
+}
+#else
+const char *child_lacks_tracing(void) {
+    return "virtual time needs Linux on x86-64";
+}
+
+struct child *child_start(const struct child_config *config, struct error *e) {
+    (void)config;
+    error_set(e, QRT_EUNSUPPORTED, "cannot be started: programs run as nodes only on Linux");
+    return NULL;
+}
+
+bool child_step(struct child *c, int64_t mono, int64_t wall, struct bytes input, struct buffer *output, int64_t *due,
+                struct error *e) {
+    (void)c, (void)mono, (void)wall, (void)input, (void)output, (void)due, (void)e;
+    return false;
+}
+
+struct bytes child_log(const struct child *c) {
+    (void)c;
+    return (struct bytes){0};
+}
+
+void child_stop(struct child *c) {
+    (void)c;
+}
+#endif

@@ -1,0 +1,50 @@
+/* A node's program as a child process, driven in steps: bytes go in, the program runs, bytes come out.
+ *
+ *   caller's thread: child_step --> keeper's thread (keeper.h) --> driver (driver.h) --> pipes (pipes.h) --> program
+ *
+ * In virtual time (tracer/) a step lets the program run until all its threads wait. In real time (real_time.c) the
+ * program runs by itself, and a step holds the caller back to the wall clock.
+ *
+ * Invariants
+ *  1. Any thread may call, one at a time, and may end while the child lives.
+ *  2. No process of the program outlives child_stop, or this process.
+ *  3. A step ends, whatever the program does. */
+#pragma once
+
+#include "base/bytes.h"
+#include "base/memory.h"
+#include "base/status.h"
+
+#define CHILD_NEVER INT64_MAX
+
+struct child_log {
+    const char *path;    /* the file for its standard error; NULL: it has no file */
+    bool continues;      /* else the file is emptied first */
+    bool sent, received; /* the file also takes its output; its input */
+};
+
+struct child_config {
+    const char *path;                            /* the file to execute */
+    char *const *arguments, *const *environment; /* each ends with NULL */
+    const char *folder;                          /* its working directory */
+    struct child_log log;
+    bool real_time;
+    uint16_t node;
+    uint64_t seed;
+    int64_t spin_ns; /* the processor time that one step may take in virtual time */
+};
+
+struct child;
+
+/* NULL if this host can run programs in virtual time; otherwise why it cannot. */
+const char *child_lacks_tracing(void);
+/* NULL with an error if the program cannot be started. The configuration is not used afterwards. */
+struct child *child_start(const struct child_config *config, struct error *e);
+/* Runs the program at these times of its node (ns) with more input, and appends what it prints to `output`. *due: the
+ * `mono` of the next step that it needs, or CHILD_NEVER. False: it has ended; the error says how, as the rest of a
+ * sentence that begins with the node's name. */
+bool child_step(struct child *c, int64_t mono, int64_t wall, struct bytes input, struct buffer *output, int64_t *due,
+                struct error *e);
+/* The end of what it has written to standard error. Valid until the next call. */
+struct bytes child_log(const struct child *c);
+void child_stop(struct child *c); /* NULL is allowed */

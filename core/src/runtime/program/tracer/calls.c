@@ -1,0 +1,241 @@
+/* The system calls at which a thread stops, and what each does in virtual time. */
+#include "runtime/program/tracer/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/audit.h>
+#include <linux/futex.h>
+#include <linux/seccomp.h>
+#include <stddef.h>
+#include <sys/ptrace.h>
+#include <sys/select.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <time.h>
+
+#include "base/check.h"
+
+#define CALL_CLOSE_RANGE 436 /* old headers lack these */
+#define CALL_EPOLL_PWAIT2 441
+#define CALL_FUTEX_WAITV 449
+#define POLLED_MAX 4096
+#define RANDOM_MAX (1u << 20) /* bytes of one call */
+#define PROCESSORS 3          /* a mask: every program sees two, on every host */
+
+/* ---- waiting for time ---- */
+
+static void on_futex(struct tracer *p, struct thread *t) {
+    int operation = (int)argument(t, 1);
+    int64_t time = time_read(t, argument(t, 3), 1);
+    bool relative = (operation & FUTEX_CMD_MASK) == FUTEX_WAIT;
+    wait_begin(p, t, WAIT_FUTEX, relative ? time_after(p, time) : time_of(p, time, operation & FUTEX_CLOCK_REALTIME));
+}
+
+static void on_sleep(struct tracer *p, struct thread *t) {
+    wait_begin(p, t, WAIT_SLEEP, time_after(p, time_read(t, argument(t, 0), 1)));
+}
+
+static void on_clock_sleep(struct tracer *p, struct thread *t) {
+    int64_t time = time_read(t, argument(t, 2), 1);
+    bool absolute = argument(t, 1) & TIMER_ABSTIME;
+    wait_begin(p, t, WAIT_SLEEP, absolute ? time_of(p, time, clock_is_wall(argument(t, 0))) : time_after(p, time));
+}
+
+/* ---- waiting for descriptors ---- */
+
+static int64_t after_milliseconds(const struct tracer *p, uint64_t timeout) {
+    return (int)timeout < 0 ? NEVER : time_after(p, (int)timeout * MILLISECOND);
+}
+
+static void give_chance(struct tracer *p, struct thread *t, uint64_t at, uint64_t size) {
+    if (size > RANDOM_MAX) size = RANDOM_MAX;
+    chance_write(p, t, at, size);
+    thread_answer(t, (int64_t)size);
+}
+
+static void on_read(struct tracer *p, struct thread *t) {
+    const struct file *f = file_of(t->process, (int)argument(t, 0));
+    long call = call_of(t);
+    if (f && f->random && call == SYS_read) return give_chance(p, t, argument(t, 1), argument(t, 2));
+    if (!f || f->copy < 0) return;
+    uint64_t flags = call == SYS_recvfrom ? argument(t, 3) : call == SYS_recvmsg ? argument(t, 2) : 0;
+    bool polls = flags & MSG_DONTWAIT || fcntl(f->copy, F_GETFL) & O_NONBLOCK;
+    wait_for_file(t, f->number, POLLIN);
+    wait_begin(p, t, WAIT_FILES, polls ? p->clock->now : NEVER);
+}
+
+static void on_epoll(struct tracer *p, struct thread *t) {
+    uint64_t timeout = argument(t, 3);
+    bool exact = call_of(t) == CALL_EPOLL_PWAIT2;
+    if (call_of(t) != SYS_epoll_wait) signal_mask_at(t, argument(t, 4));
+    wait_for_file(t, (int)argument(t, 0), POLLIN);
+    wait_begin(p, t, WAIT_FILES, exact ? time_after(p, time_read(t, timeout, 1)) : after_milliseconds(p, timeout));
+}
+
+static void on_poll(struct tracer *p, struct thread *t) {
+    uint64_t timeout = argument(t, 2);
+    bool exact = call_of(t) == SYS_ppoll;
+    for (uint64_t i = 0; i < argument(t, 1) && i < POLLED_MAX; i++) {
+        struct pollfd one;
+        if (!thread_read(t, argument(t, 0) + i * sizeof one, &one, sizeof one)) return;
+        if (one.fd >= 0) wait_for_file(t, one.fd, one.events);
+    }
+    if (exact) signal_mask_at(t, argument(t, 3));
+    wait_begin(p, t, WAIT_FILES, exact ? time_after(p, time_read(t, timeout, 1)) : after_milliseconds(p, timeout));
+}
+
+static void on_select(struct tracer *p, struct thread *t) {
+    static const short events[] = {POLLIN, POLLOUT};
+    size_t count = (uint32_t)argument(t, 0) < POLLED_MAX ? (uint32_t)argument(t, 0) : POLLED_MAX;
+    bool exact = call_of(t) == SYS_pselect6;
+    uint64_t mask;
+    for (int set = 0; set < 2; set++) {
+        uint8_t bits[POLLED_MAX / 8];
+        thread_read(t, argument(t, 1 + set), bits, (count + 7) / 8);
+        for (size_t fd = 0; fd < count; fd++)
+            if (bits[fd / 8] >> fd % 8 & 1) wait_for_file(t, (int)fd, events[set]);
+    }
+    if (exact && thread_read(t, argument(t, 5), &mask, sizeof mask)) signal_mask_at(t, mask);
+    wait_begin(p, t, WAIT_FILES, time_after(p, time_read(t, argument(t, 4), exact ? 1 : MICROSECOND)));
+}
+
+/* Our copy must close with the program's descriptor, or the other end of a pipe would never see its end. */
+static void on_close(struct tracer *p, struct thread *t) {
+    unsigned first = (unsigned)argument(t, call_of(t) == SYS_dup2 || call_of(t) == SYS_dup3);
+    files_forget(t->process, first, call_of(t) == CALL_CLOSE_RANGE ? (unsigned)argument(t, 1) : first);
+    if (call_of(t) == SYS_close && (int)first >= 0) timers_forget(p, t->process, (int)first);
+}
+
+/* ---- waiting for processes and signals ---- */
+
+static void on_wait(struct tracer *p, struct thread *t) {
+    bool by_kind = call_of(t) == SYS_waitid;
+    if (argument(t, by_kind ? 3 : 2) & WNOHANG) return;
+    t->child = !by_kind ? (pid_t)argument(t, 0) : argument(t, 0) == P_PID ? (pid_t)argument(t, 1) : 0;
+    wait_begin(p, t, WAIT_CHILD, NEVER);
+}
+
+static void on_pause(struct tracer *p, struct thread *t) {
+    bool takes = call_of(t) == SYS_rt_sigtimedwait;
+    if (takes) thread_read(t, argument(t, 0), &t->taken, sizeof t->taken);
+    if (call_of(t) == SYS_rt_sigsuspend) signal_mask_at(t, argument(t, 0));
+    p->signalled = true;
+    wait_begin(p, t, WAIT_SIGNAL, takes ? time_after(p, time_read(t, argument(t, 2), 1)) : NEVER);
+}
+
+static void on_exit_call(struct tracer *p, struct thread *t) {
+    (void)p;
+    t->exits = true;
+}
+
+/* ---- questions ---- */
+
+static void on_time(struct tracer *p, struct thread *t) {
+    int64_t wall = p->clock->now + p->clock->ahead, seconds = wall / QRT_SECOND;
+    if (call_of(t) == SYS_clock_gettime)
+        time_write(t, argument(t, 1), clock_is_wall(argument(t, 0)) ? wall : p->clock->now, 1);
+    else if (call_of(t) == SYS_gettimeofday)
+        time_write(t, argument(t, 0), wall, MICROSECOND);
+    else
+        thread_write(t, argument(t, 0), &seconds, sizeof seconds);
+    thread_answer(t, call_of(t) == SYS_time ? seconds : 0);
+}
+
+static void on_random(struct tracer *p, struct thread *t) {
+    give_chance(p, t, argument(t, 0), argument(t, 1));
+}
+
+static void on_affinity(struct tracer *p, struct thread *t) {
+    (void)p;
+    thread_write(t, argument(t, 2), &(uint64_t){PROCESSORS}, sizeof(uint64_t));
+    thread_answer(t, sizeof(uint64_t));
+}
+
+static void on_processor(struct tracer *p, struct thread *t) {
+    (void)p;
+    for (int i = 0; i < 2; i++) thread_write(t, argument(t, i), &(uint32_t){0}, sizeof(uint32_t));
+    thread_answer(t, 0);
+}
+
+static void on_pid(struct tracer *p, struct thread *t) {
+    (void)p;
+    thread_answer(t, t->process->shown);
+}
+
+/* ---- the table ---- */
+
+/* clang-format off */
+static const struct {
+    uint32_t number;
+    void (*handle)(struct tracer *p, struct thread *t);
+} STOPPED[] = {
+    {SYS_futex, on_futex}, {SYS_nanosleep, on_sleep}, {SYS_clock_nanosleep, on_clock_sleep}, {SYS_sched_yield, wait_yield},
+    {SYS_read, on_read}, {SYS_readv, on_read}, {SYS_recvfrom, on_read}, {SYS_recvmsg, on_read},
+    {SYS_epoll_wait, on_epoll}, {SYS_epoll_pwait, on_epoll}, {CALL_EPOLL_PWAIT2, on_epoll},
+    {SYS_poll, on_poll}, {SYS_ppoll, on_poll}, {SYS_select, on_select}, {SYS_pselect6, on_select},
+    {SYS_close, on_close}, {SYS_dup2, on_close}, {SYS_dup3, on_close}, {CALL_CLOSE_RANGE, on_close},
+    {SYS_wait4, on_wait}, {SYS_waitid, on_wait}, {SYS_exit, on_exit_call},
+    {SYS_pause, on_pause}, {SYS_rt_sigsuspend, on_pause}, {SYS_rt_sigtimedwait, on_pause},
+    {SYS_kill, on_kill}, {SYS_tkill, on_kill}, {SYS_tgkill, on_kill},
+    {SYS_rt_sigqueueinfo, on_kill}, {SYS_rt_tgsigqueueinfo, on_kill},
+    {SYS_clock_gettime, on_time}, {SYS_gettimeofday, on_time}, {SYS_time, on_time}, {SYS_getrandom, on_random},
+    {SYS_sched_getaffinity, on_affinity}, {SYS_getcpu, on_processor}, {SYS_getpid, on_pid},
+    {SYS_timerfd_settime, on_timer_call}, {SYS_timerfd_gettime, on_timer_call},
+    {SYS_alarm, on_timer_call}, {SYS_setitimer, on_timer_call}, {SYS_getitimer, on_timer_call},
+    {SYS_timer_create, on_timer_call}, {SYS_timer_settime, on_timer_call}, {SYS_timer_gettime, on_timer_call},
+    {SYS_timer_getoverrun, on_timer_call}, {SYS_timer_delete, on_timer_call},
+};
+
+/* These would wait, or show the host, in ways that we cannot follow. Runtimes do without them. */
+static const struct {
+    uint32_t number, error;
+} REFUSED[] = {{SYS_io_uring_setup, ENOSYS}, {SYS_rseq, ENOSYS}, {CALL_FUTEX_WAITV, ENOSYS}, {SYS_socket, EAFNOSUPPORT}};
+/* clang-format on */
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+#define LOAD(field) ((struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field)))
+#define IF(value, then, otherwise) ((struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ, value, then, otherwise))
+#define RETURN(action) ((struct sock_filter)BPF_STMT(BPF_RET, action))
+
+unsigned short calls_filter(struct sock_filter filter[FILTER_MAX]) {
+    struct sock_filter *at = filter;
+    *at++ = LOAD(arch);
+    *at++ = IF(AUDIT_ARCH_X86_64, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_KILL_PROCESS);
+    *at++ = LOAD(nr);
+    *at++ = IF(SYS_futex, 0, 6); /* only its waits stop: waits.c says why */
+    *at++ = LOAD(args[1]);
+    *at++ = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_AND | BPF_K, (uint32_t)FUTEX_CMD_MASK);
+    *at++ = IF(FUTEX_WAIT, 2, 0);
+    *at++ = IF(FUTEX_WAIT_BITSET, 1, 0);
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    *at++ = RETURN(SECCOMP_RET_TRACE);
+    for (size_t i = 0; i < COUNT(STOPPED); i++) {
+        *at++ = IF(STOPPED[i].number, 0, 1);
+        *at++ = RETURN(SECCOMP_RET_TRACE);
+    }
+    for (size_t i = 0; i < COUNT(REFUSED); i++) {
+        *at++ = IF(REFUSED[i].number, 0, 1);
+        *at++ = RETURN(SECCOMP_RET_ERRNO | REFUSED[i].error);
+    }
+    *at++ = RETURN(SECCOMP_RET_ALLOW);
+    CHECK(at - filter <= FILTER_MAX);
+    return (unsigned short)(at - filter);
+}
+
+void on_call(struct tracer *p, struct thread *t) {
+    if (ptrace(PTRACE_GETREGS, t->id, 0, &t->registers)) return; /* it was killed meanwhile */
+    p->clock->now += CALL_NS;
+    t->wanted_count = 0;
+    t->has_mask = false;
+    t->taken = 0;
+    for (size_t i = 0; i < COUNT(STOPPED); i++)
+        if (STOPPED[i].number == call_of(t)) return STOPPED[i].handle(p, t);
+}
+#undef COUNT
+#undef LOAD
+#undef IF
+#undef RETURN
+#endif

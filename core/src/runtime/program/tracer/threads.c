@@ -1,0 +1,217 @@
+/* The program's threads and processes: one runs to its next stop, and meanwhile others may begin and end. Only the
+ * keeper's own children are reported to it, so it can wait for any of them. */
+#include "runtime/program/tracer/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/file.h"
+
+/* ---- memory and registers ---- */
+
+bool thread_read(const struct thread *t, uint64_t at, void *to, size_t size) {
+    memset(to, 0, size);
+    return at && process_vm_readv(t->id, &(struct iovec){to, size}, 1, &(struct iovec){(void *)at, size}, 1, 0) ==
+                     (ssize_t)size;
+}
+
+void thread_write(const struct thread *t, uint64_t at, const void *from, size_t size) {
+    if (at) process_vm_writev(t->id, &(struct iovec){(void *)from, size}, 1, &(struct iovec){(void *)at, size}, 1, 0);
+}
+
+void thread_answer(struct thread *t, int64_t result) {
+    struct user_regs_struct r = t->registers;
+    r.orig_rax = UINT64_MAX;
+    r.rax = (uint64_t)result;
+    ptrace(PTRACE_SETREGS, t->id, 0, &r);
+    t->wait = WAIT_NONE;
+}
+
+bool thread_report(pid_t id, const char *name, char *text, size_t size) {
+    char path[64];
+    text_format(path, sizeof path, "/proc/%d/%s", id, name);
+    int fd = file_open(path, O_RDONLY, 0);
+    ssize_t got = fd < 0 ? 0 : read(fd, text, size - 1);
+    if (fd >= 0) close(fd);
+    text[got > 0 ? got : 0] = 0;
+    return got > 0;
+}
+
+/* ---- beginning and ending ---- */
+
+static struct thread *add_thread(struct tracer *p, pid_t id, struct process *process) {
+    struct thread *t = mem_zero(1, sizeof *t);
+    t->id = id;
+    t->process = process;
+    p->threads = mem_grow(p->threads, &p->thread_capacity, p->thread_count + 1, sizeof *p->threads);
+    p->threads[p->thread_count++] = t;
+    if (p->thread_count > THREADS_MAX)
+        error_set(&p->ended, QRT_ETOOLARGE,
+                  "has more than %d threads, the limit in virtual time; let threads end, or use "
+                  "--real-time",
+                  THREADS_MAX);
+    return t;
+}
+
+struct thread *threads_begin(struct tracer *p, pid_t pid, pid_t parent) {
+    struct process *process = mem_zero(1, sizeof *process);
+    *process = (struct process){pid, parent, p->next_shown++, (int)syscall(SYS_pidfd_open, pid, 0)};
+    p->processes = mem_grow(p->processes, &p->process_capacity, p->process_count + 1, sizeof *p->processes);
+    p->processes[p->process_count++] = process;
+    return add_thread(p, pid, process);
+}
+
+static void remove_thread(struct tracer *p, size_t i) {
+    free(p->threads[i]->wanted);
+    free(p->threads[i]);
+    memmove(p->threads + i, p->threads + i + 1, (--p->thread_count - i) * sizeof *p->threads);
+}
+
+static void release_parent(struct tracer *p, pid_t child) {
+    for (size_t i = 0; i < p->thread_count; i++)
+        if (p->threads[i]->wait == WAIT_VFORK && p->threads[i]->child == child) p->threads[i]->wait = WAIT_NONE;
+}
+
+static void end_process(struct tracer *p, struct process *process, int status) {
+    timers_forget(p, process, -1);
+    files_forget(process, 0, UINT_MAX);
+    close(process->handle);
+    process->ended = p->signalled = true;
+    release_parent(p, process->pid);
+    if (process->pid == p->first.pid && !p->ended.status) spawned_ended(status, &p->ended);
+}
+
+/* The first thread of a process is reported last. */
+static void on_end(struct tracer *p, pid_t id, int status) {
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct process *process = p->threads[i]->process;
+        if (p->threads[i]->id != id) continue;
+        remove_thread(p, i);
+        if (id == process->pid) end_process(p, process, status);
+        return;
+    }
+}
+
+/* -1: no thread is left. */
+static pid_t await_any(int *status) {
+    pid_t id;
+    while ((id = waitpid(-1, status, __WALL | __WNOTHREAD)) < 0 && errno == EINTR) continue;
+    return id;
+}
+
+void threads_end(struct tracer *p) {
+    int status;
+    for (size_t i = 0; i < p->process_count; i++)
+        if (!p->processes[i]->ended) kill(p->processes[i]->pid, SIGKILL);
+    for (pid_t id; (id = await_any(&status)) > 0;)
+        if (WIFSTOPPED(status)) kill(id, SIGKILL); /* it was too new to be known */
+    while (p->thread_count) remove_thread(p, p->thread_count - 1);
+    for (size_t i = 0; i < p->process_count; i++) {
+        if (!p->processes[i]->ended) end_process(p, p->processes[i], 0);
+        free(p->processes[i]);
+    }
+    free(p->threads);
+    free(p->processes);
+}
+
+/* ---- stops ---- */
+
+static void on_birth(struct tracer *p, struct thread *t, bool vforked) {
+    unsigned long message = 0;
+    int status = 0;
+    if (ptrace(PTRACE_GETEVENTMSG, t->id, 0, &message)) return;
+    pid_t id = (pid_t)message;
+    while (id != p->unannounced && waitpid(id, &status, __WALL) < 0 && errno == EINTR) continue;
+    if (id != p->unannounced && !WIFSTOPPED(status)) return;
+    p->unannounced = 0;
+    if (!syscall(SYS_tgkill, t->process->pid, id, 0))
+        add_thread(p, id, t->process);
+    else
+        threads_begin(p, id, t->process->pid);
+    t->child = id;
+    if (vforked) wait_begin(p, t, WAIT_VFORK, NEVER);
+}
+
+/* Only the calling thread is left, and it has the id of the first. */
+static void on_exec(struct tracer *p, struct process *process) {
+    for (size_t i = p->thread_count; i-- > 0;)
+        if (p->threads[i]->process == process) remove_thread(p, i);
+    struct thread *t = add_thread(p, process->pid, process);
+    files_forget(process, 0, UINT_MAX);
+    release_parent(p, process->pid);
+    ptrace(PTRACE_SYSCALL, t->id, 0, 0); /* to the end of execve */
+    while (waitid(P_PID, (id_t)t->id, &(siginfo_t){0}, WSTOPPED | WEXITED | WNOWAIT | __WALL) && errno == EINTR)
+        continue;
+    clock_install(p, t);
+}
+
+static void on_signal(struct tracer *p, struct thread *t, int number) {
+    if (number == SIGSTOP || number == SIGTSTP || number == SIGTTIN || number == SIGTTOU) return;
+    if (number != SIGSEGV || !clock_counter(p, t)) t->signal = number;
+}
+
+static void on_stop(struct tracer *p, struct thread *t, int status) {
+    switch (status >> 16) {
+    case PTRACE_EVENT_SECCOMP: on_call(p, t); break;
+    case PTRACE_EVENT_CLONE:
+    case PTRACE_EVENT_FORK: on_birth(p, t, false); break;
+    case PTRACE_EVENT_VFORK: on_birth(p, t, true); break;
+    default: on_signal(p, t, WSTOPSIG(status));
+    }
+}
+
+static size_t threads_of(const struct tracer *p, const struct process *process) {
+    size_t count = 0;
+    for (size_t i = 0; i < p->thread_count; i++)
+        count += p->threads[i]->process == process && p->threads[i]->wait != WAIT_OTHERS;
+    return count;
+}
+
+/* If the thread ends by anything but its own exit, its whole process ends, and we wait for that. */
+static void await_stop(struct tracer *p, struct thread *t) {
+    struct process *process = t->process;
+    pid_t own = t->id;
+    bool alone = t->exits && threads_of(p, process) > 1;
+    if (alone && own == process->pid) return wait_begin(p, t, WAIT_OTHERS, NEVER);
+    for (int status; !process->ended;) {
+        pid_t id = await_any(&status);
+        if (id < 0) {
+            error_set(&p->ended, QRT_ECLOSED, "has ended, and another thread of this process has reaped it");
+            return;
+        }
+        if (!WIFSTOPPED(status)) {
+            on_end(p, id, status);
+            if (id == own && alone) return;
+        } else if (status >> 16 == PTRACE_EVENT_EXEC) {
+            return on_exec(p, process);
+        } else if (id == own) {
+            return on_stop(p, t, status);
+        } else {
+            p->unannounced = id;
+        }
+    }
+}
+
+void thread_run(struct tracer *p, struct thread *t) {
+    long number = t->signal;
+    if (t->wait == WAIT_FILES) t->in_vain = 0;
+    t->wait = WAIT_NONE;
+    t->signal = 0;
+    p->signalled |= t->signals;
+    t->signals = false;
+    p->watchdog.stops++;
+    p->watchdog.running_process = t->process->pid;
+    p->watchdog.running = t->id;
+    ptrace(PTRACE_CONT, t->id, 0, number);
+    await_stop(p, t);
+    p->watchdog.running = 0;
+}
+#endif

@@ -1,0 +1,177 @@
+/* The driver for virtual time: see tracer.h. */
+#include "runtime/program/tracer/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include <errno.h>
+#include <linux/seccomp.h>
+#include <stdlib.h>
+#include <sys/personality.h>
+#include <sys/prctl.h>
+#include <sys/ptrace.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "runtime/program/keeper.h"
+
+#define BOOT_NS (3600 * QRT_SECOND) /* CLOCK_MONOTONIC at the run's time 0 */
+#define SLICE_NS MILLISECOND
+#define REST_MAX_NS (100 * MILLISECOND)
+#define LOOK_EVERY 16     /* stops, so that a busy thread does not starve those that wait */
+#define PIDS_FROM 5000000 /* above any real one */
+
+/* ---- starting ---- */
+
+/* Without fixed addresses, programs that hash or order pointers differ from run to run. */
+static bool prepare(const void *filter) {
+    return personality(ADDR_NO_RANDOMIZE) >= 0 && !ptrace(PTRACE_TRACEME, 0, 0, 0) &&
+           !prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) && !prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, filter) &&
+           !prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
+}
+
+static char lacks[ERROR_TEXT_MAX];
+
+static void try_tracing(void) {
+    struct sock_filter allow = BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW);
+    struct spawn how = {.extra = -1, .prepare = prepare, .context = &(struct sock_fprog){1, &allow}};
+    struct spawned child;
+    struct error e;
+    sigset_t before;
+    int status = 0;
+    signals_hold(&before);
+    if (spawn(&how, &child, &e))
+        text_format(lacks, sizeof lacks, "this system does not let a process trace its child (%.200s)", e.text);
+    else if (waitpid(child.pid, &status, __WALL) > 0 && status)
+        text_format(lacks, sizeof lacks, "this system kills a process that is to be traced");
+    signals_release(&before);
+    int self = (int)syscall(SYS_pidfd_open, getpid(), 0), copy = (int)syscall(SYS_pidfd_getfd, self, self, 0);
+    if (copy < 0 && !*lacks)
+        text_format(lacks, sizeof lacks, "this system has no pidfd_getfd, or forbids it (%s)", strerror(errno));
+    if (self >= 0) close(self);
+    if (copy >= 0) close(copy);
+}
+
+const char *virtual_time_lacks(void) {
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, try_tracing);
+    return *lacks ? lacks : NULL;
+}
+
+static void stop(void *tracer) {
+    struct tracer *p = tracer;
+    if (p->first.pid) spawned_kill(&p->first);
+    threads_end(p);
+    clock_close(p);
+    free(p->timers);
+    free(p->polled);
+    free(p);
+}
+
+static void *start(const struct child_config *config, struct pipes *pipes, struct error *e) {
+    struct tracer *p = mem_zero(1, sizeof *p);
+    struct sock_filter filter[FILTER_MAX];
+    struct sock_fprog program = {calls_filter(filter), filter};
+    p->pipes = pipes;
+    p->chance = random_stream(config->seed, config->node, RANDOM_SCRIPT);
+    p->order = random_stream(config->seed, config->node, RANDOM_PROTOCOL);
+    p->next_shown = PIDS_FROM + config->node * 100000 + (pid_t)random_below(&p->chance, 90000);
+    p->watchdog.spin_ns = config->spin_ns;
+    struct spawn how = {config, pipes->theirs, clock_open(p), prepare, &program};
+    qrt_status s =
+        how.extra < 0 ? error_set(e, QRT_EIO, "gets no clock: %s", strerror(errno)) : spawn(&how, &p->first, e);
+    if (how.extra >= 0) close(how.extra);
+    if (s) {
+        stop(p);
+        return NULL;
+    }
+    while (waitpid(p->first.pid, NULL, __WALL) < 0 && errno == EINTR) continue; /* it stops after its exec */
+    ptrace(PTRACE_SETOPTIONS, p->first.pid, 0,
+           PTRACE_O_TRACESECCOMP | PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK | PTRACE_O_TRACEEXEC |
+               PTRACE_O_EXITKILL);
+    clock_install(p, threads_begin(p, p->first.pid, 0));
+    return p;
+}
+
+/* ---- a step ---- */
+
+static bool can_run(const struct thread *t, bool looked) {
+    return t->wait == WAIT_NONE || (looked && t->can_go);
+}
+
+/* looked: no thread has run since the last look. Otherwise another one may have taken what a thread waits for. */
+static struct thread *draw_thread(struct tracer *p, bool looked) {
+    uint64_t count = 0;
+    if (looked) waits_look(p);
+    waits_expire(p);
+    for (size_t i = 0; i < p->thread_count; i++) count += can_run(p->threads[i], looked);
+    if (!count) return NULL;
+    uint64_t drawn = count > 1 ? random_below(&p->order, count) : 0;
+    for (size_t i = 0;; i++)
+        if (can_run(p->threads[i], looked) && !drawn--) return p->threads[i];
+}
+
+/* NULL: all threads wait. */
+static struct thread *choose(struct tracer *p, bool look) {
+    timers_fire(p);
+    struct thread *t = signals_wake(p);
+    if (!t && !look) t = draw_thread(p, false);
+    return t ? t : draw_thread(p, true);
+}
+
+static bool waits_to_write(const struct tracer *p) {
+    for (size_t i = 0; i < p->thread_count; i++)
+        for (size_t k = 0; p->threads[i]->wait == WAIT_FILES && k < p->threads[i]->wanted_count; k++)
+            if (p->threads[i]->wanted[k].events & POLLOUT) return true;
+    return false;
+}
+
+/* False: the slice is used up. */
+static bool run_until_all_wait(struct tracer *p) {
+    for (unsigned stops = 0; !p->ended.status && !p->watchdog.fired; stops++) {
+        if (p->clock->now > p->clock->limit) return false;
+        struct thread *t = choose(p, stops % LOOK_EVERY == 0 || p->yielded);
+        if (!t) break;
+        p->yielded = false;
+        thread_run(p, t);
+    }
+    return true;
+}
+
+/* A program that never waits would take a thousand stops for each millisecond. So it rests, longer each time. */
+static int64_t next_step(struct tracer *p, bool waits) {
+    int64_t due = waits_due(p), timer = timers_due(p);
+    if (timer < due) due = timer;
+    p->rest = waits ? 0 : 2 * p->rest + SLICE_NS / 8;
+    if (p->rest > REST_MAX_NS) p->rest = REST_MAX_NS;
+    if (!waits && p->clock->now + p->rest < due) due = p->clock->now + p->rest;
+    return due == NEVER ? NEVER : due - BOOT_NS;
+}
+
+static bool step(void *tracer, int64_t mono, int64_t wall, int64_t *due, struct error *e) {
+    struct tracer *p = tracer;
+    struct clock_page *clock = p->clock;
+    bool waits, more;
+    if (clock->now < BOOT_NS + mono) clock->now = BOOT_NS + mono;
+    clock->ahead = wall - (BOOT_NS + mono);
+    clock->limit = clock->now + SLICE_NS;
+    p->watchdog.steps++;
+    pipes_feed(p->pipes);
+    do {
+        waits = run_until_all_wait(p);
+        more = pipes_drain(p->pipes) && waits_to_write(p);
+        more |= pipes_feed(p->pipes);
+    } while (waits && more && !p->ended.status);
+    *due = next_step(p, waits);
+    if (p->watchdog.fired) p->ended = p->watchdog.why;
+    if (p->ended.status) *e = p->ended;
+    return !p->ended.status;
+}
+
+static void move(void *tracer, int processor) {
+    const struct tracer *p = tracer;
+    for (size_t i = 0; i < p->thread_count; i++) processor_bind(p->threads[i]->id, processor);
+}
+
+const struct driver virtual_time_driver = {
+    .start = start, .step = step, .stop = stop, .watch = watchdog_look, .move = move};
+#endif

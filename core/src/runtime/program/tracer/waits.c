@@ -1,0 +1,186 @@
+/* Threads that wait. Each is stopped before its call, and a look finds those whose call would no longer block.
+ *
+ * A futex needs no list of waiters, and a wake needs no stop. The waiter has not made its call yet, as if the system
+ * had put it aside just before. Correct code allows for that, so it changes the word whenever the waiter must go on. */
+#include "runtime/program/tracer/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include <errno.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <time.h>
+
+#define PATIENCE 32                    /* calls in vain, after which a thread is made to wait */
+#define IDLE_MAX_NS (10 * MILLISECOND) /* the longest of those waits */
+#define NAP_NS (100 * MICROSECOND)
+#define WORDS_MAX 64 /* of one read */
+
+/* ---- beginning ---- */
+
+void wait_for_file(struct thread *t, int fd, short events) {
+    t->wanted = mem_grow(t->wanted, &t->wanted_capacity, t->wanted_count + 1, sizeof *t->wanted);
+    t->wanted[t->wanted_count++] = (struct pollfd){fd, events, 0};
+}
+
+/* A thread that keeps polling would stop all time, so it waits, longer each time. */
+static int64_t after_vain_call(const struct tracer *p, struct thread *t) {
+    int64_t span = ++t->in_vain < PATIENCE ? 0 : (t->in_vain - PATIENCE + 1) * MILLISECOND;
+    return p->clock->now + (span < IDLE_MAX_NS ? span : IDLE_MAX_NS);
+}
+
+void wait_begin(struct tracer *p, struct thread *t, enum wait wait, int64_t deadline) {
+    bool polls = deadline <= p->clock->now;
+    /* Go's monitor thread naps for 20 us, fifty times after each message. Such naps may last until the next step. */
+    t->slack = wait == WAIT_SLEEP && !polls && deadline - p->clock->now < NAP_NS ? IDLE_MAX_NS : 0;
+    t->wait = wait;
+    t->deadline = polls ? after_vain_call(p, t) : deadline;
+    t->can_go = false;
+    if (!polls) t->in_vain = 0;
+    p->yielded = polls;                        /* the look must come before the deadline is seen */
+    p->signalled |= t->has_mask && p->signals; /* the mask may let a pending one through */
+}
+
+void wait_yield(struct tracer *p, struct thread *t) {
+    wait_begin(p, t, WAIT_SLEEP, p->clock->now);
+}
+
+/* ---- looking ---- */
+
+/* Reads the words of several threads of one process. */
+static void read_words(struct thread **threads, size_t count) {
+    struct iovec places[WORDS_MAX] = {{0}};
+    uint32_t words[WORDS_MAX];
+    for (size_t i = 0; i < count; i++) places[i] = (struct iovec){(void *)argument(threads[i], 0), sizeof *words};
+    ssize_t got = process_vm_readv(threads[0]->id, &(struct iovec){words, count * sizeof *words}, 1, places, count, 0);
+    size_t read = got > 0 ? (size_t)got / sizeof *words : 0;
+    for (size_t i = 0; i < read; i++)
+        if (words[i] != (uint32_t)argument(threads[i], 2)) thread_answer(threads[i], 0);
+    if (read < count) thread_answer(threads[read], -EFAULT);
+}
+
+static void look_at_words(struct tracer *p) {
+    struct thread *batch[WORDS_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        if (t->wait != WAIT_FUTEX) continue;
+        if (count == WORDS_MAX || (count && batch[0]->process != t->process)) {
+            read_words(batch, count);
+            count = 0;
+        }
+        batch[count++] = t;
+    }
+    if (count) read_words(batch, count);
+}
+
+static void look_at_files(struct tracer *p) {
+    size_t count = 0;
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        for (size_t k = 0; t->wait == WAIT_FILES && k < t->wanted_count; k++) {
+            const struct file *f = file_of(t->process, t->wanted[k].fd);
+            p->polled = mem_grow(p->polled, &p->polled_capacity, count + 1, sizeof *p->polled);
+            p->polled[count++] = (struct pollfd){f ? f->copy : -1, t->wanted[k].events, 0};
+        }
+    }
+    while (count && poll(p->polled, count, 0) < 0 && errno == EINTR) continue;
+    const struct pollfd *at = p->polled;
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        for (size_t k = 0; t->wait == WAIT_FILES && k < t->wanted_count; k++, at++)
+            t->can_go |= at->fd < 0 || at->revents;
+    }
+}
+
+/* Forgets the processes that have ended and were waited for. */
+static void forget_reaped(struct tracer *p) {
+    size_t kept = 0;
+    for (size_t i = 0; i < p->process_count; i++) {
+        struct process *process = p->processes[i];
+        if (process->ended && kill(process->pid, 0))
+            free(process);
+        else
+            p->processes[kept++] = process;
+    }
+    p->process_count = kept;
+}
+
+/* Whether a child that the thread waits for has ended, or there is no such child. */
+static bool has_no_child_to_await(const struct tracer *p, const struct thread *t) {
+    bool lives = false;
+    for (size_t i = 0; i < p->process_count; i++) {
+        const struct process *c = p->processes[i];
+        if (c->parent != t->process->pid || (t->child > 0 && c->pid != t->child)) continue;
+        if (c->ended) return true;
+        lives = true;
+    }
+    return !lives;
+}
+
+void waits_look(struct tracer *p) {
+    forget_reaped(p);
+    for (size_t i = 0; i < p->thread_count; i++)
+        p->threads[i]->can_go = p->threads[i]->wait == WAIT_CHILD && has_no_child_to_await(p, p->threads[i]);
+    look_at_words(p);
+    look_at_files(p);
+}
+
+/* ---- ending ---- */
+
+static void clear_sets(const struct thread *t) {
+    static const uint8_t zeros[512];
+    size_t size = ((uint32_t)argument(t, 0) + (size_t)63) / 64 * 8;
+    for (int i = 1; i <= 3; i++) thread_write(t, argument(t, i), zeros, size < sizeof zeros ? size : sizeof zeros);
+    time_write(t, argument(t, 4), 0, 1);
+}
+
+static void clear_events(const struct thread *t) {
+    for (uint64_t i = 0; i < argument(t, 1); i++)
+        thread_write(t, argument(t, 0) + i * sizeof(struct pollfd) + offsetof(struct pollfd, revents), &(short){0},
+                     sizeof(short));
+}
+
+static int64_t time_out(const struct thread *t) {
+    switch (call_of(t)) {
+    case SYS_futex: return -ETIMEDOUT;
+    case SYS_rt_sigtimedwait:
+    case SYS_read:
+    case SYS_readv:
+    case SYS_recvfrom:
+    case SYS_recvmsg: return -EAGAIN;
+    case SYS_select:
+    case SYS_pselect6: clear_sets(t); return 0;
+    case SYS_poll:
+    case SYS_ppoll: clear_events(t); return 0;
+    default: return 0;
+    }
+}
+
+/* A thread whose descriptor was ready at the last look does not time out before the next. */
+void waits_expire(struct tracer *p) {
+    for (size_t i = 0; i < p->thread_count; i++) {
+        struct thread *t = p->threads[i];
+        if (t->wait != WAIT_NONE && !t->can_go && t->deadline <= p->clock->now) thread_answer(t, time_out(t));
+    }
+}
+
+/* Other calls go ahead: the kernel sees the signal, and ends or restarts them by its own rules. */
+void wait_interrupt(struct tracer *p, struct thread *t) {
+    int64_t left = t->deadline > p->clock->now ? t->deadline - p->clock->now : 0;
+    if (call_of(t) == SYS_nanosleep) time_write(t, argument(t, 1), left, 1);
+    if (call_of(t) == SYS_clock_nanosleep && !(argument(t, 1) & TIMER_ABSTIME)) time_write(t, argument(t, 3), left, 1);
+    if (t->wait == WAIT_SLEEP || t->wait == WAIT_FUTEX) thread_answer(t, call_of(t) == SYS_sched_yield ? 0 : -EINTR);
+    t->wait = WAIT_NONE;
+}
+
+int64_t waits_due(const struct tracer *p) {
+    int64_t due = NEVER;
+    for (size_t i = 0; i < p->thread_count; i++) {
+        const struct thread *t = p->threads[i];
+        if (t->wait != WAIT_NONE && t->deadline != NEVER && t->deadline + t->slack < due) due = t->deadline + t->slack;
+    }
+    return due;
+}
+#endif

@@ -1,0 +1,71 @@
+/* The watchdog runs on the caller's thread, while the keeper waits for the program. It drains a pipe that is full. It
+ * kills a program that spins, prints without end, or blocks in a call that we do not know. A spin is measured in
+ * processor time, so a busy machine changes no verdict. */
+#include "runtime/program/tracer/tracer.h"
+
+#ifdef PROGRAM_TRACING
+#include <stdlib.h>
+#include <unistd.h>
+
+#define LOOK_NS (10 * MILLISECOND)
+#define DRAIN_NS (100 * MICROSECOND)
+#define USER_TIME_FIELD 11 /* in /proc/ID/stat, after the state */
+
+struct sight {
+    bool sleeps;     /* the thread is in a wait that a signal could end */
+    int64_t used_ns; /* by its process */
+};
+
+static bool see(pid_t id, struct sight *s) {
+    char stat[1024], *at = thread_report(id, "stat", stat, sizeof stat) ? strrchr(stat, ')') : NULL;
+    int64_t ticks = 0;
+    if (!at || strlen(at) < 4) return false;
+    s->sleeps = at[2] == 'S';
+    at += 3;
+    for (int field = 1; field <= USER_TIME_FIELD + 1; field++) {
+        int64_t value = strtoll(at, &at, 10);
+        if (field >= USER_TIME_FIELD) ticks += value;
+    }
+    s->used_ns = ticks * (QRT_SECOND / sysconf(_SC_CLK_TCK));
+    return true;
+}
+
+static void judge(struct tracer *p, pid_t id) {
+    struct watchdog *w = &p->watchdog;
+    char call[32];
+    if (pipes_check_output(p->pipes, w->used_ns > w->spin_ns, &w->why)) return;
+    if (w->used_ns > w->spin_ns)
+        error_set(&w->why, QRT_ETIMEOUT,
+                  "computed for %g s of processor time without waiting, so the watchdog ended it. Look for an endless "
+                  "loop. A loop that spins until another thread acts needs a sleep or a lock, or --real-time",
+                  (double)w->spin_ns / 1e9);
+    else if (w->blocked_ns > w->spin_ns)
+        error_set(&w->why, QRT_ETIMEOUT, "waits in system call %ld, which virtual time cannot follow; use --real-time",
+                  thread_report(id, "syscall", call, sizeof call) ? atol(call) : -1);
+}
+
+int64_t watchdog_look(void *tracer) {
+    struct tracer *p = tracer;
+    struct watchdog *w = &p->watchdog;
+    uint64_t steps = w->steps, stops = w->stops;
+    pid_t id = w->running, process = w->running_process;
+    struct sight s;
+    if (!id || w->fired || !see(id, &s) || stops != w->stops) return LOOK_NS;
+    /* A pipe is drained only under a thread that blocks. A write that does not block must not depend on our timing. */
+    bool drained = s.sleeps && pipes_drain(p->pipes);
+    if (steps != w->seen_steps) w->used_ns = 0;
+    if (steps == w->seen_steps && process == w->seen_process) w->used_ns += s.used_ns - w->seen_used_ns;
+    w->blocked_ns = s.sleeps && !drained && stops == w->seen_stops ? w->blocked_ns + w->pause_ns : 0;
+    w->seen_steps = steps;
+    w->seen_stops = stops;
+    w->seen_process = process;
+    w->seen_used_ns = s.used_ns;
+    judge(p, id);
+    if (w->why.status) {
+        w->fired = true;
+        kill(process, SIGKILL);
+    }
+    w->pause_ns = drained ? DRAIN_NS : w->pause_ns && 2 * w->pause_ns < LOOK_NS ? 2 * w->pause_ns : LOOK_NS;
+    return w->pause_ns;
+}
+#endif
