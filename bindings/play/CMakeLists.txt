@@ -15,6 +15,7 @@ include(QuorateSources) # core_sources
 list(FILTER core_sources EXCLUDE REGEX "/core/src/((.*/)?live|campaign|explore|replay|deploy|bench)/")
 list(FILTER core_sources EXCLUDE REGEX "/(interrupt|mapping|apart|base/pool)\\.c$") # signals, processes, threads
 list(FILTER core_sources EXCLUDE REGEX "/client/rpc/|/(sim|cluster)/rpc\\.c$|/runtime/nemesis\\.c$") # named workloads
+list(FILTER core_sources EXCLUDE REGEX "/(runtime/program/.*|(abi|cluster)/program(_command)?\\.c)$") # child processes
 list(FILTER core_sources EXCLUDE REGEX "/memory_(left|budget)\\.c$") # the page limits the events of a run itself
 
 # Everything is compiled to be as small as possible, except the code that most events pass through.

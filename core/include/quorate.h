@@ -828,6 +828,11 @@ QRT_API qrt_status qrt_cluster_new_script(qrt_cluster **out, const qrt_script *s
 /* The same as qrt_node_machine, for a node that runs that script. */
 QRT_API int qrt_node_main(const qrt_script *script);
 
+/* Makes a program the nodes of simulated clusters (docs/reference/programs.md): {"command": [path, arguments...],
+ * "environment": {name: text}, "folder"}; only the command is required. Gives a name, which stands wherever that of a
+ * built-in protocol does, and is valid until this process ends. Warns if this host has no virtual time. */
+QRT_API const char *qrt_program(const char *program_json);
+
 /* --- Nodes started by hand -------------------------------------------------------------------- */
 
 /* Connects as a client to a cluster whose nodes were started by hand (quorate-node run), on any hosts. file: the
@@ -1027,6 +1032,9 @@ QRT_API qrt_status qrt_cluster_shrink(qrt_cluster *c, uint64_t *tries, uint64_t 
 /* Before the first qrt_cluster_shrink: the property that stays violated. Default: the one that the mistake is known
  * to violate, else the first. */
 QRT_API qrt_status qrt_cluster_shrink_keep(qrt_cluster *c, const char *property);
+/* Shrinking begins no run after that many seconds from now, and gives the smallest run so far; 0: no limit. Default: no
+ * limit, but 60 for a program. Call it after qrt_cluster_shrink_keep. */
+QRT_API qrt_status qrt_cluster_shrink_budget(qrt_cluster *c, double seconds);
 /* The same for runs that you judge yourself. The first gives the next run to try (NULL: nothing smaller was found).
  * Run it and judge it as in a campaign, then enter it. */
 QRT_API qrt_status qrt_cluster_shrink_next(qrt_cluster *c, qrt_cluster **out);

@@ -28,6 +28,7 @@ local quorate = {
    campaign = campaign.run, run_file = campaign.run_file, bench = campaign.bench, compare = campaign.compare,
    sweep = sweep.run, curve = sweep.curve, load_sweep = sweep.load,
    topology = require "quorate.topology", explore = require "quorate.explore",
+   program = require "quorate.program",
    replay = replays.replay, shrink = replays.shrink,
    grade = grading.grade, twice = grading.twice, play = play,
    history = arguments.guard({ parse = history.parse, load = history.load }, nil, { parse = 1 }),

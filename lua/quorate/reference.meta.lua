@@ -17,12 +17,13 @@
 ---@field campaign fun(spec: table?, progress: function?): quorate.CampaignResult?, string?, string? runs many seeds with random faults
 ---@field run_file fun(spec: table, seed: integer): string?, string?, string? the run file of one seed of a campaign
 ---@field replay fun(run: any, bug: string?, record: integer?, named: { protocol: any?, machine: any?, properties: table? }?): quorate.Cluster|quorate.CaptureReplay?, string?, string? a run file (path, text or data) repeated to its end, or a capture
----@field shrink fun(run: any, progress: function?, named: { keep: string?, protocol: any?, machine: any?, properties: table? }?): string?, string?, string? a smaller run with the same violation
+---@field shrink fun(run: any, progress: function?, named: { keep: string?, seconds: number?, protocol: any?, machine: any?, properties: table? }?): string?, string?, string? a smaller run with the same violation
 ---@field compare fun(spec: table): quorate.Comparison?, string?, string? protocols on the same load: `{ "raft", "paxos", nodes = 5, clients = 4, plan = p }`
 ---@field explore fun(spec: table, progress: function?): table?, string?, string? every order of events: `{ protocol = "paxos", proposals = { "a", "b" } }`
 ---@field sweep fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? measures combinations of options
 ---@field load_sweep fun(file: string, named: { axes: string[]? }?): quorate.SweepResult?, string?, string? the rows that a sweep of any release has saved; a missing run is nan
 ---@field curve fun(spec: table, progress: function?): quorate.SweepResult?, string?, string? goodput and latency over a list of `clients` or `rates`
+---@field program fun(command: string): string?, string?, string? a program as a protocol: `"./node"`, or `{ "python3", "node.py", env = {}, cwd = "." }`
 ---@field topology fun(fields: table): quorate.Topology?, string?, string? a network, for the option `network`
 ---@field bench fun(name: string?): table[]?, string?, string? speed, compared with a baseline
 ---@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table?, workload: quorate.Workload|table? }?): quorate.Grade points for a protocol, or for the file of a hand-in

@@ -91,7 +91,7 @@ end
 --- progress(tries, directives): how many runs were tried, and how many faults are left.
 function replays.shrink(given, progress, named)
    named = arguments.named(named, "shrink", "keep", "machine", "properties", "protocol", "invariants", "eventually",
-      "sometimes", "settle")
+      "sometimes", "settle", "seconds")
    arguments.need(not is_capture(given),
       "a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
    local c <close>, runs, what = repeated(given, "shrink", named)
@@ -102,6 +102,9 @@ function replays.shrink(given, progress, named)
    local done, why = true, nil
    if named.keep then
       done, why, what = c:_shrink_keep(named.keep)
+   end
+   if done and named.seconds then
+      done, why, what = c:_shrink_budget(named.seconds)
    end
    if done and runs then -- each trial runs here, because it calls the user's code
       done, why, what = ownruns.all(c, "_shrink_next", "_shrink_enter", runs, function(tries)

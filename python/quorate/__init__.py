@@ -69,6 +69,7 @@ _OFFERED = {
     "_soak.soak": "Soak soak",
     "_user.machine": "StateMachine",
     "_user.node": "Node",
+    "_user.program": "Program",
     "errors": (
         "ArgumentError BusyError CasError ClosedError Conflict CorruptError DataError DeniedError "
         "FailedError ForeignError ForkedError FullError InternalError NewerError NodeDownError NoLeaderError "
@@ -190,6 +191,7 @@ if TYPE_CHECKING:
     from quorate._soak.soak import Soak as Soak, soak as soak
     from quorate._user.machine import StateMachine as StateMachine
     from quorate._user.node import Node as Node
+    from quorate._user.program import Program as Program
     from quorate.errors import (
         ArgumentError as ArgumentError,
         BusyError as BusyError,

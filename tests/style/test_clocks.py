@@ -19,6 +19,7 @@ REAL_TIME = re.compile(
     r"|\b(?:stopwatch_ns|stopwatch_sleepless_ns|gettimeofday)\(|\bCLOCK_(?:MONOTONIC|REALTIME|BOOTTIME)"
 )
 ALLOWED = {
+    "tests/programs/waits.c": "a program whose clocks are virtual",
     "tests/python/live_support.py": "the limit that ends a hang",
     "tests/python/live_machines.py": "a state machine that is not deterministic",
     "tests/python/test_live.py": "a live run takes at least its time, which no load can change",

@@ -248,7 +248,13 @@ qrt_status abi_run_step(qrt_cluster *c, int64_t slice_ns) {
     if (runner_spent(c->runner, &c->handle.error)) return QRT_ENOMEM;
     tell_late(c);
     uint64_t recorded = c->runner->spec.hash, hash = c->runner->result.hash;
-    if (!recorded || recorded == hash) return QRT_OK;
+    if (!recorded || recorded == hash || c->runner->result.real_time) return QRT_OK;
+    if (protocol_is_program(c->cluster->config.protocol))
+        return error_set(
+            &c->handle.error, QRT_EFAILED,
+            "the replay's trace hash is %016llx, the run's was %016llx: the program is not deterministic, or "
+            "its interpreter, its libraries or Quorate have changed",
+            (unsigned long long)hash, (unsigned long long)recorded);
     return error_set(&c->handle.error, QRT_EFAILED,
                      "the replay's trace hash is %016llx, the run's was %016llx: the run comes from another version of "
                      "Quorate or of the state machine",
@@ -276,6 +282,15 @@ QRT_API qrt_status qrt_cluster_shrink_keep(qrt_cluster *c, const char *property)
     if (!c->shrinker) return handle_leave(&c->handle, shrink_begin(c, property));
     return handle_leave(&c->handle,
                         error_set(&c->handle.error, QRT_EINVAL, "name the property to keep before the first step"));
+}
+
+QRT_API qrt_status qrt_cluster_shrink_budget(qrt_cluster *c, double seconds) {
+    ENTER(c);
+    qrt_status s = seconds >= 0
+                       ? shrink_begin(c, NULL)
+                       : error_set(&c->handle.error, QRT_ERANGE, "the budget of shrinking is a time from 0 on");
+    if (!s) shrinker_budget(c->shrinker, seconds);
+    return handle_leave(&c->handle, s);
 }
 
 QRT_API qrt_status qrt_cluster_shrink(qrt_cluster *c, uint64_t *tries, uint64_t *directives) {

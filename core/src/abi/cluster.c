@@ -261,6 +261,7 @@ QRT_API const char *qrt_cluster_tracebacks(qrt_cluster *c) {
 QRT_API qrt_status qrt_cluster_fingerprint(qrt_cluster *c, uint64_t *fingerprint) {
     ENTER(c);
     if (!fingerprint) return missing(c, "fingerprint");
+    if (cluster_refuses(c->cluster, FEATURE_FINGERPRINT, &c->handle.error)) LEAVE(c, c->handle.error.status);
     *fingerprint = c->cluster->class->fingerprint(c->cluster->runtime);
     LEAVE(c, own_script_failed(c->script, &c->handle.error) ? c->handle.error.status : QRT_OK);
 }

@@ -118,6 +118,8 @@ static void describe(qrt_trace *t, const struct cluster *c) {
     size_t used = text_format(t->title, sizeof t->title, "%s, %lld %s, seed %llu", p->name, (long long)o->nodes,
                               o->nodes == 1 ? "node" : "nodes", (unsigned long long)o->seed);
     if (o->runtime == RUNTIME_LIVE) used += text_format(t->title + used, sizeof t->title - used, ", live");
+    if (protocol_is_program(p))
+        used += text_format(t->title + used, sizeof t->title - used, "; n1 is its n0, and so on");
     if (*o->bug) text_format(t->title + used, sizeof t->title - used, ", with the bug %s", o->bug);
     const struct property *all = c->checkers ? checkers_properties(c->checkers, &count) : NULL;
     t->properties = mem_alloc((count + 1 + c->judged_count) * sizeof *all);

@@ -17,8 +17,11 @@
 #include "campaign/unused_options.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
+#include "cluster/program.h"
 
-#define TWICE_EVERY 100          /* every such seed runs twice and must give the same hash */
+#define TWICE_EVERY 100   /* every such seed runs twice and must give the same hash */
+#define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */
+#define SLICE_NS 20000000
 #define UNUSED_OPTIONS_RUNS 1000 /* seeds in which a fixed option must have an effect, or there is a warning */
 #define FAILURES_LISTED 1000     /* failures that the report lists with their run files */
 
@@ -48,6 +51,7 @@ struct campaign {
     qrt_campaign_row *rows; /* for all seeds; pages are committed as seeds finish */
     uint64_t row_count;
     int64_t started, ended; /* stopwatch_ns */
+    _Atomic bool closing;   /* the workers abandon their seeds */
 
     struct thread_pool pool; /* its lock guards everything below */
     struct failure *failures;
@@ -77,7 +81,7 @@ static qrt_status parse_save(struct campaign *c, json_t *folder, struct error *e
 /* Whether the value is a text that fits into a run's spec. */
 static bool has_room(const char *name, const json_t *v) {
     return json_is_string(v) &&
-           (json_string_length(v) < sizeof((struct run_spec *)0)->values[0] || !strcmp(name, "network"));
+           (json_string_length(v) < sizeof((struct run_spec *)0)->values[0] || spec_may_be_long(name));
 }
 
 static qrt_status parse_options(struct campaign *c, const struct fields *f) {
@@ -259,12 +263,18 @@ struct campaign *campaign_new_apart(struct bytes text, const struct protocol *ow
 
 /* ---- the work ---- */
 
+/* Whether a seed runs a second time, which must give the same hash. */
+static bool runs_twice(const struct campaign *c, uint64_t seed, const struct run_result *r) {
+    if (!protocol_is_program(c->request.protocol)) return seed % TWICE_EVERY == 0;
+    return !r->real_time && (seed == c->first || seed % TWICE_PROGRAMS == 0);
+}
+
 static uint64_t run_once(struct campaign *c, uint64_t seed, struct run_result *result, struct error *e) {
     struct run_spec spec;
     spec_draw(&spec, &c->request, seed);
     struct runner *r = runner_new(&spec, false, e);
     if (!r) return 0;
-    runner_step(r, 0);
+    while (!runner_step(r, SLICE_NS) && !c->closing) continue;
     runner_spent(r, e);
     *result = r->result;
     runner_free(r);
@@ -276,7 +286,7 @@ static char *run_file(struct campaign *c, uint64_t seed, const struct run_result
     struct buffer out = {0};
     spec_draw(&spec, &c->request, seed);
     spec.settle = run_settle(c->own);
-    spec_print(&spec, result->hash, result, &out);
+    spec_print(&spec, result->real_time ? 0 : result->hash, result, &out);
     spec_free(&spec);
     return buffer_text(&out);
 }
@@ -286,6 +296,8 @@ static void note_failure(struct campaign *c, uint64_t seed, const struct run_res
     c->failures = mem_grow(c->failures, &c->failure_capacity, c->failure_count + 1, sizeof *c->failures);
     struct failure *f = &c->failures[c->failure_count++];
     *f = (struct failure){seed, result->hash, *result, differed, run_file(c, seed, result), false};
+    if (differed && protocol_is_program(c->request.protocol))
+        text_format(f->result.text, sizeof f->result.text, "%s", PROGRAM_DIFFERS);
     if (*c->save.folder && c->saved_count < SAVED_MAX) f->saved = save_write(&c->save, seed, f->run_file);
     c->saved_count += f->saved;
 }
@@ -322,8 +334,9 @@ static void work(void *context, uint64_t i) {
     struct error e = {0};
     int64_t begin = stopwatch_ns();
     uint64_t seed = c->first + i, hash = run_once(c, seed, &result, &e);
-    bool differed = seed % TWICE_EVERY == 0 && run_once(c, seed, &second, &e) != hash;
+    bool differed = runs_twice(c, seed, &result) && run_once(c, seed, &second, &e) != hash;
     double seconds = (double)(stopwatch_ns() - begin) / 1e9;
+    if (c->closing) return;
     pthread_mutex_lock(&c->pool.lock);
     if (e.status == QRT_ENOMEM || (e.status && c->options)) { /* not the protocol's fault */
         error_set(&c->refused, e.status, "seed %llu: %.400s", (unsigned long long)seed, e.text);
@@ -382,7 +395,7 @@ static uint64_t next_seed(const struct campaign *c) {
 /* Whether the seed must run a second time. It need not if the caller has judged determinism in other processes. */
 static bool repeats(const struct campaign *c, const struct run_result *r) {
     uint64_t place = c->first + c->pool.done;
-    if (!c->grade) return place % TWICE_EVERY == 0;
+    if (!c->grade) return runs_twice(c, place, r);
     bool judged = false;
     for (size_t i = 0; i < r->property_count; i++) judged = judged || !strcmp(r->properties[i], "determinism");
     return grade_repeats(place) && !judged && !r->late;
@@ -461,6 +474,7 @@ const char *campaign_refused(const struct campaign *c) {
 
 void campaign_free(struct campaign *c) {
     if (!c) return;
+    c->closing = true;
     thread_pool_free(&c->pool);
     for (size_t i = 0; i < c->failure_count; i++) free(c->failures[i].run_file);
     free(c->failures);

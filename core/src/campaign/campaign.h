@@ -20,7 +20,7 @@ struct runner *campaign_next(struct campaign *c, struct error *e);
 qrt_status campaign_enter(struct campaign *c, const struct runner *r, struct error *e);
 /* The time in ns that the caller's code may take in one run; 0: no limit. */
 int64_t campaign_time(const struct campaign *c);
-/* Lets the workers finish their current seeds, joins them, and frees the campaign. */
+/* Makes the workers abandon their current seeds, joins them, and frees the campaign. */
 void campaign_free(struct campaign *c);
 /* Starts the workers when called first; waits at most wait_ns. QRT_MORE until all seeds have run. */
 qrt_status campaign_run(struct campaign *c, int64_t wait_ns, uint64_t *done, uint64_t *total);

@@ -10,6 +10,7 @@
 #include "client/own_commands.h"
 #include "cluster/json/evidence.h"
 #include "cluster/own_machine.h"
+#include "cluster/program.h"
 #include "cluster/rpc.h"
 #include "protocol/shard_bugs.h"
 #include "protocol/shared/models.h"
@@ -89,6 +90,7 @@ struct runner *runner_new_with(struct run_spec *spec, const struct protocol *own
     }
     if (acts) acts->events = &trace_of(r)->count;
     r->phase = RUN_FAULTS;
+    r->result.real_time = program_in_real_time(r->cluster);
     r->end = plan_end(&r->spec.plan, 10 * r->spec.election_timeout) + r->spec.election_timeout;
     r->result.nodes = (uint16_t)r->cluster->config.options.nodes;
     r->result.clients = (uint16_t)r->spec.workload.clients;

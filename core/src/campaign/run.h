@@ -36,6 +36,7 @@ struct run_spec {
     char values[RUN_SETTINGS_MAX][64];
     size_t settings;
     struct blob *network;     /* that option's value with its NUL, as it may be long; NULL: not set */
+    struct blob *logs;        /* likewise */
     struct workload workload; /* without clients, the plan makes the proposals */
     struct plan plan;
     uint64_t events_min;
@@ -77,6 +78,7 @@ void spec_free(struct run_spec *spec);
 void spec_clone(struct run_spec *to, const struct run_spec *from);
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) __attribute__((format(printf, 3, 4)));
 void spec_replace(struct run_spec *spec, const char *name, const char *value); /* sets it if it is missing */
+bool spec_may_be_long(const char *name);                                       /* the value of that option */
 const char *spec_get(const struct run_spec *spec, const char *name);           /* NULL: left at its default */
 /* Fills in the spec's options as a cluster takes them, and returns their number. They live as long as the spec. */
 size_t spec_settings(const struct run_spec *spec, qrt_option settings[RUN_SETTINGS_MAX]);
@@ -125,6 +127,7 @@ struct run_result {
     struct broken_assumption broken; /* what its plan does beyond the protocol's fault model */
     bool probed;                     /* progress was demanded */
     bool worked;                     /* a request was answered; if the protocol takes no requests, a message was sent */
+    bool real_time;                  /* its programs ran by the wall clock, so it cannot be repeated */
     bool late;                       /* the caller's code took more time than it had */
     uint64_t kinds;                  /* bit per kind of the events that were judged */
 };

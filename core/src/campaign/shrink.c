@@ -18,6 +18,8 @@
 
 #define ROUNDS_MAX 4
 #define EVENTS_FEW 20
+#define PROGRAM_SECONDS 60
+#define BUDGET_MAX_SECONDS 1e9
 
 struct shrinker {
     struct run_spec spec;       /* the smallest so far */
@@ -36,6 +38,9 @@ struct shrinker {
     struct runner *trial;       /* of the candidate; NULL: no trial runs */
     const struct runner *given; /* the trial that the caller has; only compared */
     bool done;
+    bool costly;      /* its runs start programs, so few other seeds are tried */
+    int64_t deadline; /* stopwatch_ns; 0: no budget */
+    bool spent;
 };
 
 /* ---- which failure stays ---- */
@@ -67,6 +72,11 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
         error_set(e, QRT_EUNSUPPORTED, "this run of a search cannot be shrunk: with fewer steps it would not be fair");
         return NULL;
     }
+    if (of->result.real_time) {
+        error_set(e, QRT_EUNSUPPORTED,
+                  "a run in real time cannot be shrunk, as it does not repeat; find the failure in virtual time");
+        return NULL;
+    }
     const char *kept = choose(of, keep, e);
     if (!kept) return NULL;
     struct shrinker *s = mem_zero(1, sizeof *s);
@@ -78,7 +88,13 @@ struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct 
     s->before = of->spec.plan.count;
     s->events_before = s->events = run_events_until(of, kept);
     s->shrink = shrink_new(&s->spec.plan);
+    s->costly = protocol_is_program(of->cluster->config.protocol);
+    if (s->costly) shrinker_budget(s, PROGRAM_SECONDS);
     return s;
+}
+
+void shrinker_budget(struct shrinker *s, double seconds) {
+    s->deadline = seconds > 0 && seconds < BUDGET_MAX_SECONDS ? stopwatch_ns() + (int64_t)(seconds * 1e9) : 0;
 }
 
 void shrinker_free(struct shrinker *s) {
@@ -121,6 +137,7 @@ static bool next_plan(struct shrinker *s) {
 
 static bool next_move(struct shrinker *s) {
     for (; s->move < simplify_moves(&s->spec); s->move++) {
+        if (s->costly && simplify_is_long_shot(s->move)) continue;
         spec_clone(&s->candidate, &s->spec);
         if (simplify(&s->candidate, s->move)) return true;
         spec_free(&s->candidate);
@@ -145,6 +162,8 @@ static bool next_candidate(struct shrinker *s) {
     spec_free(&s->candidate); /* if the caller never entered its trial */
     s->candidate = (struct run_spec){0};
     s->given = NULL;
+    s->spent = !s->done && s->deadline && stopwatch_ns() >= s->deadline;
+    if (s->spent) return false;
     if (next_short(s)) return true;
     while (!s->done)
         if (s->shrink ? next_plan(s) : next_move(s)) return true;
@@ -251,6 +270,7 @@ void shrinker_print(const struct shrinker *s, struct buffer *out) {
                         json_pack("{s:I, s:I, s:I, s:s, s:[I, I]}", "from", (json_int_t)s->before, "to",
                                   (json_int_t)s->spec.plan.count, "tries", (json_int_t)s->tries, "kept", s->keep,
                                   "events", (json_int_t)s->events_before, (json_int_t)s->events));
+    if (s->spent) json_object_set_new(json_object_get(root, "shrunk"), "spent", json_true());
     print_value(root, JSON_INDENT(1), out);
     buffer_free(&file);
 }

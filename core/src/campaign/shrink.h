@@ -11,6 +11,8 @@ struct shrinker;
  * that stays violated; NULL: that of run_harm. Returns NULL and an error if the run did not fail, or not in that
  * way. */
 struct shrinker *shrinker_new(const struct runner *of, const char *keep, struct error *e);
+/* No trial begins after that many seconds from now; 0: no limit. Default: no limit, but a minute for programs. */
+void shrinker_budget(struct shrinker *s, double seconds);
 void shrinker_free(struct shrinker *s);
 /* The next trial. The caller runs it to its end, judges it, passes it to shrinker_enter, and frees it. NULL: no smaller
  * run is found. */
@@ -25,5 +27,5 @@ size_t shrinker_directives(const struct shrinker *s);
 uint64_t shrinker_events(const struct shrinker *s);  /* up to the violation */
 const char *shrinker_kept(const struct shrinker *s); /* the property; "progress" of a run that is stuck */
 /* The file of the smallest run so far, as spec_print writes it, with "shrunk": {"from", "to", "tries"}: directives, and
- * runs; "kept": the property; "events": [from, to], up to its violation. */
+ * runs; "kept": the property; "events": [from, to], up to its violation; "spent", if the budget ended it. */
 void shrinker_print(const struct shrinker *s, struct buffer *out);

@@ -84,7 +84,7 @@ static bool fewer_nodes(struct run_spec *spec) {
 /* Resets an option to its default. The options that define the run stay. */
 static bool default_setting(struct run_spec *spec, size_t i) {
     if (text_lists("nodes witnesses seed bug election_timeout", spec->names[i])) return false;
-    if (is_workload_option(spec->names[i])) return false;
+    if (is_workload_option(spec->names[i]) || !strcmp(spec->names[i], "watchdog")) return false;
     if (!strcmp(spec->names[i], "spares")) {
         if (!plan_fits(spec, spec->nodes)) return false;
         spec->spares = 0;
@@ -151,10 +151,14 @@ static bool (*const steps[])(struct run_spec *spec) = {one_client,   fewer_clien
 
 /* Moves by number: each step with the run's own seed and with others; other seeds alone; each option; each
  * directive. */
-enum { STEPS = sizeof steps / sizeof *steps, STEP_SEEDS = 40, SEEDS = 200 };
+enum { STEPS = sizeof steps / sizeof *steps, STEP_SEEDS = 40, SEEDS = 200, FEW_SEEDS = 4 };
 
 size_t simplify_moves(const struct run_spec *spec) {
     return STEPS * STEP_SEEDS + SEEDS + spec->settings + spec->plan.count;
+}
+
+bool simplify_is_long_shot(size_t move) {
+    return move < STEPS * STEP_SEEDS ? move % STEP_SEEDS >= FEW_SEEDS : move < STEPS * STEP_SEEDS + SEEDS;
 }
 
 bool simplify(struct run_spec *spec, size_t move) {

@@ -7,3 +7,5 @@
 size_t simplify_moves(const struct run_spec *spec);
 /* False: that move cannot simplify this spec. */
 bool simplify(struct run_spec *spec, size_t move);
+/* Whether that move only tries one more seed, after a few were tried. */
+bool simplify_is_long_shot(size_t move);

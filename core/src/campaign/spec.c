@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "campaign/run.h"
 #include "cluster/json/values.h"
+#include "cluster/program.h"
 
 #define EVENTS_MAX 1000000000 /* the same limit as in a campaign */
 #define PATIENCE_MAX 10000
@@ -18,16 +19,21 @@ static const char *const STALLS[] = {"undecided", "deadlock", "eventually"}; /* 
 void spec_free(struct run_spec *spec) {
     plan_free(&spec->plan);
     blob_unref(&spec->network);
+    blob_unref(&spec->logs);
 }
 
 void spec_clone(struct run_spec *to, const struct run_spec *from) {
     *to = *from;
     plan_clone(&to->plan, &from->plan);
     blob_ref(to->network);
+    blob_ref(to->logs);
 }
 
 static const char *value_at(const struct run_spec *spec, size_t i) {
-    return spec->network && !strcmp(spec->names[i], "network") ? (const char *)spec->network->data : spec->values[i];
+    const struct blob *whole = !strcmp(spec->names[i], "network") ? spec->network
+                               : !strcmp(spec->names[i], "logs")  ? spec->logs
+                                                                  : NULL;
+    return whole ? (const char *)whole->data : spec->values[i];
 }
 
 void spec_set(struct run_spec *spec, const char *name, const char *format, ...) {
@@ -40,10 +46,15 @@ void spec_set(struct run_spec *spec, const char *name, const char *format, ...) 
     va_end(args);
 }
 
+bool spec_may_be_long(const char *name) {
+    return text_lists("network logs", name);
+}
+
 void spec_replace(struct run_spec *spec, const char *name, const char *value) {
-    if (!strcmp(name, "network")) {
-        blob_unref(&spec->network);
-        spec->network = blob_new(bytes_of(value, strlen(value) + 1));
+    if (spec_may_be_long(name)) {
+        struct blob **whole = !strcmp(name, "logs") ? &spec->logs : &spec->network;
+        blob_unref(whole);
+        *whole = blob_new(bytes_of(value, strlen(value) + 1));
     }
     for (size_t i = 0; i < spec->settings; i++)
         if (!strcmp(spec->names[i], name)) {
@@ -104,6 +115,8 @@ void spec_print(const struct run_spec *spec, uint64_t hash, const struct run_res
     if (spec->catch_up) json_object_set_new(root, "catch_up", json_true());
     if (spec->slow_link) json_object_set_new(root, "slow_link", json_true());
     if (*spec->code) json_object_set_new(root, "code", text_to_json(spec->code, strlen(spec->code), 0, NULL));
+    json_t *program = program_value(protocol_find(spec->protocol));
+    if (program) json_object_set_new(root, "program", program);
     print_value(root, JSON_INDENT(1), out);
     buffer_free(&part);
 }
@@ -113,7 +126,7 @@ static qrt_status parse_options(struct run_spec *spec, const char *protocol, jso
     json_t *value;
     json_object_foreach(options, name, value) {
         if (!json_is_string(value) || strlen(name) >= sizeof spec->names[0] ||
-            (json_string_length(value) >= sizeof spec->values[0] && strcmp(name, "network")) ||
+            (json_string_length(value) >= sizeof spec->values[0] && !spec_may_be_long(name)) ||
             spec->settings >= RUN_SETTINGS_MAX)
             return error_set(e, QRT_EPARSE, "the run file's option '%.40s' is not a short text", name);
         spec_replace(spec, name, json_string_value(value));
@@ -201,6 +214,18 @@ qrt_status spec_parse_code(char code[RUN_CODE_MAX], json_t *given, struct error 
                            RUN_CODE_MAX - 1, size);
 }
 
+/* Defines the run's program again. In this process it may have another name. */
+static qrt_status parse_program(const json_t *saved, const char **protocol, const char **hash, struct error *e) {
+    bool changed;
+    if (!saved) return QRT_OK;
+    const struct protocol *p = program_recall(saved, &changed, e);
+    if (!p) return e->status;
+    *protocol = p->name;
+    if (changed) warning_set("the program has changed since this run was saved: the replay may differ");
+    if (changed) *hash = NULL;
+    return QRT_OK;
+}
+
 qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e) {
     json_error_t je;
     *spec = (struct run_spec){0};
@@ -221,6 +246,7 @@ qrt_status spec_parse(struct run_spec *spec, struct bytes text, struct error *e)
                       (int)json_integer_value(format));
     else if (!json_is_integer(events) || json_integer_value(events) < 0 || json_integer_value(events) > EVENTS_MAX)
         s = error_set(e, QRT_ERANGE, "the run file's events_min is a whole number from 0 to %d", EVENTS_MAX);
+    if (!s) s = parse_program(json_object_get(root, "program"), &protocol, &hash, e);
     if (!s) s = parse_options(spec, protocol, json_object_get(root, "options"), e);
     if (!s) s = parse_scale(spec, json_object_get(root, "time_scale"), e);
     if (!s) s = parse_patience(spec, json_object_get(root, "patience"), e);

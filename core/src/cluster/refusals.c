@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cluster/cluster.h"
+#include "cluster/program.h"
 #include "cluster/versioned.h"
 #include "protocol/shard_bugs.h"
 
@@ -101,10 +101,13 @@ static const struct refusal REFUSALS[] = {
     WITH(INTERPRETED, THREADS,
          "the nodes of a live cluster with transport=inproc are threads, and your code runs only on your own thread; "
          "use transport=\"tcp\" or \"ipc\", where each node has its own interpreter, or runtime=\"sim\""),
+    WITH(PROGRAM, LIVE, "programs are nodes of simulated clusters only; for the wall clock, use real_time=true"),
+    WITH(PROGRAM, CAPTURE, "a program cannot be captured: its state is inside its process; the seed repeats a run"),
     WITH(WORKLOAD, LIVE, "the clients of a named workload are simulated: use runtime=\"sim\", or workload=\"none\""),
     WITH(CACHES, BY_HAND, CACHES_NOT_BY_HAND),
     WITH(VERSIONED, BY_HAND, VERSIONED_NOT_BY_HAND("{protocol}")),
 
+    WITH(PROPOSALS, PROGRAM, "a program takes no proposals: give workload=\"echo\", for example, and call load()"),
     WITH(PROPOSALS, SHARDS, NO "proposals, as they have no key that says which shard is meant: write through a client"),
     WITH(PROPOSALS_AT, BY_HAND, "nodes by hand take proposals only at their leader: leave out the node"),
     WITH(COMMANDS, VERSIONED, "{protocol} runs no state machine: use get, put and delete"),
@@ -155,10 +158,14 @@ static const struct refusal REFUSALS[] = {
          "'{this}' needs a simulated cluster without shards, message_time, processor and card: it orders the steps of "
          "one group, which take no time"),
     WITH(FORK, LIVE, "a live cluster runs in real time and cannot be forked; use runtime=\"sim\""),
+    WITH(FORK, PROGRAM,
+         "a cluster of programs cannot be forked, because a running process cannot be copied; run the same seed again"),
+    WITH(FINGERPRINT, PROGRAM, "a program's state is inside its process, and has no fingerprint; compare the trace's hash"),
     WITH(STEP, LIVE, "a live cluster runs by itself; step needs runtime=\"sim\""),
     WITH(UNDER_WAY, LIVE, "the messages of a live cluster cannot be listed, as they are in sockets; use runtime=\"sim\""),
     INVALID(MANY_RUNS, CAPTURE,
             "a capture holds one run, and this call makes several: leave out capture=; the seed repeats any of them"),
+    INVALID(MANY_RUNS, LOGS, "a folder holds the logs of one run, and this call makes several: leave out logs="),
     WITH(SWEEP, LIVE, "the runs of a sweep are simulated: leave runtime=live out"),
 };
 #undef WITH
@@ -212,6 +219,8 @@ static bool has(const struct cluster *c, enum feature feature) {
     case FEATURE_BUILT_IN_MACHINE: return !own;
     case FEATURE_KEYLESS_MACHINE: return !c->config.machine->pairs;
     case FEATURE_NOT_KV: return own || strcmp(c->config.machine->name, "kv");
+    case FEATURE_PROGRAM: return protocol_is_program(p);
+    case FEATURE_LOGS: return protocol_is_program(p) && *((const struct program_options *)c->protocol_options)->logs;
     case FEATURE_WORKLOAD: return runtime_workload(&c->config);
     default: return false;
     }

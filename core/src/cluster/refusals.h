@@ -45,6 +45,8 @@
     X(KEYLESS_MACHINE, "a state machine without keys")                        \
     X(NOT_KV, "a state machine other than `kv`")                              \
     X(WORKLOAD, "`workload=`")                                                \
+    X(PROGRAM, "a program as the protocol")                                   \
+    X(LOGS, "`logs=`")                                                        \
     X(PROPOSALS, "proposals")                                                 \
     X(PROPOSALS_AT, "proposals at a given node")                              \
     X(COMMANDS, "commands of a state machine")                                \
@@ -74,6 +76,7 @@
     X(OWN_CODE, "a protocol or state machine of your own")                    \
     X(INTERPRETED, "your code in Python or Lua")                              \
     X(FORK, "`fork`")                                                         \
+    X(FINGERPRINT, "`fingerprint`")                                           \
     X(STEP, "`step`")                                                         \
     X(UNDER_WAY, "`under_way`")                                               \
     X(MANY_RUNS, "campaigns, sweeps and comparisons")                         \

@@ -121,6 +121,17 @@ static void judge_workload(struct cluster *c, const struct rpc_summary *s, doubl
         set(p, VERDICT_UNKNOWN, "a fault came after the healing, so the final reads need not agree: raise time_limit");
 }
 
+/* False: a program has failed, which has ended the run. */
+static bool judge_program(struct cluster *c, struct rpc_verdicts *v) {
+    struct runtime_counts counts;
+    c->class->counts(c->runtime, &counts);
+    v->times[v->count] = cluster_now(c);
+    struct isolated *p = add(v, "no-exception", "every program answers init, prints only messages, and keeps running",
+                             (struct evidence){(uint64_t)c->config.options.nodes, "node(s)"});
+    if (counts.raised) set(p, VERDICT_VIOLATED, counts.why_raised);
+    return !counts.raised;
+}
+
 static void judge_replies(const struct rpc_summary *s, struct rpc_verdicts *v) {
     v->times[v->count] = s->complaint_ns;
     struct isolated *p = add(v, "valid-replies", "every message to a client or a service has the form that it expects",
@@ -198,6 +209,8 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
     if (s->given && (!each || s->given == s->owed)) return;
     if (s->disturbed) return set(p, VERDICT_UNKNOWN, "a fault came after the healing: raise time_limit");
     if (!s->owed) return set(p, VERDICT_UNKNOWN, "no node runs any more");
+    if (protocol_is_program(c->config.protocol) && !json_real_value(json_object_get(v->figures, "availability")))
+        return set(p, VERDICT_UNKNOWN, "no operation succeeded, so nothing was judged: read the nodes' logs");
     p->verdict = VERDICT_VIOLATED;
     const char *although = s->faults ? "although all faults were healed" : "although there was no fault";
     if (each)
@@ -234,6 +247,7 @@ void rpc_judge(struct cluster *c, double seconds, struct rpc_verdicts *v) {
     v->figures = json_pack("{s:s, s:b, s:I, s:I, s:I, s:I}", "name", rpc_workload_name(cluster_workload(c)->workload),
                            "done", s.done, "operations", (json_int_t)h->count, "ok", (json_int_t)of[HISTORY_OK],
                            "failed", (json_int_t)of[HISTORY_FAILED], "unknown", (json_int_t)of[HISTORY_UNKNOWN]);
+    if (protocol_is_program(c->config.protocol) && !judge_program(c, v)) return add_messages(c, &s, v->figures);
     judge_replies(&s, v); /* first, because a malformed reply is the cause of what follows */
     v->times[v->count] = cluster_now(c);
     judge_workload(c, &s, seconds, v);

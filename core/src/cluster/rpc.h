@@ -3,7 +3,7 @@
 
 #include "cluster/cluster.h"
 
-#define RPC_PROPERTIES 4
+#define RPC_PROPERTIES 5
 
 /* The options of the cluster's workload; NULL: it has none. */
 static inline const struct rpc_options *cluster_workload(const struct cluster *c) {

@@ -59,6 +59,10 @@ static qrt_status read_protocol(struct wanted *w) {
     if (!name && !w->protocol) return refuse_protocol(w);
     if (!w->protocol) w->protocol = protocol_named(name, w->e);
     if (!w->protocol) return w->e->status;
+    if (protocol_is_program(w->protocol))
+        return error_set(w->e, QRT_EUNSUPPORTED,
+                         "a program cannot be explored: a search copies and compares states, and a running process "
+                         "allows neither; run a campaign of many seeds");
     if (!w->protocol->untimed) return refuse_protocol(w);
     if (bug && !json_is_null(bug) && !json_is_string(bug))
         return error_set(w->e, QRT_ETYPE, "`bug` is the name of a bug; `quorate bugs` lists them");

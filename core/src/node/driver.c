@@ -67,7 +67,8 @@ static void tell(struct host *h, const struct effect *e, struct bytes data) {
 }
 
 void driver_raise(struct host *h, const char *text) {
-    host_emit(h, 0, QRT_KIND_RAISE, 0, 0, 0, 0, 0, hash_bytes(text, strlen(text), 0));
+    bool repeats = !protocol_is_program(h->config.protocol); /* a program's last words may depend on real time */
+    host_emit(h, 0, QRT_KIND_RAISE, 0, 0, 0, 0, 0, repeats ? hash_bytes(text, strlen(text), 0) : 0);
     driver_die(h);
     h->port->died(h->runtime, h, QRT_ESCRIPT, text);
 }

@@ -115,7 +115,7 @@ qrt_status host_holds(const struct host *h, struct bytes question, struct buffer
         i->protocol->store->writes(i->state, answer);
         return QRT_OK;
     case HOLD_STATE:
-        if (!i->protocol->user) return QRT_EUNSUPPORTED;
+        if (!i->protocol->user || !i->protocol->user->save) return QRT_EUNSUPPORTED;
         return i->protocol->user->save(i->state, answer) ? QRT_OK : QRT_ESCRIPT;
     default: return QRT_EUNSUPPORTED;
     }

@@ -16,6 +16,7 @@
 #include "protocol/null/messages.h"
 #include "protocol/paxos/messages.h"
 #include "protocol/primary_backup/messages.h"
+#include "protocol/program/messages.h"
 #include "protocol/raft/messages.h"
 #include "protocol/ring/messages.h"
 #include "protocol/script/messages.h"
@@ -70,5 +71,5 @@
     M(67, rpc_reply, RPC_REPLY, "reply", F(uint64_t, number) F(uint16_t, leader) B(body) B(context))
 
 #define MESSAGES_OF(M, name, NAME) NAME##_MESSAGES(M)
-#define WIRE_MESSAGES(M) NODE_MESSAGES(M) SCRIPT_MESSAGES(M) SHARED_MESSAGES(M) PROTOCOLS(MESSAGES_OF, M)
+#define WIRE_MESSAGES(M) NODE_MESSAGES(M) SCRIPT_MESSAGES(M) PROGRAM_MESSAGES(M) SHARED_MESSAGES(M) PROTOCOLS(MESSAGES_OF, M)
 /* clang-format on */

@@ -548,6 +548,10 @@ static inline uint16_t protocol_overseers(const struct protocol *p) {
 static inline const void *protocol_class(const struct protocol *p) {
     return p->user ? p->user->class : NULL;
 }
+/* Whether its nodes are child processes (protocol/program/). */
+static inline bool protocol_is_program(const struct protocol *p) {
+    return p->user && p->user->serves == RPC_PROGRAM;
+}
 static inline uint32_t protocol_operations(const struct protocol *p) {
     return p->user ? p->user->operations : 0;
 }
@@ -571,6 +575,13 @@ static inline const char *protocol_judged_by(const struct protocol *p, const voi
 
 /* All protocols of this build, in the order in which they are listed; NULL past the end. */
 const struct protocol *protocol_at(size_t i);
+/* Makes a protocol known by its name, but not to protocol_at. It and its link are never freed. One thread at a time may
+ * add. */
+struct protocol_link {
+    const struct protocol *protocol;
+    const struct protocol_link *next;
+};
+void protocol_add(struct protocol_link *link);
 /* Returns NULL if no protocol has that name. */
 const struct protocol *protocol_find(const char *name);
 /* The protocol that has the name in any style, or as a synonym; or NULL. */

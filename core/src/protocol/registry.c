@@ -20,9 +20,18 @@ const struct protocol *protocol_at(size_t i) {
     return i < sizeof protocols / sizeof *protocols ? protocols[i] : NULL;
 }
 
+static const struct protocol_link *added;
+
+void protocol_add(struct protocol_link *link) {
+    link->next = added;
+    __atomic_store_n(&added, link, __ATOMIC_RELEASE);
+}
+
 const struct protocol *protocol_find(const char *name) {
     for (size_t i = 0; protocols[i]; i++)
         if (strcmp(protocols[i]->name, name) == 0) return protocols[i];
+    for (const struct protocol_link *l = __atomic_load_n(&added, __ATOMIC_ACQUIRE); l; l = l->next)
+        if (strcmp(l->protocol->name, name) == 0) return l->protocol;
     return NULL;
 }
 

@@ -173,6 +173,8 @@ void rerun_frame(void *rerun, struct bytes frame) {
     text_format(s.name, sizeof s.name, "%s", wire_kind_label(m.kind));
     if (m.kind == WIRE_SCRIPT)
         say_script(&s, m.as.script.data);
+    else if (m.kind == WIRE_PROGRAM)
+        say_body(&s, m.as.program.body, wire_kind_label(m.kind));
     else if (rpc_is(&m))
         say_body(&s, rpc_body(&m), wire_kind_label(m.kind));
     else {

@@ -78,6 +78,7 @@ if TYPE_CHECKING:
     from quorate._results.trace import Trace
     from quorate._user.machine import MachineFactory, Machines
     from quorate._user.node import Node
+    from quorate._user.program import Program
     from quorate._user.scripts import Scripts
     from quorate.types import Claims, ClusterOptions, ProtocolName, WorkloadFields
 
@@ -152,7 +153,7 @@ class Cluster(Faults, Led, Hinted):
 
     def __init__(
         self,
-        protocol: ProtocolName | type[Node] = "raft",
+        protocol: ProtocolName | Program | type[Node] = "raft",
         *,
         nodes: int = 3,
         seed: int = 1,

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from quorate._runs.user_runs import OwnRuns
     from quorate._user.machine import MachineFactory
     from quorate._user.node import Node
+    from quorate._user.program import Program
     from quorate.types import CampaignOptions, Claims, ProtocolName
 
 Run = dict[str, Any]  # a failing run's file: versions, options, profile, workload, plan, seed, hash
@@ -322,7 +323,7 @@ def list_plan(plan: Plan | str | Mapping[str, Any]) -> dict[str, Any]:
 
 
 def campaign(
-    protocol: ProtocolName | type[Node] = "raft",
+    protocol: ProtocolName | Program | type[Node] = "raft",
     seeds: int | range = 1000,
     *,
     nodes: int | None = None,

@@ -6,7 +6,7 @@ from collections.abc import Generator, Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from quorate._bridge.ffi import Seconds, c_text, ffi, lib
+from quorate._bridge.ffi import Seconds, c_text, ffi, lib, to_seconds
 from quorate._bridge.progress import Progress
 from quorate._runs.campaigns import Run
 from quorate._runs.captures import is_capture
@@ -26,6 +26,7 @@ def shrink(
     run: str | Path | Run,
     keep: str | None = None,
     *,
+    seconds: Seconds | None = None,
     protocol: type[Node] | None = None,
     properties: Iterable[PropertyFunction] | None = None,
     machine: MachineFactory | None = None,
@@ -42,7 +43,8 @@ def shrink(
     violated: by default the one that the run's mistake is known for, otherwise the first violated one.
     ``result["shrunk"]`` has the numbers of directives before (`from`) and after (`to`), the `tries`, the
     property that was `kept`, and the numbers of `events` up to its violation, before and after. Finds or
-    takes your own code as :func:`quorate.replay` does.
+    takes your own code as :func:`quorate.replay` does. After `seconds` it returns the smallest run so far,
+    with `spent` in ``result["shrunk"]``; 0 is no limit, which is the default except for a Program (60).
 
     Raises ArgumentError if the run does not violate `keep`; ParseError, NewerError or CorruptError as
     `replay` does.
@@ -51,6 +53,7 @@ def shrink(
         steps = shrink_steps(
             run,
             keep,
+            seconds=seconds,
             protocol=protocol,
             properties=properties,
             machine=machine,
@@ -68,7 +71,11 @@ def shrink(
 
 
 def shrink_steps(
-    run: str | Path | Run, keep: str | None = None, slice_ns: int = -1, **given: Any
+    run: str | Path | Run,
+    keep: str | None = None,
+    slice_ns: int = -1,
+    seconds: Seconds | None = None,
+    **given: Any,
 ) -> Generator[int, None, Run]:
     """Like :func:`shrink`, in slices of `slice_ns`. After each slice it yields the number of runs so far."""
     if is_capture(run):
@@ -80,6 +87,8 @@ def shrink_steps(
             yield 0
         if keep is not None:
             handle.call(lib.qrt_cluster_shrink_keep, c_text(keep))
+        if seconds is not None:
+            handle.call(lib.qrt_cluster_shrink_budget, to_seconds(seconds))
         tries = ffi.new("uint64_t *")
         while own and (trial := own.next(handle, lib.qrt_cluster_shrink_next)):
             for _ in own.steps(trial):

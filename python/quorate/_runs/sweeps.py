@@ -32,6 +32,7 @@ from quorate._runs.user_runs import OwnRuns
 from quorate._runs.workers import forked, workers_for
 from quorate._user.byzantine import classes_of
 from quorate._user.node import Node
+from quorate._user.program import Program
 from quorate._user.scripts import is_script
 from quorate.errors import ArgumentError, OptionError, WrongTypeError
 
@@ -336,7 +337,7 @@ class SweepResult(Result, Hinted, metaclass=HintedClass):
 
 
 def sweep(
-    protocol: ProtocolName | type[Node] = "raft",
+    protocol: ProtocolName | Program | type[Node] = "raft",
     *,
     over: Mapping[str, Iterable[Any]] | None = None,
     seeds: int | range = 100,
@@ -385,7 +386,7 @@ def sweep(
         spec["workload"] = json.loads(workload.to_json())
     elif isinstance(workload, Mapping):
         spec["workload"] = dict(workload)
-    elif isinstance(workload, str) and not isinstance(protocol, str):
+    elif isinstance(workload, str) and type(protocol) is not str:
         spec["workload"] = workload
     elif workload is not None:
         raise WrongTypeError(f"workload takes a Workload, or its fields as a mapping, not {workload!r:.60}")
@@ -467,7 +468,7 @@ def _run_in_parts(
 
 
 def curve(
-    protocol: ProtocolName | type[Node] = "raft",
+    protocol: ProtocolName | Program | type[Node] = "raft",
     *,
     clients: Iterable[int] | None = None,
     rates: Iterable[float] | None = None,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import time
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +13,7 @@ from quorate._bridge.ffi import checked_path, file_text
 from quorate._cluster.plan import Plan
 from quorate._runs import campaigns
 from quorate._runs.captures import is_capture, replay_capture
+from quorate._runs.shrinking import shrink_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.flags import (
@@ -259,7 +261,7 @@ def replay(arguments: argparse.Namespace) -> int:
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
     show(arguments, data, f"{result}\n\n{why}" if why else result)
     # A user's protocol may have changed; the replay has warned of that.
-    own = (run.get("code") or {}).get("protocol")
+    own = (run.get("code") or {}).get("protocol") or run.get("program")
     if same or own:
         return EXIT[result.verdict]
     tell(f"the trace hash is {result.hash}, the file says {expected}: was it made by another version?")
@@ -318,6 +320,30 @@ def shrink_arguments(sub: Parser) -> None:
         metavar="PROPERTY",
         help="property to keep violated (default: the one that the bug is known for)",
     )
+    sub.add_argument(
+        "--seconds", metavar="S", type=flags.seconds, help="time budget (default: no limit; for a program 60)"
+    )
+
+
+def _is_program(path: Path) -> bool:
+    try:
+        return "program" in json.loads(file_text(path))
+    except (ValueError, TypeError, RecursionError):
+        return False  # the core says what is wrong with the file
+
+
+def _shrink_aloud(path: Path, arguments: argparse.Namespace) -> q.Run:
+    """The runs of a program are slow, so their number is told also where no progress bar can be drawn."""
+    steps, began, told = shrink_steps(path, arguments.keep, seconds=arguments.seconds), time.monotonic(), 0
+    while True:
+        try:
+            tries = next(steps)
+        except StopIteration as ended:
+            small: q.Run = ended.value
+            return small
+        if tries > 2 * told or tries >= told + 20:
+            told = tries
+            tell(f"shrinking: run {tries}, after {time.monotonic() - began:.0f} s")
 
 
 def shrink(arguments: argparse.Namespace) -> int:
@@ -326,15 +352,24 @@ def shrink(arguments: argparse.Namespace) -> int:
     name = f"{path.name.removesuffix('.json').removesuffix('.run').removesuffix('.small')}.small.run.json"
     out = Path(arguments.out) if arguments.out else path.with_name(name)
     if is_lua(path):
+        if arguments.seconds is not None:
+            raise UnsupportedError("--seconds cannot limit a run of Lua code: call q.shrink in a Lua script")
         run = json.loads(repeated(arguments, "shrink", arguments.keep)[0])
+    elif _is_program(path):
+        run = _shrink_aloud(path, arguments)
     else:
-        run = q.shrink(path, arguments.keep)
+        run = q.shrink(path, arguments.keep, seconds=arguments.seconds)
     out.write_text(json.dumps(run, indent=1) + "\n", encoding="utf-8")
     counts = run["shrunk"]
     lines = [f"{counts['from']} directives, now {counts['to']}, after {counts['tries']} runs"]
     lines += [f"  {json.dumps(directive)}" for directive in run["plan"]["directives"]]
     before, now = counts["events"]
     lines.append(f"{counts['kept']} is still violated: after {now} events, not {before}")
+    if "program" in run:
+        nodes, limit, rate = (run["options"].get(name) for name in ("nodes", "time_limit", "rate"))
+        lines.append(f"{nodes} nodes, requests for {flags.seconds(limit or '0'):g} s, {rate} a second")
+    if counts.get("spent"):
+        lines.append("the time budget is spent: shrink the smaller run again, or raise --seconds")
     lines.append(f"replay it: {_replay_line(out)}")
     show(arguments, {**run, "file": str(out)}, "\n".join(lines))
     return EXIT["ok"]

@@ -29,6 +29,9 @@ FAMILIES = {
     "plots": ("see a run over time", {
         "plot": "draw throughput, latency, faults and leaders of a saved run or a history, as SVG",
     }),
+    "programs": ("test a program in any language", {
+        "test": "run a program as the nodes of a cluster, with the flags of `maelstrom test`",
+    }),
     "checks": ("check histories and your own protocols", {
         "check": "check whether histories are linearizable, or isolated",
         "grade": "grade a protocol written as a Python class, with points for each property",

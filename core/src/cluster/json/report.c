@@ -7,6 +7,7 @@
 #include "cluster/json/values.h"
 #include "cluster/json/work.h"
 #include "cluster/own_machine.h"
+#include "cluster/program.h"
 #include "cluster/rpc.h"
 #include "cluster/specified.h"
 #include "cluster/timeout_advice.h"
@@ -287,6 +288,10 @@ void report_check(struct cluster *c, const struct linear_result *linear) {
     if (say_forgotten(c, t, note, sizeof note)) json_array_append_new(notes, json_string(note));
     if (own_query_raised(c, note, sizeof note)) json_array_append_new(notes, text_value(bytes_text(note)));
     json_object_set_new(root, "notes", notes);
+    if (program_in_real_time(c))
+        json_array_append_new(notes, json_string("the programs ran in real time, so this run cannot be repeated"));
+    if (served.count && protocol_is_program(c->config.protocol))
+        counts = (struct runtime_counts){0}; /* a property says it */
     add_raised(root, counts.raisers, counts.why_raised);
     json_object_set_new(root, "not_judged", left_out_value(c));
     json_t *transactions = report_transactions(c);

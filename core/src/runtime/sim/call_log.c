@@ -118,12 +118,14 @@ struct sim_rerun *sim_rerun_new(const struct sim *s) {
     r->config.plan = &r->calls->plans[0];
     r->events = s->events;
     r->now = s->now;
+    if (s->heard && protocol_is_program(s->config.protocol)) r->frames = buffer_copy(&s->heard->frames);
     return r;
 }
 
 void sim_rerun_free(struct sim_rerun *r) {
     if (!r) return;
     call_log_free(r->calls);
+    buffer_free(&r->frames);
     network_unref(r->config.network);
     free(r->protocol_options);
     free(r);
@@ -228,8 +230,15 @@ static void repeat(struct sim *s, const struct call_log *c, const struct call *c
     }
 }
 
+static bool show_frames(const struct sim_rerun *r, const struct onlooker *onlooker) {
+    struct reader frames = reader_of(bytes_of(r->frames.data, r->frames.size));
+    while (onlooker->frame && reader_left(&frames)) onlooker->frame(onlooker->context, read_bytes(&frames));
+    return r->frames.size;
+}
+
 bool sim_rerun_run(struct sim_rerun *r, const struct onlooker *onlooker) {
     struct error e;
+    if (protocol_is_program(r->config.protocol)) return show_frames(r, onlooker);
     r->onlooker = onlooker;
     r->begun = r->parted = false;
     r->config.acts = onlooker->acts;

@@ -19,6 +19,7 @@ struct sim_rerun {
     struct call_log *calls;
     uint64_t events; /* how many the original run had executed */
     int64_t now;
+    struct buffer frames; /* of programs, as in struct heard. Programs do not run again: that may be slow, or differ */
     /* The rerun in progress. */
     const struct onlooker *onlooker;
     struct host_port port;

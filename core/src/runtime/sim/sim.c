@@ -143,8 +143,10 @@ static uint64_t events(void *runtime) {
     return ((struct sim *)runtime)->trace.count;
 }
 
+/* The first program that fails ends the test. The others would each take the watchdog's time. */
 static bool clients_idle(void *runtime) {
-    return ((const struct sim *)runtime)->clients_busy == 0;
+    const struct sim *s = runtime;
+    return s->clients_busy == 0 || (s->counts.raised && protocol_is_program(s->config.protocol));
 }
 
 static bool ticket_ended(void *runtime, uint64_t ticket) {
@@ -197,6 +199,7 @@ struct sim *sim_new(const struct runtime_config *config, struct trace_sink sink,
     const struct directive *first = config->plan && config->plan->count ? config->plan->directives : NULL;
     s->held = first && first->verb == FAULT_HOLD && !first->at; /* also holds timers that the first start sets to 0 */
     faults_single_requests(s->faults, protocol_operations(config->protocol));
+    if (s->calls && protocol_is_program(config->protocol)) s->heard = mem_zero(1, sizeof *s->heard); /* for the view */
     if (runtime_workload(config)) sim_rpc_begin(s);
     for (uint16_t i = 1; i <= o->nodes; i++)
         if (sim_node_boot(s, i, e)) {

@@ -1,0 +1,163 @@
+/* See program.h. */
+#include "cluster/program.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/file.h"
+#include "base/text.h"
+#include "cluster/program_command.h"
+#include "runtime/program/child.h"
+
+#define NAME_MAX_BYTES 48
+
+struct defined {
+    struct program_class class; /* first: its callbacks find the rest by it */
+    struct protocol protocol;
+    struct protocol_user user;
+    struct protocol_link link;
+    struct option_spec *options;
+    char name[NAME_MAX_BYTES + 16];
+    char *text; /* as program_value gives it */
+    char **arguments, **environment, *folder;
+    struct defined *next;
+};
+
+/* ---- the callbacks ---- */
+
+static void *start(const struct program_class *class, const struct program_start *how, struct error *e) {
+    const struct defined *d = (const struct defined *)class;
+    const struct program_options *o = how->options;
+    char *log = *o->logs ? mem_format("%s/n%u.log", o->logs, how->node - 1u) : NULL;
+    struct child_config config = {.path = d->arguments[0],
+                                  .arguments = d->arguments,
+                                  .environment = d->environment,
+                                  .folder = d->folder,
+                                  .log = {log, how->again, o->log_sent, o->log_received},
+                                  .real_time = o->real_time,
+                                  .node = how->node,
+                                  .seed = how->seed,
+                                  .spin_ns = o->watchdog};
+    struct child *c = child_start(&config, e);
+    free(log);
+    return c;
+}
+
+static bool step(void *child, int64_t mono, int64_t wall, struct bytes input, struct buffer *output, int64_t *due,
+                 struct error *e) {
+    return child_step(child, mono, wall, input, output, due, e);
+}
+
+static struct bytes log_of(const void *child) {
+    return child_log(child);
+}
+
+static void stop(void *child) {
+    child_stop(child);
+}
+
+static qrt_status fits(const void *options, uint16_t members, struct error *e) {
+    const struct program_options *o = options;
+    const char *faults = o->rpc.nemesis;
+    (void)members;
+    if (!o->real_time && child_lacks_tracing())
+        return error_set(e, QRT_EUNSUPPORTED, "%s: leave out real_time=false", child_lacks_tracing());
+    for (char fault[RPC_LIST_MAX]; o->real_time && rpc_word(&faults, fault);)
+        if (!strcmp(fault, "skew"))
+            return error_set(e, QRT_EUNSUPPORTED,
+                             "a program in real time reads the host's clock: leave out the fault skew");
+    if (*o->logs && !folder_create(o->logs))
+        return error_set(e, QRT_EIO, "the folder %.300s for the logs cannot be made: %s", o->logs, strerror(errno));
+    return QRT_OK;
+}
+
+/* ---- defining ---- */
+
+/* The name of its file, in letters that suit the names of other files; with a number if that name is taken. */
+static void choose_name(struct defined *d, const char *file) {
+    size_t size = text_format(d->name, NAME_MAX_BYTES, "%s", strrchr(file, '/') ? strrchr(file, '/') + 1 : file);
+    for (char *c = d->name; *c; c++)
+        if (!text_is_letter(*c) && !text_is_digit(*c) && (c == d->name || !strchr("-.", *c))) *c = '_';
+    for (unsigned number = 2; protocol_find(d->name) || !strcmp(d->name, "script"); number++)
+        text_format(d->name + size, sizeof d->name - size, "-%u", number);
+}
+
+static void copy_command(struct defined *d, json_t *value) {
+    json_t *command = json_object_get(value, "command"), *environment = json_object_get(value, "environment"), *one;
+    const char *name;
+    size_t i;
+    d->folder = mem_string(json_string_value(json_object_get(value, "folder")));
+    d->arguments = mem_zero(json_array_size(command) + 1, sizeof *d->arguments);
+    json_array_foreach(command, i, one) d->arguments[i] = mem_string(json_string_value(one));
+    d->environment = mem_zero(json_object_size(environment) + 1, sizeof *d->environment);
+    i = 0;
+    json_object_foreach(environment, name, one) d->environment[i++] = mem_format("%s=%s", name, json_string_value(one));
+}
+
+/* Where there is no virtual time, real time is the default. */
+static void choose_options(struct defined *d) {
+    size_t count = 0;
+    while (protocol_program.options.specs[count++].name) continue;
+    d->protocol.options.specs = d->options = mem_copy(protocol_program.options.specs, count * sizeof *d->options);
+    for (struct option_spec *s = d->options; s->name; s++)
+        if (!strcmp(s->name, "real_time") && child_lacks_tracing()) s->standard = "true";
+}
+
+static struct defined *define(json_t *value, const char *text, const char *file) {
+    struct defined *d = mem_zero(1, sizeof *d);
+    d->class = (struct program_class){start, step, log_of, stop};
+    d->user = (struct protocol_user){.class = d, .serves = RPC_PROGRAM};
+    d->protocol = protocol_program;
+    d->protocol.name = d->name;
+    d->protocol.user = &d->user;
+    d->protocol.fits = fits;
+    d->text = mem_string(text);
+    copy_command(d, value);
+    choose_name(d, file);
+    choose_options(d);
+    d->link.protocol = &d->protocol;
+    protocol_add(&d->link);
+    return d;
+}
+
+/* Takes the value. Definitions are never freed, because runs, traces and reports point to them. */
+static const struct protocol *find_or_define(json_t *value, const char *file) {
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static struct defined *all;
+    char *text = text_of_json(value, JSON_COMPACT);
+    pthread_mutex_lock(&lock);
+    struct defined *d = all;
+    while (d && strcmp(d->text, text)) d = d->next;
+    if (!d) {
+        d = define(value, text, file);
+        d->next = all;
+        all = d;
+    }
+    pthread_mutex_unlock(&lock);
+    free(text);
+    json_decref(value);
+    return &d->protocol;
+}
+
+const struct protocol *program_define(const json_t *given, struct error *e) {
+    const char *file;
+    json_t *value = command_complete(given, false, &file, e);
+    if (value && child_lacks_tracing())
+        warning_set("programs run in real time here, and their runs cannot be repeated: %s", child_lacks_tracing());
+    return value ? find_or_define(value, file) : NULL;
+}
+
+const struct protocol *program_recall(const json_t *saved, bool *changed, struct error *e) {
+    const char *file;
+    json_t *value = command_complete(saved, true, &file, e);
+    *changed = !json_equal(json_object_get(value, "hash"), json_object_get(saved, "hash"));
+    return value ? find_or_define(value, file) : NULL;
+}
+
+json_t *program_value(const struct protocol *p) {
+    const struct defined *d = p && protocol_is_program(p) ? p->user->class : NULL;
+    return d ? text_to_json(d->text, strlen(d->text), 0, NULL) : NULL;
+}

@@ -1,0 +1,26 @@
+/* Programs as protocols. A program is defined once, by its command, and gets a name. From then on that name stands
+ * wherever the name of a built-in protocol does, on any thread, until this process ends. This file joins the pure part
+ * (protocol/program/) to the child processes (runtime/program/). */
+#pragma once
+
+#include <jansson.h>
+
+#include "cluster/cluster.h"
+#include "protocol/program/program.h"
+
+#define PROGRAM_DIFFERS                                                                                            \
+    "the program is not deterministic: two runs of this seed differ, so a failure may not repeat. Look for input " \
+    "that "                                                                                                        \
+    "the seed does not decide, such as files, /proc, or the ids of threads"
+
+/* given: {"command": [path, arguments...], "environment": {name: text}, "folder"}; only the command is required, and
+ * may be one text. The environment is added to a small fixed one. An equal program gets the same protocol again. */
+const struct protocol *program_define(const json_t *given, struct error *e);
+/* The same from what program_value gave. *changed: its files are no longer those of then. */
+const struct protocol *program_recall(const json_t *saved, bool *changed, struct error *e);
+/* A new reference to {"command", "environment", "folder", "hash"}; NULL if p is NULL or not a program. */
+json_t *program_value(const struct protocol *p);
+/* Whether its nodes are programs that run by the wall clock. */
+static inline bool program_in_real_time(const struct cluster *c) {
+    return protocol_is_program(c->config.protocol) && ((const struct program_options *)c->protocol_options)->real_time;
+}

@@ -1,0 +1,164 @@
+/* See program_command.h. */
+#include "cluster/program_command.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/hash.h"
+#include "base/option.h"
+#include "base/unicode.h"
+#include "cluster/json/values.h"
+
+#define FOLDER_MAX 4096
+#define USUAL_PATH "/usr/local/bin:/usr/bin:/bin"
+
+/* Even the length of a variable can change a program's run. So it inherits only what runtimes need to find their
+ * libraries. */
+static const char *const INHERITED[] = {"HOME",      "LD_LIBRARY_PATH", "PYTHONPATH", "NODE_PATH", "JAVA_HOME",
+                                        "CLASSPATH", "GEM_HOME",        "GEM_PATH",   "RUBYLIB",   "DOTNET_ROOT",
+                                        "PERL5LIB",  "RUSTUP_HOME",     "GOROOT"};
+/* Files that one run writes would change the next: Python's compiled modules, and the JVM's counters. */
+static const qrt_option FIXED[] = {
+    {"LANG", "C.UTF-8"}, {"PYTHONDONTWRITEBYTECODE", "1"}, {"JAVA_TOOL_OPTIONS", "-XX:-UsePerfData"}};
+
+static bool is_file(const char *path) {
+    struct stat s;
+    return !stat(path, &s) && S_ISREG(s.st_mode);
+}
+
+static char *path_in(const char *folder, const char *path) {
+    while (!strncmp(path, "./", 2)) path += 2;
+    return *path == '/' ? mem_string(path) : mem_format("%s/%s", folder, path);
+}
+
+/* ---- the program's file ---- */
+
+/* A name without a slash is a file of the folder, as in Maelstrom, or else a command of the PATH. */
+static char *find_program(const char *folder, const char *name) {
+    char *path = path_in(folder, name);
+    if (strchr(name, '/') || is_file(path)) return path;
+    for (const char *at = getenv("PATH"); at && *at; at += strcspn(at, ":"), at += *at == ':') {
+        char *listed = mem_format("%.*s/%s", (int)strcspn(at, ":"), at, name);
+        if (*listed == '/' && is_file(listed) && !access(listed, X_OK)) {
+            free(path);
+            return listed;
+        }
+        free(listed);
+    }
+    return path;
+}
+
+static qrt_status check_program(const char *path, struct error *e) {
+    struct stat s;
+    if (stat(path, &s))
+        return error_set(e, QRT_ENOTFOUND, "the nodes' program %.300s cannot be found (%s): build it, or give its path",
+                         path, strerror(errno));
+    if (!S_ISREG(s.st_mode))
+        return error_set(e, QRT_EINVAL, "the nodes' program %.300s is not a file: give the path of an executable",
+                         path);
+    if (access(path, X_OK))
+        return error_set(e, QRT_EINVAL, "the nodes' program %.300s is not executable: use chmod +x", path);
+    return QRT_OK;
+}
+
+/* Hashes every word of the command that is a file. *script: the program begins with #!. */
+static uint64_t hash_files(const json_t *command, const char *folder, const char **file, bool *script) {
+    uint64_t hash = 0;
+    size_t files = 0;
+    *file = json_string_value(json_array_get(command, 0));
+    for (size_t i = 0; i < json_array_size(command); i++) {
+        const char *word = json_string_value(json_array_get(command, i));
+        char *path = path_in(folder, word);
+        struct buffer content = {0};
+        if (is_file(path) && !file_read(path, FILE_SIZE_MAX, &content, &(struct error){0})) {
+            hash = hash_bytes(content.data, content.size, hash);
+            if (!i) *script = content.size > 2 && !memcmp(content.data, "#!", 2);
+            if (++files == 2 && !*script) *file = word;
+        }
+        buffer_free(&content);
+        free(path);
+    }
+    return hash;
+}
+
+/* ---- the fields ---- */
+
+static bool is_word(const json_t *v) {
+    return json_is_string(v) && strlen(json_string_value(v)) == json_string_length(v);
+}
+
+static json_t *command_of(const json_t *given, struct error *e) {
+    json_t *command = json_is_string(given) ? json_pack("[O]", given) : json_deep_copy(given);
+    bool sound = json_string_length(json_array_get(command, 0)) > 0;
+    for (size_t i = 0; i < json_array_size(command); i++) sound = sound && is_word(json_array_get(command, i));
+    if (sound) return command;
+    json_decref(command);
+    error_set(e, QRT_ETYPE, "a program's command is a path, or a list of texts: the path and its arguments");
+    return NULL;
+}
+
+static qrt_status check_fields(const json_t *given, struct error *e) {
+    static const char *const known[] = {"command", "environment", "folder", "hash"};
+    json_t *environment = json_object_get(given, "environment"), *folder = json_object_get(given, "folder"), *value;
+    bool sound = !environment || json_is_object(environment);
+    const char *name;
+    json_object_foreach((json_t *)given, name,
+                        value) if (!text_lists("command environment folder hash",
+                                               name)) return error_set(e, QRT_EOPTION,
+                                                                       "a program has no field '%.40s'%s", name,
+                                                                       option_hint(name, known, 3, ""));
+    json_object_foreach(environment, name, value) sound = sound && *name && !strchr(name, '=') && is_word(value);
+    if (!sound) return error_set(e, QRT_ETYPE, "a program's environment has texts by name, such as {\"DEBUG\": \"1\"}");
+    if (folder && !is_word(folder)) return error_set(e, QRT_ETYPE, "a program's folder is a path");
+    return QRT_OK;
+}
+
+static char *folder_of(const json_t *given, const char *here, struct error *e) {
+    struct stat s;
+    char *folder = given ? path_in(here, json_string_value(given)) : mem_string(here);
+    if (!stat(folder, &s) && S_ISDIR(s.st_mode)) return folder;
+    error_set(e, QRT_ENOTFOUND, "the program is to run in the folder %.300s, which does not exist: create it", folder);
+    free(folder);
+    return NULL;
+}
+
+/* Only a script gets our PATH, in which it finds its interpreter. */
+static json_t *usual_environment(bool script) {
+    json_t *environment = json_object();
+    const char *path = script ? getenv("PATH") : NULL;
+    json_object_set_new(environment, "PATH", json_string(path ? path : USUAL_PATH));
+    for (size_t i = 0; i < sizeof FIXED / sizeof *FIXED; i++)
+        json_object_set_new(environment, FIXED[i].name, json_string(FIXED[i].value));
+    for (size_t i = 0; i < sizeof INHERITED / sizeof *INHERITED; i++)
+        if (getenv(INHERITED[i])) json_object_set_new(environment, INHERITED[i], json_string(getenv(INHERITED[i])));
+    return environment;
+}
+
+json_t *command_complete(const json_t *given, bool saved, const char **file, struct error *e) {
+    char here[FOLDER_MAX], *folder = NULL, *path = NULL;
+    json_t *command = NULL, *result = NULL;
+    bool script = false;
+    if (!getcwd(here, sizeof here)) strcpy(here, "/");
+    if (check_fields(given, e) || !(command = command_of(json_object_get(given, "command"), e))) goto out;
+    if (!(folder = folder_of(json_object_get(given, "folder"), here, e))) goto out;
+    path = find_program(here, json_string_value(json_array_get(command, 0)));
+    if (check_program(path, e)) goto out;
+    if (json_array_set_new(command, 0, json_string(path)) || !unicode_is_utf8(bytes_text(folder))) {
+        error_set(e, QRT_EINVAL, "a saved run cannot hold the program's path, which is not UTF-8: rename it");
+        goto out;
+    }
+    uint64_t hash = hash_files(command, folder, file, &script);
+    json_t *environment = saved ? json_object() : usual_environment(script);
+    json_object_update(environment, json_object_get(given, "environment"));
+    result = json_pack("{s:O, s:o, s:s, s:o}", "command", command, "environment", environment, "folder", folder, "hash",
+                       hash_value(hash));
+out:
+    json_decref(command);
+    free(folder);
+    free(path);
+    return result;
+}

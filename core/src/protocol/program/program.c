@@ -1,0 +1,333 @@
+/* See program.h. */
+#include "protocol/program/program.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/text.h"
+#include "base/unicode.h"
+#include "protocol/program/line.h"
+#include "protocol/shared/models.h"
+
+#define INIT_SECONDS 10
+#define INIT_CLIENT "c0"
+#define LINE_MAX_BYTES RPC_BODY_MAX
+#define SELF_DELAY_NS 250000 /* of a message to the node itself, if no latency is set */
+#define SHOWN_MAX 140        /* characters of a line */
+
+enum { TIMER_STEP = 1, TIMER_INIT = 2, TIMER_SELF = 3 };
+
+struct program {
+    const struct program_class *class;
+    struct program_start how;
+    void *process; /* NULL: not started yet */
+    uint16_t nodes;
+    bool ready; /* it has answered `init` */
+    bool raised;
+    uint64_t lines;       /* given to it so far */
+    int64_t due;          /* TIMER_STEP */
+    struct buffer input;  /* for the next step */
+    struct buffer held;   /* requests that wait for `init_ok` */
+    struct buffer own;    /* messages to itself: for each its time, its src, and its body with a size */
+    struct buffer output; /* a line that has not ended yet */
+};
+
+/* ---- names ---- */
+
+static const char *name_of(uint16_t id, char name[RPC_NAME_MAX]) {
+    if (id > QRT_CLIENT) return rpc_name(id, name);
+    text_format(name, RPC_NAME_MAX, "n%u", id - 1u);
+    return name;
+}
+
+/* 0: no node, client or service has that name. */
+static uint16_t id_of(const struct program *p, struct bytes given) {
+    char name[RPC_NAME_MAX] = "", proper[RPC_NAME_MAX];
+    if (given.size >= sizeof name) return 0;
+    memcpy(name, given.data, given.size);
+    if (*name != 'n') return rpc_address(name);
+    unsigned long number = strtoul(name + 1, NULL, 10);
+    return number < p->nodes && !strcmp(name, name_of((uint16_t)(number + 1), proper)) ? (uint16_t)(number + 1) : 0;
+}
+
+/* ---- errors ---- */
+
+/* what: the rest of a sentence about the node. shown: the line that follows it, if it has bytes. */
+static void fail(struct program *p, struct outbox *out, const char *what, struct bytes shown) {
+    size_t offset = out->arena.size;
+    if (p->raised) return;
+    p->raised = true;
+    buffer_printf(&out->arena, "n%u %s%s", p->how.node - 1u, what, shown.size ? ": " : "");
+    if (unicode_show(&out->arena, shown, SHOWN_MAX, 0) < shown.size) buffer_printf(&out->arena, "...");
+    struct effect *e = outbox_add(out, FX_RAISE);
+    e->offset = (uint32_t)offset;
+    e->size = (uint32_t)(out->arena.size - offset);
+}
+
+/* Takes the next line, without its line feed. False: no whole line is left. */
+static bool take_line(struct reader *r, struct bytes *line) {
+    const uint8_t *end = reader_left(r) ? memchr(r->at, '\n', reader_left(r)) : NULL;
+    if (!end) return false;
+    *line = bytes_of(r->at, (size_t)(end - r->at));
+    r->at = end + 1;
+    return true;
+}
+
+static bool has_word(struct bytes line, const char *word) {
+    size_t size = strlen(word);
+    for (size_t i = 0; i + size <= line.size; i++)
+        if (!memcmp(line.data + i, word, size)) return true;
+    return false;
+}
+
+/* The last line that names an error, or else the last line. Stack traces are indented. */
+static struct bytes telling_line(struct bytes log) {
+    struct reader r = reader_of(log);
+    struct bytes line, last = {0}, error = {0};
+    while (take_line(&r, &line)) {
+        if (line.size) last = line;
+        if (!line.size || *line.data <= ' ') continue;
+        if (has_word(line, "Error") || has_word(line, "Exception") || has_word(line, "panic:") ||
+            has_word(line, "panicked") || has_word(line, "fatal error"))
+            error = line;
+    }
+    return error.size ? error : reader_left(&r) ? bytes_of(r.at, reader_left(&r)) : last;
+}
+
+static void fail_with_log(struct program *p, struct outbox *out, const char *what) {
+    struct bytes line = p->process ? telling_line(p->class->log(p->process)) : (struct bytes){0};
+    char *text = mem_format("%s%s", what, line.size ? "; its log says" : "");
+    fail(p, out, text, line);
+    free(text);
+}
+
+/* ---- lines to the program ---- */
+
+static void write_line(struct program *p, struct buffer *to, const char *src, struct bytes body) {
+    buffer_printf(to, "{\"id\":%" PRIu64 ",\"src\":\"%s\",\"dest\":\"n%u\",\"body\":", p->lines++, src,
+                  p->how.node - 1u);
+    buffer_append(to, body.data, body.size);
+    buffer_append(to, "}\n", 2);
+}
+
+static void write_init(struct program *p) {
+    struct buffer body = {0};
+    buffer_printf(&body, "{\"type\":\"init\",\"node_id\":\"n%u\",\"node_ids\":[", p->how.node - 1u);
+    for (unsigned i = 0; i < p->nodes; i++) buffer_printf(&body, "%s\"n%u\"", i ? "," : "", i);
+    buffer_printf(&body, "],\"msg_id\":1}");
+    write_line(p, &p->input, INIT_CLIENT, bytes_of(body.data, body.size));
+    buffer_free(&body);
+}
+
+/* ---- lines from the program ---- */
+
+static void on_init_reply(struct program *p, const struct line *line, struct bytes text, struct outbox *out) {
+    if (p->ready) return;
+    if (!bytes_equal(line->type, bytes_text("\"init_ok\"")) || !bytes_equal(line->in_reply_to, bytes_text("1")))
+        return fail(p, out, "must answer init with \"type\": \"init_ok\" and \"in_reply_to\": 1, but printed", text);
+    p->ready = true;
+    outbox_timer(out, TIMER_INIT, PROGRAM_NEVER);
+    buffer_append(&p->input, p->held.data, p->held.size);
+    buffer_free(&p->held);
+}
+
+static void send_to_itself(struct program *p, uint16_t src, struct bytes body, int64_t now, struct outbox *out) {
+    int64_t delay = p->how.options->rpc.latency ? p->how.options->rpc.latency : SELF_DELAY_NS, due = now + delay;
+    if (!p->own.size) outbox_timer(out, TIMER_SELF, delay);
+    buffer_append(&p->own, &due, sizeof due);
+    buffer_append(&p->own, &src, sizeof src);
+    buffer_append(&p->own, &body.size, sizeof body.size);
+    buffer_append(&p->own, body.data, body.size);
+}
+
+static void refuse_name(struct program *p, const char *field, struct bytes text, struct outbox *out) {
+    char what[200];
+    text_format(what, sizeof what, "printed a message with an unknown %s (nodes are n0 to n%u)", field, p->nodes - 1u);
+    fail(p, out, what, text);
+}
+
+static void on_line(struct program *p, struct bytes text, int64_t now, struct outbox *out) {
+    struct line line;
+    char what[200];
+    const char *wrong = line_read(text, &line);
+    if (wrong) {
+        text_format(what, sizeof what, "printed a line that %s", wrong);
+        return fail(p, out, what, text);
+    }
+    if (bytes_equal(line.dest, bytes_text(INIT_CLIENT))) return on_init_reply(p, &line, text, out);
+    uint16_t src = id_of(p, line.src), dest = id_of(p, line.dest);
+    if (!dest) return refuse_name(p, "destination", text, out);
+    if (!src) return refuse_name(p, "source", text, out);
+    if (dest > QRT_CLIENT) return rpc_send(out, dest, src > QRT_CLIENT && src < RPC_SERVICES ? src : 0, line.body);
+    if (dest == p->how.node) return send_to_itself(p, src, line.body, now, out);
+    struct message m = {.kind = WIRE_PROGRAM, .as.program = {src, line.body}};
+    outbox_send(out, dest, &m, 0, 0, 0);
+}
+
+static void read_output(struct program *p, int64_t now, struct outbox *out) {
+    static const char endless[] = "printed a line of more than 1 MB; end each message with a line feed";
+    struct reader r = reader_of(bytes_of(p->output.data, p->output.size));
+    for (struct bytes line; !p->raised && take_line(&r, &line);)
+        if (line.size > LINE_MAX_BYTES)
+            fail(p, out, endless, line);
+        else if (line.size)
+            on_line(p, line, now, out);
+    p->output.size = reader_left(&r);
+    if (p->output.size) memmove(p->output.data, r.at, p->output.size);
+    if (p->output.size > LINE_MAX_BYTES) fail(p, out, endless, bytes_of(p->output.data, p->output.size));
+}
+
+/* ---- events ---- */
+
+static void run(struct program *p, const struct event *e, struct outbox *out) {
+    struct error ended;
+    int64_t due;
+    do { /* again if `init_ok` has released requests */
+        size_t old = p->output.size;
+        bool lives = p->class->step(p->process, e->mono, e->wall, bytes_of(p->input.data, p->input.size), &p->output,
+                                    &due, &ended);
+        buffer_clear(&p->input);
+        if (p->output.size > old) read_output(p, e->mono, out);
+        if (!lives && ended.status == QRT_ECLOSED) fail_with_log(p, out, ended.text);
+        if (!lives) fail(p, out, ended.text, (struct bytes){0});
+    } while (p->input.size && !p->raised);
+    if (p->raised || due == p->due) return;
+    p->due = due;
+    outbox_timer(out, TIMER_STEP, due == PROGRAM_NEVER ? due : due > e->mono ? due - e->mono : 1);
+}
+
+/* The process starts with the first timer or message, so a cluster is made at once, and a failure is a verdict. */
+static bool begin(struct program *p, struct outbox *out) {
+    struct error e;
+    if (p->process) return true;
+    p->process = p->class->start(p->class, &p->how, &e);
+    if (!p->process) fail(p, out, e.text, (struct bytes){0});
+    outbox_timer(out, TIMER_INIT, INIT_SECONDS * QRT_SECOND);
+    return p->process;
+}
+
+static void on_start(struct program *p, const struct event *e, struct outbox *out) {
+    p->how.again = e->mono > 0;
+    outbox_note(out, QRT_KIND_START, e->as.start.how, 0, 0, 0, 0, 0);
+    write_init(p);
+    outbox_timer(out, TIMER_STEP, 0);
+}
+
+static void on_message(struct program *p, const struct event *e, struct outbox *out) {
+    const struct message *m = e->as.message;
+    char name[RPC_NAME_MAX];
+    if (outbox_rejects(out, m, QRT_DROP_FOREIGN, m->kind != WIRE_PROGRAM && !rpc_is(m))) return;
+    if (m->kind == WIRE_PROGRAM)
+        write_line(p, &p->input, name_of(m->as.program.source, name), m->as.program.body);
+    else
+        write_line(p, p->ready || m->from >= RPC_SERVICES ? &p->input : &p->held, name_of(m->from, name), rpc_body(m));
+    if (p->input.size && begin(p, out)) run(p, e, out);
+}
+
+static void deliver_own(struct program *p, int64_t now, struct outbox *out) {
+    struct reader r = reader_of(bytes_of(p->own.data, p->own.size));
+    char name[RPC_NAME_MAX];
+    while (reader_left(&r)) {
+        struct reader next = r;
+        int64_t due = read_i64(&next);
+        if (due > now) {
+            outbox_timer(out, TIMER_SELF, due - now);
+            break;
+        }
+        name_of(read_u16(&next), name);
+        write_line(p, &p->input, name, read_bytes(&next));
+        r = next;
+    }
+    p->own.size = reader_left(&r);
+    if (p->own.size) memmove(p->own.data, r.at, p->own.size);
+}
+
+static void on_timer(struct program *p, const struct event *e, struct outbox *out) {
+    if (e->as.timer.id == TIMER_STEP) p->due = PROGRAM_NEVER;
+    if (e->as.timer.id == TIMER_SELF) deliver_own(p, e->mono, out);
+    if (begin(p, out)) run(p, e, out);
+    if (e->as.timer.id != TIMER_INIT || p->ready) return;
+    if (p->output.size)
+        fail(p, out, "printed no init_ok within 10 s; it has printed a line without a line feed at its end",
+             bytes_of(p->output.data, p->output.size));
+    fail_with_log(p, out, "printed no init_ok within 10 s; answer init, and flush standard output after each message");
+}
+
+static void program_step(void *state, const struct event *e, struct outbox *out) {
+    struct program *p = state;
+    if (e->kind == EVENT_START) on_start(p, e, out);
+    if (e->kind == EVENT_MESSAGE) on_message(p, e, out);
+    if (e->kind == EVENT_TIMER) on_timer(p, e, out);
+    if (e->kind == EVENT_PROPOSE) outbox_reply(out, e->as.propose.token, QRT_EUNSUPPORTED, 0);
+    if (e->kind == EVENT_READ) outbox_reply(out, e->as.read.token, QRT_EUNSUPPORTED, 0);
+}
+
+/* ---- the table ---- */
+
+static void *program_create(const struct protocol_config *c) {
+    struct program *p = mem_zero(1, sizeof *p);
+    p->class = c->context;
+    p->how = (struct program_start){.node = c->node, .seed = c->seed, .options = c->options};
+    p->nodes = c->member_count;
+    p->due = PROGRAM_NEVER;
+    return p;
+}
+
+static void program_destroy(void *state) {
+    struct program *p = state;
+    if (p->process) p->class->stop(p->process);
+    buffer_free(&p->input);
+    buffer_free(&p->held);
+    buffer_free(&p->own);
+    buffer_free(&p->output);
+    free(p);
+}
+
+static void program_status(const void *state, struct protocol_status *status) {
+    (void)state;
+    *status = (struct protocol_status){.role = QRT_ROLE_FOLLOWER};
+}
+
+static void program_inspect(const void *state, inspect_fn *field, void *context) {
+    const struct program *p = state;
+    char name[RPC_NAME_MAX];
+    field(context, "name", name_of(p->how.node, name));
+}
+
+#define AT(field) offsetof(struct program_options, field)
+/* clang-format off */
+static const struct option_spec option_specs[] = {
+    RPC_OPTIONS_PROGRAM,
+    {"real_time", OPTION_BOOL, AT(real_time), 0, 0, "false", NULL, "the programs run by the wall clock and on all processors; such a run cannot be repeated"},
+    {"watchdog", OPTION_DURATION, AT(watchdog), 0.05, 3600, "3", NULL, "virtual time: the processor time that a program may use without waiting"},
+    {"logs", OPTION_TEXT, AT(logs), 0, sizeof((struct program_options *)0)->logs, "", NULL, "folder that takes each node's standard error, as n0.log and so on"},
+    {"log_sent", OPTION_BOOL, AT(log_sent), 0, 0, "false", NULL, "a node's log also has the messages that it sends", "logs"},
+    {"log_received", OPTION_BOOL, AT(log_received), 0, 0, "false", NULL, "a node's log also has the messages that it receives", "logs"},
+    {0},
+};
+/* clang-format on */
+#undef AT
+
+/* Nothing is drawn from it: the option `nemesis` names the faults. */
+static const struct fault_model model = {
+    MODEL_ASYNCHRONOUS,
+    .crashes = "n",
+    .liars = "0",
+    .assumes = "what its author assumed",
+};
+
+const struct protocol protocol_program = {
+    .name = "program",
+    .summary = "a program that speaks JSON lines",
+    .judged_by = "",
+    .leaderless = true,
+    .values = true,
+    .options = {"program", option_specs},
+    .options_size = sizeof(struct program_options),
+    .model = &model,
+    .create = program_create,
+    .destroy = program_destroy,
+    .step = program_step,
+    .status = program_status,
+    .inspect = program_inspect,
+};

@@ -1,0 +1,247 @@
+"""The command test: runs a program as the nodes of a cluster, with the flags of ``maelstrom test``."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import warnings
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
+from threading import Event
+from typing import Any
+
+import quorate as q
+from quorate._bridge.ffi import Handle, lib
+from quorate._bridge.progress import Progress
+from quorate._cluster.plan import Plan
+from quorate._runs import campaigns
+from quorate._runs.replays import replay_begun, replay_steps
+from quorate.cli import flags
+from quorate.cli.command import Parser
+from quorate.cli.output import EXIT, check_data, show, tell, typed, worst
+from quorate.errors import ArgumentError
+
+WORKLOADS = [
+    "echo",
+    "unique-ids",
+    "broadcast",
+    "g-set",
+    "g-counter",
+    "pn-counter",
+    "lin-kv",
+    "txn-list-append",
+    "txn-rw-register",
+    "kafka",
+]
+# The flags that set the option of the same name: metavar and help.
+OPTIONS = {
+    "time-limit": ("S", "seconds in which clients send requests (default: 60)"),
+    "rate": ("R", "requests a second, of all clients together (default: 5)"),
+    "concurrency": ("N", "clients; 2n: two at each node (default: 1n, for lin-kv 2n)"),
+    "latency": ("MS", "mean delay between nodes, in milliseconds (default: 0.25)"),
+    "latency-dist": ("D", "constant, uniform or exponential (default: constant)"),
+    "nemesis": ("FAULTS", "with commas: partition, kill, pause, loss, duplicate, reorder, skew"),
+    "nemesis-interval": ("S", "mean length of a fault, and of the gap after it (default: 10)"),
+    "topology": ("T", "broadcast: grid, line, total, tree, tree2, tree3 or tree4 (default: grid)"),
+    "availability": ("A", "the share of operations that must succeed: 0 to 1, or total"),
+    "consistency-models": ("M", "transactions: isolation levels, with commas (default: strict-serializable)"),
+    "key-count": ("N", "keys in use at one time (default: 10)"),
+    "max-txn-length": ("N", "most reads and writes in a transaction (default: 4)"),
+    "max-writes-per-key": ("N", "a new key replaces a key after this many writes (default: 16)"),
+    "watchdog": ("S", "processor time that the program may use without waiting (default: 3)"),
+}
+DIFFERS = (
+    "the program is not deterministic: two runs of this seed differ, so a failure may not repeat. Look for "
+    "input that the seed does not decide, such as files, /proc, or the ids of threads"
+)
+LISTED = 10  # failing seeds that the verdict names
+
+
+def test_arguments(sub: Parser) -> None:
+    sub.add_argument("--bin", metavar="FILE", required=True, help="the program that each node runs")
+    sub.add_argument("arguments", metavar="ARGUMENT", nargs="*", help="for the program; put -- before them")
+    listed = f"{', '.join(WORKLOADS)} (default: lin-kv)"
+    sub.add_argument("-w", "--workload", metavar="W", default="lin-kv", choices=WORKLOADS, help=listed)
+    sub.add_argument("--node-count", metavar="N", type=int, default=5, help="nodes, from n0 (default: 5)")
+    for name, (metavar, text) in OPTIONS.items():
+        sub.add_argument(f"--{name}", metavar=metavar, action="append", help=text)
+    sub.add_argument("--log-stderr", action="store_true", help="also print the nodes' logs, after the run")
+    sub.add_argument("--log-net-send", action="store_true", help="put what a node sends into its log")
+    sub.add_argument("--log-net-recv", action="store_true", help="put what a node receives into its log")
+    sub.add_argument("--seed", metavar="S", type=int, default=1, help="the first seed (default: 1)")
+    sub.add_argument(
+        "--seeds", "--test-count", metavar="K", type=int, default=1, help="how many seeds (default: 1)"
+    )
+    sub.add_argument("--jobs", metavar="J", type=int, help="seeds at a time (default: all cores)")
+    sub.add_argument("--real-time", action="store_true", help="run by the wall clock, which shows data races")
+    sub.add_argument("--plan", metavar="FILE", help="a plan of faults (JSON) instead of --nemesis")
+    sub.add_argument(
+        "--env", metavar="NAME=VALUE", action="append", default=[], help="a variable for the program"
+    )
+    sub.add_argument("--save", metavar="DIR", help="folder for logs and results (default: store/WORKLOAD)")
+    flags.add_option(sub, "any other option of the cluster")
+
+
+def _options(arguments: argparse.Namespace) -> dict[str, str]:
+    options = {"workload": arguments.workload}
+    for name in (flag.replace("-", "_") for flag in OPTIONS):
+        if given := getattr(arguments, name):
+            options[name] = ",".join(given) if name in ("nemesis", "consistency_models") else given[-1]
+    if not options.get("latency", "s")[-1:].isalpha():
+        options["latency"] += "ms"
+    if arguments.real_time:
+        options["real_time"] = "true"
+    if arguments.plan and "nemesis" in options:
+        raise ArgumentError("--plan and --nemesis both say which faults happen: leave out one of them")
+    return options | {name: values[-1] for name, values in flags.option_values(arguments.option).items()}
+
+
+def _program(arguments: argparse.Namespace) -> q.Program:
+    if wrong := [pair for pair in arguments.env if "=" not in pair]:
+        raise ArgumentError(f"--env takes NAME=VALUE, not {wrong[0]!r}")
+    environment = dict(pair.split("=", 1) for pair in arguments.env)
+    with warnings.catch_warnings(record=True) as caught:  # that this host has no virtual time
+        warnings.simplefilter("always")
+        program = q.Program(arguments.bin, *arguments.arguments, env=environment)
+    for warning in [] if arguments.real_time else caught:
+        tell(f"quorate: {warning.message}")
+    return program
+
+
+def test(arguments: argparse.Namespace) -> int:
+    """Runs the seeds. Then shows and saves the first one that fails, or else the first."""
+    folder = Path(arguments.save or f"store/{arguments.workload}")
+    fields = {"nodes": arguments.node_count, "first": arguments.seed, "jobs": arguments.jobs}
+    fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}
+    spec = campaigns.campaign_spec(_program(arguments), arguments.seeds, fields)
+    run = campaigns.run_file(spec, arguments.seed)  # refuses wrong flags before anything is written
+    folder.mkdir(parents=True, exist_ok=True)
+    many = _campaign({**spec, "save": str(folder)}) if arguments.seeds > 1 else None
+    failures = sorted([*many.report["violations"], *many.stuck], key=lambda f: f["seed"]) if many else []
+    if failures:
+        run = campaigns.run_file(spec, failures[0]["seed"])
+    data, lines = _one_seed(arguments, run, folder, twice=many is None)
+    if many:
+        data["verdict"] = worst([data["verdict"], "violated" if failures else "ok"])
+        data["verdict"] = worst([data["verdict"], "unknown" if many.unknown else "ok"])
+        data["deterministic"] = data["deterministic"] and not any(map(_differed, failures))
+        data["campaign_hash"], data["unknown"] = many.hash, many.unknown
+        lines += _campaign_lines(many, failures, data["seed"])
+    data["seeds"] = arguments.seeds
+    data["violations"] = [{k: v for k, v in f.items() if k != "run"} for f in failures] or data["violations"]
+    lines.append(f"{data['verdict']}: {_summary(data)}")
+    show(arguments, data, "\n".join(lines))
+    return EXIT[data["verdict"]]
+
+
+def _campaign(spec: dict[str, Any]) -> campaigns.CampaignResult:
+    whole = campaigns.Campaign(spec)
+    try:
+        return whole.run()
+    except BaseException:
+        whole.close()
+        raise
+
+
+def _differed(failure: dict[str, Any]) -> bool:
+    return "determinism" in failure["properties"]
+
+
+def _campaign_lines(many: campaigns.CampaignResult, failures: list[dict[str, Any]], shown: int) -> list[str]:
+    lines = [
+        f"{many.seeds} seeds: {len(failures)} violated, {many.unknown} unknown; seed {shown} is shown above"
+    ]
+    for failure in failures[:LISTED]:
+        first_line = failure["text"].partition("\n")[0]
+        lines.append(f"  seed {failure['seed']} violates {', '.join(failure['properties'])}: {first_line}")
+    return lines + [f"  {name} is unknown {why}" for name, why in many.why_unknown.items()]
+
+
+def _summary(data: dict[str, Any]) -> str:
+    if data["verdict"] == "unknown":
+        return "not everything could be judged"
+    if data["verdict"] == "violated":
+        return ", ".join(dict.fromkeys(name for one in data["violations"] for name in one["properties"]))
+    return "every property holds" + (f" in {data['seeds']} seeds" if data["seeds"] > 1 else "")
+
+
+# --- the seed that is shown ---
+
+
+def _one_seed(
+    arguments: argparse.Namespace, run: q.Run, folder: Path, twice: bool
+) -> tuple[dict[str, Any], list[str]]:
+    """Runs a seed with its logs, and saves its files. Returns the data for --json, and the text."""
+    directions = {"log_sent": arguments.log_net_send, "log_received": arguments.log_net_recv}
+    logged = {"logs": str(folder), **{name: "true" for name, wanted in directions.items() if wanted}}
+    handle, _ = replay_begun({**run, "options": {**run["options"], **logged}})
+    real_time = handle.json(lib.qrt_cluster_status)["options"]["real_time"] == "true"
+    with closing(handle):
+        cluster, other = _run_beside(handle, run if twice and not real_time else None)
+        result = cluster.check()
+        # When the watchdog ends a program, the last lines of that program depend on real time.
+        differs = other not in (None, cluster.hash) and result.verdicts["no-exception"] == "ok"
+        if differs:
+            handle.call(lib.qrt_cluster_judge, b"determinism", DIFFERS.encode())
+            result = cluster.check()
+        broken = [p.name for p in result.violations]
+        hashed = "0" if real_time or differs else result.hash
+        files = _save(cluster, {**run, "hash": hashed, "violated": broken}, folder)
+    if arguments.log_stderr:
+        _print_logs(folder, arguments.node_count)
+    seed, kind = int(run["seed"]), "real" if real_time else "virtual"
+    nodes = f"{arguments.node_count} node{'s' * (arguments.node_count > 1)}"
+    lines = [f"{run['protocol']}: {arguments.workload} on {nodes}, seed {seed}, in {kind} time", str(result)]
+    lines.append(f"logs, history, plot and view are in {typed(folder)}")
+    if broken and not real_time:
+        lines += [f"{word} it: quorate {word} {typed(files['run'])}" for word in ("replay", "shrink")]
+    found = {"seed": seed, "properties": broken, "file": files["run"]}
+    return {
+        "verdict": result.verdict,
+        "seed": seed,
+        **check_data(result),
+        "texts": {p.name: p.text for p in result if p.verdict != "ok"},
+        "workload": result.workload,
+        "time": result.time,
+        "real_time": real_time,
+        "deterministic": not (real_time or differs),
+        "files": files,
+        "violations": [{**found, "text": result.violations[0].text}] if broken else [],
+    }, lines
+
+
+def _run_beside(handle: Handle, again: q.Run | None) -> tuple[q.Cluster, Any]:
+    """Runs a replay to its end. Meanwhile another thread runs `again`, and gives its hash."""
+    abandoned = Event()
+    with ThreadPoolExecutor(1) as thread:
+        try:
+            other = thread.submit(_hash_of, again, abandoned) if again else None
+            return Progress.through("test", handle, replay_steps(handle, None)), other and other.result()
+        finally:
+            abandoned.set()
+
+
+def _hash_of(run: q.Run, abandoned: Event) -> Any:
+    handle, _ = replay_begun({**run, "options": {**run["options"], "record": "none"}})
+    with closing(handle):
+        while not abandoned.is_set() and handle.more(lib.qrt_cluster_replay_run):
+            pass
+        return q.Cluster._from_handle(handle).hash
+
+
+def _save(cluster: q.Cluster, run: q.Run, folder: Path) -> dict[str, str]:
+    names = {"run": "run.json", "history": "history.edn", "plot": "plot.svg", "view": "view.html"}
+    with cluster.history() as history:
+        texts = [json.dumps(run, indent=1) + "\n", history.edn(), cluster.plot_svg(), cluster.trace.html()]
+    for name, text in zip(names.values(), texts, strict=True):
+        (folder / name).write_text(text, encoding="utf-8", errors="surrogateescape")
+    return {"logs": str(folder), **{kind: str(folder / name) for kind, name in names.items()}}
+
+
+def _print_logs(folder: Path, nodes: int) -> None:
+    for log in (folder / f"n{number}.log" for number in range(nodes)):
+        if log.is_file():
+            with log.open(encoding="utf-8", errors="replace") as lines:
+                for line in lines:
+                    tell(f"{log.stem}: {line.rstrip()}")

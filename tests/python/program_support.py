@@ -1,0 +1,70 @@
+"""The programs in tests/programs, built for the languages that this machine has."""
+
+from __future__ import annotations
+
+import atexit
+import functools
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import warnings
+from pathlib import Path
+from typing import Any
+
+import pytest
+import quorate as q
+
+PROGRAMS = Path(__file__).parents[1] / "programs"
+LONG = bool(os.environ.get("QUORATE_LONG"))
+PYTHON = [sys.executable, "-S", "-I"]
+BUILDERS = {".c": ["cc", "-pthread"], ".go": ["go", "build"], ".rs": ["rustc", "--edition=2021"]}
+
+
+def lacks_virtual_time() -> bool:
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        q.Program("/bin/sh")
+    return bool(caught)
+
+
+virtual = pytest.mark.skipif(lacks_virtual_time(), reason="this host has no virtual time")
+
+
+@functools.cache
+def command(name: str) -> list[str]:
+    """The command of a program. Skips the test if its language is missing; CI has Python and C."""
+    source = PROGRAMS / name
+    if source.suffix == ".py":
+        return [*PYTHON, str(source)]
+    tool, *flags = BUILDERS.get(source.suffix, ["node"])
+    if source.suffix != ".c" and not shutil.which(tool):
+        pytest.skip(f"this machine has no {tool}")
+    if tool == "node":
+        return [tool, str(source)]
+    folder = tempfile.mkdtemp(prefix="quorate-programs-")
+    atexit.register(shutil.rmtree, folder)
+    plain = {name: value for name, value in os.environ.items() if name != "LD_PRELOAD"}
+    subprocess.run([tool, *flags, "-o", f"{folder}/{source.stem}", str(source)], check=True, env=plain)
+    return [f"{folder}/{source.stem}"]
+
+
+def program(name: str, *arguments: str) -> q.Program:
+    return q.Program(command(name), *arguments)
+
+
+def answers(c: q.Cluster) -> list[Any]:
+    """The ids, which the history has as EDN."""
+    texts = [op.get("result", "") for op in c.history().operations if op["outcome"] == "ok"]
+    return [
+        [int(word) if word.isdigit() else word.strip('"') for word in t.strip("[]").split()] for t in texts
+    ]
+
+
+def run(protocol: q.Program, **options: Any) -> tuple[q.CheckResult, list[Any]]:
+    """The verdict on a short run, by default of unique-ids, and the answers that its clients got."""
+    usual = {"workload": "unique-ids", "nodes": 1, "time_limit": 1, "rate": 5, "recovery": 0}
+    with q.Cluster(protocol, **usual | options) as c:
+        c.load()
+        return c.check(), answers(c)
