@@ -449,7 +449,17 @@ typedef enum qrt_kind {
      * same from node 65 on. */
     QRT_KIND_REPAIR = 36,
     QRT_KIND_VERSION = 37, /* of a versioned store; index: hash of the key; detail: see docs/protocols/versions.md */
+    /* What a protocol of your own tells the checkers of broadcasts, mutual exclusion and convergence. */
+    QRT_KIND_BROADCAST = 38, /* the node broadcasts a message; value: its hash, which no other broadcast has */
+    QRT_KIND_DELIVER = 39,   /* the node delivers that message to its application */
+    QRT_KIND_CRITICAL = 40,  /* detail: qrt_critical */
+    QRT_KIND_REPLICA = 41,   /* value: hash of the node's value; link: hash of the updates that it has seen, or 0 */
 } qrt_kind;
+
+typedef enum qrt_critical {
+    QRT_CRITICAL_ENTER = 1, /* the node enters the critical section */
+    QRT_CRITICAL_LEAVE = 2,
+} qrt_critical;
 
 typedef enum qrt_repair {
     QRT_REPAIR_RESTART = 1,
@@ -733,7 +743,7 @@ QRT_API void qrt_ctx_answer(qrt_ctx *x, uint64_t ticket, qrt_status status, uint
 QRT_API void qrt_ctx_decide(qrt_ctx *x, uint64_t instance, uint64_t ballot, uint8_t outcome, const uint8_t *data,
                             size_t size);
 /* Writes an event into the trace, for checkers and readers. kind: one that protocols emit (term to caught-up, note,
- * ballot, decide, state; within the callback start also start, which says what came back). qrt_cluster_status and
+ * ballot, decide, state, broadcast to replica; within the callback start also start, which says what came back). qrt_cluster_status and
  * conditions also use role (peer: the leader), term and commit. */
 QRT_API void qrt_ctx_note(qrt_ctx *x, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,
                           uint64_t link, uint64_t value);

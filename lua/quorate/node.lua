@@ -182,6 +182,30 @@ function Base:become(role, named)
    note(self, kind, detail, f.leader, f.term or 0, 0, name, 0)
 end
 
+local function note_value(own, kind, value, seen)
+   note(own, kind, 0, nil, 0, 0, seen == nil and 0 or Base.hash(own, seen), Base.hash(own, value))
+end
+
+function Base:note_broadcast(message)
+   note_value(self, core.kind.broadcast, message)
+end
+
+function Base:note_delivery(message)
+   note_value(self, core.kind.deliver, message)
+end
+
+function Base:note_enter()
+   note(self, core.kind.critical, core.critical.enter, nil, 0, 0, 0, 0)
+end
+
+function Base:note_leave()
+   note(self, core.kind.critical, core.critical.leave, nil, 0, 0, 0, 0)
+end
+
+function Base:note_replica(value, seen)
+   note_value(self, core.kind.replica, value, seen)
+end
+
 Base.session, Base.sequence = Base._session, Base._sequence
 
 function Base:now()

@@ -32,6 +32,11 @@ struct row {
 #define VERSION(what, by, counter, id) \
     EVENT(VERSION, by, .detail = VERSION_##what, .index = 7, .link = 1, .term = counter, .value = id)
 #define WRITE(counter, id) VERSION(WRITTEN, 1, counter, id), VERSION(HELD, 1, 0, id), VERSION(ACKNOWLEDGED, 1, 0, id)
+#define CAST(by, hash) EVENT(BROADCAST, by, .value = hash)
+#define GOT(by, hash) EVENT(DELIVER, by, .value = hash)
+#define ENTER(by) EVENT(CRITICAL, by, .detail = QRT_CRITICAL_ENTER)
+#define HAS(by, hash, seen) EVENT(REPLICA, by, .value = hash, .link = seen)
+#define RELIABLE "reliable-broadcast"
 #define LOG "replicated-log"
 #define PRIMARY "acknowledged-log"
 #define ATOMIC "atomic-commit"
@@ -84,6 +89,19 @@ static const struct row violations[] = {
     {"versioned", "unique-dots", {WRITE(1, 1), VERSION(WRITTEN, 1, 1, 2)}, "the number 1"},
     {"versioned", "no-resurrection", {WRITE(1, 1), VERSION(COLLECTED, 1, 2, 0), VERSION(HELD, 2, 0, 1)}, "deleted"},
     {"versioned", "monotonic-reads", {WRITE(1, 1), VERSION(READ, 2, 0, 0), VERSION(CARRIED, 2, 1, 0)}, "has seen it"},
+    {RELIABLE, "no-creation", {CAST(1, 7), GOT(2, 8)}, "no node has broadcast"},
+    {RELIABLE, "no-duplication", {CAST(1, 7), GOT(2, 7), GOT(2, 7)}, "n2 delivers message 1 of n1 a second time"},
+    {RELIABLE, "broadcast-validity", {CAST(1, 7)}, "n1 has not delivered its own message 1"},
+    {RELIABLE, "broadcast-agreement", {CAST(1, 7), EVENT(CRASH, 1, .detail = 0), GOT(2, 7)}, "but n3 has not"},
+    {"fifo-order", "fifo-order", {CAST(1, 7), CAST(1, 8), GOT(2, 8)}, "has not delivered message 1 of n1"},
+    {"causal-order", "causal-order", {CAST(1, 7), GOT(2, 7), CAST(2, 8), GOT(3, 8)}, "which n2 had delivered"},
+    {"total-order", "total-order", {GOT(1, 7), GOT(2, 8), GOT(1, 8), GOT(2, 7)}, "opposite order"},
+    {"mutual-exclusion", "mutual-exclusion", {ENTER(1), EVENT(PAUSE, 1, .detail = 0), ENTER(2)}, "while n1 is in it"},
+    {"convergence", "strong-convergence", {HAS(1, 7, 5), HAS(1, 8, 6), HAS(2, 8, 5)}, "the same updates as n1"},
+    {"convergence",
+     "convergence",
+     {HAS(1, 7, 0), HAS(2, 7, 0), HAS(3, 7, 0), HAS(3, 8, 0)},
+     "n1 and n3 have different"},
 };
 
 /* A START with an entry that no event has appended gives a node a log whose history is not known. */
@@ -111,6 +129,10 @@ static const struct row unknowns[] = {
     {PRIMARY, "no-acknowledged-write-lost", {COMMITTED(1), START(3, 1, 2, 21), COMMIT(3, 2, 2, 21, 1)}, "at index 1"},
     {PRIMARY, "backups-prefix", {START(1, 1, 2, 20), COMMIT(1, 1, 2, 20, 1), APPLY(2, 1, 10)}, "n2 applied index 1"},
     {"versioned", "no-lost-write", {VERSION(WRITTEN, 129, 1, 1)}, "n129"},
+    {RELIABLE, "no-duplication", {CAST(1, 7), CAST(2, 7)}, "make each message different"},
+    {"fifo-order", "fifo-order", {GOT(1, 7)}, "was not noted"},
+    {"total-order", "total-order", {GOT(4, 7)}, "not a member"},
+    {"convergence", "strong-convergence", {HAS(4, 7, 1)}, "not a member"},
 };
 
 static struct checkers *checkers_of(const char *judged_by) {
@@ -126,6 +148,7 @@ static struct property judge(const struct row *row, bool last) {
     size_t count;
     for (const qrt_event *e = row->events; e[!last].kind; e++)
         sink.event(sink.context, e, (uint64_t)(e - row->events) + 1);
+    checkers_end(c, DEBTS_DUE, 0);
     for (const struct property *p = checkers_properties(c, &count); count--; p++)
         if (!strcmp(p->name, row->property)) found = *p;
     checkers_free(c);

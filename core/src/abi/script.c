@@ -29,7 +29,7 @@ struct own_script {
     struct specification specification;
     const qrt_watcher *watcher; /* judges the claims from `watched` on; NULL: the extension judges all */
     uint32_t watched;
-    char name[64], judged_by[128], crashes[32];
+    char name[64], judged_by[384], crashes[32];
     struct fault_model model;
     struct script_class class;
     struct protocol protocol;
@@ -374,8 +374,15 @@ static qrt_status parse_model(struct own_script *s, const char *text, struct err
 /* The checkers that a word names: that checker, or a protocol's checkers. NULL: the word is unknown. Fills `known` with
  * all valid words. */
 static const char *checkers_of(const char *word, const char *known[WORDS_MAX], size_t *count) {
+    static const char *const broadcasts[][2] = {{"fifo-broadcast", "reliable-broadcast fifo-order"},
+                                                {"causal-broadcast", "reliable-broadcast causal-order"},
+                                                {"total-order-broadcast", "reliable-broadcast total-order"}};
     const char *found = NULL;
     *count = 0;
+    for (size_t i = 0; i < sizeof broadcasts / sizeof *broadcasts; i++) {
+        known[(*count)++] = broadcasts[i][0];
+        if (!strcmp(word, broadcasts[i][0])) found = broadcasts[i][1];
+    }
     for (size_t i = 0; checkers_name(i) && *count < WORDS_MAX; i++) {
         known[(*count)++] = checkers_name(i);
         if (!strcmp(word, checkers_name(i))) found = checkers_name(i);

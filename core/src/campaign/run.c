@@ -24,6 +24,7 @@
 #define CHUNK_EVENTS 512 /* how often a run looks at its verdicts and at the clock */
 #define CHECK_SECONDS 5
 #define SLICE_NS 20000000
+#define DEBTS_NS INT64_C(10000000000)
 #define MOVES_NS INT64_C(60000000000) /* a mover that has met silence waits seconds before it resends */
 #define SWEEP_ROUNDS 30               /* rounds of the sweeper after which no transaction may be open */
 #define SETTLES_MAX 10     /* times `settle`: nodes that keep crashing end the wait for `eventually` no later */
@@ -709,8 +710,20 @@ static bool settles(struct runner *r) {
     return true;
 }
 
+/* After the faults, the nodes get some time for what they still owe, such as a delivery. False: that is over. */
+static bool awaits_debts(struct runner *r) {
+    if (!checkers_owed(r->cluster->checkers)) return false;
+    if (!r->debts_due) r->debts_due = now_of(r) + DEBTS_NS;
+    bool rests = cluster_rests(r->cluster), waits = r->result.probed && !rests && now_of(r) < r->debts_due;
+    if (waits)
+        advance(r, r->debts_due);
+    else
+        checkers_end(r->cluster->checkers, r->result.probed || rests ? DEBTS_DUE : DEBTS_WAIVED, now_of(r));
+    return waits;
+}
+
 static void in_check(struct runner *r) {
-    if (settles(r)) return;
+    if (settles(r) || awaits_debts(r)) return;
     size_t count = 0;
     const struct property *p = r->cluster->checkers ? checkers_properties(r->cluster->checkers, &count) : NULL;
     bool stuck = r->result.verdict == RUN_STUCK;
@@ -806,7 +819,7 @@ bool run_judged_late(const struct protocol *own, const char *property) {
         if (s->claims[i].kind == CLAIM_EVENTUALLY && !strcmp(s->claims[i].name, property)) return true;
     return !strcmp(property, "linearizability") || !strcmp(property, READ_COMMITTED) || !strcmp(property, "progress") ||
            !strcmp(property, CONVERGENCE) || !strcmp(property, STRICT_SERIALIZABILITY) ||
-           !strcmp(property, BANK_TOTAL) || kept_name(property, false);
+           !strcmp(property, BANK_TOTAL) || checkers_at_end(property) || kept_name(property, false);
 }
 
 const char *run_harm(const struct runner *r) {

@@ -145,6 +145,7 @@ struct runner {
     int64_t end, deadline;
     uint64_t aftermath_end, probe;
     int64_t probe_deadline;
+    int64_t debts_due;  /* until when the nodes may still do what they owe; 0: that wait has not begun */
     int64_t settle_end; /* it waits for `eventually` no longer than this; 0: it has not begun to */
     uint64_t probes;    /* so far */
     uint16_t reader;    /* the client that probes with a read; 0: not created yet */

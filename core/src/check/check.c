@@ -12,11 +12,12 @@
 #include "check/checker.h"
 #include "check/uptime.h"
 
-static const struct checker *const registry[] = {&replicated_log_checker, &atomic_checker,   &consensus_checker,
-                                                 &primary_checker,        &election_checker, &leaders_checker,
-                                                 &versioned_checker};
+static const struct checker *const registry[] = {
+    &replicated_log_checker, &atomic_checker,    &consensus_checker,  &primary_checker, &election_checker,
+    &leaders_checker,        &versioned_checker, &reliable_checker,   &fifo_checker,    &causal_checker,
+    &total_checker,          &exclusion_checker, &convergence_checker};
 enum { CHECKERS = sizeof registry / sizeof *registry };
-_Static_assert(CHECKERS <= 8, "a byte holds the readers of an event");
+_Static_assert(CHECKERS <= 16, "16 bits hold the readers of an event");
 #define MEMORY_DEFAULT ((uint64_t)1 << 30)
 
 /* The configuration of the checkers. It never changes, so clones share it, also across threads. */
@@ -32,8 +33,10 @@ struct checkers {
     size_t property_count;
     struct judge judges[CHECKERS];
     void *states[CHECKERS]; /* NULL: does not judge this run */
-    uint8_t readers[64];    /* by kind of event; bit i: checker i judges it */
+    uint16_t readers[64];   /* by kind of event; bit i: checker i judges it */
     struct uptime uptime;
+    enum debts debts;
+    int64_t ended; /* when checkers_end said that */
 };
 
 const char *checkers_name(size_t i) {
@@ -50,6 +53,13 @@ uint64_t checkers_acts(const char *property) {
         for (size_t k = 0; k < registry[i]->property_count; k++)
             if (!strcmp(registry[i]->properties[k].name, property)) return registry[i]->kinds & ~NO_ACTS;
     return 0;
+}
+
+bool checkers_at_end(const char *property) {
+    for (size_t i = 0; i < CHECKERS; i++)
+        for (size_t k = 0; k < registry[i]->property_count; k++)
+            if (!strcmp(registry[i]->properties[k].name, property)) return registry[i]->properties[k].at_end;
+    return false;
 }
 
 static struct shared *shared_new(const struct check_config *given) {
@@ -83,6 +93,7 @@ static void properties_list(struct checkers *c) {
             p->says = entry->says;
             p->evidence = (struct evidence){.unit = entry->unit, .among_unit = entry->among_unit};
             p->measured = entry->measured;
+            p->at_end = entry->at_end;
         }
     }
 }
@@ -98,7 +109,7 @@ struct checkers *checkers_new(const struct check_config *config) {
         if (checker_active(config, registry[i])) c->states[i] = registry[i]->create(&c->shared->config);
     for (size_t i = 0; i < CHECKERS; i++)
         for (uint64_t kinds = c->states[i] ? registry[i]->kinds : 0; kinds; kinds &= kinds - 1)
-            c->readers[__builtin_ctzll(kinds)] |= (uint8_t)(1u << i);
+            c->readers[__builtin_ctzll(kinds)] |= (uint16_t)(1u << i);
     properties_list(c);
     uptime_init(&c->uptime, &c->shared->config);
     return c;
@@ -180,6 +191,7 @@ static void on_event(void *context, const qrt_event *e, uint64_t number) {
         bool spent = j->spent;
         j->event = e;
         j->number = number;
+        c->debts = DEBTS_OPEN;
         registry[i]->event(c->states[i], j, e);
         if (__builtin_expect(j->spent && !spent, 0)) properties_unknown(j, registry[i]->property_count);
     }
@@ -192,10 +204,55 @@ struct trace_sink checkers_sink(struct checkers *c) {
     return sink;
 }
 
+/* A property that is unknown has missed events, so its debts prove nothing. */
+static bool owes(const struct checkers *c, size_t checker, size_t property, struct debt *d) {
+    const struct property *p = &c->judges[checker].properties[property];
+    return p->at_end && p->verdict == VERDICT_OK && registry[checker]->owes(c->states[checker], property, d);
+}
+
+bool checkers_owed(const struct checkers *c) {
+    struct debt d;
+    for (size_t i = 0; c && i < CHECKERS; i++)
+        for (size_t k = 0; c->states[i] && registry[i]->owes && k < registry[i]->property_count; k++)
+            if (owes(c, i, k, &d)) return true;
+    return false;
+}
+
+void checkers_end(struct checkers *c, enum debts debts, int64_t now) {
+    if (!c) return;
+    c->debts = debts;
+    c->ended = now;
+}
+
+bool checkers_ended(const struct checkers *c, int64_t now) {
+    return c->debts != DEBTS_OPEN && c->ended == now;
+}
+
+static void debt_report(const struct checkers *c, const struct debt *d, struct property *p) {
+    if (c->debts == DEBTS_WAIVED) {
+        p->evidence.judged = 0;
+    } else if (c->debts == DEBTS_OPEN) {
+        p->verdict = VERDICT_UNKNOWN;
+        text_format(p->text, sizeof p->text, "%s; that may still change, so let the cluster run on", d->text);
+    } else {
+        p->verdict = VERDICT_VIOLATED;
+        p->event = d->event;
+        p->node = d->node;
+        p->time = c->ended;
+        text_format(p->text, sizeof p->text, "at the end, %s", d->text);
+    }
+}
+
 const struct property *checkers_properties(const struct checkers *c, size_t *count) {
+    struct debt d;
     *count = 0;
-    for (size_t i = 0; i < c->property_count; i++)
-        if (c->properties[i].name) c->reported[(*count)++] = c->properties[i];
+    for (size_t i = 0; i < CHECKERS; i++)
+        for (size_t k = 0; c->states[i] && k < registry[i]->property_count; k++) {
+            if (!c->judges[i].properties[k].name) continue;
+            struct property *p = &c->reported[(*count)++];
+            *p = c->judges[i].properties[k];
+            if (owes(c, i, k, &d)) debt_report(c, &d, p);
+        }
     return c->reported;
 }
 

@@ -15,7 +15,7 @@
  * leader. */
 struct counterpart {
     uint64_t kinds; /* bit k set: it may be of kind k; 0: no single event is contradicted */
-    uint64_t term, index;
+    uint64_t term, index, value;
     uint16_t node, peer;
     uint8_t detail;
     bool other; /* its value differs from that of the violating event */
@@ -32,6 +32,7 @@ struct property {
     struct counterpart against;   /* violated: what explain/ searches for */
     struct evidence evidence;
     bool measured; /* it reports a figure in `text`, and is never violated */
+    bool at_end;   /* it is about the end of a run: see enum debts */
 };
 
 struct check_config {
@@ -78,11 +79,20 @@ struct uptime_measure {
     double predicted;
 };
 
+/* Some properties demand that something happens in the end, such as a delivery. Until it has, the nodes owe it. Events
+ * cannot show that it never will, so the owner of the checkers says what a debt means. */
+enum debts {
+    DEBTS_OPEN = 0, /* the run goes on: the property is unknown */
+    DEBTS_DUE,      /* the run is over: it is violated */
+    DEBTS_WAIVED,   /* the run was cut short: it has nothing to judge */
+};
+
 const char *checkers_name(size_t i); /* the i-th checker of the registry; NULL after the last */
 
 /* The kinds of event (bit k: kind k) by which nodes can violate that property: a run without them gives it nothing
  * to judge. 0: no checker has that property. */
 uint64_t checkers_acts(const char *property);
+bool checkers_at_end(const char *property); /* whether a checker has it, and it is about the end of a run */
 
 struct checkers;
 struct checkers *checkers_new(const struct check_config *config); /* copies members and rule */
@@ -92,6 +102,10 @@ struct checkers *checkers_clone(const struct checkers *c);
 struct trace_sink checkers_sink(struct checkers *c);
 /* All properties that are judged, with their verdicts as of now; the array belongs to c. */
 const struct property *checkers_properties(const struct checkers *c, size_t *count);
+bool checkers_owed(const struct checkers *c); /* whether the nodes have a debt; NULL is allowed */
+/* Says what debts mean at the time `now`. That holds until the checkers see another event. NULL is allowed. */
+void checkers_end(struct checkers *c, enum debts debts, int64_t now);
+bool checkers_ended(const struct checkers *c, int64_t now); /* whether debts are due or waived at that time */
 /* The i-th property that is left out of the verdict, because this cluster's quorums cannot be counted; NULL after the
  * last. *why gets the reason. */
 const char *checkers_left_out(const struct checkers *c, size_t i, const char **why);

@@ -45,6 +45,13 @@ struct property_entry {
     const char *unit, *among_unit; /* of its evidence */
     bool fixed_members;            /* judged only where the membership never changes */
     bool measured;
+    bool at_end; /* judged by checker.owes */
+};
+
+struct debt {
+    uint64_t event; /* the number of the event that it follows from, and its node */
+    uint16_t node;
+    char text[PROPERTY_TEXT_MAX - 80];
 };
 
 struct checker {
@@ -60,6 +67,8 @@ struct checker {
     /* Measures how far the members agreed. NULL in a checker that does not know the replicated values. */
     void (*measure)(const void *state, int64_t now, struct agreement_measure *m);
     void (*save)(const void *state, struct buffer *out); /* see checkers_save; may be NULL */
+    /* For a property that is about the end: whether it would be violated if the run ended now. */
+    bool (*owes)(const void *state, size_t property, struct debt *d);
 };
 
 /* Whether that checker judges runs of this configuration. */
@@ -83,3 +92,8 @@ extern const struct checker primary_checker;
 /* One leader an epoch holds for every election; one leader at a time only for those that assume bounded delays. */
 extern const struct checker election_checker;
 extern const struct checker leaders_checker;
+
+/* For protocols of the user's that note their broadcasts, their critical sections, or the values of their replicas. */
+extern const struct checker reliable_checker, fifo_checker, causal_checker, total_checker;
+extern const struct checker exclusion_checker;
+extern const struct checker convergence_checker;

@@ -450,6 +450,10 @@ enum linear_model cluster_linear_model(const struct cluster *c) {
     return judged ? linear_model_find(c->config.machine->name) : 0;
 }
 
+bool cluster_rests(struct cluster *c) {
+    return c->class->rests && c->class->rests(c->runtime);
+}
+
 void cluster_check_reset(struct cluster *c) {
     linear_free(c->linear);
     c->linear = NULL;
@@ -458,6 +462,8 @@ void cluster_check_reset(struct cluster *c) {
 qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64_t slice_ns, struct error *e) {
     enum linear_model model = cluster_linear_model(c);
     cluster_trace(c); /* live: merges what its nodes have written, which feeds the checkers */
+    if (checkers_owed(c->checkers) && !checkers_ended(c->checkers, cluster_now(c)))
+        checkers_end(c->checkers, cluster_rests(c) ? DEBTS_DUE : DEBTS_OPEN, cluster_now(c));
     bool inherited = c->class->inherited && c->class->inherited(c->runtime);
     bool transacted = cluster_transacted(c);
     if (transacted &&

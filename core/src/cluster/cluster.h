@@ -248,6 +248,7 @@ void cluster_load_stop(struct cluster *c); /* each client finishes its current o
 
 /* Every property and every client history. QRT_MORE after slice_ns. */
 qrt_status cluster_check(struct cluster *c, double seconds, size_t memory, int64_t slice_ns, struct error *e);
+bool cluster_rests(struct cluster *c); /* see runtime_class.rests */
 void cluster_check_reset(struct cluster *c);
 /* Sets the verdict of a property that the caller judges; reports and pictures include it from now on. name: kept,
  * and must be the same pointer each time. text: the violation; NULL: the property holds. */

@@ -14,6 +14,7 @@ static bool fits(const struct counterpart *c, const qrt_event *bad, const qrt_ev
     if (e->kind == QRT_KIND_ROLE && e->detail != QRT_ROLE_LEADER) return false;
     if ((c->node && e->node != c->node) || (c->peer && e->peer != c->peer)) return false;
     if ((c->term && e->term != c->term) || (c->detail && e->detail != c->detail)) return false;
+    if (c->value && e->value != c->value) return false;
     if (c->other && (!e->value || e->value == bad->value)) return false;
     if (numbered && e->index != bad->index) return false;
     return REACHING & kind ? e->index >= c->index : !c->index || e->index == c->index;

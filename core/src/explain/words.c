@@ -128,6 +128,12 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
         break;
     case QRT_KIND_RETURN: text_format(out, size, "learns how its operation %" PRIu64 " ended", e->link); break;
     case QRT_KIND_VERSION: text_format(out, size, "%s", version_words(e->detail)); break;
+    case QRT_KIND_BROADCAST: text_format(out, size, "broadcasts the message %04x", (unsigned)(e->value >> 48)); break;
+    case QRT_KIND_DELIVER: text_format(out, size, "delivers the message %04x", (unsigned)(e->value >> 48)); break;
+    case QRT_KIND_REPLICA: text_format(out, size, "has the value %04x", (unsigned)(e->value >> 48)); break;
+    case QRT_KIND_CRITICAL:
+        text_format(out, size, "%s the critical section", e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves");
+        break;
     case QRT_KIND_BALLOT: say_ballot(e, out, size); break;
     case QRT_KIND_DECIDE: say_decision(e, out, size); break;
     case QRT_KIND_STATE:

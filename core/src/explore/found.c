@@ -14,7 +14,9 @@
 #include "explore/untried.h"
 #include "explore/verdicts.h"
 
-#define TOLD (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT))
+#define TOLD                                                                                                \
+    (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT) | \
+     KINDS_OF_APPLICATIONS)
 
 /* The proposal with that hash; NULL if there is no such proposal. */
 static const struct bytes *proposal_of(const struct search *s, uint64_t hash) {

@@ -27,7 +27,8 @@ void judges_init(struct judges *j, const struct check_config *config) {
     *j = (struct judges){.config = *config};
     j->saves = checkers_save(c, &j->saved);
     size_t count;
-    checkers_properties(c, &count);
+    const struct property *all = checkers_properties(c, &count);
+    for (size_t i = 0; i < count; i++) j->ends = j->ends || all[i].at_end;
     j->unknown = mem_zero(count + 1, sizeof *j->unknown);
     checkers_free(c);
     j->accounts = mem_grow(NULL, &j->account_capacity, 1, sizeof *j->accounts);
@@ -73,6 +74,7 @@ static size_t feed(const struct judges *j, const struct account *a, struct trace
 static struct checkers *judge(const struct judges *j, const struct account *a) {
     struct checkers *c = checkers_new(&j->config);
     feed(j, a, checkers_sink(c));
+    checkers_end(c, j->due ? DEBTS_DUE : DEBTS_WAIVED, 0);
     return c;
 }
 
@@ -126,6 +128,7 @@ static uint32_t account_of(struct judges *j, uint32_t from, uint32_t event) {
     list[copied] = event;
     struct checkers *c = judge(j, &a);
     a.violated = checkers_violated(c);
+    a.owes = checkers_owed(c);
     note_unknown(j, c);
     buffer_clear(&j->saved);
     if (a.violated) {

@@ -19,6 +19,7 @@ struct account {
     uint32_t before;    /* the account whose events come first, */
     uint32_t at, count; /* and then these, by number, in `lists` */
     bool violated;
+    bool owes; /* a run must not end here: see rest.h */
 };
 
 struct entry_made {
@@ -36,7 +37,9 @@ struct judges {
     size_t event_count, event_capacity, list_count, list_capacity, account_count, account_capacity, made_count,
         made_capacity;
     struct lookup events_by, accounts_by, made_by;
-    bool saves; /* the checkers can save their state */
+    bool saves;     /* the checkers can save their state */
+    bool ends, due; /* a property is about the end of a run; the search has stopped where it is violated */
+    uint64_t rests; /* states in which these properties were judged */
     struct buffer saved;
     /* By property, in the checkers' order: why it could not be judged in some account; "": it always could. */
     char (*unknown)[PROPERTY_TEXT_MAX];

@@ -10,6 +10,7 @@
 #include "base/stopwatch.h"
 #include "explore/frontier.h"
 #include "explore/pools.h"
+#include "explore/rest.h"
 
 #define BLOCKS_PER_JOB 12u /* in a round */
 #define CACHE_LINE 64
@@ -159,7 +160,7 @@ static void enter(struct walk *w, const struct words *words, const struct succes
     uint32_t number = met == SEEN_NONE ? seen_add(&s->seen, next->print, w->entered) : met;
     if (s->pooled) pools_add(&w->pools, number, system_header(&s->system), state, next->count);
     if (met != SEEN_NONE) return;
-    if (s->space ? !next->violated : !violates(s, state)) {
+    if (s->space ? !next->violated : !violates(s, state) && !rest_violates(&s->system, state, next->count)) {
         judge_images(s, state);
         /* The frontier numbers its states as `seen` does, so a state that is cut off is there too, without words. */
         if (!s->pooled) frontier_put(&w->frontier, state, search_follows(s, state, next->count) ? next->count : 0);

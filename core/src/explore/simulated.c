@@ -26,6 +26,7 @@ struct follower {
     size_t count, taken;
     int32_t draw;                          /* of the step under way, as in a directive */
     bool damages;                          /* the path has a crash with a bad sector */
+    bool rests;                            /* the path ends in a state at rest, in which the nodes owe something */
     bool retried;                          /* a proposal was refused, and is made again */
     uint64_t sends[EXPLORE_NODES_MAX + 1]; /* by node */
     uint64_t *ids;                         /* by parcel: the simulator's id of its latest copy */
@@ -231,6 +232,21 @@ static void take(struct follower *f, const struct step *step) {
     f->retried = f->retried || r.retried;
 }
 
+static void note_id(void *ids, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
+    uint64_t id = wire_id(frame.data);
+    (void)from, (void)to, (void)arrives;
+    buffer_append(ids, &id, sizeof id);
+}
+
+/* The path ends at rest (rest.h): each message that is left changes nothing, or may be lost. */
+static void lose_rest(struct follower *f) {
+    struct buffer ids = {0};
+    f->cluster->class->under_way(f->cluster->runtime, note_id, &ids);
+    for (struct reader r = reader_of(bytes_of(ids.data, ids.size)); reader_left(&r);)
+        direct(f, (struct directive){.verb = FAULT_LOSE, .message = read_u64(&r)});
+    buffer_free(&ids);
+}
+
 /* ---- the run ---- */
 
 static void describe(const struct wanted *w, unsigned seed, struct run_spec *spec) {
@@ -279,6 +295,7 @@ static void write_plan(struct follower *f, const struct wanted *w) {
     direct(f, (struct directive){.verb = FAULT_HOLD});
     for (; f->taken < f->count && !f->error.status; f->taken++) take(f, &f->path[f->taken]);
     wait_for(f, STEP_NS);
+    if (f->rests && checkers_owed(f->cluster->checkers)) lose_rest(f);
     if (w->eventually && f->stall != STALL_UNSAFE) f->spec.decided_by = cluster_now(f->cluster);
     if (f->stall == STALL_DEADLOCK) f->spec.stall = RUN_DEADLOCK;
     if (f->stall == STALL_UNSETTLED) f->spec.stall = RUN_UNSETTLED;
@@ -333,6 +350,11 @@ static json_t *violation_of(const struct wanted *w, const struct runner *r, stru
 
 /* Returns the finished run, or NULL. f->error says whether it confirms the search. */
 static struct runner *follow(struct follower *f, const struct wanted *w, unsigned seed, json_t *properties) {
+    const char *name;
+    json_t *verdict;
+    json_object_foreach(properties, name, verdict) {
+        f->rests = f->rests || (checkers_at_end(name) && !strcmp(json_string_value(verdict), "violated"));
+    }
     describe(w, seed, &f->spec);
     describe_options(w, &f->spec);
     spec_parse_code(f->spec.code, json_object_get(w->root, "code"), &f->error);

@@ -20,6 +20,7 @@ static const struct subject {
     {"state-machine-safety", KIND(COMMIT) | KIND(APPLY), "different commit"},
     {"committed-never-truncated commit-in-log commit-quorum", KIND(COMMIT), "different commit"},
     {"durability", KIND(VOTE) | KIND(ACK), "different promise"},
+    {"no-creation no-duplication fifo-order causal-order total-order", KIND(DELIVER), "different delivery event"},
     {"monotonic", KIND(TERM) | KIND(COMMIT) | KIND(APPLY), "different event"},
 };
 
@@ -64,7 +65,9 @@ void verdicts_add_checkers(struct verdicts *v, const struct judges *j, uint32_t 
     const struct property *all = checkers_properties(c, &count);
     for (size_t i = 0; i < count; i++) {
         struct subject subject = subject_of(all[i].name);
-        verdicts_add(v, (struct finding){all[i].name, count_events(j, subject.kinds), subject.unit,
+        uint64_t judged = count_events(j, subject.kinds);
+        if (all[i].at_end && judged) judged = j->rests;
+        verdicts_add(v, (struct finding){all[i].name, judged, all[i].at_end ? "resting state" : subject.unit,
                                          all[i].verdict == VERDICT_VIOLATED ? all[i].text : NULL,
                                          *j->unknown[i] ? j->unknown[i] : NULL});
     }

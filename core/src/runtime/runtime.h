@@ -272,6 +272,9 @@ struct runtime_class {
      * on. False: they were not kept from that event on. NULL in real time, as is under_way. */
     bool (*overhear)(void *runtime, uint64_t from, frame_fn *each, void *context);
     void (*under_way)(void *runtime, passing_fn *each, void *context);
+    /* Whether the nodes will do nothing more by themselves: no message, timer, write or request is pending. NULL in real
+     * time. */
+    bool (*rests)(void *runtime);
     /* Returns all that is needed to repeat the run; its protocol and machine must outlive the result. NULL: the run
      * cannot be repeated, or not all its events are recorded. */
     struct sim_rerun *(*rerun)(const void *runtime);

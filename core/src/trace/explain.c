@@ -26,7 +26,8 @@ struct sweep {
 static bool is_telling(const qrt_event *e) {
     return kind_in(e->kind, KIND(START) | KIND(CRASH) | KIND(ROLE) | KIND(VOTE) | KIND(APPEND) | KIND(TRUNCATE) |
                                 KIND(ACK) | KIND(COMMIT) | KIND(RESTORE) | KIND(CAUGHT_UP) | KIND(NOTE) | KIND(RAISE) |
-                                KIND(INVOKE) | KIND(RETURN) | KIND(DECIDE) | KIND(STATE) | KIND(BALLOT));
+                                KIND(INVOKE) | KIND(RETURN) | KIND(DECIDE) | KIND(STATE) | KIND(BALLOT) |
+                                KINDS_OF_APPLICATIONS);
 }
 
 static bool is_input(const qrt_event *e) {

@@ -30,6 +30,8 @@ struct trace_block {
 
 /* A set of kinds: KIND(SEND) | KIND(CRASH). */
 #define KIND(kind) (UINT64_C(1) << QRT_KIND_##kind)
+/* What the checkers of broadcasts, mutual exclusion and convergence are told. */
+#define KINDS_OF_APPLICATIONS (KIND(BROADCAST) | KIND(DELIVER) | KIND(CRITICAL) | KIND(REPLICA))
 static inline bool kind_in(uint8_t kind, uint64_t set) {
     return kind < 64 && (set >> kind & 1);
 }

@@ -363,10 +363,10 @@ static void write_list(struct buffer *out, const char *name, const char *const *
 }
 
 static void write_names(struct model *m) {
-    const char *kinds[QRT_KIND_VERSION + 1] = {""};
-    for (uint8_t i = 1; i <= QRT_KIND_VERSION; i++) kinds[i] = trace_kind_name(i);
+    const char *kinds[QRT_KIND_REPLICA + 1] = {""};
+    for (uint8_t i = 1; i <= QRT_KIND_REPLICA; i++) kinds[i] = trace_kind_name(i);
     buffer_printf(m->out, "\"nodes\":%u,", m->run->nodes);
-    write_list(m->out, "kinds", kinds, QRT_KIND_VERSION + 1);
+    write_list(m->out, "kinds", kinds, QRT_KIND_REPLICA + 1);
     write_list(m->out, "topics", view_topics, VIEW_TOPICS);
     write_list(m->out, "fields", view_field_names, VIEW_FIELDS);
     write_list(m->out, "parts", scene_parts, SCENE_PARTS);

@@ -153,6 +153,12 @@ static void say_other(const struct view_run *run, const qrt_event *e, const char
             say_value(run, e, "decides", index, w);
         w->look = LOOK_GOOD;
         break;
+    case QRT_KIND_BROADCAST: say_value(run, e, "broadcasts", "", w); break;
+    case QRT_KIND_DELIVER: say_value(run, e, "delivers", "", w); break;
+    case QRT_KIND_REPLICA: say_value(run, e, "notes its value", "", w); break;
+    case QRT_KIND_CRITICAL:
+        say(w, LOOK_PLAIN, e->detail == QRT_CRITICAL_ENTER ? "enters" : "leaves", "the critical section");
+        break;
     case QRT_KIND_CHECKPOINT: say(w, LOOK_PLAIN, "has a snapshot to", index); break;
     case QRT_KIND_RESTORE: say(w, LOOK_PLAIN, "takes a snapshot to", index); break;
     case QRT_KIND_CAUGHT_UP: say(w, LOOK_GOOD, "has caught up", ""); break;
@@ -265,6 +271,10 @@ uint8_t topic_of(const struct view_run *run, const qrt_event *e) {
     case QRT_KIND_BALLOT:
     case QRT_KIND_DECIDE:
     case QRT_KIND_STATE:
+    case QRT_KIND_BROADCAST:
+    case QRT_KIND_DELIVER:
+    case QRT_KIND_CRITICAL:
+    case QRT_KIND_REPLICA:
     case QRT_KIND_NOTE: return TOPIC_PROTOCOL;
     default: return TOPIC_ALWAYS;
     }

@@ -274,6 +274,28 @@ class Node:
         "candidate". A name of your own, such as "coordinator", counts as a follower."""
         self.note("role", detail=role, term=term, peer=leader or 0)
 
+    def note_broadcast(self, message: Any) -> None:
+        """Tells the checkers of broadcasts that the node broadcasts this message. Call it before you send.
+        Each broadcast needs a different message, such as ``[self.id, count, value]``."""
+        self._note_value("note_broadcast", lib.QRT_KIND_BROADCAST, message)
+
+    def note_delivery(self, message: Any) -> None:
+        """Tells them that the node delivers the message to its application. The sender does that too."""
+        self._note_value("note_delivery", lib.QRT_KIND_DELIVER, message)
+
+    def note_enter(self) -> None:
+        """Tells the checker "mutual-exclusion" that the node enters the critical section."""
+        lib.qrt_ctx_note(self._ctx("note_enter"), lib.QRT_KIND_CRITICAL, lib.QRT_CRITICAL_ENTER, *[0] * 5)
+
+    def note_leave(self) -> None:
+        """Tells it that the node leaves the critical section."""
+        lib.qrt_ctx_note(self._ctx("note_leave"), lib.QRT_KIND_CRITICAL, lib.QRT_CRITICAL_LEAVE, *[0] * 5)
+
+    def note_replica(self, value: Any, seen: Any = None) -> None:
+        """Tells the checker "convergence" the value of this replica: in `on_start`, and after each change.
+        `seen` says which updates the replica has, as a version vector or a sorted list."""
+        self._note_value("note_replica", lib.QRT_KIND_REPLICA, value, seen)
+
     @staticmethod
     def hash(value: Any) -> int:
         """The 64-bit hash that represents a value in events. Text and bytes are hashed as they are, other
@@ -311,6 +333,10 @@ class Node:
 
     def _answer(self, ticket: int, status: int, leader: int, term: int, index: int, data: bytes) -> None:
         lib.qrt_ctx_answer(self._ctx("reply"), ticket, status, leader, term, index, data, len(data))
+
+    def _note_value(self, call: str, kind: int, value: Any, seen: Any = None) -> None:
+        link = 0 if seen is None else Node.hash(seen)
+        lib.qrt_ctx_note(self._ctx(call), kind, 0, 0, 0, 0, link, Node.hash(value))
 
     def _bits(self) -> int:
         return int(lib.qrt_ctx_random(self._ctx("random")))

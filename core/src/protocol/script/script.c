@@ -240,7 +240,8 @@ void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, 
     if (kind == QRT_KIND_ROLE) x->leader = peer;
     if (kind == QRT_KIND_ROLE || kind == QRT_KIND_TERM) x->term = term;
     if (kind == QRT_KIND_COMMIT) x->commit = index;
-    if (kind > 31 || !(allowed >> kind & 1))
+    bool of_application = kind >= QRT_KIND_BROADCAST && kind <= QRT_KIND_REPLICA;
+    if (!of_application && (kind > 31 || !(allowed >> kind & 1)))
         raise_made(x, mem_format("events of kind %u are not a protocol's to emit", kind));
     else if (placed >> kind & 1 && index == 0)
         raise_made(x, mem_format("an event about a log entry needs its index, which counts from 1"));

@@ -82,7 +82,7 @@ void script_timer(struct script *x, const char *name, int64_t delay_ns); /* INT6
 void script_persist(struct script *x, struct bytes data);
 void script_answer(struct script *x, uint64_t ticket, qrt_status status, uint16_t leader, uint64_t term, uint64_t index,
                    struct bytes data);
-/* An event of the trace, of the kinds that protocols emit: TERM to CAUGHT_UP, NOTE, BALLOT, DECIDE, STATE; within
+/* An event of the trace, of the kinds that protocols emit: TERM to CAUGHT_UP, NOTE, BALLOT, DECIDE, STATE, BROADCAST to REPLICA; within
  * start, START: it says what came back. ROLE (peer: the leader, as far as the node knows), TERM and COMMIT also set
  * what people and conditions see of the node. */
 void script_note(struct script *x, uint8_t kind, uint8_t detail, uint16_t peer, uint64_t term, uint64_t index,

@@ -196,6 +196,23 @@ static struct sim_rerun *rerun(const void *runtime) {
     return sim_rerun_new(runtime);
 }
 
+static void frame_note(void *any, struct bytes frame, uint16_t from, uint16_t to, int64_t arrives) {
+    (void)frame, (void)from, (void)to, (void)arrives;
+    *(bool *)any = true;
+}
+
+static bool rests(void *runtime) {
+    struct sim *s = runtime;
+    bool busy = s->clients_busy > 0;
+    for (const struct sim_node *n = s->nodes + 1; n <= s->nodes + s->config.options.nodes && !busy; n++) {
+        busy = n->host.up && (n->life.paused || n->flush_busy);
+        for (size_t i = 0; n->host.up && i < n->alarms.count; i++)
+            busy = busy || n->alarms.alarms[i].due != ALARM_NEVER;
+    }
+    if (!busy) sim_under_way(s, frame_note, &busy);
+    return !busy;
+}
+
 const struct runtime_class sim_class = {
     .name = "sim",
     .create = create,
@@ -230,6 +247,7 @@ const struct runtime_class sim_class = {
     .weigh = weigh,
     .overhear = sim_overhear,
     .under_way = sim_under_way,
+    .rests = rests,
     .rerun = rerun,
     .run_again = sim_rerun_run,
     .forget_rerun = sim_rerun_free,

@@ -1,0 +1,383 @@
+/* Broadcasts, by the definitions of Hadzilacos and Toueg ("A Modular Approach to Fault-Tolerant Broadcasts and Related
+ * Problems", 1994). Four checkers share this code, and each has a state of its own.
+ *
+ *   reliable-broadcast   a node delivers a message once, and only if it was broadcast. In the end, every correct node
+ *                        has delivered the messages that a correct node has broadcast or delivered
+ *   fifo-order           a node delivers a message only after the earlier messages of its sender
+ *   causal-order         and only after the messages that its sender had delivered before it
+ *   total-order          no two nodes deliver two messages in opposite orders
+ *
+ * A node is correct if it never crashed. The orders hold for all nodes. A node that restarts counts as a new sender, and
+ * may deliver a message again; what it delivered before still counts for the orders.
+ *
+ * Why direct causes suffice. A message keeps only its sender's previous message, and what the sender delivered since.
+ * A node that has delivered these was checked for their causes then.
+ *
+ * Why one message for each pair of nodes suffices. While two nodes agree, they agree on the last message that both have
+ * delivered. A node's new delivery comes after that message, so it must come after it at the other node too. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/lookup.h"
+#include "base/order.h"
+#include "base/random.h"
+#include "check/checker.h"
+
+enum order { RELIABLE, FIFO, CAUSAL, TOTAL };
+enum { NO_CREATION, NO_DUPLICATION, VALIDITY, AGREEMENT, RELIABLE_PROPERTIES };
+
+/* Messages and deliveries are numbered from 1, so that 0 means no message, or no delivery. */
+struct past {
+    uint32_t previous;      /* the last message that the node has broadcast */
+    uint32_t latest, fresh; /* its last delivery; how many it has made since that broadcast */
+};
+
+struct message {
+    uint64_t value, event;
+    struct past past;
+    uint32_t number; /* among those of its sender */
+    uint16_t sender; /* 0: no broadcast of it was noted */
+};
+
+struct mark {       /* of a message at a node */
+    uint32_t place; /* among the node's first deliveries; 0: it has not delivered the message */
+    uint32_t life;  /* in which it last did */
+};
+
+struct delivery {
+    uint32_t message, before;
+};
+
+struct member {
+    struct past past;
+    uint32_t broadcasts, places, crashes;
+};
+
+struct broadcasts {
+    const struct check_config *config;
+    enum order order;
+    uint16_t size;          /* node i is at index i - 1 */
+    bool confused;          /* two broadcasts had the same message, so a delivery does not say which one it is */
+    struct member *members; /* [size] */
+    uint32_t *common;       /* TOTAL: [size * size], the last message that both nodes have delivered */
+    struct message *messages;
+    struct mark *marks;          /* `size` for each message */
+    struct delivery *deliveries; /* CAUSAL */
+    size_t count, capacity, mark_count, mark_capacity, delivery_count, delivery_capacity;
+    struct lookup by_value;
+};
+
+struct name {
+    char text[64];
+};
+
+static struct message *message_at(const struct broadcasts *b, uint32_t id) {
+    return &b->messages[id - 1];
+}
+
+static struct mark *mark_at(const struct broadcasts *b, uint32_t id, unsigned node) {
+    return &b->marks[(size_t)(id - 1) * b->size + node - 1];
+}
+
+static struct name name_of(const struct broadcasts *b, uint32_t id) {
+    const struct message *m = message_at(b, id);
+    struct name name;
+    if (m->sender)
+        text_format(name.text, sizeof name.text, "message %" PRIu32 " of n%u", m->number, m->sender);
+    else
+        text_format(name.text, sizeof name.text, "the message with the hash %" PRIx64, m->value);
+    return name;
+}
+
+/* A broadcast and its deliveries have the same value, and explain/ looks for the latest event of that node. */
+static struct counterpart event_of(uint64_t kinds, uint16_t node, uint64_t value) {
+    return (struct counterpart){.kinds = kinds, .node = node, .value = value};
+}
+
+static size_t pairs_of(const struct broadcasts *b) {
+    return b->order == TOTAL ? (size_t)b->size * b->size : 0;
+}
+
+static uint64_t broadcasts_memory(const void *state) {
+    const struct broadcasts *b = state;
+    return b->capacity * sizeof *b->messages + b->mark_capacity * sizeof *b->marks +
+           b->delivery_capacity * sizeof *b->deliveries + b->by_value.size * sizeof *b->by_value.slots +
+           pairs_of(b) * sizeof *b->common;
+}
+
+static uint32_t message_find(const struct broadcasts *b, uint64_t value) {
+    for (struct probe p = lookup_probe(&b->by_value, random_mix(value)); lookup_next(&p);)
+        if (b->messages[p.place].value == value) return p.place + 1;
+    return 0;
+}
+
+static uint32_t message_add(struct broadcasts *b, const struct judge *j) {
+    lookup_add(&b->by_value, random_mix(j->event->value), b->count);
+    b->messages = mem_grow(b->messages, &b->capacity, b->count + 1, sizeof *b->messages);
+    b->messages[b->count++] = (struct message){j->event->value, j->number};
+    b->marks = mem_reach(b->marks, &b->mark_count, &b->mark_capacity, b->count * b->size, sizeof *b->marks);
+    return (uint32_t)b->count;
+}
+
+static void all_unknown(const struct broadcasts *b, struct judge *j, const char *why) {
+    for (size_t i = 0; i < (b->order == RELIABLE ? RELIABLE_PROPERTIES : 1); i++) judge_unknown(j, i, "%s", why);
+}
+
+/* ---- events ---- */
+
+static void on_broadcast(struct broadcasts *b, struct judge *j, const qrt_event *e) {
+    struct member *sender = &b->members[e->node - 1];
+    uint32_t id = message_find(b, e->value);
+    if (id && message_at(b, id)->sender) {
+        char why[PROPERTY_TEXT_MAX];
+        text_format(why, sizeof why,
+                    "n%u broadcasts the same as %s, so a delivery does not say which one it is; make each message "
+                    "different, as in [sender, count, value]",
+                    e->node, name_of(b, id).text);
+        b->confused = true;
+        return all_unknown(b, j, why);
+    }
+    if (!id) id = message_add(b, j);
+    *message_at(b, id) = (struct message){e->value, j->number, sender->past, ++sender->broadcasts, e->node};
+    sender->past = (struct past){.previous = id};
+    if (b->order == RELIABLE) judge_count(j, VALIDITY);
+}
+
+static void judge_reliable(struct broadcasts *b, struct judge *j, const qrt_event *e, uint32_t id) {
+    const struct mark *mark = mark_at(b, id, e->node);
+    judge_count(j, NO_CREATION);
+    judge_count(j, NO_DUPLICATION);
+    judge_count(j, AGREEMENT);
+    if (!message_at(b, id)->sender && !b->config->byzantine)
+        judge_violate(j, NO_CREATION, (struct counterpart){0}, "n%u delivers a message that no node has broadcast",
+                      e->node);
+    if (mark->place && mark->life == b->members[e->node - 1].crashes)
+        judge_violate(j, NO_DUPLICATION, event_of(KIND(DELIVER), e->node, e->value), "n%u delivers %s a second time",
+                      e->node, name_of(b, id).text);
+}
+
+static void judge_causes(struct broadcasts *b, struct judge *j, const qrt_event *e, uint32_t id) {
+    const struct message *m = message_at(b, id);
+    if (!m->sender && !b->config->byzantine)
+        return judge_unknown(j, 0, "n%u delivers a message whose broadcast was not noted before", e->node);
+    if (m->past.previous || m->past.fresh) judge_count(j, 0);
+    if (m->past.previous && !mark_at(b, m->past.previous, e->node)->place)
+        judge_violate(j, 0, event_of(KIND(BROADCAST), m->sender, message_at(b, m->past.previous)->value),
+                      "n%u delivers %s, but has not delivered %s", e->node, name_of(b, id).text,
+                      name_of(b, m->past.previous).text);
+    for (uint32_t i = 0, at = m->past.latest; i < m->past.fresh; i++, at = b->deliveries[at - 1].before) {
+        uint32_t cause = b->deliveries[at - 1].message;
+        if (!mark_at(b, cause, e->node)->place)
+            judge_violate(j, 0, event_of(KIND(DELIVER), m->sender, message_at(b, cause)->value),
+                          "n%u delivers %s, but has not delivered %s, which n%u had delivered before it broadcast",
+                          e->node, name_of(b, id).text, name_of(b, cause).text, m->sender);
+    }
+}
+
+static void judge_total(struct broadcasts *b, struct judge *j, const qrt_event *e, uint32_t id) {
+    bool compared = false;
+    for (unsigned other = 1; other <= b->size && !mark_at(b, id, e->node)->place; other++) {
+        uint32_t place = mark_at(b, id, other)->place;
+        unsigned low = other < e->node ? other : e->node, high = other + e->node - low;
+        uint32_t *last = &b->common[(size_t)(low - 1) * b->size + high - 1];
+        if (!place) continue;
+        compared = compared || *last;
+        if (*last && mark_at(b, *last, other)->place > place)
+            judge_violate(j, 0, event_of(KIND(DELIVER), (uint16_t)other, message_at(b, *last)->value),
+                          "n%u delivers %s after %s, but n%u has delivered them in the opposite order", e->node,
+                          name_of(b, id).text, name_of(b, *last).text, other);
+        *last = id;
+    }
+    if (compared) judge_count(j, 0);
+}
+
+static void on_deliver(struct broadcasts *b, struct judge *j, const qrt_event *e) {
+    struct member *member = &b->members[e->node - 1];
+    uint32_t id = message_find(b, e->value);
+    if (!id) id = message_add(b, j);
+    if (b->order == RELIABLE)
+        judge_reliable(b, j, e, id);
+    else if (b->order == TOTAL)
+        judge_total(b, j, e, id);
+    else
+        judge_causes(b, j, e, id);
+    struct mark *mark = mark_at(b, id, e->node);
+    bool again = mark->place && mark->life == member->crashes;
+    *mark = (struct mark){mark->place ? mark->place : ++member->places, member->crashes};
+    if (b->order != CAUSAL || again) return;
+    b->deliveries = mem_grow(b->deliveries, &b->delivery_capacity, b->delivery_count + 1, sizeof *b->deliveries);
+    b->deliveries[b->delivery_count++] = (struct delivery){id, member->past.latest};
+    member->past.latest = (uint32_t)b->delivery_count;
+    member->past.fresh++;
+}
+
+static void broadcasts_event(void *state, struct judge *j, const qrt_event *e) {
+    struct broadcasts *b = state;
+    bool member = e->node >= 1 && e->node <= b->size;
+    if (j->spent || b->confused || (!member && e->kind == QRT_KIND_CRASH)) return;
+    if (!member) return all_unknown(b, j, "a node that is not a member has noted a message");
+    if (e->kind == QRT_KIND_BROADCAST) on_broadcast(b, j, e);
+    if (e->kind == QRT_KIND_DELIVER) on_deliver(b, j, e);
+    if (e->kind == QRT_KIND_CRASH) {
+        b->members[e->node - 1].crashes++;
+        b->members[e->node - 1].past = (struct past){0};
+    }
+    j->spent = broadcasts_memory(b) > b->config->memory;
+}
+
+/* ---- the end ---- */
+
+static bool is_correct(const struct broadcasts *b, unsigned node) {
+    return node && !b->members[node - 1].crashes;
+}
+
+/* Byzantine nodes note nothing, so as many nodes may lack each message. */
+static bool reliable_owes(const void *state, size_t property, struct debt *d) {
+    const struct broadcasts *b = state;
+    for (uint32_t id = 1; id <= b->count; id++) {
+        const struct message *m = message_at(b, id);
+        unsigned has = 0, lacks = 0, lacking = 0;
+        for (unsigned node = b->size; node; node--) {
+            if (!is_correct(b, node)) continue;
+            *(mark_at(b, id, node)->place ? &has : &lacks) = node;
+            lacking += !mark_at(b, id, node)->place;
+        }
+        if (property == VALIDITY && is_correct(b, m->sender) && !mark_at(b, id, m->sender)->place)
+            text_format(d->text, sizeof d->text, "n%u has not delivered its own message %" PRIu32, m->sender,
+                        m->number);
+        else if (property == AGREEMENT && has && lacking > b->config->byzantine && b->config->byzantine)
+            text_format(d->text, sizeof d->text, "n%u has delivered %s, but a node that is not Byzantine has not", has,
+                        name_of(b, id).text);
+        else if (property == AGREEMENT && has && lacking > b->config->byzantine)
+            text_format(d->text, sizeof d->text, "n%u has delivered %s, but n%u has not", has, name_of(b, id).text,
+                        lacks);
+        else
+            continue;
+        d->event = m->event;
+        d->node = (uint16_t)(property == VALIDITY ? m->sender : has);
+        return true;
+    }
+    return false;
+}
+
+/* ---- the interface ---- */
+
+static void *broadcasts_new(const struct check_config *config, enum order order) {
+    struct broadcasts *b = mem_zero(1, sizeof *b);
+    *b = (struct broadcasts){.config = config, .order = order, .size = config->member_count};
+    b->members = mem_zero(b->size, sizeof *b->members);
+    b->common = mem_zero(pairs_of(b), sizeof *b->common);
+    return b;
+}
+
+static void *reliable_create(const struct check_config *config) {
+    return broadcasts_new(config, RELIABLE);
+}
+static void *fifo_create(const struct check_config *config) {
+    return broadcasts_new(config, FIFO);
+}
+static void *causal_create(const struct check_config *config) {
+    return broadcasts_new(config, CAUSAL);
+}
+static void *total_create(const struct check_config *config) {
+    return broadcasts_new(config, TOTAL);
+}
+
+static void broadcasts_destroy(void *state) {
+    struct broadcasts *b = state;
+    free(b->members);
+    free(b->common);
+    free(b->messages);
+    free(b->marks);
+    free(b->deliveries);
+    lookup_free(&b->by_value);
+    free(b);
+}
+
+static void *broadcasts_clone(const void *state) {
+    const struct broadcasts *from = state;
+    struct broadcasts *b = mem_copy(from, sizeof *from);
+    b->members = mem_copy(from->members, b->size * sizeof *b->members);
+    b->common = mem_copy(from->common, pairs_of(b) * sizeof *b->common);
+    b->messages = mem_copy_array(from->messages, b->count, &b->capacity, sizeof *b->messages);
+    b->marks = mem_copy_array(from->marks, b->mark_count, &b->mark_capacity, sizeof *b->marks);
+    b->deliveries = mem_copy_array(from->deliveries, b->delivery_count, &b->delivery_capacity, sizeof *b->deliveries);
+    lookup_clone(&b->by_value, &from->by_value);
+    return b;
+}
+
+static void put(struct buffer *out, uint64_t number) {
+    buffer_append(out, &number, sizeof number);
+}
+
+/* The fresh deliveries are a set, so the sum of their hashes represents them. */
+static void past_save(const struct broadcasts *b, struct past past, struct buffer *out) {
+    uint64_t sum = 0;
+    if (b->order != FIFO && b->order != CAUSAL) return;
+    for (uint32_t i = 0, at = past.latest; i < past.fresh; i++, at = b->deliveries[at - 1].before)
+        sum += random_mix(~message_at(b, b->deliveries[at - 1].message)->value);
+    put(out, past.previous ? message_at(b, past.previous)->value : 0);
+    put(out, (uint64_t)past.fresh << 1 | !past.previous);
+    put(out, sum);
+}
+
+/* Messages are sorted by their values, so that the order of unrelated events leaves no trace. */
+static void broadcasts_save(const void *state, struct buffer *out) {
+    const struct broadcasts *b = state;
+    uint64_t *values = mem_alloc(b->count * sizeof *values);
+    for (size_t i = 0; i < b->count; i++) values[i] = b->messages[i].value;
+    qsort(values, b->count, sizeof *values, order_u64);
+    put(out, (uint64_t)b->count << 1 | b->confused);
+    for (size_t i = 0; i < b->count; i++) {
+        uint32_t id = message_find(b, values[i]);
+        put(out, values[i]);
+        put(out, (uint64_t)message_at(b, id)->number << 16 | message_at(b, id)->sender);
+        past_save(b, message_at(b, id)->past, out);
+        for (unsigned node = 1; node <= b->size; node++) {
+            const struct mark *mark = mark_at(b, id, node);
+            put(out,
+                b->order == TOTAL || !mark->place ? mark->place : 1u + (mark->life == b->members[node - 1].crashes));
+        }
+    }
+    for (unsigned node = 1; node <= b->size; node++) {
+        past_save(b, b->members[node - 1].past, out);
+        if (b->order == RELIABLE) put(out, is_correct(b, node));
+    }
+    free(values);
+}
+
+static const struct property_entry reliable_properties[] = {
+    [NO_CREATION] = {"no-creation", "a node delivers only messages that were broadcast", "message(s) delivered"},
+    [NO_DUPLICATION] = {"no-duplication", "a node delivers a message at most once", "message(s) delivered"},
+    [VALIDITY] = {"broadcast-validity", "a node that never crashes delivers its own messages in the end",
+                  "broadcast(s)", .at_end = true},
+    [AGREEMENT] = {"broadcast-agreement", "the nodes that never crash deliver the same messages in the end",
+                   "message(s) delivered", .at_end = true},
+};
+static const struct property_entry order_properties[] = {
+    [FIFO] = {"fifo-order", "a node delivers the messages of each sender in the order of their broadcasts",
+              "message(s) delivered after another"},
+    [CAUSAL] = {"causal-order", "a node delivers a message only after all that its sender had broadcast or delivered",
+                "message(s) delivered after a cause"},
+    [TOTAL] = {"total-order", "no two nodes deliver two messages in opposite orders", "message(s) compared"},
+};
+
+#define SHARED                                                                             \
+    .kinds = KIND(BROADCAST) | KIND(DELIVER) | KIND(CRASH), .destroy = broadcasts_destroy, \
+    .memory = broadcasts_memory, .clone = broadcasts_clone, .event = broadcasts_event, .save = broadcasts_save
+const struct checker reliable_checker = {.name = "reliable-broadcast",
+                                         .properties = reliable_properties,
+                                         .property_count = RELIABLE_PROPERTIES,
+                                         .create = reliable_create,
+                                         .owes = reliable_owes,
+                                         SHARED};
+const struct checker fifo_checker = {
+    .name = "fifo-order", .properties = &order_properties[FIFO], .property_count = 1, .create = fifo_create, SHARED};
+const struct checker causal_checker = {.name = "causal-order",
+                                       .properties = &order_properties[CAUSAL],
+                                       .property_count = 1,
+                                       .create = causal_create,
+                                       SHARED};
+const struct checker total_checker = {
+    .name = "total-order", .properties = &order_properties[TOTAL], .property_count = 1, .create = total_create, SHARED};
+#undef SHARED
