@@ -232,7 +232,8 @@ static qrt_status check_class(const struct wanted *w) {
     return error_set(
         w->e, QRT_EUNSUPPORTED,
         "%s cannot be explored: a search cannot judge by '%s'; judged_by may be consensus alone, or any of "
-        "atomic-commit, election, leaders and replicated-log, or \"\" with invariants of your own",
+        "atomic-commit, election, leaders, replicated-log, the broadcasts, mutual-exclusion and convergence, or \"\" "
+        "with invariants of your own",
         p->name, p->judged_by);
 }
 
