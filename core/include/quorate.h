@@ -618,6 +618,9 @@ QRT_API const char *qrt_trace_ballots(qrt_trace *t);
  * change and the last event, in seconds. Empty if the protocol replicates and decides nothing. Needs the whole trace
  * recorded. */
 QRT_API const char *qrt_trace_agreement(qrt_trace *t);
+/* The likely cause of a violation in a shrunk run of your own protocol, in one sentence.
+ *   {"text","event" (the number of the event to draw),"faults":[texts],"restarts":[{"node","time","before","after"}]} */
+QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property);
 
 /* --- Looking into nodes ----------------------------------------------------------------------- */
 
@@ -1001,12 +1004,19 @@ QRT_API qrt_status qrt_campaign_enter(qrt_campaign *c, qrt_cluster *run);
 /* With "grade" in its spec, such a campaign gives points for each property of your own protocol:
  *   {"points": {property: number, default 1}, "properties": [names of your own], "secret": text from which the seeds
  *    are derived, "first": 1, "step": 1 (of the seeds' numbers; the spec's own "first" is then 0), "name": what is
- *    graded, "unheard": [handlers that nothing calls], "unloaded": why there is nothing to run}
+ *    graded, "unheard": [handlers that nothing calls], "unloaded": why there is nothing to run,
+ *    "evidence": {property: the least that earns its points}, "exam": true if a lecturer has set checkers and faults,
+ *    "several": true if points may name checkers of other hand-ins, "scenarios": [{"name","runs","violated":{property:
+ *    text}}] that you have run, "stopped": {"why": "time", "run", "loop", "sleep", "memory", "import" or "died",
+ *    "limit","what","where","seeds"} if you have ended the process that ran the seeds}
  * The report then has "grade":
  *   {"name","seeds","events","seconds","points","of","ok","hints":[..],"properties":[{"name","verdict","points","of",
- *    "held","seeds","first","text","judged","evidence"}],"not_judged":{name: reason}}
+ *    "held","seeds","first","text","judged","evidence"}],"not_judged":{name: reason},"excluded":[faults]}
  * A property that nothing could have violated is "unknown" and earns nothing. The first run whose callbacks take longer
  * than 10 s, and 1 ms more for each of "events", ends the grade. */
+/* Takes {"grades": [..]}, and returns it with the same properties and the same total in each grade. The reports "marks",
+ * "marks-csv" and "gradescope" take the result. Thread-local. */
+QRT_API const char *qrt_marks(const char *grades_json);
 
 /* --- Failing runs: replayed, judged, made small ----------------------------------------------- */
 

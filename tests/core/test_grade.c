@@ -99,7 +99,7 @@ static void test_points_need_progress(void **state) {
     } cases[] = {
         {ANSWERS, "\"points\": 7.0, \"of\": 11.0",
          "\"name\": \"agreement\", \"verdict\": \"unknown\", \"points\": 0.0"},
-        {DECIDES, "\"points\": 11.0, \"of\": 11.0", "\"name\": \"agreement\", \"verdict\": \"ok\", \"points\": 1.0"},
+        {DECIDES, "\"points\": 10.0, \"of\": 11.0", "\"name\": \"agreement\", \"verdict\": \"ok\", \"points\": 1.0"},
         {RAISES, "\"points\": 0.0, \"of\": 11.0", "no idea"},
         {WAITS, "\"points\": 0.0, \"of\": 11.0", "no request was answered"},
     };

@@ -34,9 +34,10 @@ static void test_a_time_has_the_unit_that_suits_it(void **state) {
 /* Front ends pass back data that users may have changed. */
 static void test_data_of_any_form_does_no_harm(void **state) {
     (void)state;
-    static const char *const kinds[] = {"ballot", "campaign", "check", "committed", "comparison",  "elected",
-                                        "grade",  "history",  "ill",   "load",      "node",        "property",
-                                        "status", "sweep",    "table", "text",      "transaction", "violation"};
+    static const char *const kinds[] = {"ballot", "campaign",  "check",      "committed", "comparison",  "elected",
+                                        "grade",  "history",   "ill",        "load",      "node",        "property",
+                                        "status", "sweep",     "table",      "text",      "transaction", "violation",
+                                        "marks",  "marks-csv", "gradescope", "feedback"};
     static const char *const reports[] = {"{}",
                                           "[]",
                                           "7",

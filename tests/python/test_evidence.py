@@ -226,7 +226,7 @@ def test_a_grade_has_its_evidence_as_data():
     grade = pickle.loads(pickle.dumps(q.grade(Decides, 2, events=200)))
     rows = {row["name"]: row for row in json.loads(grade.to_json())["properties"]}
     assert rows["agreement"]["evidence"] == f"{rows['agreement']['judged']} decisions in 2 seeds"
-    assert grade["ballot-quorum"].verdict == "ok" and "nothing to judge" in line_of(grade, "ballot-quorum")
+    assert grade["ballot-quorum"].points == 0 and "anything to judge" in line_of(grade, "ballot-quorum")
 
 
 def test_all_checkers_together_have_room_in_a_campaign():

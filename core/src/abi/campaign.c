@@ -4,6 +4,7 @@
 #include "abi/cluster.h"
 #include "campaign/campaign.h"
 #include "campaign/compare.h"
+#include "campaign/marks.h"
 #include "campaign/run.h"
 #include "cluster/json/values.h"
 
@@ -172,6 +173,14 @@ QRT_API const char *qrt_campaign_run_file(const char *spec_json, uint64_t seed) 
     buffer_clear(&text);
     if (!spec_json) return last_error_null("spec_json"), NULL;
     if (campaign_run_file(bytes_text(spec_json), seed, &text, &e)) return last_error_set(&e), NULL;
+    return buffer_text(&text);
+}
+
+QRT_API const char *qrt_marks(const char *grades_json) {
+    struct error e = {0};
+    buffer_clear(&text);
+    if (!grades_json) return last_error_null("grades_json"), NULL;
+    if (marks_level(bytes_text(grades_json), &text, &e)) return last_error_set(&e), NULL;
     return buffer_text(&text);
 }
 

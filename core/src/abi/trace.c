@@ -7,6 +7,7 @@
 #include "protocol/acts.h"
 #include "replay/replay.h"
 #include "trace/explain.h"
+#include "view/cause.h"
 #include "view/diagram.h"
 #include "view/rerun.h"
 #include "view/view.h"
@@ -601,4 +602,22 @@ QRT_API const char *qrt_trace_agreement(qrt_trace *t) {
     buffer_clear(&t->agreement);
     checkers_agreement(&t->judges, &t->trace, &t->agreement);
     return handle_text(&t->handle, buffer_text(&t->agreement));
+}
+
+QRT_API const char *qrt_trace_cause(qrt_trace *t, const char *property) {
+    ENTER_OR_NULL(t);
+    const struct property *p = NULL;
+    for (size_t i = 0; property && i < t->run.property_count; i++)
+        if (!strcmp(t->properties[i].name, property) && t->properties[i].verdict == VERDICT_VIOLATED)
+            p = &t->properties[i];
+    if (!property || !t->columns.count || t->columns.first) {
+        error_set(&t->handle.error, QRT_EINVAL, "a cause needs the name of a property, and a trace with all events");
+        return handle_text(&t->handle, NULL);
+    }
+    struct view_run run = t->run;
+    run.rerun = tell_part(t, &t->trace, 0, t->trace.count, NULL);
+    buffer_clear(&t->page);
+    view_cause(&t->trace, &run, p, &t->page);
+    rerun_free(run.rerun);
+    return handle_text(&t->handle, buffer_text(&t->page));
 }

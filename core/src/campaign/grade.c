@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/option.h"
+#include "campaign/marks.h"
 #include "campaign/totals.h"
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
@@ -14,19 +15,26 @@
 
 #define REPEATS_EVERY 100 /* every such seed runs twice and must give the same hash, as in a campaign */
 #define APART_FIRST 3     /* the first seeds, and the repeated ones, also run without shared variables */
-#define ROWS_MAX (RUN_PROPERTIES_MAX + 4)
+#define SCENARIOS_MAX 32
+#define ROWS_MAX (RUN_PROPERTIES_MAX + SCENARIOS_MAX + 4)
 #define TIME_NS INT64_C(10000000000) /* the time limit of a seed, */
 #define TIME_EVENT_NS 1000000        /* plus this for each event: about thirty times what a Python handler takes */
 #define HINTS_MAX 4
+#define SHARING "no-sharing"
+#define IN_SCENARIO (UINT64_MAX - 1) /* the place of all scenarios: after every seed */
 
 struct row {
     char name[PROPERTY_NAME_MAX], text[PROPERTY_TEXT_MAX];
     double of;
     uint64_t held, seeds;
+    uint64_t least;     /* evidence that earns its points; 0: any */
     struct total total; /* its seeds are named by their places */
     uint64_t first;     /* the first place that violates it; UINT64_MAX: it holds */
     bool wanted;        /* it is listed even if it was not judged */
     bool pointed;       /* points were given for it, so it is listed too */
+    bool absent;        /* only its points are known: this protocol is not judged by it */
+    bool acted;         /* some seed had events of its checker */
+    bool scenario;
 };
 
 struct grade {
@@ -34,12 +42,17 @@ struct grade {
     int64_t first, step; /* of the seeds' numbers */
     struct row rows[ROWS_MAX];
     size_t count;
-    bool passive;   /* the protocol takes no proposals */
-    json_t *raised; /* the fields of add_raised, in the first seed that violates no-exception; or NULL */
+    bool exam;        /* the rows are fixed, whatever the protocol does */
+    bool several;     /* other hand-ins get the same points, and may have other checkers */
+    bool worked;      /* in some seed */
+    json_t *excluded; /* what its fault model leaves out */
+    bool passive;     /* the protocol takes no proposals */
+    json_t *raised;   /* the fields of add_raised, in the first seed that violates no-exception; or NULL */
     char hints[HINTS_MAX][PROPERTY_TEXT_MAX];
     size_t hint_count;
     char unloaded[PROPERTY_TEXT_MAX]; /* why there is nothing to run */
     int64_t time_ns;
+    uint64_t begun;               /* seeds of a process that was stopped */
     char late[PROPERTY_TEXT_MAX]; /* why no more seeds run: the code took too long; "": seeds still run */
 };
 
@@ -55,7 +68,7 @@ static struct row *row_of(struct grade *g, const char *name, bool wanted) {
     struct row *row = row_named(g, name);
     if (row || g->count == ROWS_MAX) return row;
     row = &g->rows[g->count++];
-    *row = (struct row){.of = 1, .first = UINT64_MAX, .wanted = wanted};
+    *row = (struct row){.of = wanted, .first = UINT64_MAX, .wanted = wanted};
     text_format(row->name, sizeof row->name, "%s", name);
     return row;
 }
@@ -72,6 +85,7 @@ static void list_checked(struct grade *g, const struct protocol *own) {
     const struct specification *s = protocol_specification(own);
     for (size_t i = 0; s && i < s->count; i++)
         if (s->claims[i].kind != CLAIM_SOMETIMES) row_of(g, s->claims[i].name, true);
+    if (protocol_operations(own)) row_of(g, "linearizability", true);
 }
 
 static void list_served(struct grade *g, const struct rpc_options *served) {
@@ -94,28 +108,93 @@ static qrt_status list_own(struct grade *g, json_t *names, struct error *e) {
     return QRT_OK;
 }
 
+/* A scenario has run before the seeds. What it has violated is lost, as in a seed. */
+static qrt_status list_scenarios(struct grade *g, json_t *scenarios, struct error *e) {
+    size_t i;
+    json_t *one, *names = json_array(), *why;
+    const char *name, *property;
+    size_t first = g->count;
+    json_array_foreach(scenarios, i, one) json_array_append(names, json_object_get(one, "name"));
+    qrt_status s = json_array_size(names) != json_array_size(scenarios) || json_array_size(names) > SCENARIOS_MAX
+                       ? error_set(e, QRT_ERANGE, "a grade has at most %d scenarios, each with a name", SCENARIOS_MAX)
+                       : list_own(g, names, e);
+    json_decref(names);
+    if (s) return s;
+    json_array_foreach(scenarios, i, one) {
+        struct row *row = &g->rows[first + i];
+        json_int_t runs = json_integer_value(json_object_get(one, "runs"));
+        name = row->name;
+        row->scenario = true;
+        row->held = row->seeds = runs > 0 ? (uint64_t)runs : 0;
+        for (uint64_t k = 0; k < row->seeds && k < 1000; k++)
+            total_count(&row->total, (struct evidence){1, EVIDENCE_RUNS});
+        json_object_foreach(json_object_get(one, "violated"), property, why) {
+            const char *text = json_is_string(why) ? json_string_value(why) : "it does not hold";
+            struct row *lost = row_named(g, property);
+            if (row->first == UINT64_MAX) text_format(row->text, sizeof row->text, "%s", text);
+            row->first = IN_SCENARIO;
+            row->held = row->seeds ? row->seeds - 1 : 0;
+            if (!lost || lost->first != UINT64_MAX) continue;
+            lost->first = IN_SCENARIO;
+            text_format(lost->text, sizeof lost->text, "in the scenario %s: %s", name, text);
+        }
+    }
+    return QRT_OK;
+}
+
+/* The row that points or evidence are given for. NULL and an error: there is no such property. */
+static struct row *row_given(struct grade *g, const char *what, const char *name, struct error *e) {
+    struct row *row = row_named(g, name);
+    const char *known[ROWS_MAX];
+    if (row) return row;
+    for (size_t i = 0; i < g->count; i++) known[i] = g->rows[i].name;
+    bool misspelt = *option_hint(name, known, g->count, "") && !checkers_acts(name);
+    bool elsewhere = g->exam ? !strcmp(name, "linearizability") : g->several ? !misspelt : grade_ended(g);
+    if (elsewhere && (row = row_of(g, name, true))) {
+        row->absent = true;
+        return row;
+    }
+    struct buffer all = {0};
+    for (size_t i = 0; i < g->count; i++) buffer_printf(&all, "%s%s", i ? ", " : "", known[i]);
+    error_set(e, QRT_EINVAL, "there %s for '%.60s', which is not judged%s; judged are %s", what, name,
+              option_hint(name, known, g->count, ""), buffer_text(&all));
+    buffer_free(&all);
+    return NULL;
+}
+
+static bool is_table(const json_t *given) {
+    return !given || json_is_null(given) || json_is_object(given) || (json_is_array(given) && !json_array_size(given));
+}
+
+static qrt_status read_evidence(struct grade *g, json_t *evidence, struct error *e) {
+    const char *name;
+    json_t *value;
+    if (!is_table(evidence))
+        return error_set(e, QRT_ETYPE, "evidence has counts by the names of properties: {\"agreement\": 100}");
+    json_object_foreach(evidence, name, value) {
+        struct row *row = row_given(g, "is evidence", name, e);
+        if (!row) return e->status;
+        if (!json_is_integer(value) || json_integer_value(value) < 1)
+            return error_set(e, QRT_ERANGE, "the least evidence for %s is a whole number from 1", name);
+        row->least = (uint64_t)json_integer_value(value);
+    }
+    return QRT_OK;
+}
+
 static qrt_status read_points(struct grade *g, json_t *points, struct error *e) {
     const char *name;
     json_t *value;
-    if (json_array_size(points) ||
-        (points && !json_is_object(points) && !json_is_array(points) && !json_is_null(points)))
+    if (!is_table(points))
         return error_set(e, QRT_ETYPE, "points are numbers by the names of properties: {\"progress\": 2}");
     json_object_foreach(points, name, value) {
-        struct row *row = *g->unloaded ? row_of(g, name, true) : row_named(g, name);
-        if (!row) {
-            const char *known[ROWS_MAX];
-            struct buffer all = {0};
-            for (size_t i = 0; i < g->count; i++) {
-                known[i] = g->rows[i].name;
-                buffer_printf(&all, "%s%s", i ? ", " : "", known[i]);
-            }
-            error_set(e, QRT_EINVAL, "there are points for '%.60s', which is not judged%s; judged are %s", name,
-                      option_hint(name, known, g->count, ""), buffer_text(&all));
-            buffer_free(&all);
-            return e->status;
-        }
+        bool others = !strcmp(name, "*");
+        struct row *row = others ? NULL : row_given(g, "are points", name, e);
+        if (!row && !others) return e->status;
         if (!json_is_number(value) || !(json_number_value(value) >= 0 && json_number_value(value) <= 1e9))
             return error_set(e, QRT_ERANGE, "the points for %s are a number from 0 to 1e9", name);
+        for (size_t i = 0; others && i < g->count; i++)
+            if (g->rows[i].wanted && !g->rows[i].pointed) g->rows[i].of = json_number_value(value);
+        if (others) continue;
         row->of = json_number_value(value);
         row->pointed = true;
     }
@@ -149,6 +228,14 @@ static int64_t number_of(json_t *given, const char *name) {
     return json_is_integer(value) ? (int64_t)json_integer_value(value) : 1;
 }
 
+/* The caller has ended the process that ran the seeds, or has refused the code. */
+static void read_stopped(struct grade *g, json_t *stopped) {
+    if (!json_is_object(stopped)) return;
+    marks_why_stopped(stopped, g->late, sizeof g->late);
+    json_int_t begun = json_integer_value(json_object_get(stopped, "seeds"));
+    g->begun = begun > 0 ? (uint64_t)begun : 0;
+}
+
 struct grade *grade_new(json_t *given, const struct protocol *own, const struct rpc_options *served, uint64_t events,
                         struct error *e) {
     if (!own || !json_is_object(given)) {
@@ -159,16 +246,22 @@ struct grade *grade_new(json_t *given, const struct protocol *own, const struct 
     g->first = number_of(given, "first");
     g->step = number_of(given, "step");
     g->time_ns = TIME_NS + (int64_t)events * TIME_EVENT_NS;
+    g->exam = json_is_true(json_object_get(given, "exam"));
+    g->several = json_is_true(json_object_get(given, "several"));
+    g->excluded = marks_excluded(g->exam ? NULL : own);
+    read_stopped(g, json_object_get(given, "stopped"));
     qrt_status s = read_text(given, "name", own->name, g->name, sizeof g->name, e);
     if (!s) s = read_text(given, "secret", "", g->secret, sizeof g->secret, e);
     if (!s) s = read_text(given, "unloaded", "", g->unloaded, sizeof g->unloaded, e);
-    if (!*g->unloaded && !(served && own->user->usual)) list_checked(g, own);
+    if ((!*g->unloaded || g->exam) && !(served && own->user->usual)) list_checked(g, own);
     if (served) list_served(g, served);
     row_of(g, "progress", true);
     row_of(g, "no-exception", true);
     if (!s) s = list_own(g, json_object_get(given, "properties"), e);
     row_of(g, "determinism", true);
-    row_of(g, "no-sharing", false); /* no points for sharing nothing */
+    row_of(g, SHARING, false); /* no points for sharing nothing */
+    if (!s) s = list_scenarios(g, json_object_get(given, "scenarios"), e);
+    if (!s) s = read_evidence(g, json_object_get(given, "evidence"), e);
     if (!s) s = read_points(g, json_object_get(given, "points"), e);
     if (*g->unloaded) text_format(g->hints[g->hint_count++], sizeof *g->hints, "%s", g->unloaded);
     hint_at(g, json_object_get(given, "unheard"));
@@ -178,7 +271,9 @@ struct grade *grade_new(json_t *given, const struct protocol *own, const struct 
 }
 
 void grade_free(struct grade *g) {
-    if (g) json_decref(g->raised);
+    if (!g) return;
+    json_decref(g->raised);
+    json_decref(g->excluded);
     free(g);
 }
 
@@ -229,26 +324,35 @@ static void keep_raised(struct grade *g, const struct row *row, uint64_t place, 
     g->raised = json_incref(raised);
 }
 
-static bool could_violate(const struct run_result *s, const char *name) {
+/* In an exam that has points for progress, code that takes no requests does no work. */
+static bool has_worked(struct grade *g, const struct run_result *s) {
+    return s->worked && !(g->passive && g->exam && row_named(g, "progress")->of > 0);
+}
+
+static bool could_violate(struct grade *g, const struct run_result *s, size_t i) {
+    const char *name = s->properties[i];
     uint64_t acts = checkers_acts(name);
-    if (acts) return s->kinds & acts;
-    return strcmp(name, "progress") ? s->worked : s->probed;
+    if (acts) return s->kinds & acts && s->evidence[i].judged;
+    if (!strcmp(name, "progress")) return s->probed;
+    if (g->exam && run_violates(s, "no-exception") && !text_lists("determinism " SHARING, name))
+        return false; /* a dead node has no state to judge */
+    return has_worked(g, s) && s->evidence[i].judged;
 }
 
 void grade_enter(struct grade *g, uint64_t place, const struct runner *r) {
     const struct run_result *s = &r->result;
+    g->passive = g->passive || r->passive;
+    g->worked = g->worked || has_worked(g, s);
     for (size_t i = 0; i < s->property_count; i++) {
         const char *name = s->properties[i];
         if (s->late && strcmp(name, "no-exception")) continue; /* it was cut short */
         if (s->late) text_format(g->late, sizeof g->late, "%s", runner_text(r, i));
-        struct row *row = row_of(g, name, true);
+        struct row *row = row_of(g, name, !g->exam);
         bool violated = s->violated >> i & 1;
-        if (r->passive && !strcmp(name, "progress")) {
-            g->passive = true;
-            continue;
-        }
-        if (!row) continue;
-        bool possible = could_violate(s, name), unknown = s->unknown >> i & 1;
+        if (!row || (r->passive && !strcmp(name, "progress"))) continue;
+        bool possible = could_violate(g, s, i), unknown = s->unknown >> i & 1;
+        row->absent = false;
+        row->acted = row->acted || s->kinds & checkers_acts(name);
         if (possible || !unknown || checkers_acts(name)) total_enter(&row->total, s, i, place);
         if (violated) {
             json_t *raised = json_object();
@@ -275,7 +379,7 @@ void grade_compare(struct grade *g, uint64_t place, const struct run_result *fir
                     "differs",
                     first->hash, second->hash);
         violate(row, place, text);
-    } else if (first->worked) {
+    } else if (has_worked(g, first)) {
         row->held++;
         row->seeds++;
     }
@@ -287,12 +391,14 @@ json_t *grade_part(const struct grade *g) {
     json_t *rows = json_array();
     for (size_t i = 0; i < g->count; i++) {
         const struct row *r = &g->rows[i];
-        json_array_append_new(rows, json_pack("[s, I, I, I, o, o]", r->name, (json_int_t)r->held, (json_int_t)r->seeds,
-                                              r->first == UINT64_MAX ? (json_int_t)-1 : (json_int_t)r->first,
-                                              words_value(r->text), total_part(&r->total)));
+        if (r->scenario) continue; /* the receiver has their results */
+        json_array_append_new(rows,
+                              json_pack("[s, I, I, I, o, o, b, b]", r->name, (json_int_t)r->held, (json_int_t)r->seeds,
+                                        r->first >= IN_SCENARIO ? (json_int_t)-1 : (json_int_t)r->first,
+                                        words_value(r->text), total_part(&r->total), r->acted, r->absent));
     }
-    return json_pack("{s:o, s:b, s:o, s:O*}", "late", words_value(g->late), "passive", g->passive, "rows", rows,
-                     "raised", g->raised);
+    return json_pack("{s:o, s:b, s:b, s:o, s:O*}", "late", words_value(g->late), "passive", g->passive, "worked",
+                     g->worked, "rows", rows, "raised", g->raised);
 }
 
 bool grade_add(struct grade *g, json_t *part) {
@@ -301,13 +407,18 @@ bool grade_add(struct grade *g, json_t *part) {
     const char *late = json_string_value(json_object_get(part, "late"));
     if (late && *late) text_format(g->late, sizeof g->late, "%s", late);
     g->passive = g->passive || json_is_true(json_object_get(part, "passive"));
+    g->worked = g->worked || json_is_true(json_object_get(part, "worked"));
     json_array_foreach(rows, i, one) {
         const char *name, *text;
         json_int_t held, seeds, first;
         json_t *total;
-        if (json_unpack(one, "[s, I, I, I, s, o]", &name, &held, &seeds, &first, &text, &total)) return false;
-        struct row *row = row_of(g, name, true);
+        int acted, absent;
+        if (json_unpack(one, "[s, I, I, I, s, o, b, b]", &name, &held, &seeds, &first, &text, &total, &acted, &absent))
+            return false;
+        struct row *row = row_of(g, name, !g->exam);
         if (!row || !total_add(&row->total, total)) return false;
+        row->acted = row->acted || acted;
+        row->absent = row->absent && absent;
         row->held += (uint64_t)held;
         if (first >= 0) {
             keep_raised(g, row, (uint64_t)first, json_object_get(part, "raised"));
@@ -321,13 +432,49 @@ bool grade_add(struct grade *g, json_t *part) {
 
 /* ---- the report ---- */
 
-/* Why a property earns no points although it was not violated. */
-static const char *why_nothing(const struct grade *g, const struct row *r) {
-    if (*g->unloaded) return "nothing has run";
-    if (*g->late) return "not every seed has run";
-    if (checkers_acts(r->name)) return "no seed had anything to judge: no node decided, led or committed";
-    return strcmp(r->name, "progress") ? "no seed had anything to judge: no request was answered"
-                                       : "no seed reached the point at which progress is required";
+static bool is_progress(const struct row *r) {
+    return !strcmp(r->name, "progress");
+}
+
+/* What the property has judged. A property of whole runs counts the runs in which it held. */
+static uint64_t evidence_of(const struct row *r) {
+    return !*r->total.unit || !strcmp(r->total.unit, EVIDENCE_RUNS) ? r->held : r->total.judged;
+}
+
+/* Whether nodes share variables, and that has no points of its own. Such runs prove nothing about separate machines. */
+static bool shares(const struct grade *g) {
+    for (size_t i = 0; i < g->count; i++)
+        if (!strcmp(g->rows[i].name, SHARING)) return g->rows[i].first != UINT64_MAX && !g->rows[i].pointed;
+    return false;
+}
+
+/* Why a property earns no points, apart from violations. False: it earns them. */
+static bool earns_nothing(const struct grade *g, const struct row *r, const char *left_out, char *why, size_t size) {
+    const char *text = NULL;
+    if (left_out || (r->absent && !grade_ended(g)))
+        text = "it is not judged";
+    else if (grade_ended(g))
+        text = *g->unloaded ? "nothing has run" : "not every seed has run";
+    else if (shares(g))
+        text = "nodes share variables, so these runs prove nothing";
+    else if (is_progress(r) && !r->seeds)
+        text = g->passive ? "it takes no requests: it has no on_propose"
+                          : "no seed reached the point at which progress is required";
+    else if (checkers_acts(r->name) && !r->seeds && !r->acted)
+        text = "no seed had anything to judge: no node decided, led or committed";
+    else if (checkers_acts(r->name) && !r->seeds)
+        text = "no seed had anything to judge: the nodes note no events that this property is about";
+    else if (!r->seeds || (r->scenario && !g->worked))
+        text = g->worked ? "no seed had anything to judge: a node died of an exception in each"
+                         : "no seed had anything to judge: no request was answered";
+    if (text) {
+        text_format(why, size, "%s", text);
+        return true;
+    }
+    if (evidence_of(r) >= r->least) return false;
+    struct evidence found = {evidence_of(r), *r->total.unit ? r->total.unit : EVIDENCE_RUNS};
+    text_format(why, size, "too little evidence: %s; the points need %" PRIu64, evidence_words(found).text, r->least);
+    return true;
 }
 
 /* A seed as the report names it. A secret hides the seed, and only its position is shown. */
@@ -335,51 +482,55 @@ static json_int_t seed_shown(const struct grade *g, uint64_t place) {
     return *g->secret ? (json_int_t)place + 1 : (json_int_t)number_at(g, place);
 }
 
+/* In an exam, progress earns the share of the seeds that made it, rounded down to two decimals. */
+static double points_of(const struct grade *g, const struct row *r) {
+    if (r->first == UINT64_MAX && !r->total.unknown) return r->of;
+    if (!g->exam || !is_progress(r)) return 0;
+    return (double)(uint64_t)(r->of * 100 * (double)r->held / (double)r->seeds + 1e-6) / 100;
+}
+
 /* left_out: why the checkers do not judge it; NULL: they do. */
-static json_t *row_value(const struct grade *g, const struct row *r, bool earned, const char *left_out) {
-    bool violated = r->first != UINT64_MAX;
+static json_t *row_value(const struct grade *g, const struct row *r, const char *left_out) {
     char why[TOTAL_WHY_MAX] = "";
+    bool violated = r->first != UINT64_MAX, nothing = earns_nothing(g, r, left_out, why, sizeof why);
     if (violated)
         text_format(why, sizeof why, "%s", r->text);
     else if (r->total.unknown)
         total_why(&r->total, (uint64_t)seed_shown(g, r->total.first_unknown), why);
-    else if (left_out)
-        text_format(why, sizeof why, "it is not judged");
-    else if (!earned)
-        text_format(why, sizeof why, "%s", why_nothing(g, r));
-    json_t *value =
-        json_pack("{s:s, s:s, s:f, s:f, s:I, s:I, s:o, s:o}", "name", r->name, "verdict",
-                  violated ? "violated"
-                  : earned ? "ok"
-                           : "unknown",
-                  "points", earned ? r->of : 0, "of", r->of, "held", (json_int_t)r->held, "seeds", (json_int_t)r->seeds,
-                  "first", violated ? json_integer(seed_shown(g, r->first)) : json_null(), "text", words_value(why));
+    const char *verdict = violated ? "violated" : nothing || r->total.unknown ? "unknown" : "ok";
+    json_t *value = json_pack(
+        "{s:s, s:s, s:f, s:f, s:I, s:I, s:o, s:o}", "name", r->name, "verdict", verdict, "points",
+        nothing ? 0 : points_of(g, r), "of", r->of, "held", (json_int_t)r->held, "seeds", (json_int_t)r->seeds, "first",
+        r->first < IN_SCENARIO ? json_integer(seed_shown(g, r->first)) : json_null(), "text", words_value(why));
     add_evidence(value, total_evidence(&r->total));
     return value;
 }
 
+static bool is_listed(const struct grade *g, const struct row *r) {
+    if (r->first != UINT64_MAX) return true;
+    if (g->exam) return r->of > 0;
+    if (r->pointed) return true;
+    return r->wanted && !(g->passive && !r->seeds && is_progress(r));
+}
+
 json_t *grade_value(const struct grade *g, uint64_t seeds, uint64_t events, double seconds, json_t *left_out) {
     json_t *properties = json_array(), *hints = json_array();
-    double points = 0, of = 0;
     bool ok = !grade_ended(g);
     for (size_t i = 0; i < g->count; i++) {
         const struct row *r = &g->rows[i];
-        bool violated = r->first != UINT64_MAX, failed = violated || r->total.unknown;
-        bool earned = !grade_ended(g) && r->seeds && !failed;
-        bool idle = !r->wanted || (g->passive && !r->seeds && !strcmp(r->name, "progress"));
-        if (idle && !violated && !r->pointed) continue;
-        points += earned ? r->of : 0;
-        of += r->of;
-        ok = ok && !failed;
-        json_array_append_new(properties,
-                              row_value(g, r, earned, json_string_value(json_object_get(left_out, r->name))));
+        if (!is_listed(g, r)) continue;
+        json_t *row = row_value(g, r, json_string_value(json_object_get(left_out, r->name)));
+        bool lost = json_real_value(json_object_get(row, "points")) < r->of;
+        ok = ok && r->first == UINT64_MAX && !r->total.unknown && !(lost && (g->exam || r->least));
+        json_array_append_new(properties, row);
     }
     for (size_t i = 0; i < g->hint_count; i++) json_array_append_new(hints, words_value(g->hints[i]));
     if (*g->late) json_array_append_new(hints, words_value(g->late));
-    json_t *value =
-        json_pack("{s:o, s:I, s:I, s:f, s:f, s:f, s:b, s:o, s:o, s:O}", "name", words_value(g->name), "seeds",
-                  (json_int_t)seeds, "events", (json_int_t)events, "seconds", seconds, "points", points, "of", of, "ok",
-                  ok, "properties", properties, "hints", hints, "not_judged", left_out);
+    json_t *value = json_pack("{s:o, s:I, s:I, s:f, s:f, s:f, s:b, s:o, s:o, s:O, s:O}", "name", words_value(g->name),
+                              "seeds", (json_int_t)(seeds + g->begun), "events", (json_int_t)events, "seconds", seconds,
+                              "points", 0.0, "of", 0.0, "ok", ok, "properties", properties, "hints", hints,
+                              "not_judged", left_out, "excluded", g->excluded);
+    marks_add_up(value);
     if (g->raised) json_object_update(value, g->raised);
     return value;
 }

@@ -2,11 +2,15 @@
  *
  * A property earns its points if no seed violates it, and at least one seed could have. A seed could have if:
  *
- *   a checker's property   it has an event of the kind that the checker judges: a decision, a leader, a log entry
+ *   a checker's property   the property has judged an event, and a node has decided, led or changed its log
  *   progress               progress was demanded, which happens unless a property was violated before
  *   any other property     a request was answered; if the protocol takes no requests, a message was sent
  *
- * So code that does nothing earns nothing. Other seeds count neither as held nor as judged.
+ * So code that does nothing earns nothing. Other seeds count neither as held nor as judged. The spec may ask for more
+ * evidence. Nodes that share variables forfeit all points, unless no-sharing has points of its own.
+ *
+ * An exam fixes the rows, and so the total. In it, progress earns a share by seeds, a seed in which a node died of an
+ * exception is no evidence for a property of the whole run, and only answers count as work if progress has points.
  *
  * The first seed that exceeds its time limit ends the grade with no points, because other submissions are waiting. So
  * does the seed at which all failed calls together, such as endless loops, have taken that time. */

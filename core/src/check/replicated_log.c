@@ -783,7 +783,7 @@ static void on_start(struct step *s) {
     const qrt_event *e = s->event;
     struct member *m = s->member;
     struct log_place tip;
-    if (m->incarnation++) judge_count(s->judge, DURABILITY);
+    if (m->incarnation++ && (has_voted(m) || m->ever_acked)) judge_count(s->judge, DURABILITY);
     m->voters[0] = m->voters[1] = 0;
     if (m->role == QRT_ROLE_LEADER) m->role = QRT_ROLE_NONE; /* killed: no crash was noted */
     if (!place_named(s, e->index, e->value, &tip)) return;

@@ -1,4 +1,4 @@
-/* What runs have measured: comparisons, sweeps and grades. */
+/* What runs have measured: comparisons and sweeps. */
 #include <jansson.h>
 #include <string.h>
 
@@ -6,35 +6,6 @@
 #include "report/words.h"
 
 #define CELL_WIDTH 100 /* characters in a notebook's cell; further measures go into another table */
-
-void write_grade(struct sheet *s, const json_t *r) {
-    size_t i;
-    json_t *p;
-    sheet_line(s, "%s: %g of %g points on %lld seeds", text_at(r, "name"), real_at(r, "points"), real_at(r, "of"),
-               whole_at(r, "seeds"));
-    json_array_foreach(json_object_get(r, "hints"), i, p) sheet_line(s, "%s", text_of(p));
-    sheet_table(s, 6);
-    static const char *const header[] = {"property", "verdict", "points",
-                                         "held",     "first",   "evidence, or what happened"};
-    for (i = 0; i < 6; i++) sheet_cell(s, "%s", header[i]);
-    json_array_foreach(json_object_get(r, "properties"), i, p) {
-        bool violated = json_is_integer(json_object_get(p, "first"));
-        sheet_cell(s, "%s", text_at(p, "name"));
-        sheet_cell(s, "%s", has(p, "verdict") ? verdict_at(p) : violated ? "violated" : "ok");
-        sheet_cell(s, "%g of %g", real_at(p, "points"), real_at(p, "of"));
-        sheet_cell(s, "%lld of %lld", whole_at(p, "held"), whole_at(p, "seeds"));
-        if (violated)
-            sheet_cell(s, "seed %lld", whole_at(p, "first"));
-        else
-            sheet_cell(s, "%s", "");
-        sheet_cell(s, "%s", text_at(p, has(p, "text") ? "text" : "evidence"));
-    }
-    sheet_table_end(s, true);
-    write_not_judged(s, r);
-    write_raised(s, r);
-    /* The timing comes last, because the lines before it are the same in every run. */
-    sheet_line(s, "%lld events in %s", whole_at(r, "events"), seconds_words(real_at(r, "seconds")).text);
-}
 
 /* A median with its interval, if it has one that says more: [median, low, high]. Null means that the event never happened. */
 static struct words median_words(const char *name, const json_t *median) {

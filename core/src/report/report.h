@@ -16,6 +16,8 @@ report_writer write_status, write_node_status, write_busiest;                   
 report_writer write_campaign, write_violation;                                                        /* campaign.c */
 report_writer write_faults, write_leaders, write_operations;                                          /* timeline.c */
 report_writer write_network;                                                                          /* network.c */
-report_writer write_exploration;                                         /* exploration.c */
-report_writer write_comparison, write_sweep, write_measure, write_grade; /* measures.c */
-report_writer write_balance, draw_balance;                               /* balance.c */
+report_writer write_exploration;                                                           /* exploration.c */
+report_writer write_comparison, write_sweep, write_measure;                                /* measures.c */
+report_writer write_grade, write_excluded, write_marks, print_marks_csv, print_gradescope; /* marks.c */
+report_writer draw_feedback;                                                               /* feedback.c */
+report_writer write_balance, draw_balance;                                                 /* balance.c */
