@@ -57,7 +57,7 @@ KINDS = {
     "table": """
         assumption availability by_operation capture consensus consistency counts detectors differs
         directives fault_model fields hints history keys network notes options properties sample sometimes
-        spec transactions work q.points request
+        spec transactions work q.points q.evidence request
     """,
     "integer|table": "ScriptNode.ticket",
     "Options": "q.options",

@@ -46,7 +46,10 @@ SECTIONS = {
         Soak
     """,
     "Measurements": "sweep curve SweepResult compare Comparison fit Fit Work bench",
-    "Your own code": "Node Program StateMachine SeedRun Decision Entered grade Grade Points twice Twice",
+    "Your own code": (
+        "Node Program StateMachine SeedRun Decision Entered grade Grade Points mark Marks scenario "
+        "twice Twice"
+    ),
     "Nodes by hand": "connect Remote NodeEvent serve keygen NewKey read_backup restore Backup",
     "Failure detectors": """
         Detector TimeoutDetector PollingDetector PhiDetector PhiExponentialDetector NfdSDetector NfdEDetector

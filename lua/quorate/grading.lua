@@ -35,22 +35,42 @@ local function hand_in(path)
    return class, not done and path .. ": " .. tostring(why):gsub("^[^:]*:%d+: ", "") or nil
 end
 
---- class: a protocol, or the path of a hand-in. One that cannot be loaded earns no points; `hints` says why.
-function grading.grade(class, named)
-   named = arguments.named(named, "grade", "events", "nodes", "outside", "plan", "points", "properties", "secret",
-      "seeds", "workload", "invariants", "eventually", "sometimes", "settle")
-   local wanted = { points = named.points, secret = named.secret, unheard = {} }
-   if type(class) == "string" then
-      wanted.name = class
-      class, wanted.unloaded = hand_in(class)
+--- The functions on_... that neither Quorate nor the protocol calls. A protocol that builds such names, as in
+--- self["on_" .. kind], may call any; then only a near miss of a missing handler is listed.
+function grading.unheard(class)
+   local code, missing, found = {}, {}, {}
+   for _, value in pairs(type(class) == "table" and class or {}) do
+      local done, compiled = pcall(string.dump, value, true) -- it has the function's texts and names
+      code[#code + 1] = done and compiled or nil
    end
-   wanted.properties = ownruns.names(named.properties)
-   local serves = named.workload or type(class) == "table" and (class.workload or class.model)
-   for name in pairs(type(class) == "table" and not serves and class or {}) do
-      if type(name) == "string" and name:find "^on_" and not node.HANDLERS[name] then
-         table.insert(wanted.unheard, name)
+   code = table.concat(code)
+   local function uses(name)
+      return code:find("%f[%w_]" .. name:gsub("%p", "%%%0") .. "%f[^%w_]")
+   end
+   for _, name in ipairs(type(class) == "table" and { "on_start", "on_message", "on_timer", "on_propose" } or {}) do
+      missing[name] = not class[name] or class[name] == core.Node[name] or nil
+   end
+   for name in pairs(type(class) == "table" and class or {}) do
+      if type(name) == "string" and name:find "^on_" and not node.HANDLERS[name] and not uses(name)
+         and (not uses "on_" or not uses(name:sub(4)) and arguments.hint("", name, missing) ~= "") then
+         found[#found + 1] = name
       end
    end
+   table.sort(found)
+   return found
+end
+
+--- class: a protocol, or the path of a hand-in. One that cannot be loaded earns no points; `hints` says why.
+function grading.grade(class, named)
+   named = arguments.named(named, "grade", "events", "evidence", "nodes", "outside", "plan", "points", "properties",
+      "secret", "seeds", "workload", "invariants", "eventually", "sometimes", "settle")
+   local wanted = { points = named.points, evidence = named.evidence, secret = named.secret }
+   if type(class) == "string" then
+      wanted.name, wanted.several = class, true
+      class, wanted.unloaded = hand_in(class)
+   end
+   local serves = named.workload or type(class) == "table" and (class.workload or class.model)
+   wanted.properties, wanted.unheard = ownruns.names(named.properties), serves and {} or grading.unheard(class)
    if wanted.unloaded then
       class = { judged_by = "", on_start = function() end }
    end

@@ -473,6 +473,7 @@
 ---@field of number
 ---@field ok boolean
 ---@field hints table
+---@field excluded string[]
 ---@field properties table[]
 ---@field not_judged table<string, string>
 ---@field raised integer[]?

@@ -34,6 +34,8 @@ _OFFERED = {
     "_cluster.workload": "Workload",
     "_deploy.backups": "Backup read_backup restore",
     "_deploy.remote": "Remote connect keygen serve",
+    "_marking.exam": "scenario",
+    "_marking.marks": "Marks mark",
     "_models.detectors": (
         "BertierDetector Detector MixtureDetector NfdEDetector NfdSDetector Opinions PhiDetector "
         "PhiExponentialDetector PollingDetector ThresholdDetector TimeoutDetector phi"
@@ -100,6 +102,8 @@ if TYPE_CHECKING:
     from quorate._cluster.workload import Workload as Workload
     from quorate._deploy.backups import Backup as Backup, read_backup as read_backup, restore as restore
     from quorate._deploy.remote import Remote as Remote, connect as connect, keygen as keygen, serve as serve
+    from quorate._marking.exam import scenario as scenario
+    from quorate._marking.marks import Marks as Marks, mark as mark
     from quorate._models.detectors import (
         BertierDetector as BertierDetector,
         Detector as Detector,

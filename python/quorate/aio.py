@@ -234,6 +234,8 @@ async def grade(
     **fields: Any,
 ) -> Grade:
     """Like :func:`quorate.grade`, one seed at a time."""
+    if not isinstance(implementation, type):
+        return await in_thread(lambda: grading.grade(implementation, seeds, executor=executor, **fields))
     whole = grading.graded(implementation, seeds, **fields)
     found = await (in_thread(lambda: whole.run(executor)) if executor else whole.aio.run())
     return grading.grade_of(found.report)

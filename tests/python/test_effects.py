@@ -450,6 +450,7 @@ LARGER = {
         "seeds": 3,
         "properties": [lambda run: "never"],
         "points": {"progress": 2},
+        "evidence": {"progress": 99},
         "secret": "autumn",
         "nodes": 7,
         "events": 9000,

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 import quorate as q
-from quorate._user import watchdog
 from quorate.cli import main
 
 CASES = json.loads((Path(__file__).parents[1] / "scenarios/grades.json").read_text(encoding="utf-8"))["cases"]
@@ -65,9 +64,8 @@ def hand_ins(tmp_path):
 
 
 @pytest.mark.slow
-def test_one_hand_in_keeps_no_other_from_its_marks(hand_ins, capsys, monkeypatch):
+def test_one_hand_in_keeps_no_other_from_its_marks(hand_ins, capsys):
     """An endless loop, a syntax error, nothing at all: each has a grade, and a reason."""
-    monkeypatch.setattr(watchdog, "_PERIOD", 0.02)
     files = [str(hand_ins / f"{name}.py") for name in HAND_INS]
     options = ["--seeds", "2", "--events", "300", "--json"]
     judged = ["--property", f"{hand_ins}/checks.py:calm", "--points", "calm=0"]

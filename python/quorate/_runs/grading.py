@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 import os
+import sys
 from collections.abc import Iterable, Mapping, Sequence
 from concurrent.futures import Executor
-from contextlib import redirect_stdout
+from contextlib import redirect_stdout, suppress
 from dataclasses import asdict, dataclass, field
 from io import StringIO
 from pathlib import Path
@@ -21,9 +22,10 @@ from quorate._runs.seed_run import PropertyFunction, names_of
 from quorate._runs.twice import enough
 from quorate._runs.user_runs import OwnRuns
 from quorate._user import watchdog
-from quorate._user.locate import class_of
+from quorate._user.locate import class_of, is_beside
 from quorate._user.node import Node
-from quorate.errors import ArgumentError, NotFoundError
+from quorate._user.unheard import unheard
+from quorate.errors import ArgumentError, NotFoundError, UnsupportedError
 
 if TYPE_CHECKING:
     from quorate.types import Claims
@@ -59,7 +61,8 @@ class Grade(Report, kind="grade"):
     every seed has run and every event could be judged. `hints` lists names that may be misspelt, and why a
     file could not be loaded. `not_judged` has the properties that the checkers leave out, with the reasons.
     `raised` has the nodes that died of an exception in the first seed that violates no-exception, and
-    `why_raised` one such exception.
+    `why_raised` one such exception. `excluded` has the faults that the class's `fault_model` has kept out of
+    the runs. `cause` is the likely cause of the first failure, if :func:`mark` has written feedback.
     """
 
     name: str
@@ -74,6 +77,8 @@ class Grade(Report, kind="grade"):
     not_judged: Mapping[str, str] = field(default_factory=dict, hash=False)
     raised: Sequence[int] = field(default=(), hash=False)
     why_raised: str = ""
+    excluded: Sequence[str] = field(default=(), hash=False)
+    cause: str = ""
 
     def __getitem__(self, name: str) -> Points:
         for p in self.properties:
@@ -99,6 +104,7 @@ def grade(
     *,
     properties: Iterable[PropertyFunction] = (),
     points: Mapping[str, float] | None = None,
+    evidence: Mapping[str, int] | None = None,
     secret: str | None = None,
     nodes: int | None = None,
     events: int = 10000,
@@ -114,37 +120,57 @@ def grade(
     """Grades a class derived from Node: runs `seeds` seeds as a campaign does, with faults drawn inside its
     `fault_model` (with `outside`, beyond it), and gives points for each property that held on all of them.
 
-    `implementation` may be a submitted file: the path of a Python file with one such class, or
-    ``FILE:CLASS``. A file that cannot be loaded earns no points; `hints` says why.
+    `implementation` may be the path of a hand-in: a file, a folder, or ``FILE:CLASS``. It runs in a process
+    of its own, as with :func:`mark`, unless there is an `executor` or a property cannot be pickled. A file
+    that cannot be loaded earns no points; `hints` says why.
 
     Judged properties: the checkers that the class names; "progress" (after healing, a proposal is answered;
     for classes that take proposals); "no-exception"; "determinism" (a seed runs twice, the first in two fresh
     processes); and your own `properties`, functions of a :class:`quorate.SeedRun`. "no-sharing" is added, as
-    violated, if nodes share variables of the class or its module, which separate machines cannot. `points`
-    sets the points of each property (default: 1). With a `secret`, seeds are drawn from it, and the grade
-    does not name them. `executor`: any ``concurrent.futures.Executor`` runs the seeds; its workers must be
-    able to import the class. With a `workload`, such as "broadcast", its properties are judged.
+    violated, if nodes share variables of the class or its module, which separate machines cannot; that
+    forfeits all points, unless it has points itself. `points` sets the points of each property (default: 1),
+    and `evidence` the least that it must judge to earn them. With a `secret`, seeds are drawn from it, and
+    the grade does not name them. `executor`: any ``concurrent.futures.Executor`` runs the seeds; its workers
+    must be able to import the class. With a `workload`, such as "broadcast", its properties are judged.
     Each of the class's `invariants` and `eventually`, and of those given here, is a property too.
 
     A property that nothing could have violated earns no points: code that answers no request earns none. The
     grade ends without points at the first seed on which the handlers take longer than 10 s plus a millisecond
     for each of the `events`.
     """
+    given: dict[str, Any] = {"properties": list(properties), "points": points, "evidence": evidence}
+    given |= {"secret": secret, "nodes": nodes, "events": events, "plan": plan, "outside": outside}
+    given["workload"] = workload
     claims = {"invariants": invariants, "eventually": eventually, "sometimes": sometimes, "settle": settle}
-    whole = graded(
-        implementation,
-        seeds,
-        properties=properties,
-        points=points,
-        secret=secret,
-        nodes=nodes,
-        events=events,
-        plan=plan,
-        outside=outside,
-        workload=workload,
-        specification=claims,
-    )
-    return grade_of(whole.run(executor).report)
+    if not isinstance(implementation, type) and executor is None:
+        from quorate._marking.marks import grade_one
+
+        enough()
+        with suppress(UnsupportedError):  # then its properties can run only here
+            return grade_one(os.fspath(implementation), {**given, "seeds": seeds, "claims": claims})
+    return grade_of(graded(implementation, seeds, specification=claims, **given).run(executor).report)
+
+
+def grade_spec(
+    seeds: int | range,
+    properties: Iterable[PropertyFunction],
+    points: Mapping[str, float] | None,
+    evidence: Mapping[str, int] | None,
+    secret: str | None,
+) -> dict[str, Any]:
+    """The fields that make a campaign a grade."""
+    numbers = seeds if isinstance(seeds, range) else range(1, seeds + 1)
+    if not numbers:
+        raise ArgumentError(f"a grade needs at least one seed, not {seeds}")
+    wanted = {
+        "first": numbers.start,
+        "step": numbers.step,
+        "secret": secret,
+        "points": dict(points or {}),
+        "evidence": dict(evidence or {}),
+        "properties": names_of(properties),
+    }
+    return {"seeds": len(numbers), "first": 0, "grade": wanted}
 
 
 def graded(
@@ -153,32 +179,22 @@ def graded(
     *,
     properties: Iterable[PropertyFunction] = (),
     points: Mapping[str, float] | None = None,
+    evidence: Mapping[str, int] | None = None,
     secret: str | None = None,
     plan: Plan | str | Mapping[str, Any] | None = None,
     specification: Mapping[str, Any] | None = None,
     **drawn: Any,
 ) -> Campaign:
-    """Builds the campaign whose report contains the grade."""
+    """Builds the campaign whose report contains the grade. It runs in this process."""
     enough()
-    numbers = seeds if isinstance(seeds, range) else range(1, seeds + 1)
-    if not numbers:
-        raise ArgumentError(f"a grade needs at least one seed, not {seeds}")
     judges = list(properties)
-    wanted = {
-        "first": numbers.start,
-        "step": numbers.step,
-        "secret": secret,
-        "points": dict(points or {}),
-        "properties": names_of(judges),
-    }
+    spec = grade_spec(seeds, judges, points, evidence, secret)
+    wanted = spec["grade"]
     if not isinstance(implementation, type):
         wanted["name"] = os.fspath(implementation)
         implementation, wanted["unloaded"] = _load_submission(implementation)
-    serves = drawn.get("workload") or any(hasattr(implementation, name) for name in ("workload", "model"))
-    wanted["unheard"] = [
-        name for name in dir(implementation) if name[:3] == "on_" and not hasattr(Node, name) and not serves
-    ]
-    spec = {"seeds": len(numbers), "first": 0, "grade": wanted, "plan": list_plan(plan) if plan else None}
+    wanted["unheard"] = unheard(implementation, drawn.get("workload"))
+    spec["plan"] = list_plan(plan) if plan else None
     spec.update({name: value for name, value in drawn.items() if value is not None})
     implementation = with_specification(implementation, **specification or {})
     return Campaign(spec, OwnRuns(implementation, judges))
@@ -202,6 +218,7 @@ class _Loading:
 
 
 watchdog.HANDLERS |= {_Loading.__call__.__code__}
+_BROUGHT: list[str] = []  # the modules of the last hand-in, which the next must not get
 
 
 def _load_submission(file: str | os.PathLike[str]) -> tuple[type[Node], str]:
@@ -211,10 +228,15 @@ def _load_submission(file: str | os.PathLike[str]) -> tuple[type[Node], str]:
     where, loading = os.fspath(file), _Loading()
     checked_path(where.partition(":")[0])
     watchdog.watch(loading)
+    for name in _BROUGHT:
+        sys.modules.pop(name, None)
+    before, folder = set(sys.modules), str(Path(where.partition(":")[0]).resolve().parent)
     try:
         return loading(where), ""
     except (ArgumentError, NotFoundError) as error:
         why = str(error)
     except watchdog.EndlessLoop:
         why = f'{where} takes longer than 10 s to load: put what runs it below if __name__ == "__main__"'
+    finally:
+        _BROUGHT[:] = [name for name in sys.modules.keys() - before if is_beside(sys.modules[name], folder)]
     return type(Path(where).stem, (Node,), {"judged_by": ""}), why

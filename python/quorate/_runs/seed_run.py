@@ -92,6 +92,11 @@ class SeedRun:
         self._nodes = dict(self._scripts.nodes) if self._scripts else {}
         self.report: dict[str, Any] = handle.json(lib.qrt_cluster_seed_report)
 
+    def _forget(self) -> None:
+        """Drops what it has read from the trace: a property may run the cluster further."""
+        for name in ("trace", "decisions", "entered"):
+            vars(self).pop(name, None)
+
     @cached_property
     def trace(self) -> Trace:
         """The events of the run."""

@@ -17,7 +17,8 @@ from quorate._user.scripts import Scripts
 from quorate._user.shared_state import Sharing
 from quorate.errors import ArgumentError
 
-_RUN_FIELDS = ("events", "outside", "nodes", "plan", "workload")  # those on which a seed's run depends
+# The fields of a campaign on which a seed's run depends.
+_RUN_FIELDS = ("events", "outside", "nodes", "plan", "workload", "options")
 
 
 class OwnRuns:
@@ -85,17 +86,29 @@ class OwnRuns:
                 more = handle.more(lib.qrt_cluster_replay_run)
             yield
         run = SeedRun.ended(handle, self.callbacks)
-        for name, text in self._verdicts(run):
+        for name, text in self.verdicts(run):
             handle.call(lib.qrt_cluster_judge, c_text(name), encode(text) if text else ffi.NULL)
         return run
 
-    def _verdicts(self, run: SeedRun) -> Iterator[tuple[str, str]]:
+    def verdicts(self, run: SeedRun) -> Iterator[tuple[str, str]]:
         """Yields each property that the core asks Python to judge, with its violation or ""."""
         asks = run.report["asks"]
         if "properties" in asks:
             for function in self.properties:
+                run._forget()
                 yield run.own_name(function), judge_one(function, run)
-        if "determinism" in asks and self.kind is not None and importable(self.kind):
-            yield "determinism", twice(self.kind, run.seed, spec=self._spec).text
+        if "determinism" in asks and (text := self.differs(run)) is not None:
+            yield "determinism", text
         if "no-sharing" in asks and self.kind is not None:
-            yield "no-sharing", self._sharing.explain(partial(hash_of, self.kind, self._spec, run.seed))
+            yield "no-sharing", self._sharing.explain(partial(self.hash_again, run.seed))
+
+    def differs(self, run: SeedRun) -> str | None:
+        """How the run's seed differs in fresh processes, or "". None: they cannot load the class."""
+        if self.kind is None or not importable(self.kind):
+            return None
+        return twice(self.kind, run.seed, spec=self._spec).text
+
+    def hash_again(self, seed: int) -> str:
+        """The trace hash of another run of a seed."""
+        assert self.kind is not None
+        return hash_of(self.kind, self._spec, seed)

@@ -92,13 +92,19 @@ def is_library(file: str) -> bool:
     return os.path.dirname(file) == _PACKAGE or file.startswith(os.path.join(_PACKAGE, "_"))
 
 
+def place_in_code(error: BaseException) -> str:
+    """The file and the line of the user's code that raised an error, or ""."""
+    frames = traceback.extract_tb(error.__traceback__)
+    last = [frame for frame in frames if not is_library(frame.filename)][-1:]
+    return f"{last[0].filename.rsplit('/', 1)[-1]}, line {last[0].lineno}: {last[0].line}" if last else ""
+
+
 def explain(method: str, error: BaseException) -> str:
     """Describes an error, then its place in the user's code. The error comes first, because the core
     truncates long text.
     """
-    frames = traceback.extract_tb(error.__traceback__)
-    last = [frame for frame in frames if not is_library(frame.filename)][-1:]
-    where = f" ({last[0].filename.rsplit('/', 1)[-1]}, line {last[0].lineno}: {last[0].line})" if last else ""
+    place = place_in_code(error)
+    where = f" ({place})" if place else ""
     return f"{method}() raised {type(error).__name__}: {error}{_meant(error)}{where}"
 
 

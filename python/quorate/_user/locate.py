@@ -146,23 +146,26 @@ def loaded(path: str, name: str = "") -> ModuleType:
         file = getattr(module, "__file__", None)
         if isinstance(file, str) and os.path.abspath(file) == same:
             stale = vars(module).get(_AS_LOADED, "") not in ("", _hash(path))
-            return _load(path) if stale else module  # a module that the user imported is never reloaded
+            return load_file(path) if stale else module  # a module that the user imported is never reloaded
     if "." in name and importlib.util.find_spec(name.partition(".")[0]):
         module = importlib.import_module(name)  # by name, because modules of a package may import each other
         if os.path.abspath(module.__file__ or "") == same:
             return module
-    return _load(path)
+    return load_file(path)
 
 
-def _load(path: str) -> ModuleType:
-    """Loads a Python file as a module. If that fails, raises ArgumentError with the line."""
+def load_file(path: str, name: str = "") -> ModuleType:
+    """Loads a Python file as a module. If that fails, raises ArgumentError with the line. With a `name`, the
+    caller has put its folder into `sys.path`.
+    """
     checked_path(path)
-    spec = importlib.util.spec_from_file_location(Path(path).stem, path)
+    spec = importlib.util.spec_from_file_location(name or Path(path).stem, path)
     if spec is None or spec.loader is None:
         raise ArgumentError(f"{path} is not a Python file")
     module = importlib.util.module_from_spec(spec)
     setattr(module, _AS_LOADED, _hash(path))
-    sys.path.insert(0, str(Path(path).resolve().parent))
+    if not name:
+        sys.path.insert(0, str(Path(path).resolve().parent))
     sys.modules[spec.name] = module
     try:
         spec.loader.exec_module(module)
@@ -174,6 +177,15 @@ def _load(path: str) -> ModuleType:
     return module
 
 
+def is_beside(module: object, folder: str) -> bool:
+    """Whether a module was imported from that folder of `sys.path`."""
+    name, file = getattr(module, "__name__", ""), getattr(module, "__file__", None)
+    if not isinstance(file, str) or name.partition(".")[0] in ("quorate", "__main__"):
+        return False
+    top = os.path.join(folder, name.partition(".")[0])
+    return os.path.abspath(file).startswith((top + os.sep, top + "."))
+
+
 def class_of(where: str) -> type[Node]:
     """Loads the class derived from Node in a file, or FILE:CLASS."""
     path, _, name = where.partition(":")
@@ -181,7 +193,11 @@ def class_of(where: str) -> type[Node]:
         raise ArgumentError(
             f"{path}: a protocol in Lua is judged by a script in Lua, with q.campaign, q.grade, q.twice"
         )
-    module = loaded(path)
+    return class_in(loaded(path), path, name)
+
+
+def class_in(module: ModuleType, path: str, name: str) -> type[Node]:
+    """The class of that name in the module of a file; without a name, its only class derived from Node."""
     found = {
         n: c
         for n, c in vars(module).items()
@@ -251,6 +267,10 @@ def recall(
     if not isinstance(places, list) or not all(map(_is_place, [*places, *classes])):
         raise ParseError('the run file\'s "code" does not say where its protocol and properties are found')
     same = kind is None and machine is None
+    if kind is None and code.get("hand_in"):
+        from quorate._marking.repeat import recall_hand_in
+
+        kind, same, judges = recall_hand_in(code["hand_in"], places, beside, judges)
     if machine is None and code.get("machine"):
         machine, same = find(code["machine"], beside)
         if not same:

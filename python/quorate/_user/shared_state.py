@@ -9,14 +9,17 @@ constant makes no difference.
 from __future__ import annotations
 
 import copy
+import os
+import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import wraps
-from types import CodeType, FunctionType, ModuleType
+from types import FunctionType, ModuleType
 from typing import Any
 
 from quorate._user.node import OPERATIONS, Node
+from quorate._user.unheard import names_in
 
 HANDLERS = ("__init__", "on_start", "on_message", "on_timer", "on_propose", "on_opinion", *OPERATIONS)
 # Class attributes that the library reads.
@@ -53,12 +56,6 @@ class Place:
             delattr(self.holder, self.key)
 
 
-def _names(code: CodeType) -> set[str]:
-    """The global and attribute names that a function uses, including those of its nested functions."""
-    inner = (_names(part) for part in code.co_consts if isinstance(part, CodeType))
-    return set(code.co_names).union(*inner)
-
-
 def _is_data(value: object) -> bool:
     return not callable(value) and not isinstance(value, ModuleType | property | classmethod | staticmethod)
 
@@ -70,6 +67,7 @@ class _PlaceFinder:
         self.places: dict[tuple[int, str], Place] = {}
         self._seen: set[int] = set()
         self._module = kind.__module__
+        self._folder = os.path.dirname(getattr(sys.modules.get(self._module), "__file__", None) or "")
         for cls in kind.__mro__:
             if cls is not object and not cls.__module__.startswith("quorate."):
                 self._visit(cls)
@@ -88,7 +86,7 @@ class _PlaceFinder:
             self._visit_function(thing)
             return
         members = list(vars(thing).items())
-        written = {n for _, m in members if isinstance(m, FunctionType) for n in _names(m.__code__)}
+        written = {n for _, m in members if isinstance(m, FunctionType) for n in names_in(m.__code__)}
         for name, value in members:
             self._visit(value)
             if _is_data(value) and not name.startswith("__") and name not in SETTINGS:
@@ -97,13 +95,26 @@ class _PlaceFinder:
             if not hasattr(thing, name):  # a handler may make it: type(self).count = 1
                 self._add(f"{thing.__name__}.{name}", thing, name)
 
-    def _visit_function(self, function: FunctionType) -> None:
-        for name in _names(function.__code__):
-            value = function.__globals__.get(name, ABSENT)
+    def _is_own(self, name: object) -> bool:
+        """Whether a module is that of the class, or another one of the user's from the same folder."""
+        file = getattr(sys.modules.get(str(name)), "__file__", None) or ""
+        top = os.path.join(self._folder, str(name).partition(".")[0])
+        return name == self._module or bool(self._folder and file.startswith((top + os.sep, top + ".")))
+
+    def _visit_names(self, variables: dict[str, Any], names: list[str], prefix: str) -> None:
+        for name in names:
+            value = variables.get(name, ABSENT)
             if value is ABSENT or _is_data(value):
-                self._add(name, function.__globals__, name)
-            elif getattr(value, "__module__", None) == self._module:
+                self._add(prefix + name, variables, name)
+            elif isinstance(value, ModuleType):
+                if self._is_own(value.__name__) and f".{name}." not in f".{prefix}":
+                    self._visit_names(vars(value), names, f"{prefix}{name}.")
+            elif self._is_own(getattr(value, "__module__", None)):
                 self._visit(value)
+
+    def _visit_function(self, function: FunctionType) -> None:
+        names = sorted(set(names_in(function.__code__)))
+        self._visit_names(function.__globals__, names, "")
         for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
             try:
                 value = cell.cell_contents

@@ -70,6 +70,12 @@ def forget() -> None:
     _lock, _thread = threading.Lock(), None
 
 
+def look_often() -> None:
+    """For a process that runs one hand-in: a short `time_limit` then costs little more than itself."""
+    global _PERIOD
+    _PERIOD = 0.05
+
+
 def _wake(number: int, frame: FrameType | None) -> None:
     """Python code, so that the interpreter raises a pending exception before it repeats a system call."""
 

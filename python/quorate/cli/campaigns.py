@@ -261,7 +261,8 @@ def replay(arguments: argparse.Namespace) -> int:
     data = {**check_data(result), "same": same, "explained": [p.explained for p in result.violations]}
     show(arguments, data, f"{result}\n\n{why}" if why else result)
     # A user's protocol may have changed; the replay has warned of that.
-    own = (run.get("code") or {}).get("protocol") or run.get("program")
+    code = run.get("code") or {}
+    own = code.get("protocol") or code.get("hand_in") or run.get("program")
     if same or own:
         return EXIT[result.verdict]
     tell(f"the trace hash is {result.hash}, the file says {expected}: was it made by another version?")

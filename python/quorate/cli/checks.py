@@ -134,44 +134,60 @@ def _verdict_data(verdict: q.HistoryVerdict) -> dict[str, Any]:
 
 def grade_arguments(sub: Parser) -> None:
     several: Any = {"action": "append", "default": []}
-    sub.add_argument("file", metavar="FILE", nargs="+", help="Python files, or FILE:CLASS")
+    what = "hand-ins: Python or Lua files, FILE:CLASS, programs, folders; or the one folder of a class"
+    sub.add_argument("file", metavar="FILE", nargs="+", help=what)
+    sub.add_argument("--checks", metavar="EXAM.py", help="the exam: faults, checkers, properties, points")
     sub.add_argument("--property", metavar="FILE.py:FUNCTION", help="checks each run; repeatable", **several)
     sub.add_argument("--points", metavar="PROPERTY=K", help="its value (default: 1); repeatable", **several)
-    sub.add_argument("--seeds", metavar="K", type=int, default=400, help="how many seeds (default: 400)")
+    sub.add_argument("--seeds", metavar="K", type=int, help="how many seeds (default: 400)")
     sub.add_argument("--secret", metavar="TEXT", help="derive the seeds from this text, and do not show them")
     sub.add_argument("--nodes", metavar="N", type=int, help="members (default: drawn from 3 to 7)")
-    sub.add_argument(
-        "--events",
-        metavar="E",
-        type=int,
-        default=10000,
-        help="least number of events for each seed (default: 10000)",
-    )
+    sub.add_argument("--events", metavar="E", type=int, help="least events for each seed (default: 10000)")
+    sub.add_argument("--marks", metavar="FILE.csv", help="write the marks; a second run marks only changes")
+    sub.add_argument("--gradescope", metavar="FILE.json", help="write the marks in Gradescope's format")
+    pages = "write a page for each student (default: the folder feedback beside the marks)"
+    sub.add_argument("--feedback", metavar="FOLDER", help=pages)
+    sub.add_argument("--no-feedback", action="store_true", help="write no pages")
+    sub.add_argument("--timeout", metavar="S", type=flags.seconds, help="processor time for each hand-in")
+    sub.add_argument("--memory", metavar="SIZE", help="memory for each hand-in (default: 1GB)")
+    sub.add_argument("--jobs", metavar="J", type=int, help="hand-ins at a time (default: one for each core)")
 
 
 def grade(arguments: argparse.Namespace) -> int:
-    """Grades each file. Exits with 1 if a property does not hold."""
+    """Grades each hand-in. Exits with 1 if a property does not hold."""
     from quorate.cli.user_code import load_function
 
     only = arguments.file[0] if len(arguments.file) == 1 else ""
-    options = {
-        "properties": [load_function(one, only.partition(":")[0]) for one in arguments.property],
-        "points": dict(map(_points, arguments.points)),
-        **{name: getattr(arguments, name) for name in ("seeds", "secret", "nodes", "events")},
-    }
-    grades = []
-    for file in arguments.file:
-        found = q.grade(file, **options)
-        grades.append(found)
-        if not arguments.json:
-            show(arguments, None, found)
-        if not found.seeds:
-            tell(f"quorate: {found.hints[0]}")
-    if arguments.json:
-        show(arguments, grades[0].data() if only else {"grades": [found.data() for found in grades]}, None)
-    if not all(found.seeds for found in grades):
+    whole = bool(arguments.marks or os.path.isdir(only))  # a class: one line for each hand-in
+    beside = arguments.marks and Path(arguments.marks).parent / "feedback"
+    home = arguments.checks or only.partition(":")[0]
+    given = ("marks", "gradescope", "timeout", "memory", "jobs", "seeds", "secret", "nodes", "events")
+    marks = q.mark(
+        arguments.file,
+        arguments.checks,
+        feedback=None if arguments.no_feedback else arguments.feedback or beside,
+        properties=[load_function(one, home) for one in arguments.property],
+        points=dict(map(_points, arguments.points)),
+        progress=_tell_progress if whole else None,
+        **{name: getattr(arguments, name) for name in given},
+    )
+    single = bool(only) and marks.grades[0].name == only
+    unloaded = [found for found in marks if not found.seeds and not whole]
+    if marks.skipped:
+        tell(f"quorate: not marked, because they are not hand-ins: {', '.join(marks.skipped)}")
+    for found in unloaded:
+        tell(f"quorate: {found.hints[0]}")
+    data = marks.grades[0].data() if single else {"grades": [found.data() for found in marks]}
+    show(arguments, data, marks if whole and len(marks) > 1 else "\n".join(map(str, marks)))
+    if marks.pages:
+        tell(f"the pages for the students are in {Path(next(iter(marks.pages.values()))).parent}")
+    if unloaded and not arguments.checks:
         return REFUSED
-    return EXIT["ok" if all(found.ok for found in grades) else "violated"]
+    return EXIT["ok" if all(found.ok for found in marks) else "violated"]
+
+
+def _tell_progress(done: int, total: int, found: q.Grade) -> None:
+    tell(f"[{done}/{total}] {found.name}: {found.points:g} points")
 
 
 def _points(given: str) -> tuple[str, float]:

@@ -34,7 +34,7 @@ FAMILIES = {
     }),
     "checks": ("check histories and your own protocols", {
         "check": "check whether histories are linearizable, or isolated",
-        "grade": "grade a protocol written as a Python class, with points for each property",
+        "grade": "grade a protocol, or mark the hand-ins of a class, with points for each property",
         "twice": "check that a Python class is deterministic: run a seed twice in fresh processes",
     }),
     "soak": ("test a live cluster", {

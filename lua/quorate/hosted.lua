@@ -1,0 +1,175 @@
+--- Runs the nodes of a hand-in for an exam in Python; python/quorate/_marking/lua_nodes.py is the other side.
+--- Each node loads the file again, with globals and modules of its own, so nodes share nothing.
+local core = require "quorate.core"
+
+local STEP <const>, LOADING <const> = 10000000, 1000000000 -- instructions
+
+local input, output = io.stdin, io.stdout
+local calls, silent, nodes = {}, {}, {}
+
+local function receive()
+   local head = input:read(4)
+   return head and core.plain_decode(input:read((string.unpack("<I4", head)))) or os.exit(0)
+end
+
+local function send(answer)
+   answer.calls, calls = calls, {}
+   output:write(string.pack("<s4", core.plain_encode(answer, "self.state")))
+   output:flush()
+end
+
+--- Calls the core in the other process. Calls without a result wait for the next frame.
+local function call(name, ...)
+   local made = { name, ... }
+   for i = 2, select("#", ...) + 1 do
+      made[i] = math.type(made[i]) == "float" and math.tointeger(made[i]) or made[i] or 0
+   end
+   core.plain_encode(made, "an argument") -- so the error names the hand-in's line
+   calls[#calls + 1] = made
+   if not silent[name] then
+      send { waits = true }
+      return receive()[1]
+   end
+end
+
+local hosted_nodes = setmetatable({}, { __mode = "k" }) -- a hand-in may also run a cluster of its own as it loads
+local draw = core.Node.random
+
+for name, native in pairs(core.Node) do
+   if name:find "^_%l" then
+      core.Node[name] = function(own, ...)
+         if hosted_nodes[own] then
+            return call(name, ...)
+         end
+         return native(own, ...)
+      end
+   end
+end
+
+function core.Node.random(own, low, high)
+   if not hosted_nodes[own] then
+      return draw(own, low, high)
+   end
+   if not low then
+      return (call "_random" >> 11) * 2.0 ^ -53
+   end
+   low, high = high and low or 1, high or low
+   if low > high then
+      error(("there is no whole number from %s to %s"):format(low, high), 2)
+   end
+   return low + call("_below", high - low + 1)
+end
+
+local node = require "quorate.node" -- it keeps the functions above
+local unheard = require "quorate.grading".unheard
+
+local hand_in -- its folder, its file, and the names that it may not use
+
+local compiled = setmetatable({}, {
+   __index = function(known, name)
+      local file <close> = io.open(hand_in.folder .. name)
+      local text = file and file:read "a"
+      known[name] = text and string.dump(assert(load((text:gsub("^\239\187\191", ""):gsub("^#", "--")), "@" .. name)))
+      return rawget(known, name)
+   end,
+})
+
+local function load_class()
+   local globals, modules = {}, {}
+   for name, value in pairs(_G) do
+      globals[name] = not hand_in.forbidden[name] and value or nil
+   end
+   local function run(name)
+      return assert(load(compiled[name], "@" .. name, "b", globals))()
+   end
+   function globals.require(name)
+      local file = name:gsub("%.", "/") .. ".lua"
+      if modules[name] == nil then
+         modules[name] = (compiled[file] and { run(file) } or { require(name) })[1] or true
+      end
+      return modules[name]
+   end
+   globals._G = globals
+   local class = run(hand_in.file)
+   return type(class) == "table" and class or error("it returns no protocol: end it with `return YourTable`", 0)
+end
+
+local function describe(request)
+   local folder, file = request.load:match "^(.*[/\\])(.*)$"
+   hand_in = { folder = folder, file = file, forbidden = {} }
+   for _, name in ipairs(request.forbidden) do
+      hand_in.forbidden[name] = true
+   end
+   for _, name in ipairs(request.silent) do
+      silent[name] = true
+   end
+   local class = load_class()
+   local driver, handlers = node.driver(class), {}
+   local operations = " " .. (driver.judged_by or "") .. " "
+   for name in pairs(node.HANDLERS) do
+      local operation = name == "on_read" or name == "on_write" or name == "on_cas"
+      if class[name] ~= core.Node[name] and (not operation or operations:find(" " .. name:sub(4) .. " ")) then
+         handlers[#handlers + 1] = name
+      end
+   end
+   return {
+      name = driver.name, judged_by = class.judged_by, fault_model = class.fault_model, handlers = handlers,
+      workload = type(class.workload) == "string" and class.workload, clients = class.workload and class.clients,
+      unheard = unheard(class),
+   }
+end
+
+local function answer(request)
+   if request.load then
+      return describe(request)
+   elseif request.create then
+      local driver = node.driver(load_class())
+      nodes[request.create] = driver[driver.create(request.id, request.peers)]
+      hosted_nodes[nodes[request.create]] = true
+   elseif request.state then
+      return core.plain_decode(core.plain_encode(nodes[request.state].state, "self.state"))
+   else
+      local own, given = nodes[request.node], {}
+      for i = 1, request.given.n do
+         given[i] = request.given[tostring(i)]
+      end
+      given[1] = request.json and core.json_decode(request.json) or given[1]
+      own.how, own.stored = request.how, request.stored
+      own[request.handler](own, table.unpack(given, 1, request.given.n))
+   end
+end
+
+local function stop_loop()
+   local level, place = 2, debug.getinfo(2, "Sl")
+   while place and not rawget(compiled, place.source:sub(2)) do
+      level = level + 1
+      place = debug.getinfo(level, "Sl")
+   end
+   send { loop = place and ("%s, line %d"):format(place.source:sub(2), place.currentline) or "" }
+   os.exit(0)
+end
+
+local hosted = {}
+
+--- Answers requests until the input ends.
+function hosted.serve()
+   local nothing = assert(io.tmpfile())
+   io.input(nothing)
+   io.output(io.stderr)
+   rawset(io, "stdin", nothing)
+   rawset(io, "stdout", io.stderr)
+   rawset(_G, "print", function() end)
+   math.randomseed(tonumber(os.getenv "PYTHONHASHSEED") or 0)
+   while true do
+      local request = receive()
+      for _, number in ipairs(request.gone) do
+         nodes[number] = nil
+      end
+      debug.sethook(stop_loop, "", request.handler and STEP or LOADING)
+      local done, result = pcall(answer, request)
+      debug.sethook()
+      send(done and { result = result } or { error = tostring(result) })
+   end
+end
+
+return hosted

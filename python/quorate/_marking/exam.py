@@ -1,0 +1,221 @@
+"""An exam: what a lecturer's file and flags fix for all hand-ins."""
+
+from __future__ import annotations
+
+import inspect
+import os
+import re
+import sys
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, fields
+from pathlib import Path
+from types import ModuleType
+from typing import Any, TypeVar, overload
+
+from quorate._bridge.ffi import checked_path, hint
+from quorate._runs.campaigns import campaign_spec
+from quorate._runs.grading import grade_spec
+from quorate._runs.seed_run import PropertyFunction, name_of
+from quorate._user.locate import is_beside, load_file
+from quorate._user.node import Node
+from quorate._user.unheard import names_in
+from quorate.errors import ArgumentError, RangeError, WrongTypeError
+
+F = TypeVar("F", bound=Callable[..., Any])
+RUN_SECONDS, EVENT_SECONDS = 10.0, 0.001  # the core's limit for the handlers of one run
+SLEEP_SECONDS = 10.0
+MEMORY_LEAST = 64 << 20
+# What a class may declare about how it is tested. An exam replaces all of it.
+DECLARED = ("judged_by", "fault_model", "byzantine")
+SERVED = ("workload", "clients", "model", "operations")  # other classes may have own uses for these names
+
+
+@overload
+def scenario(function: F, /) -> F: ...
+@overload
+def scenario(*, nodes: int | None = None, seeds: int = 1) -> Callable[[F], F]: ...
+def scenario(function: Any = None, /, *, nodes: int | None = None, seeds: int = 1) -> Any:
+    """Makes a function of an exam a scripted scenario: ``@q.scenario``, or ``@q.scenario(nodes=5, seeds=3)``.
+
+    For each of the `seeds`, the function gets a new :class:`quorate.Cluster` of the hand-in. The scenario has
+    points of its own. It loses them if the function fails as a property does, if a checker is violated, or if
+    a handler raises an error. `nodes`: by default those of the exam, or 3.
+    """
+    if not isinstance(seeds, int) or seeds < 1:
+        raise RangeError(f"a scenario runs on at least one seed, not {seeds!r}")
+    if function is not None and not callable(function):
+        raise WrongTypeError("scenario takes its arguments by name: @q.scenario(nodes=5, seeds=3)")
+
+    def marked(script: Any) -> Any:
+        script.scenario = {"nodes": nodes, "seeds": seeds}
+        return script
+
+    return marked(function) if function else marked
+
+
+@dataclass
+class Exam:
+    """The settings; docs/guides/marking.md describes them. Without a file, `checks` is None, and each class
+    declares its own checkers and faults.
+    """
+
+    checks: str | None = None
+    file: str | None = None
+    seeds: int | range = 400
+    events: int = 10000
+    secret: str | None = None
+    nodes: int | None = None
+    plan: Any = None
+    outside: bool = False
+    workload: Any = None
+    clients: Mapping[str, Any] | None = None
+    model: type | None = None
+    operations: Mapping[str, Any] | None = None
+    options: Mapping[str, Any] = field(default_factory=dict)
+    judged_by: str = ""
+    fault_model: Mapping[str, Any] = field(default_factory=dict)
+    byzantine: Mapping[int, type[Node]] = field(default_factory=dict)
+    properties: Sequence[PropertyFunction] = ()
+    scenarios: Sequence[Callable[..., Any]] = ()
+    points: Mapping[str, float] = field(default_factory=dict)
+    evidence: Mapping[str, int] = field(default_factory=dict)
+    forbidden: Sequence[str] = ()
+    timeout: float | None = None
+    run_timeout: float | None = None
+    memory: int | str = 1 << 30
+
+    def declared(self) -> dict[str, Any]:
+        """The attributes that it sets in the class of a hand-in."""
+        found = {name: getattr(self, name) for name in (*DECLARED, *SERVED)}
+        if not isinstance(self.workload, str):
+            found["workload"] = None
+        return found if self.checks else {}
+
+    def drawn(self) -> dict[str, Any]:
+        """The fields of a campaign that decide the run of a seed."""
+        given = {name: getattr(self, name) for name in ("nodes", "events", "plan", "workload", "options")}
+        spec = campaign_spec("script", 1, {**given, "plan": self.plan or None, "outside": self.outside})
+        return {name: value for name, value in spec.items() if name not in ("protocol", "seeds")}
+
+    def spec(self, name: str, **more: Any) -> dict[str, Any]:
+        """The campaign that grades one hand-in. `more` has further fields of the grade."""
+        spec = grade_spec(self.seeds, self.properties, self.points, self.evidence, self.secret)
+        unrun = [{"name": name_of(script)} for script in self.scenarios]
+        spec["grade"] |= {"name": name, "exam": bool(self.checks), "several": not self.checks}
+        spec["grade"] |= {"scenarios": unrun, **more}
+        return {**spec, **self.drawn()}
+
+    def limits(self) -> dict[str, float]:
+        """The limits of a hand-in's process, by the core's names for them."""
+        run = self.run_timeout or RUN_SECONDS + EVENT_SECONDS * self.events
+        whole = self.timeout or float("inf")
+        return {"time": whole, "run": run, "sleep": min(SLEEP_SECONDS, whole), "memory": _bytes(self.memory)}
+
+
+SETTINGS = [one.name for one in fields(Exam) if one.name != "checks"]
+_TYPES: dict[str, tuple[Any, str]] = {
+    "file": (str, "the name of a file"),
+    "seeds": (int | range, "a count or a range"),
+    "events": (int, "a count"),
+    "secret": (str, "a text"),
+    "judged_by": (str, 'a text, such as "consensus"'),
+    **dict.fromkeys(("options", "clients", "operations", "fault_model", "byzantine", "points", "evidence"), (Mapping, "a dict")),
+    **dict.fromkeys(("properties", "scenarios"), (list | tuple, "a list of functions")),
+    "forbidden": (list | tuple | set, 'a list of modules, such as ["time"]'),
+    **dict.fromkeys(("timeout", "run_timeout"), (int | float, "a number of seconds")),
+}
+
+
+def _bytes(given: int | str) -> int:
+    found = re.fullmatch(r"(\d+) ?(?:([KMG])i?B?)?", str(given), re.IGNORECASE)
+    size = int(found[1]) << 10 * (" KMG".index((found[2] or " ").upper())) if found else 0
+    if size < MEMORY_LEAST:
+        raise RangeError(f'memory is a size from 64 MiB, in bytes or as "512MB" or "2GB", not {given!r}')
+    return size
+
+
+def read_exam(given: Mapping[str, Any]) -> Exam:
+    """The exam of the file ``given["checks"]``, if there is one. Other entries replace its settings; points,
+    evidence and properties are added to its own.
+    """
+    path = given.get("checks")
+    found = _checked(_settings(path, given.get("points") or {}), f"{path}: ") if path else {}
+    for name, value in _checked(given, "").items():
+        if name in ("points", "evidence"):
+            value = {**found.get(name, {}), **value}
+        elif name == "properties":
+            known = {_place(function) for function in found.get(name, ())}
+            value = [*found.get(name, ()), *(one for one in value if _place(one) not in known)]
+        found[name] = value
+    exam = Exam(**found)
+    exam.limits()
+    return exam
+
+
+def _place(function: Any) -> object:
+    code = getattr(function, "__code__", None)
+    return (os.path.abspath(code.co_filename), name_of(function)) if code else id(function)
+
+
+def _checked(settings: Mapping[str, Any], where: str) -> dict[str, Any]:
+    found = {name: value for name, value in settings.items() if value is not None}
+    for name, value in found.items():
+        kind, wanted = _TYPES.get(name, (object, ""))
+        functions = name in ("properties", "scenarios")
+        if not isinstance(value, kind) or (functions and not all(map(callable, value))):
+            raise WrongTypeError(f"{where}{name} is {wanted}, not {value!r:.60}")
+        if name.endswith("timeout") and not value > 0:
+            raise RangeError(f"{where}{name} is a number of seconds above 0, not {value!r}")
+    return found
+
+
+@contextmanager
+def apart(folder: str) -> Iterator[list[ModuleType]]:
+    """Forgets the modules that are imported from a folder meanwhile, so that other code with the same names
+    gets its own. The list has them afterwards.
+    """
+    path, before, found = list(sys.path), dict(sys.modules), []
+    compiled, sys.dont_write_bytecode = sys.dont_write_bytecode, True
+    try:
+        yield found
+    finally:
+        sys.path[:], sys.dont_write_bytecode = path, compiled
+        for name, module in list(sys.modules.items()):
+            if before.get(name) is not module and is_beside(module, folder):
+                found.append(sys.modules.pop(name))
+                sys.modules.update({name: before[name]} if name in before else {})
+
+
+FILES: set[str] = set()  # of all exams that this process has loaded
+
+
+def _settings(path: str, pointed: Mapping[str, float]) -> dict[str, Any]:
+    checked_path(path)
+    with apart(str(Path(path).resolve().parent)) as modules:
+        names = vars(load_file(str(Path(path).resolve())))
+    files = {str(module.__file__) for module in modules}
+    FILES.update(files)
+    found = {name: names[name] for name in SETTINGS if name in names and not _is_code(names[name])}
+    found |= {"model": names["model"]} if inspect.isclass(names.get("model")) else {}
+    own = [f for f in names.values() if inspect.isfunction(f) and f.__code__.co_filename in files]
+    own = list(dict.fromkeys(own))
+    used = {name for f in own for name in names_in(f.__code__) if name != f.__name__}
+    for name, value in names.items():
+        near = "" if name in SETTINGS or name in used or name[0] == "_" else hint(name, SETTINGS)
+        if near and name.islower() and not _is_code(value):
+            raise ArgumentError(f"{path}: an exam has no setting {name!r}{near}")
+    found.setdefault("scenarios", [f for f in own if hasattr(f, "scenario")])
+    points = {*pointed, *found.get("points", ())}
+    helpers = {name for name in used if name.replace("_", "-") not in points}
+    found.setdefault("properties", [f for f in own if _is_property(f) and f.__name__ not in helpers])
+    return found
+
+
+def _is_code(value: object) -> bool:
+    return callable(value) or isinstance(value, ModuleType)
+
+
+def _is_property(function: Any) -> bool:
+    needed = [p for p in inspect.signature(function).parameters.values() if p.default is p.empty]
+    return len(needed) == 1 and function.__name__[0] not in "_<" and not hasattr(function, "scenario")

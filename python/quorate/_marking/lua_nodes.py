@@ -1,0 +1,142 @@
+"""Runs a hand-in that is written in Lua under an exam that is written in Python.
+
+An interpreter with lua/quorate/hosted.lua has the nodes. Each handler of the class here is passed to it, and
+the calls of the core that the handler makes come back. Frames are plain data after four bytes of length.
+"""
+
+from __future__ import annotations
+
+import itertools
+import subprocess
+from collections.abc import Collection
+from pathlib import Path
+from typing import Any, ClassVar
+
+from quorate import plain
+from quorate._bridge.ffi import encode, ffi, lib
+from quorate._marking.hand_ins import Stopped
+from quorate._user.node import Node
+from quorate._user.requests import written
+from quorate.errors import ArgumentError
+
+_CALLS = {name[7:]: getattr(lib, name) for name in dir(lib) if name.startswith("qrt_ctx_")}
+_PARAMETERS = {name: [one.cname for one in ffi.typeof(call).args[1:]] for name, call in _CALLS.items()}
+
+
+class LuaError(Exception):
+    """An error of the hand-in. Its text has the file and the line."""
+
+
+def _call(node: Node, name: str, given: list[Any]) -> Any:
+    """Calls the core for a node. Lua passes bytes without their size, and has no unsigned numbers."""
+    values, arguments = iter(given), []
+    for kind in _PARAMETERS[name]:
+        if kind == "size_t":
+            arguments.append(len(arguments[-1]))
+            continue
+        value = next(values, None) or (b"" if "*" in kind else 0)
+        arguments.append(encode(value) if "*" in kind else value % 2**64 if kind == "uint64_t" else value)
+    result = _CALLS[name](node._x, *arguments)
+    return result - 2**64 if isinstance(result, int) and result >= 2**63 else result
+
+
+class Host:
+    """The interpreter. It ends when its input does."""
+
+    def __init__(self) -> None:
+        from quorate.cli.lua_runs import _find_lua, _lua_paths
+
+        paths = _lua_paths()
+        command = [_find_lua(paths), "-e", "require 'quorate.hosted'.serve()"]
+        self._process = subprocess.Popen(command, env=paths, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.numbers = itertools.count(1)
+        self.gone: list[int] = []  # nodes that the interpreter may forget
+
+    def _exchange(self, message: Any) -> Any:
+        to, back, data = self._process.stdin, self._process.stdout, plain.encode(message)
+        assert to is not None and back is not None
+        try:
+            to.write(len(data).to_bytes(4, "little") + data)
+            to.flush()
+            return plain.decode(back.read(int.from_bytes(back.read(4), "little")))
+        except (OSError, ValueError):
+            raise Stopped("died", what=f"Lua has ended with code {self._process.wait()}") from None
+
+    def ask(self, node: Node | None, /, **request: Any) -> Any:
+        """Sends a request, makes the calls that it causes, and returns its result."""
+        gone, self.gone = self.gone, []
+        answer, failed = self._exchange({**request, "gone": gone}), None
+        while True:
+            result = None
+            for name, *given in answer["calls"] if node else ():
+                try:
+                    result = None if failed or not node else _call(node, name, given)
+                except (TypeError, OverflowError) as error:
+                    failed = LuaError(f"a wrong argument of {name[1:]}: {error}")
+            if not answer.get("waits"):
+                break
+            answer = self._exchange([0 if result is None else result])
+        if "loop" in answer:
+            raise Stopped("loop", what="is there an endless loop?", where=answer["loop"])
+        if answer.get("error") == "not enough memory":
+            raise MemoryError
+        if failed or "error" in answer:
+            raise failed or LuaError(answer["error"])
+        return answer.get("result")
+
+
+class LuaNode(Node):
+    """Represents one node of the interpreter, which also has its `state`."""
+
+    __slots__ = ("_number",)
+    _host: ClassVar[Host]
+
+    def __init__(self) -> None:
+        vars(self).clear()
+        self._number = next(self._host.numbers)
+        self._host.ask(None, create=self._number, id=self.id, peers=self.peers)
+
+    def __del__(self) -> None:
+        self._host.gone.append(self._number)
+
+    def __getattr__(self, name: str) -> Any:
+        if name != "state":
+            raise AttributeError(f"a node in Lua shows only its state, not {name}")
+        return self._host.ask(None, state=self._number)
+
+    def _handle(self, handler: str, *given: Any, **more: Any) -> None:
+        self._host.ask(self, node=self._number, handler=handler, given=_by_place(given), **more)
+
+    def on_start(self) -> None:
+        self._handle("on_start", how=self.how, stored=self.stored)
+
+    def on_request(self, request: dict[str, Any]) -> None:
+        self._handle("on_request", json=written(request))
+
+    def on_answer(self, answer: dict[str, Any], context: Any) -> None:
+        self._handle("on_answer", None, context, json=written(answer))
+
+
+def _by_place(given: tuple[Any, ...]) -> dict[str, Any]:
+    """A list in Lua has no room for nil."""
+    return {"n": len(given), **{str(i + 1): value for i, value in enumerate(given) if value is not None}}
+
+
+def _passed(handler: str) -> Any:
+    return lambda self, *ticket: self._handle(handler, *ticket)
+
+
+def lua_class(file: Path, forbidden: Collection[str]) -> type[Node]:
+    """Loads a Lua file that returns a protocol, and returns a class that represents it."""
+    host = Host()
+    silent = [name for name, call in _CALLS.items() if ffi.typeof(call).result.cname == "void"]
+    try:
+        found = host.ask(None, load=str(file), silent=silent, forbidden=list(forbidden))
+    except LuaError as error:
+        raise ArgumentError(f"{file} cannot be loaded: {error}") from None
+    fields = {name: _passed(name) for name in found["handlers"] if name not in vars(LuaNode)}
+    fields |= {"_host": host, "__module__": __name__, "_unheard": list(found["unheard"])}
+    fields |= {name: found[name] for name in ("fault_model", "workload", "clients") if found.get(name)}
+    if "judged_by" in found:
+        fields["judged_by"] = found["judged_by"]
+    return type(found["name"], (LuaNode,), fields)

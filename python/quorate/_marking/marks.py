@@ -1,0 +1,299 @@
+"""Marks a class: finds the hand-ins, marks those that have changed, and writes the results."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import pickle
+import re
+import shlex
+import warnings
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from quorate._bridge.ffi import encode, lib, library_text
+from quorate._bridge.progress import Progress
+from quorate._marking import exam as exams, hand_ins
+from quorate._marking.exam import Exam, read_exam
+from quorate._marking.hand_ins import HandIn
+from quorate._marking.processes import run_all
+from quorate._results.catalogue import version
+from quorate._results.display import Report, report_text
+from quorate._runs.campaigns import Campaign, list_plan
+from quorate._runs.grading import Grade, grade_of
+from quorate._runs.seed_run import PropertyFunction
+from quorate._runs.user_runs import OwnRuns
+from quorate._user.locate import place_of
+from quorate._user.node import Node
+from quorate.errors import ArgumentError, FailedError, RangeError, UnsupportedError
+
+PathName = str | os.PathLike[str]
+
+
+@dataclass(frozen=True, repr=False)
+class Marks(Report, kind="marks"):
+    """The grades of a class, all out of the same total. ``marks["anna"]`` gives one :class:`Grade`.
+
+    `unchanged` counts the hand-ins whose grades come from an earlier call. `skipped` has the files in the
+    class's folder that are not hand-ins. `pages` has the file of each student's feedback, by name.
+    """
+
+    grades: tuple[Grade, ...]
+    unchanged: int = 0
+    skipped: tuple[str, ...] = ()
+    pages: Mapping[str, str] = field(default_factory=dict, hash=False)
+
+    def __getitem__(self, name: str) -> Grade:
+        for grade in self.grades:
+            if grade.name == name:
+                return grade
+        raise KeyError(f"there is no hand-in {name!r}; there are {[grade.name for grade in self.grades]}")
+
+    def __iter__(self) -> Iterator[Grade]:
+        return iter(self.grades)
+
+    def __len__(self) -> int:
+        return len(self.grades)
+
+    def __repr__(self) -> str:
+        return f"<Marks of {len(self)} hand-ins>"
+
+
+def mark(
+    hand_ins: PathName | Iterable[PathName],
+    checks: PathName | None = None,
+    *,
+    marks: PathName | None = None,
+    gradescope: PathName | None = None,
+    feedback: PathName | None = None,
+    timeout: float | None = None,
+    memory: int | str | None = None,
+    jobs: int | None = None,
+    seeds: int | range | None = None,
+    events: int | None = None,
+    nodes: int | None = None,
+    secret: str | None = None,
+    points: Mapping[str, float] | None = None,
+    properties: Iterable[PropertyFunction] = (),
+    progress: Callable[[int, int, Grade], object] | None = None,
+) -> Marks:
+    """Marks a class by the exam in the file `checks`, each hand-in in a process of its own
+    (docs/guides/marking.md).
+
+    `hand_ins` is the folder of a class, or a list of hand-ins: Python files, Lua files, programs, folders.
+    `marks` is a CSV file to write; a second call with it marks only what has changed. `gradescope` is a file
+    for Gradescope's format, and `feedback` a folder for each student's page.
+
+    `timeout` limits the seconds of processor time of each hand-in, and `memory` its bytes (1 GiB). `jobs`:
+    processes at a time; None: one for each core. `seeds`, `events`, `nodes` and `secret` replace the exam's;
+    `points` and `properties` are added to it. ``progress(done, total, grade)`` is called after each hand-in.
+
+    Raises UsageError for a mistake in the exam, and StorageError for a missing file. A mistake in a hand-in
+    raises nothing: its grade has the reason.
+    """
+    given = {"checks": checks and os.fspath(checks), "timeout": timeout, "memory": memory, "seeds": seeds}
+    given |= {"events": events, "nodes": nodes, "secret": secret, "points": points}
+    paths = [hand_ins] if isinstance(hand_ins, str | os.PathLike) else list(hand_ins)
+    files = {"marks": marks, "gradescope": gradescope, "feedback": feedback}
+    marking = Marking({**given, "properties": list(properties)}, {k: Path(v) for k, v in files.items() if v})
+    return marking.run([os.fspath(path) for path in paths], jobs, progress)
+
+
+def grade_one(path: str, given: Mapping[str, Any]) -> Grade:
+    """Grades one file or folder without an exam."""
+    return Marking(given, {}).run([path], classes=False).grades[0]
+
+
+def _sent(function: PropertyFunction) -> Any:
+    """A property for another process: its place in a file, or its bytes."""
+    place = place_of(function)
+    if place.get("module", "__main__") != "__main__" and not getattr(function, "__closure__", None):
+        return place
+    try:
+        import cloudpickle
+
+        return cloudpickle.dumps(function)
+    except Exception as error:
+        raise UnsupportedError(
+            f"the property {place['name']} cannot be sent to another process ({error}): "
+            "put it into the exam's file, or pip install cloudpickle"
+        ) from None
+
+
+def _hash(data: bytes) -> str:
+    return hashlib.sha256(data).hexdigest()
+
+
+def _hashes(files: Iterable[PathName]) -> dict[str, str]:
+    found = {}
+    for file in files:
+        found[os.fspath(file)] = ""
+        with suppress(OSError):
+            found[os.fspath(file)] = _hash(Path(file).read_bytes())
+    return found
+
+
+def _write(path: Path, text: str) -> None:
+    """Replaces a file in one step, so that an interrupted call leaves no half of it."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    if path.exists() and not path.is_file():  # such as /dev/stdout
+        path.write_text(text, encoding="utf-8")
+        return
+    partial = path.with_name(f".{path.name}.partial")
+    partial.write_text(text, encoding="utf-8", errors="replace")
+    partial.replace(path)
+
+
+class Marking:
+    """One call of :func:`mark`. `files` has the paths for "marks", "gradescope" and "feedback"."""
+
+    def __init__(self, given: Mapping[str, Any], files: Mapping[str, Path]) -> None:
+        exams.FILES.clear()
+        self.exam: Exam = read_exam(given)
+        self._files, self._exam_files = files, sorted(exams.FILES)
+        blank = self._without_runs("", unloaded="")  # finds mistakes in the exam
+        self._given = {**given, "properties": [_sent(function) for function in given["properties"]]}
+        if given.get("plan"):
+            self._given["plan"] = list_plan(given["plan"])
+        known = (version(), blank["commit"], self._given, _hashes(self._exam_files))
+        self._key = _hash(repr(known).encode("utf-8", "replace"))
+        marks = files.get("marks")
+        self._kept = marks.with_name(f".{marks.name}.kept") if marks else None
+        for name in files.keys() - {"feedback"}:
+            if files[name].is_dir():
+                raise ArgumentError(f"{files[name]} is a folder: {name} takes the name of a file")
+
+    def _without_runs(self, name: str, **why: Any) -> dict[str, Any]:
+        """The report of a campaign in which nothing runs."""
+        blank = type("Blank", (Node,), {"judged_by": "", **self.exam.declared()})
+        campaign = Campaign(self.exam.spec(name, **why), OwnRuns(blank))
+        try:
+            return dict(campaign.stop().report)
+        finally:
+            campaign.close()
+
+    def run(
+        self, paths: list[str], jobs: int | None = None, progress: Any = None, classes: bool = True
+    ) -> Marks:
+        """Marks the hand-ins that these paths name. Without `classes`, a folder is always one hand-in."""
+        if not paths:
+            raise ArgumentError("there is no hand-in to mark: give a folder, or a list of files")
+        if jobs is not None and jobs < 1:
+            raise RangeError(f"jobs is a number of processes from 1, not {jobs}")
+        ours = [*self._exam_files, *map(str, self._files.values())]
+        ours += [sent["file"] for sent in self._given["properties"] if isinstance(sent, dict)]
+        found, skipped = hand_ins.find(paths, self.exam.file, ours if classes else None)
+        results = [self._recall(one) for one in found]
+        todo = [i for i, result in enumerate(results) if result is None]
+        states = {i: _hashes(found[i].files()) for i in todo}  # a file may change while it is marked
+        cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+        with Progress("mark", 0 if progress else len(todo), " hand-ins") as bar:
+            reports = run_all([self._request(found[i]) for i in todo], jobs or cores)
+            for done, (number, told) in enumerate(reports, 1):
+                i = todo[number]
+                results[i] = grade = self._grade(found[i], told)
+                self._keep(found[i], states[i], told, grade)
+                if progress:
+                    progress(done, len(todo), _grade_of(grade))
+                else:
+                    bar.update(done)
+        return self._publish(results, len(found) - len(todo), skipped)
+
+    def _request(self, hand_in: HandIn) -> dict[str, Any]:
+        request = {"hand_in": hand_in, "given": self._given, "limits": self.exam.limits()}
+        return {**request, "folder": os.getcwd(), "explains": "feedback" in self._files}
+
+    def _grade(self, hand_in: HandIn, told: Mapping[str, Any]) -> dict[str, Any]:
+        if "misspelt" in told:
+            raise ArgumentError(told["misspelt"])
+        if "refused" in told:
+            raise UnsupportedError(f"another process cannot load the exam: {told['refused']}")
+        if "grade" in told and "stopped" in told:
+            why = told["stopped"].get("what") or told["stopped"]["why"] + " limit"
+            warnings.warn(f"{hand_in.name} is marked, but its failure is not explained: {why}", stacklevel=2)
+        if "grade" in told:
+            return {**told["grade"], "failure": told.get("failure")}
+        if "seeds" not in told:  # none of the hand-in's code has run
+            raise FailedError(f"the process for {hand_in.name} did not start: {told['stopped']}")
+        why = {"stopped": {**told.get("stopped", {}), "seeds": max(told["seeds"], 1)}}
+        why = {"unloaded": told["unloaded"]} if "unloaded" in told else why
+        return {**self._without_runs(hand_in.name, **why)["grade"], "seconds": 0.0}
+
+    # --- results of earlier calls ---
+
+    def _place(self, hand_in: HandIn) -> Path | None:
+        return self._kept and self._kept / _hash(pickle.dumps((hand_in.name, str(hand_in.path))))[:32]
+
+    def _recall(self, hand_in: HandIn) -> dict[str, Any] | None:
+        place = self._place(hand_in)
+        with suppress(OSError, ValueError, KeyError, TypeError):
+            kept = json.loads(place.read_text(encoding="utf-8") if place else "")
+            same = kept["key"] == self._key and kept["files"] == _hashes({*kept["files"], *hand_in.files()})
+            if same and (kept["explained"] or "feedback" not in self._files):
+                return dict(kept["grade"])
+        return None
+
+    def _keep(self, hand_in: HandIn, state: Mapping[str, str], told: Mapping[str, Any], grade: Any) -> None:
+        """A missing module, or a process that was killed from outside, may not be the hand-in's fault."""
+        missing = "ModuleNotFoundError" in json.dumps(grade) or "cannot load the Lua" in str(told)
+        died = told.get("stopped", {}).get("why") == "died" or "no interpreter" in told.get("unloaded", "")
+        if (place := self._place(hand_in)) and not missing and not died:
+            kept = {"key": self._key, "files": {**_hashes(told.get("files", ())), **state}, "grade": grade}
+            _write(place, json.dumps({**kept, "explained": "feedback" in self._files}))
+
+    # --- files ---
+
+    def _publish(self, results: list[Any], unchanged: int, skipped: list[str]) -> Marks:
+        failures = [result.get("failure") for result in results]
+        plain = json.dumps({"grades": [{**result, "failure": None} for result in results]})
+        grades = json.loads(library_text(lib.qrt_marks(encode(plain))))["grades"]
+        rows = [row for grade in grades if grade["events"] for row in grade["properties"]]
+        judged = {row["name"] for row in rows if row["text"] != "it is not judged"}
+        for name in (name for name in self.exam.points if rows and name not in (*judged, "*")):
+            if self.exam.points[name]:
+                warnings.warn(f"there are points for {name!r}, but no hand-in is judged by it", stacklevel=2)
+        pages: dict[str, str] = {}
+        for grade, failure, stem in zip(grades, failures, _stems(grades), strict=True):
+            if "feedback" in self._files:
+                pages[grade["name"]] = _write_page(self._files["feedback"], stem, grade, failure)
+            grade["failure"] = failure and {"cause": failure.get("cause")}
+        for name, kind in (("marks", "marks-csv"), ("gradescope", "gradescope")):
+            if name in self._files:
+                _write(self._files[name], report_text(kind, {"grades": grades}))
+        return Marks(tuple(map(_grade_of, grades)), unchanged, tuple(skipped), pages)
+
+
+def _grade_of(grade: Mapping[str, Any]) -> Grade:
+    found = {name: value for name, value in grade.items() if name != "failure"}
+    return grade_of({"grade": {**found, "cause": (grade.get("failure") or {}).get("cause") or ""}})
+
+
+def _stems(grades: list[Any]) -> Iterator[str]:
+    """A name for each student's files, without the folders that all names begin with."""
+    parts = [Path(re.sub(r"\.(py|lua)$", "", grade["name"])).parts or ("hand-in",) for grade in grades]
+    common = 0
+    while all(len(one) > common + 1 and one[common] == parts[0][common] for one in parts):
+        common += 1
+    taken: set[str] = set()
+    for one in parts:
+        stem = re.sub(r"[^\w.-]+", "_", "-".join(one[common:])).lstrip(".-")[:60] or "hand-in"
+        while stem.lower() in taken:
+            stem += "_"
+        taken.add(stem.lower())
+        yield stem
+
+
+def _write_page(folder: Path, stem: str, grade: Any, failure: Any) -> str:
+    page, run = folder / f"{stem}.html", folder / f"{stem}.run.json"
+    if failure and failure.get("run"):
+        _write(run, json.dumps(failure["run"], indent=1) + "\n")
+        failure = {**failure, "run": None, "run_file": run.name}
+        failure["command"] = f"quorate replay {shlex.quote(run.name)}"
+    else:
+        run.unlink(missing_ok=True)
+    _write(page, report_text("feedback", {**grade, "failure": failure}))
+    return str(page)

@@ -1,0 +1,49 @@
+"""Finds a hand-in again for the run file that came with its feedback."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+from typing import Any
+
+from quorate._bridge.ffi import lib
+from quorate._marking import hand_ins
+from quorate._marking.exam import DECLARED, SERVED, apart
+from quorate._user.locate import Place, find
+from quorate._user.node import Node
+from quorate.errors import NotFoundError, ParseError
+
+
+def _first(*files: Path) -> Path | None:
+    return next((file for file in files if file.is_file()), None)
+
+
+def recall_hand_in(
+    place: Any, properties: Sequence[Place], beside: Path | None, given: Iterable[Any] | None
+) -> tuple[type[Node], bool, Iterable[Any]]:
+    """The class as the exam has run it, whether its file is unchanged, and the properties. A student has the
+    files in another place than the lecturer, and may lack hidden checks.
+    """
+    if not isinstance(place, dict) or not isinstance(place.get("file"), str) or "declared" not in place:
+        raise ParseError('the run file\'s "code" does not say where its hand-in is found')
+    near = beside or Path.cwd()
+    judges = []
+    for one in properties if given is None else ():
+        if file := _first(Path(one.get("file", "")), near / Path(one.get("file", "")).name):
+            with apart(str(file.resolve().parent)):
+                judges.append(find({**one, "file": str(file)})[0])
+        else:
+            warnings.warn(f"{one['name']} is not judged: its file is not beside the run's file", stacklevel=2)
+    name = Path(place["file"]).name
+    main = _first(Path(place["file"]), near / name, near / str(place.get("called") or name))
+    if main is None:
+        raise NotFoundError(f"the run needs {name}: put that file beside the run's file")
+    data = main.read_bytes()
+    same = f"{lib.qrt_hash(data, len(data)):016x}" == place.get("hash")
+    if not same:
+        warnings.warn(
+            "the protocol has changed since this run was saved: the replay may differ", stacklevel=2
+        )
+    declared = {name: value for name, value in dict(place["declared"]).items() if name in (*DECLARED, *SERVED)}
+    return hand_ins.load(main, place.get("class", ""), declared), same, judges if given is None else given

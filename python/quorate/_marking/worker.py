@@ -1,0 +1,244 @@
+"""The process of one hand-in: it loads the exam and the code, grades it, and explains the first failure."""
+
+from __future__ import annotations
+
+import faulthandler
+import itertools
+import json
+import os
+import pickle
+import random
+import signal
+import subprocess
+import sys
+import threading
+import traceback
+import warnings
+from collections.abc import Generator, Iterator, Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from quorate._bridge.ffi import Handle
+from quorate._marking import exam as exams, hand_ins
+from quorate._marking.exam import Exam, apart, read_exam
+from quorate._marking.hand_ins import HandIn, Stopped
+from quorate._marking.processes import worker_command
+from quorate._marking.scenarios import play_all
+from quorate._runs.campaigns import Campaign
+from quorate._runs.seed_run import SeedRun
+from quorate._runs.twice import Twice
+from quorate._runs.user_runs import OwnRuns
+from quorate._user import watchdog
+from quorate._user.callbacks import place_in_code
+from quorate._user.locate import find
+from quorate._user.node import Node
+from quorate._user.unheard import unheard
+from quorate.errors import ArgumentError, OutOfMemory, QuorateError, ScriptError
+
+FILE_BYTES_MAX = 256 << 20  # of each file that a hand-in writes
+
+
+class Reporter:
+    """Reports to the process that watches this one."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self._lines = (folder / "lines").open("ab", buffering=0)
+
+    def __call__(self, **told: Any) -> None:
+        self._lines.write(json.dumps(told).encode() + b"\n")
+
+
+class MarkedRuns(OwnRuns):
+    """The runs of a hand-in. It reports the start of each, and keeps the first seed that violates each
+    property.
+    """
+
+    def __init__(self, kind: type[Node], exam: Exam, tell: Reporter) -> None:
+        super().__init__(kind, exam.properties)
+        self.seeds: dict[str, int] = {}
+        self._secret, self._tell, self._count = bool(exam.secret), tell, 0
+
+    def fields(self) -> dict[str, Any]:
+        return {"protocol": "script"}
+
+    def steps(self, handle: Handle) -> Generator[None, None, SeedRun]:
+        self._count += 1
+        self._tell(seeds=self._count)
+        steps = super().steps(handle)
+        while True:
+            try:
+                next(steps)
+            except StopIteration as ended:
+                run: SeedRun = ended.value
+                break
+            finally:
+                if self.scripts and isinstance(self.scripts.last_error, MemoryError | watchdog.EndlessLoop):
+                    raise self.scripts.last_error
+            yield
+        return run
+
+    def verdicts(self, run: SeedRun) -> Iterator[tuple[str, str]]:
+        for name in run.report["violated"]:
+            self.seeds.setdefault(name, run.seed)
+        for name, text in super().verdicts(run):
+            if text:
+                self.seeds.setdefault(name, run.seed)
+            yield name, text.replace(str(run.seed), "(secret)") if self._secret else text
+
+    def hash_again(self, seed: int) -> str:
+        self._tell()
+        return super().hash_again(seed)
+
+    def differs(self, run: SeedRun) -> str:
+        """Runs the seed in another process, in which sets have another order."""
+        self._tell()
+        command, environment = worker_command(1)
+        lines = self._tell.folder / "events"
+        words = [str(self._tell.folder), str(run.seed), run.hash]
+        done = subprocess.run([*command, *words], env=environment, stdin=subprocess.DEVNULL, check=False)
+        if done.returncode:
+            return "the seed failed when it ran again in another process"
+        if not lines.exists():
+            return ""
+        pairs = itertools.zip_longest(run.trace.lines(), lines.read_text("utf-8").splitlines(), fillvalue="")
+        event, both = next(((i, pair) for i, pair in enumerate(pairs) if pair[0] != pair[1]), (0, ("", "")))
+        return Twice(False, (run.hash, ""), event, (both[0].strip(), both[1].strip())).text
+
+
+def _limit(limits: Mapping[str, float]) -> None:
+    """Sets the limits that the system enforces. Processes that this one starts inherit them."""
+    with suppress(ImportError):
+        import resource
+
+        wanted = {resource.RLIMIT_DATA: int(limits["memory"]), resource.RLIMIT_FSIZE: FILE_BYTES_MAX}
+        for which, most in {**wanted, resource.RLIMIT_CORE: 0}.items():
+            with suppress(OSError, ValueError):  # a lower limit is set already
+                resource.setrlimit(which, (most, most))
+
+
+def _end_with_parent(pipe: int) -> None:
+    os.read(pipe, 1)
+    if hasattr(os, "killpg"):
+        os.killpg(0, signal.SIGKILL)
+    os._exit(1)
+
+
+def _detach(watched: bool) -> None:
+    """Gives the hand-in no input, and drops what it prints. Errors of the interpreter are still written."""
+    if watched:
+        threading.Thread(target=_end_with_parent, args=(os.dup(0),), daemon=True).start()
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    faulthandler.enable(2)
+    if hasattr(faulthandler, "register"):
+        faulthandler.register(signal.SIGTERM, 2, chain=True)
+    sys.stdout = sys.stderr = open(os.devnull, "w", encoding="utf-8", errors="replace")  # noqa: SIM115
+    sys.dont_write_bytecode = True
+    sys.argv[1:] = []
+    warnings.simplefilter("ignore")
+
+
+def _exam(given: Mapping[str, Any]) -> Exam:
+    properties = []
+    for sent in given["properties"]:
+        if isinstance(sent, bytes):
+            properties.append(pickle.loads(sent))
+            continue
+        with apart(str(Path(sent["file"]).resolve().parent)) as modules:
+            properties.append(find(sent)[0])
+        exams.FILES.update([sent["file"], *(str(module.__file__) for module in modules)])
+    return read_exam({**given, "properties": properties})
+
+
+def _load(hand_in: HandIn, exam: Exam, tell: Reporter) -> tuple[Path, type[Node]]:
+    main = hand_ins.main_file(hand_in, exam.file)
+    tell(files=sorted({str(file) for file, _, _ in hand_ins.sources_of(main)} | exams.FILES))
+    hand_ins.refuse_forbidden(main, exam.forbidden)
+    kind = hand_ins.load(main, hand_in.chosen, exam.declared(), exam.forbidden)
+    own = kind.time_limit
+    if exam.checks or not isinstance(own, int | float) or own >= Node.time_limit:
+        kind.time_limit = float("inf")  # the limits of this process apply
+    return main, kind
+
+
+def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
+    hand_in: HandIn = request["hand_in"]
+    try:
+        main, kind = _load(hand_in, exam, tell)
+        runs = MarkedRuns(kind, exam, tell)
+        Campaign({"seeds": 1, **exam.drawn()}, runs).close()  # the class may declare nonsense
+    except (QuorateError, TypeError) as error:
+        if isinstance(error.__cause__, MemoryError):
+            raise error.__cause__ from None
+        tell(unloaded=str(error).replace(str(hand_in.folder) + os.sep, ""))
+        return
+    played = play_all(kind, exam, tell)
+    spec = exam.spec(hand_in.name, unheard=unheard(kind, exam.workload), scenarios=[one.result for one in played])
+    try:
+        grade = Campaign(spec, runs).run().report["grade"]
+    except ArgumentError as error:
+        if not str(error).startswith("there are points for"):
+            raise
+        tell(misspelt=str(error))
+        return
+    except ScriptError as error:
+        tell(unloaded=f"a node cannot start: {error}")
+        return
+    tell(grade=grade)
+    if request["explains"]:
+        from quorate._marking.failures import Explainer
+
+        tell(failure=Explainer(kind, exam, main, hand_in).first(grade, runs.seeds, played))
+
+
+def _run_again(request: Mapping[str, Any], exam: Exam, folder: Path, seed: str, first_hash: str) -> None:
+    """Runs one seed, and writes its events if they differ from those of the first run."""
+    hand_in: HandIn = request["hand_in"]
+    kind = hand_ins.load(hand_ins.main_file(hand_in, exam.file), hand_in.chosen, exam.declared())
+    kind.time_limit = float("inf")
+    run = SeedRun(kind, exam.drawn(), int(seed))
+    if run.hash != first_hash:
+        (folder / "events").write_text("".join(line + "\n" for line in run.trace.lines()), "utf-8")
+
+
+def main() -> None:
+    """Takes the folder that has the request; for a second run of a seed, also the seed and its hash."""
+    folder, again = Path(sys.argv[1]), sys.argv[2:]
+    request = pickle.loads((folder / "request").read_bytes())
+    tell = Reporter(folder)
+    _detach(watched=not again)
+    watchdog.look_often()
+    os.chdir(request["folder"])
+    try:
+        exam = _exam(request["given"])
+    except Exception as error:
+        tell(refused=f"{type(error).__name__}: {error}")
+        os._exit(1)
+    os.chdir(folder / "work")
+    _limit(request["limits"])
+    random.seed(len(again))
+    try:
+        if again:
+            _run_again(request, exam, folder, *again)
+        else:
+            tell(seeds=0)
+            _mark(request, exam, tell)
+    except Stopped as stopped:
+        tell(stopped=stopped.reason)
+    except watchdog.EndlessLoop as error:
+        tell(stopped={"why": "loop", "what": f"EndlessLoop: {error}", "where": place_in_code(error)})
+    except (MemoryError, OutOfMemory) as error:
+        os.write(2, b"MemoryError\n")  # there may be no memory for more
+        tell(stopped={"why": "memory", "limit": request["limits"]["memory"], "where": place_in_code(error)})
+    except BaseException as error:
+        what = traceback.format_exception_only(error)[-1].strip()
+        tell(
+            stopped={
+                "why": "died",
+                "what": what,
+                "where": place_in_code(error),
+                "said": traceback.format_exc(),
+            }
+        )
+    os._exit(0)  # threads of the hand-in may still run
