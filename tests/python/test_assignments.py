@@ -1,0 +1,72 @@
+"""The assignments in examples/assignments: the exams tell the model solutions from the wrong ones."""
+
+from __future__ import annotations
+
+import os
+import runpy
+from pathlib import Path
+
+import pytest
+import quorate as q
+
+ROOT = Path(__file__).parents[2]
+ASSIGNMENTS = ROOT / "examples/assignments"
+long = pytest.mark.skipif(not os.environ.get("QUORATE_LONG"), reason="only with QUORATE_LONG=1")
+
+# The property that each wrong solution loses, and what its feedback says.
+WRONG = {
+    "counter": {
+        "sends_once": ("same-total", "nothing sends it again"),
+        "persists_nothing": ("nothing-lost", "had persisted nothing"),
+        "counts_copies": ("nothing-invented", '"one more"'),
+    },
+    "two-phase-commit": {
+        "aborts_after_timeout": ("atomicity", "because a timer rang"),
+        "forgets_decision": ("atomicity", "restarted without its decision"),
+        "never_asks": ("all-decide", "nothing sends it again"),
+    },
+    "raft": {
+        "figure_8": ("agreement", "figure 8"),
+        "forgets_vote": ("election-safety", "can vote twice"),
+        "votes_blindly": ("agreement", "although its log lacked"),
+    },
+}
+
+
+@long
+@pytest.mark.slow
+@pytest.mark.parametrize("name", WRONG)
+def test_each_wrong_solution_loses_points_and_is_told_why(name, tmp_path):
+    marks = q.mark(ASSIGNMENTS / name / "solutions", ASSIGNMENTS / name / "exam.py", feedback=tmp_path)
+    model = marks["model"]
+    assert model.ok and model.points == model.of and len(marks) == 4, str(model)
+    assert f"({model.of:g} points)" in (ASSIGNMENTS / name / "handout.md").read_text()
+    for wrong, (lost, cause) in WRONG[name].items():
+        assert marks[wrong][lost].verdict == "violated" and marks[wrong].points < model.points
+        assert cause in marks[wrong].cause and (tmp_path / f"{wrong}.run.json").exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", WRONG)
+def test_the_public_checks_pass_the_model_and_not_the_skeleton(name):
+    folder = ASSIGNMENTS / name
+    model, skeleton = q.mark(
+        [folder / "solutions/model.py", folder / "skeleton.py"], folder / "checks.py", seeds=3
+    )
+    assert model.points == model.of > 0 and (skeleton.points, skeleton.seeds) == (0, 3), (
+        f"{model}\n{skeleton}"
+    )
+
+
+@pytest.mark.slow
+def test_a_scenario_finds_figure_8(tmp_path):
+    raft = ASSIGNMENTS / "raft"
+    (grade,) = q.mark(raft / "solutions/figure_8.py", raft / "exam.py", seeds=1, feedback=tmp_path)
+    assert grade["figure-8"].points == 0 and grade["agreement"].text.startswith("in the scenario figure-8")
+    assert "figure 8" in grade.cause and grade["stale-candidate"].points == 2
+
+
+@long
+@pytest.mark.slow
+def test_the_benchmark():
+    assert runpy.run_path(str(ROOT / "bench/marking.py"))["main"]("counter", "2") == 0
