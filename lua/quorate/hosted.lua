@@ -127,7 +127,7 @@ local function answer(request)
       nodes[request.create] = driver[driver.create(request.id, request.peers)]
       hosted_nodes[nodes[request.create]] = true
    elseif request.state then
-      return core.plain_decode(core.plain_encode(nodes[request.state].state, "self.state"))
+      return core.plain_decode(core.plain_encode(nodes[request.state][request.field], "self." .. request.field))
    else
       local own, given = nodes[request.node], {}
       for i = 1, request.given.n do

@@ -26,7 +26,7 @@
 ---@field program fun(command: string): string?, string?, string? a program as a protocol: `"./node"`, or `{ "python3", "node.py", env = {}, cwd = "." }`
 ---@field topology fun(fields: table): quorate.Topology?, string?, string? a network, for the option `network`
 ---@field bench fun(name: string?): table[]?, string?, string? speed, compared with a baseline
----@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table?, workload: quorate.Workload|table? }?): quorate.Grade points for a protocol, or for the file of a hand-in
+---@field grade fun(class: any, named: { seeds: integer?, properties: table?, points: table?, evidence: table?, secret: string?, nodes: integer?, events: integer?, outside: boolean?, plan: quorate.Plan|string|table?, workload: quorate.Workload|table? }?): quorate.Grade points for a protocol, or for the file of a hand-in
 ---@field play fun(options: quorate.Options?): string?, string?, string? the path of a page to play with, written as `html`, or else opened in the browser
 ---@field twice fun(path: string, named: { seed: integer? }?): boolean whether the protocol in a file is deterministic; if not, also the first event that differs, in both runs
 ---@field plan quorate.plan

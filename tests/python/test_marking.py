@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 import quorate as q
+from program_support import virtual
 from quorate._marking import hand_ins, processes
 from quorate._marking.exam import read_exam
 from quorate._marking.usage import Usage
@@ -383,3 +384,59 @@ def test_feedback_repeats_the_failure_and_keeps_the_secret(tmp_path, capsys):
     line = [sys.executable, "-m", "quorate", "replay", str(out / "anna.run.json")]
     done = subprocess.run(line, capture_output=True, text=True, check=False)
     assert done.returncode == 1 and "same-total is violated" in done.stdout, done.stderr
+
+
+@pytest.mark.slow
+def test_an_exam_replaces_the_specification_and_the_workload(tmp_path):
+    """The class's own invariant would end each run before its faults."""
+    sly = COUNTS + "    invariants = [lambda nodes: False]\n    workload = 'echo'\n"
+    exam = SMALL + "def small(nodes): return all(n.state['total'] < 3 for n in nodes.values())\n"
+    hand_in, checks = write(tmp_path, {"sly.py": sly, "exam.py": exam + "invariants = [small]\n"})
+    (grade,) = q.mark(hand_in, checks, feedback=tmp_path)
+    verdicts = {row.name: row.verdict for row in grade.properties}
+    assert verdicts.keys() == {"small", "progress", "no-exception", "determinism"}
+    assert verdicts["small"] == "violated" and (tmp_path / "sly.run.json").exists()
+    line = [sys.executable, "-m", "quorate", "replay", str(tmp_path / "sly.run.json")]
+    done = subprocess.run(line, capture_output=True, text=True, check=False)
+    assert done.returncode == 1 and "small is violated" in done.stdout, done.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("lua5.4"), reason="there is no Lua")
+def test_a_named_workload_marks_every_language_alike(tmp_path, monkeypatch):
+    for name, value in lua_environment().items():
+        monkeypatch.setenv(name, value)
+    files = {
+        "a.py": NODE + "    def on_echo(self, request): self.reply(request, request['echo'])\n",
+        "b.lua": "return { on_echo = function(self, request) self:reply(request, request.echo) end }",
+        "lazy.py": NODE
+        + "    clients = {'rate': 0.001}\n    def on_echo(self, request): self.reply(request, 1)\n",
+    }
+    write(tmp_path / "in", files)
+    (exam,) = write(
+        tmp_path, {"exam.py": "nodes, seeds, workload, clients = 3, 1, 'echo', {'time_limit': 1}"}
+    )
+    marks = q.mark(tmp_path / "in", exam)
+    assert marks["a"].ok and marks["b"].ok and marks["lazy"]["echo"].verdict == "violated", str(marks)
+
+
+ECHO = """import json, sys
+for line in sys.stdin:
+    m = json.loads(line)
+    body = {"type": m["body"]["type"] + "_ok", "in_reply_to": m["body"]["msg_id"]}
+    if "echo" in m["body"]:
+        body["echo"] = %s
+    print(json.dumps({"src": m["dest"], "dest": m["src"], "body": body}), flush=True)
+"""
+
+
+@virtual
+@pytest.mark.slow
+def test_hand_ins_that_are_programs(tmp_path):
+    script = f"#!{sys.executable} -SI\n" + ECHO % 'm["body"]["echo"]'
+    write(tmp_path / "in", {"right/node": script, "wrong.py": ECHO % "1"})[0].chmod(0o755)
+    exam = "nodes, seeds, workload, clients = 1, 1, 'echo', {'time_limit': 0.2, 'nemesis': 'none'}"
+    marks = q.mark(tmp_path / "in", write(tmp_path, {"exam.py": exam})[0], feedback=tmp_path)
+    assert marks["right"].ok and marks["right"].points == 6, str(marks["right"])
+    assert marks["wrong"]["echo"].verdict == "violated" and marks["wrong"].of == 6
+    assert "quorate replay wrong.run.json" in (tmp_path / "wrong.html").read_text()

@@ -221,9 +221,12 @@ static struct campaign *campaign_parse(struct bytes text, const struct protocol 
     if (!s) workload_to_options(f.root, own);
     if (!s) s = parse_fields(c, &f);
     json_t *grade = json_object_get(f.root, "grade");
+    const struct protocol *graded = own || !grade ? own : protocol_find(c->protocol); /* a program has a name */
+    if (graded && !graded->user) graded = NULL;
+    c->request.protocol = graded;
     struct rpc_options served;
-    bool serves = !s && grade && own && request_workload(&c->request, &served);
-    if (!s && grade) c->grade = grade_new(grade, own, serves ? &served : NULL, c->request.events_min, e);
+    bool serves = !s && grade && graded && request_workload(&c->request, &served);
+    if (!s && grade) c->grade = grade_new(grade, graded, serves ? &served : NULL, c->request.events_min, e);
     if (!s && grade && !c->grade) s = e->status;
     json_decref(f.root);
     if (!s) s = try_first(c, own, e);

@@ -748,7 +748,10 @@ static void in_check(struct runner *r) {
     r->result.hash = trace_hash(trace_of(r));
     r->result.sometimes = r->coverage.seen;
     r->phase = r->explains && r->result.violated && spec_get(&r->spec, "bug") && !r->own ? RUN_CULPRIT : RUN_DONE;
-    if (r->own || r->spec.machine) judge_own(r, &counts);
+    if (r->own || r->spec.machine)
+        judge_own(r, &counts);
+    else if (r->cluster->config.protocol->user)
+        look_at_work(r);
     if (r->own) judge_claims(r);
     if (r->own) judge_missing(r);
     if (r->spec.machine && r->phase == RUN_DONE) judge_states(r);

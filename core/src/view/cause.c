@@ -59,9 +59,10 @@ static const struct rerun_message *message_at(const struct cause *c, uint64_t nu
 /* "the message ["one more"] from n1". */
 static const char *message_words(const struct cause *c, uint64_t number, char out[MESSAGE_SAYS_MAX]) {
     const struct rerun_message *m = message_at(c, number);
-    char says[VIEW_SAYS_MAX] = "";
-    if (m) texts_copy(&c->run->rerun->texts, m->says, says, sizeof says);
-    text_format(out, MESSAGE_SAYS_MAX, "%s%s from n%u", m ? "the message " : "a message", says, at(c, number)->peer);
+    char all[VIEW_SAYS_MAX] = "";
+    if (m) texts_copy(&c->run->rerun->texts, m->all, all, sizeof all);
+    text_format(out, MESSAGE_SAYS_MAX, "%s%s%s from n%u", m ? "the message " : "a message", all,
+                strlen(all) + 4 < sizeof all ? "" : "...", at(c, number)->peer);
     return out;
 }
 

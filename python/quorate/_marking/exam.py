@@ -6,7 +6,7 @@ import inspect
 import os
 import re
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, fields
 from pathlib import Path
@@ -19,15 +19,18 @@ from quorate._runs.grading import grade_spec
 from quorate._runs.seed_run import PropertyFunction, name_of
 from quorate._user.locate import is_beside, load_file
 from quorate._user.node import Node
+from quorate._user.specification import KINDS
 from quorate._user.unheard import names_in
 from quorate.errors import ArgumentError, RangeError, WrongTypeError
 
 F = TypeVar("F", bound=Callable[..., Any])
 RUN_SECONDS, EVENT_SECONDS = 10.0, 0.001  # the core's limit for the handlers of one run
 SLEEP_SECONDS = 10.0
+CLASS_CLIENTS = {"time_limit": 5, "rate": 40, "nemesis_interval": 0.5, "request_timeout": 1, "recovery": 5}
 MEMORY_LEAST = 64 << 20
 # What a class may declare about how it is tested. An exam replaces all of it.
 DECLARED = ("judged_by", "fault_model", "byzantine")
+CLAIMED = (*KINDS, "settle")
 SERVED = ("workload", "clients", "model", "operations")  # other classes may have own uses for these names
 
 
@@ -61,6 +64,7 @@ class Exam:
     """
 
     checks: str | None = None
+    claims: Mapping[str, Any] = field(default_factory=dict)  # arguments of q.grade, beside those of a class
     file: str | None = None
     seeds: int | range = 400
     events: int = 10000
@@ -76,6 +80,10 @@ class Exam:
     judged_by: str = ""
     fault_model: Mapping[str, Any] = field(default_factory=dict)
     byzantine: Mapping[int, type[Node]] = field(default_factory=dict)
+    invariants: Any = None
+    eventually: Any = None
+    sometimes: Any = None
+    settle: Any = None
     properties: Sequence[PropertyFunction] = ()
     scenarios: Sequence[Callable[..., Any]] = ()
     points: Mapping[str, float] = field(default_factory=dict)
@@ -87,24 +95,26 @@ class Exam:
 
     def declared(self) -> dict[str, Any]:
         """The attributes that it sets in the class of a hand-in."""
-        found = {name: getattr(self, name) for name in (*DECLARED, *SERVED)}
+        found = {name: getattr(self, name) for name in (*DECLARED, *SERVED, *CLAIMED)}
         if not isinstance(self.workload, str):
             found["workload"] = None
         return found if self.checks else {}
 
-    def drawn(self) -> dict[str, Any]:
-        """The fields of a campaign that decide the run of a seed."""
+    def drawn(self, kind: object = None) -> dict[str, Any]:
+        """The fields of a campaign that decide the run of a seed. A program gets the clients of a class."""
         given = {name: getattr(self, name) for name in ("nodes", "events", "plan", "workload", "options")}
+        if isinstance(kind, str):
+            given["options"] = {**CLASS_CLIENTS, **(self.clients or {}), **self.options}
         spec = campaign_spec("script", 1, {**given, "plan": self.plan or None, "outside": self.outside})
         return {name: value for name, value in spec.items() if name not in ("protocol", "seeds")}
 
-    def spec(self, name: str, **more: Any) -> dict[str, Any]:
+    def spec(self, name: str, kind: object = None, **more: Any) -> dict[str, Any]:
         """The campaign that grades one hand-in. `more` has further fields of the grade."""
         spec = grade_spec(self.seeds, self.properties, self.points, self.evidence, self.secret)
         unrun = [{"name": name_of(script)} for script in self.scenarios]
         spec["grade"] |= {"name": name, "exam": bool(self.checks), "several": not self.checks}
         spec["grade"] |= {"scenarios": unrun, **more}
-        return {**spec, **self.drawn()}
+        return {**spec, **self.drawn(kind)}
 
     def limits(self) -> dict[str, float]:
         """The limits of a hand-in's process, by the core's names for them."""
@@ -113,14 +123,17 @@ class Exam:
         return {"time": whole, "run": run, "sleep": min(SLEEP_SECONDS, whole), "memory": _bytes(self.memory)}
 
 
-SETTINGS = [one.name for one in fields(Exam) if one.name != "checks"]
+SETTINGS = [one.name for one in fields(Exam) if one.name not in ("checks", "claims")]
 _TYPES: dict[str, tuple[Any, str]] = {
     "file": (str, "the name of a file"),
     "seeds": (int | range, "a count or a range"),
     "events": (int, "a count"),
     "secret": (str, "a text"),
     "judged_by": (str, 'a text, such as "consensus"'),
-    **dict.fromkeys(("options", "clients", "operations", "fault_model", "byzantine", "points", "evidence"), (Mapping, "a dict")),
+    **dict.fromkeys(
+        ("options", "clients", "operations", "fault_model", "byzantine", "points", "evidence"),
+        (Mapping, "a dict"),
+    ),
     **dict.fromkeys(("properties", "scenarios"), (list | tuple, "a list of functions")),
     "forbidden": (list | tuple | set, 'a list of modules, such as ["time"]'),
     **dict.fromkeys(("timeout", "run_timeout"), (int | float, "a number of seconds")),
@@ -198,6 +211,8 @@ def _settings(path: str, pointed: Mapping[str, float]) -> dict[str, Any]:
     FILES.update(files)
     found = {name: names[name] for name in SETTINGS if name in names and not _is_code(names[name])}
     found |= {"model": names["model"]} if inspect.isclass(names.get("model")) else {}
+    found |= {name: names[name] for name in KINDS if name in names}
+    claims = [one for name in KINDS for one in _functions(found.get(name))]
     own = [f for f in names.values() if inspect.isfunction(f) and f.__code__.co_filename in files]
     own = list(dict.fromkeys(own))
     used = {name for f in own for name in names_in(f.__code__) if name != f.__name__}
@@ -208,8 +223,15 @@ def _settings(path: str, pointed: Mapping[str, float]) -> dict[str, Any]:
     found.setdefault("scenarios", [f for f in own if hasattr(f, "scenario")])
     points = {*pointed, *found.get("points", ())}
     helpers = {name for name in used if name.replace("_", "-") not in points}
-    found.setdefault("properties", [f for f in own if _is_property(f) and f.__name__ not in helpers])
+    found.setdefault(
+        "properties", [f for f in own if _is_property(f) and f.__name__ not in helpers and f not in claims]
+    )
     return found
+
+
+def _functions(claims: Any) -> list[Any]:
+    several = claims.values() if isinstance(claims, Mapping) else claims
+    return list(several) if isinstance(several, Iterable) else [claims]
 
 
 def _is_code(value: object) -> bool:

@@ -17,13 +17,12 @@ from typing import Any
 from quorate._bridge.ffi import Handle, c_text, lib
 from quorate._cluster.cluster import Cluster
 from quorate._marking.exam import Exam
-from quorate._marking.hand_ins import HandIn
+from quorate._marking.hand_ins import HandIn, HandInRuns
 from quorate._marking.scenarios import Played
 from quorate._runs.campaigns import Campaign, Run
 from quorate._runs.seed_run import PropertyFunction, SeedRun, name_of
-from quorate._runs.user_runs import OwnRuns
 from quorate._user.callbacks import is_library
-from quorate._user.node import Node
+from quorate._user.specification import claims_of
 from quorate.errors import QuorateError
 
 SHRINK_EVENTS = 150_000  # of all runs that shrinking tries: a count, so that the page is the same each time
@@ -36,17 +35,14 @@ def _beginning(text: str) -> str:
     return " ".join(re.findall(r"[^\W\d]{2,}", text)[:3])
 
 
-class Runs(OwnRuns):
-    """Runs that name no files; the page's run file gets them at the end."""
+class Runs(HandInRuns):
+    """Runs that look for one failure."""
 
     kept = ""  # how the violation begins; a smaller run may fail another assertion of the same property
 
     def verdicts(self, run: SeedRun) -> Iterator[tuple[str, str]]:
         for name, text in super().verdicts(run):
             yield name, text if self.kept in ("", _beginning(text)) else ""
-
-    def fields(self) -> dict[str, Any]:
-        return {"protocol": self.kind.__name__ if self.kind else "script"}
 
     def finish(self, handle: Handle) -> SeedRun:
         """Runs a cluster to its end, and judges it."""
@@ -60,11 +56,11 @@ class Runs(OwnRuns):
 
     def violating(self, run: Run, name: str) -> SeedRun | None:
         """Repeats a run. None if it does not violate that property."""
-        assert self.scripts is not None
-        self.scripts.forget()
+        if self.scripts:
+            self.scripts.forget()
         text = c_text(json.dumps({**run, "hash": "0"}))
         try:
-            found = self.finish(self.make(lib.qrt_cluster_replay_script, self.scripts.struct, text))
+            found = self.finish(self.make(*self.choose(lib.qrt_cluster_replay_script, None), text))
         except QuorateError:  # a recorded scenario may not be a valid plan
             return None
         found.report = found.cluster._handle.json(lib.qrt_cluster_seed_report)
@@ -74,7 +70,7 @@ class Runs(OwnRuns):
 class Explainer:
     """Explains failures of one hand-in."""
 
-    def __init__(self, kind: type[Node], exam: Exam, main: Path, hand_in: HandIn) -> None:
+    def __init__(self, kind: Any, exam: Exam, main: Path, hand_in: HandIn) -> None:
         self._kind, self._exam, self._main, self._hand_in = kind, exam, main, hand_in
 
     def first(self, grade: Any, seeds: Mapping[str, int], played: Sequence[Played]) -> dict[str, Any] | None:
@@ -113,7 +109,7 @@ class Explainer:
         plain = {"property": name, "text": row["text"], "advice": _advice(own[0]) if own else ""}
         for judges in (own, everything):  # a property may change the cluster for the next one
             runs = Runs(self._kind, judges)
-            result = Campaign({**self._exam.drawn(), "first": seed, "seeds": 1}, runs).run().report
+            result = Campaign({**self._exam.drawn(self._kind), "first": seed, "seeds": 1}, runs).run().report
             run = next((one["run"] for one in (*result["violations"], *result["stuck"])), None)
             if run and (found := runs.violating(run, name)):
                 break
@@ -161,14 +157,18 @@ class Explainer:
 
     def _code(self, properties: Sequence[PropertyFunction]) -> dict[str, Any]:
         """Tells a replay where the hand-in is, and what the exam has declared for it."""
-        declared = {name: value for name, value in self._exam.declared().items() if _is_plain(value)}
+        declared = {
+            name: value if _is_plain(value) else None for name, value in self._exam.declared().items()
+        }
+        declared |= {"byzantine": {}} if declared else {}
         data = self._main.read_bytes()
-        place = {"file": str(self._main), "class": self._hand_in.chosen, "declared": declared}
+        place: dict[str, Any] = {"file": str(self._main), "class": self._hand_in.chosen, "declared": declared}
         place["called"] = self._exam.file or ""  # before a lecturer has renamed it
         place["hash"] = f"{lib.qrt_hash(data, len(data)):016x}"
-        codes = [(f.__name__, f.__code__.co_filename) for f in properties if inspect.isfunction(f)]
-        places = [{"name": name, "file": os.path.abspath(file)} for name, file in codes]
-        return {"language": "python", "hand_in": place, "properties": places}
+        claims = claims_of(self._kind) if declared and isinstance(self._kind, type) else []
+        place["claims"] = [{**_place(one.function), "kind": one.kind, "as": one.name} for one in claims]
+        code = {"language": "python", "properties": [_place(function) for function in properties]}
+        return {**code, "hand_in": place} if isinstance(self._kind, type) else code
 
     def _shown(self, cluster: Cluster, name: str) -> dict[str, Any]:
         result = cluster.check()
@@ -193,6 +193,16 @@ class Explainer:
         )
         lines = deque(frames.replace(str(self._main.parent) + os.sep, "").splitlines(), 40)
         return "\n".join(line[:300] for line in lines)
+
+
+def _place(function: Any) -> dict[str, str]:
+    """Where a function of the exam is. A lambda has no place."""
+    name = getattr(function, "__qualname__", "<a property>")
+    return (
+        {"name": name}
+        if "<" in name
+        else {"name": name, "file": os.path.abspath(function.__code__.co_filename)}
+    )
 
 
 def _with_values(text: str, values: Mapping[int, Any]) -> str:

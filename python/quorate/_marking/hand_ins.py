@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import ast
-import inspect
 import os
 import re
 import sys
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from quorate._bridge.ffi import checked_path
-from quorate._marking.exam import SERVED
+from quorate._marking.exam import CLAIMED, SERVED, Exam
+from quorate._runs.seed_run import PropertyFunction
+from quorate._runs.user_runs import OwnRuns
 from quorate._user import requests
 from quorate._user.locate import class_in, load_file
 from quorate._user.node import Node
+from quorate._user.specification import _declared
 from quorate.errors import ArgumentError, NotFoundError
 
 SOURCES = (".py", ".lua")
@@ -52,6 +54,21 @@ class HandIn:
         return list(_files(self.path)) if self.path.is_dir() else [self.path]
 
 
+class HandInRuns(OwnRuns):
+    """Runs of a class or a program. They name no files; the run file for a student gets those at the end."""
+
+    def __init__(self, kind: type[Node] | str, properties: Iterable[PropertyFunction] = ()) -> None:
+        super().__init__(None if isinstance(kind, str) else kind, properties)
+        self._name = str(kind) if isinstance(kind, str) else kind.__name__[:32]
+
+    def fields(self) -> dict[str, Any]:
+        return {"protocol": self._name}
+
+    def repeats(self, spec: Mapping[str, Any]) -> None:
+        if self.kind is not None:
+            super().repeats(spec)
+
+
 def _entries(folder: Path) -> list[Path]:
     skipped = ("__pycache__", "__MACOSX")
     return sorted(one for one in folder.iterdir() if one.name[0] != "." and one.name not in skipped)
@@ -74,16 +91,23 @@ def _text(file: Path) -> str:
 
 
 def _is_code(file: Path) -> bool:
-    return file.suffix in SOURCES and file.is_file()
+    return file.is_file() and (file.suffix in SOURCES or is_program(file))
+
+
+def is_program(file: Path) -> bool:
+    """Whether a file is a program that reads its input. Some disks mark all files as executable."""
+    if file.suffix == ".py":
+        return "stdin" in (text := _text(file)) and "quorate" not in text
+    return file.suffix != ".lua" and os.access(file, os.X_OK) and _text(file).startswith(("#!", "\x7fELF"))
 
 
 def _has_protocol(file: Path) -> bool:
-    return bool(_PROTOCOL.search(_text(file)))
+    return is_program(file) or bool(_PROTOCOL.search(_text(file)))
 
 
 def imports_of(file: Path) -> Iterator[tuple[str, int]]:
     """The modules that a file imports, each with its line. ``from a import b`` gives a, and a.b."""
-    text = _text(file)
+    text = _text(file) if file.suffix in SOURCES else ""
     if file.suffix == ".lua":
         yield from ((found[1], text.count("\n", 0, found.start()) + 1) for found in _REQUIRE.finditer(text))
         return
@@ -203,9 +227,23 @@ def load(main: Path, chosen: str, declared: Mapping[str, Any], forbidden: Collec
         kind = _python_class(main, chosen)
     serves = any(declared.get(name) for name in SERVED) or _declares_clients(kind)
     for name, value in declared.items():
-        if name not in SERVED or (serves and (value or getattr(kind, name, None))):
+        own = getattr(kind, name, None)
+        if name in SERVED:
+            replaced = serves and (value or own)
+        else:  # a method with the name of a claim is the class's own
+            replaced = name not in CLAIMED or value is not None or _declared(kind, name) is not None
+        if replaced:
             setattr(kind, name, value)
     return kind
+
+
+def program(main: Path, exam: Exam) -> Any:
+    """The protocol of a hand-in that is a program."""
+    from quorate._user.program import Program
+
+    if not isinstance(exam.workload, str) or exam.judged_by or exam.invariants or exam.eventually:
+        raise ArgumentError(f"{main} is a program: that needs an exam with a named workload, and no checkers")
+    return Program([sys.executable, "-B", main] if main.suffix == ".py" else main)
 
 
 def _declares_clients(kind: type[Node]) -> bool:
@@ -221,7 +259,4 @@ def _python_class(main: Path, chosen: str) -> type[Node]:
         [*standard, str(main.parent), *sys.path]
     )  # a neighbour may be called queue.py
     module = load_file(str(main), "hand_in" if taken else main.stem)
-    found = [c for c in vars(module).values() if inspect.isclass(c) and issubclass(c, Node)]
-    own = [c for c in found if c.__module__ == module.__name__]
-    last = {c for c in own if not any(other is not c and issubclass(other, c) for other in own)}
-    return last.pop() if len(last) == 1 and not chosen else class_in(module, str(main), chosen)
+    return class_in(module, str(main), chosen)

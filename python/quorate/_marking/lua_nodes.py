@@ -86,7 +86,7 @@ class Host:
 
 
 class LuaNode(Node):
-    """Represents one node of the interpreter, which also has its `state`."""
+    """Represents one node of the interpreter, which also has its `state` and other fields."""
 
     __slots__ = ("_number",)
     _host: ClassVar[Host]
@@ -100,9 +100,9 @@ class LuaNode(Node):
         self._host.gone.append(self._number)
 
     def __getattr__(self, name: str) -> Any:
-        if name != "state":
-            raise AttributeError(f"a node in Lua shows only its state, not {name}")
-        return self._host.ask(None, state=self._number)
+        if name[0] == "_":
+            raise AttributeError(name)
+        return self._host.ask(None, state=self._number, field=name)
 
     def _handle(self, handler: str, *given: Any, **more: Any) -> None:
         self._host.ask(self, node=self._number, handler=handler, given=_by_place(given), **more)
@@ -111,7 +111,7 @@ class LuaNode(Node):
         self._handle("on_start", how=self.how, stored=self.stored)
 
     def on_request(self, request: dict[str, Any]) -> None:
-        self._handle("on_request", json=written(request))
+        self._handle("on_request", None, json=written(request))
 
     def on_answer(self, answer: dict[str, Any], context: Any) -> None:
         self._handle("on_answer", None, context, json=written(answer))

@@ -15,18 +15,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from quorate._bridge.convert import with_specification
 from quorate._bridge.ffi import encode, lib, library_text
 from quorate._bridge.progress import Progress
 from quorate._marking import exam as exams, hand_ins
 from quorate._marking.exam import Exam, read_exam
-from quorate._marking.hand_ins import HandIn
+from quorate._marking.hand_ins import HandIn, HandInRuns
 from quorate._marking.processes import run_all
 from quorate._results.catalogue import version
 from quorate._results.display import Report, report_text
 from quorate._runs.campaigns import Campaign, list_plan
 from quorate._runs.grading import Grade, grade_of
 from quorate._runs.seed_run import PropertyFunction
-from quorate._runs.user_runs import OwnRuns
 from quorate._user.locate import place_of
 from quorate._user.node import Node
 from quorate.errors import ArgumentError, FailedError, RangeError, UnsupportedError
@@ -113,13 +113,17 @@ def _sent(function: PropertyFunction) -> Any:
     place = place_of(function)
     if place.get("module", "__main__") != "__main__" and not getattr(function, "__closure__", None):
         return place
+    return _pickled(function, f"the property {place['name']}")
+
+
+def _pickled(code: object, name: str) -> bytes:
     try:
         import cloudpickle
 
-        return cloudpickle.dumps(function)
+        return bytes(cloudpickle.dumps(code))
     except Exception as error:
         raise UnsupportedError(
-            f"the property {place['name']} cannot be sent to another process ({error}): "
+            f"{name} cannot be sent to another process ({error}): "
             "put it into the exam's file, or pip install cloudpickle"
         ) from None
 
@@ -157,6 +161,8 @@ class Marking:
         self._files, self._exam_files = files, sorted(exams.FILES)
         blank = self._without_runs("", unloaded="")  # finds mistakes in the exam
         self._given = {**given, "properties": [_sent(function) for function in given["properties"]]}
+        claims = {name: one for name, one in self.exam.claims.items() if one is not None}
+        self._given["claims"] = _pickled(claims, "an invariant") if claims else pickle.dumps({})
         if given.get("plan"):
             self._given["plan"] = list_plan(given["plan"])
         known = (version(), blank["commit"], self._given, _hashes(self._exam_files))
@@ -170,7 +176,8 @@ class Marking:
     def _without_runs(self, name: str, **why: Any) -> dict[str, Any]:
         """The report of a campaign in which nothing runs."""
         blank = type("Blank", (Node,), {"judged_by": "", **self.exam.declared()})
-        campaign = Campaign(self.exam.spec(name, **why), OwnRuns(blank))
+        blank = with_specification(blank, **self.exam.claims)
+        campaign = Campaign(self.exam.spec(name, **why), HandInRuns(blank))
         try:
             return dict(campaign.stop().report)
         finally:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from quorate._bridge.ffi import lib
 from quorate._marking import hand_ins
-from quorate._marking.exam import DECLARED, SERVED, apart
+from quorate._marking.exam import CLAIMED, DECLARED, SERVED, apart
 from quorate._user.locate import Place, find
 from quorate._user.node import Node
 from quorate.errors import NotFoundError, ParseError
@@ -28,13 +28,18 @@ def recall_hand_in(
     if not isinstance(place, dict) or not isinstance(place.get("file"), str) or "declared" not in place:
         raise ParseError('the run file\'s "code" does not say where its hand-in is found')
     near = beside or Path.cwd()
-    judges = []
-    for one in properties if given is None else ():
-        if file := _first(Path(one.get("file", "")), near / Path(one.get("file", "")).name):
-            with apart(str(file.resolve().parent)):
-                judges.append(find({**one, "file": str(file)})[0])
-        else:
-            warnings.warn(f"{one['name']} is not judged: its file is not beside the run's file", stacklevel=2)
+
+    def found(places: Sequence[Place]) -> Iterator[tuple[Place, Any]]:
+        for one in places:
+            if file := _first(Path(one.get("file", "")), near / Path(one.get("file", "")).name):
+                with apart(str(file.resolve().parent)):
+                    function = find({**one, "file": str(file)})[0]
+                yield one, function
+            else:
+                warnings.warn(f"{one['name']} is not judged: its file is not beside the run's", stacklevel=2)
+
+    judges = [function for _, function in found(properties)] if given is None else given
+    claims = list(found(place.get("claims", [])))
     name = Path(place["file"]).name
     main = _first(Path(place["file"]), near / name, near / str(place.get("called") or name))
     if main is None:
@@ -45,5 +50,11 @@ def recall_hand_in(
         warnings.warn(
             "the protocol has changed since this run was saved: the replay may differ", stacklevel=2
         )
-    declared = {name: value for name, value in dict(place["declared"]).items() if name in (*DECLARED, *SERVED)}
-    return hand_ins.load(main, place.get("class", ""), declared), same, judges if given is None else given
+    declared = {
+        name: value
+        for name, value in dict(place["declared"]).items()
+        if name in (*DECLARED, *SERVED, *CLAIMED)
+    }
+    for kind in {one["kind"] for one, _ in claims} & {*CLAIMED}:
+        declared[kind] = {one["as"]: function for one, function in claims if one["kind"] == kind}
+    return hand_ins.load(main, place.get("class", ""), declared), same, judges

@@ -10,9 +10,8 @@ from typing import Any
 from quorate._bridge.ffi import encode
 from quorate._cluster.cluster import Cluster
 from quorate._cluster.plan import typed_directive
-from quorate._marking.exam import Exam
+from quorate._marking.exam import CLASS_CLIENTS, Exam
 from quorate._runs.seed_run import name_of
-from quorate._user.node import Node
 
 
 class Recording(Cluster):
@@ -47,18 +46,21 @@ class Played:
     run: dict[str, Any] | None = None
 
 
-def play_all(kind: type[Node], exam: Exam, tell: Callable[[], None]) -> list[Played]:
+def play_all(kind: Any, exam: Exam, tell: Callable[[], None]) -> list[Played]:
     """Plays each scenario, up to its first seed that fails. Calls `tell` before each run."""
     return [_play(script, kind, exam, tell) for script in exam.scenarios]
 
 
-def _play(script: Any, kind: type[Node], exam: Exam, tell: Callable[[], None]) -> Played:
+def _play(script: Any, kind: Any, exam: Exam, tell: Callable[[], None]) -> Played:
     wanted = getattr(script, "scenario", {"nodes": None, "seeds": 1})
     name, nodes = name_of(script), wanted["nodes"] or exam.nodes or 3
+    served: Any = {}
+    if isinstance(kind, str):  # a class has these as attributes
+        served = {**CLASS_CLIENTS, **(exam.clients or {}), "workload": exam.workload}
     for seed in range(1, wanted["seeds"] + 1):
         tell()
         try:
-            cluster = Recording(kind, nodes=nodes, seed=seed)
+            cluster = Recording(kind, nodes=nodes, seed=seed, **served)
         except Exception as error:
             return Played(script, {"name": name, "runs": seed, "violated": {"no-exception": str(error)}})
         cluster.directives = []

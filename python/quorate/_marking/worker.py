@@ -19,16 +19,16 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from quorate._bridge.convert import with_specification
 from quorate._bridge.ffi import Handle
 from quorate._marking import exam as exams, hand_ins
 from quorate._marking.exam import Exam, apart, read_exam
-from quorate._marking.hand_ins import HandIn, Stopped
+from quorate._marking.hand_ins import HandIn, HandInRuns, Stopped
 from quorate._marking.processes import worker_command
 from quorate._marking.scenarios import play_all
 from quorate._runs.campaigns import Campaign
 from quorate._runs.seed_run import SeedRun
 from quorate._runs.twice import Twice
-from quorate._runs.user_runs import OwnRuns
 from quorate._user import watchdog
 from quorate._user.callbacks import place_in_code
 from quorate._user.locate import find
@@ -50,18 +50,15 @@ class Reporter:
         self._lines.write(json.dumps(told).encode() + b"\n")
 
 
-class MarkedRuns(OwnRuns):
+class MarkedRuns(HandInRuns):
     """The runs of a hand-in. It reports the start of each, and keeps the first seed that violates each
     property.
     """
 
-    def __init__(self, kind: type[Node], exam: Exam, tell: Reporter) -> None:
+    def __init__(self, kind: Any, exam: Exam, tell: Reporter) -> None:
         super().__init__(kind, exam.properties)
         self.seeds: dict[str, int] = {}
         self._secret, self._tell, self._count = bool(exam.secret), tell, 0
-
-    def fields(self) -> dict[str, Any]:
-        return {"protocol": "script"}
 
     def steps(self, handle: Handle) -> Generator[None, None, SeedRun]:
         self._count += 1
@@ -91,8 +88,10 @@ class MarkedRuns(OwnRuns):
         self._tell()
         return super().hash_again(seed)
 
-    def differs(self, run: SeedRun) -> str:
-        """Runs the seed in another process, in which sets have another order."""
+    def differs(self, run: SeedRun) -> str | None:
+        """Runs the seed in another process, in which sets have another order. The core repeats a program."""
+        if self.kind is None:
+            return None
         self._tell()
         command, environment = worker_command(1)
         lines = self._tell.folder / "events"
@@ -148,18 +147,20 @@ def _exam(given: Mapping[str, Any]) -> Exam:
         with apart(str(Path(sent["file"]).resolve().parent)) as modules:
             properties.append(find(sent)[0])
         exams.FILES.update([sent["file"], *(str(module.__file__) for module in modules)])
-    return read_exam({**given, "properties": properties})
+    return read_exam({**given, "properties": properties, "claims": pickle.loads(given["claims"])})
 
 
-def _load(hand_in: HandIn, exam: Exam, tell: Reporter) -> tuple[Path, type[Node]]:
+def _load(hand_in: HandIn, exam: Exam, tell: Reporter) -> tuple[Path, Any]:
     main = hand_ins.main_file(hand_in, exam.file)
     tell(files=sorted({str(file) for file, _, _ in hand_ins.sources_of(main)} | exams.FILES))
     hand_ins.refuse_forbidden(main, exam.forbidden)
+    if hand_ins.is_program(main):
+        return main, hand_ins.program(main, exam)
     kind = hand_ins.load(main, hand_in.chosen, exam.declared(), exam.forbidden)
     own = kind.time_limit
     if exam.checks or not isinstance(own, int | float) or own >= Node.time_limit:
         kind.time_limit = float("inf")  # the limits of this process apply
-    return main, kind
+    return main, with_specification(kind, **exam.claims)
 
 
 def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
@@ -167,14 +168,16 @@ def _mark(request: Mapping[str, Any], exam: Exam, tell: Reporter) -> None:
     try:
         main, kind = _load(hand_in, exam, tell)
         runs = MarkedRuns(kind, exam, tell)
-        Campaign({"seeds": 1, **exam.drawn()}, runs).close()  # the class may declare nonsense
+        Campaign({"seeds": 1, **exam.drawn(kind)}, runs).close()  # the class may declare nonsense
     except (QuorateError, TypeError) as error:
         if isinstance(error.__cause__, MemoryError):
             raise error.__cause__ from None
         tell(unloaded=str(error).replace(str(hand_in.folder) + os.sep, ""))
         return
     played = play_all(kind, exam, tell)
-    spec = exam.spec(hand_in.name, unheard=unheard(kind, exam.workload), scenarios=[one.result for one in played])
+    spec = exam.spec(
+        hand_in.name, kind, unheard=unheard(kind, exam.workload), scenarios=[one.result for one in played]
+    )
     try:
         grade = Campaign(spec, runs).run().report["grade"]
     except ArgumentError as error:
@@ -197,7 +200,7 @@ def _run_again(request: Mapping[str, Any], exam: Exam, folder: Path, seed: str, 
     hand_in: HandIn = request["hand_in"]
     kind = hand_ins.load(hand_ins.main_file(hand_in, exam.file), hand_in.chosen, exam.declared())
     kind.time_limit = float("inf")
-    run = SeedRun(kind, exam.drawn(), int(seed))
+    run = SeedRun(with_specification(kind, **exam.claims), exam.drawn(), int(seed))
     if run.hash != first_hash:
         (folder / "events").write_text("".join(line + "\n" for line in run.trace.lines()), "utf-8")
 
