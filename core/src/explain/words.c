@@ -5,6 +5,7 @@
 #include "base/version_events.h"
 #include "explain/explain.h"
 #include "protocol/message.h"
+#include "trace/named.h"
 
 static const char *name_of(uint16_t node, char out[16]) {
     if (node > QRT_CLIENT)
@@ -149,7 +150,11 @@ static void say_kind(const qrt_event *e, char *out, size_t size) {
 
 void explain_event(const qrt_event *e, char *out, size_t size) {
     char name[16], does[EXPLAIN_SAYS_MAX];
-    say_kind(e, does, sizeof does);
+    char own[NAME_TEXT_MAX];
+    if (trace_own_name(e, own))
+        text_format(does, sizeof does, e->detail == QRT_NAMED_ROLE ? "becomes %s" : "notes \"%s\"", own);
+    else
+        say_kind(e, does, sizeof does);
     text_format(out, size, "%s %s", name_of(e->node, name), does);
 }
 

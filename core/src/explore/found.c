@@ -13,6 +13,7 @@
 #include "explore/simulated.h"
 #include "explore/untried.h"
 #include "explore/verdicts.h"
+#include "trace/named.h"
 
 #define TOLD                                                                                                \
     (KIND(BALLOT) | KIND(DECIDE) | KIND(VOTE) | KIND(ROLE) | KIND(APPEND) | KIND(TRUNCATE) | KIND(COMMIT) | \
@@ -35,7 +36,7 @@ static bool say_event(const struct search *s, const qrt_event *e, char *out, siz
         text_format(out, size, "n%u is precommitted", e->node);
         return true;
     }
-    if (!kind_in(e->kind, TOLD)) return false;
+    if (!kind_in(e->kind, TOLD) && !trace_own_name(e, (char[NAME_TEXT_MAX]){0})) return false;
     if (e->kind == QRT_KIND_DECIDE && value && s->system.nodes.protocol->user && !e->detail) {
         text_format(out, size, "n%u decides \"%.*s\" in instance %llu", e->node, (int)value->size,
                     (const char *)value->data, (unsigned long long)e->index);
