@@ -366,6 +366,39 @@ static void test_no_owner_no_node(void **state) {
     assert_int_equal(qrt_node_main(NULL), 2);
 }
 
+/* Claim 0: no node has heard two messages. Claim 1: some node has heard one. */
+static void on_judge(void *context, uint32_t claim, const uint64_t *running, size_t count, qrt_reply *reply) {
+    uint64_t most = 0;
+    assert_ptr_equal(context, nodes);
+    for (size_t i = 0; i < count; i++)
+        if (running[i] && nodes[running[i]].heard > most) most = nodes[running[i]].heard;
+    if (claim ? !most : most > 1) qrt_reply_put(reply, (const uint8_t *)"not so", 6);
+}
+
+/* An extension's claims are judged after each step, with the script's own context. */
+static void test_script_has_a_specification(void **unused) {
+    (void)unused;
+    qrt_cluster *c = NULL;
+    qrt_result r;
+    qrt_verdict verdict;
+    qrt_script s = script();
+    qrt_extension x = {"{\"invariants\": [\"quiet\"], \"eventually\": [\"heard\"], \"settle\": \"1s\"}", on_judge};
+    s.context = nodes;
+    qrt_script_extend(&s, &x);
+    assert_int_equal(qrt_cluster_new_script(&c, &s, NULL, 0), QRT_OK);
+    assert_int_equal(qrt_cluster_verdict(c, &verdict), QRT_OK);
+    assert_int_equal(verdict, QRT_VERDICT_UNKNOWN);
+    run(c, 2000000000); /* only time passes */
+    assert_int_equal(qrt_cluster_verdict(c, &verdict), QRT_OK);
+    assert_int_equal(verdict, QRT_VERDICT_VIOLATED);
+    assert_non_null(strstr(qrt_cluster_report(c), "is still false 1 s after"));
+    assert_int_equal(propose(c, 1, "ping", &r), QRT_OK);
+    assert_int_equal(qrt_cluster_run_for(c, 1000000000, "violated"), QRT_OK);
+    qrt_cluster_free(&c);
+    x.specification = "{\"always\": []}";
+    assert_int_equal(qrt_cluster_new_script(&c, &s, NULL, 0), QRT_EOPTION);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_script_handlers_and_effects),
@@ -374,6 +407,7 @@ int main(void) {
         cmocka_unit_test(test_script_persisted_values_come_back),
         cmocka_unit_test(test_script_forks),
         cmocka_unit_test(test_script_decisions_are_judged),
+        cmocka_unit_test(test_script_has_a_specification),
         cmocka_unit_test(test_script_misuse),
         cmocka_unit_test(test_script_is_judged_as_a_protocol_is),
         cmocka_unit_test(test_script_seeds_replay),

@@ -608,6 +608,7 @@ QRT_API qrt_status qrt_cluster_verdict(qrt_cluster *c, qrt_verdict *verdict) {
     ENTER(c);
     qrt_status s = QRT_OK;
     bool judged = c->checked.done && c->checked.events == cluster_trace(c->cluster)->count;
+    if (c->cluster->specified) judged = false; /* `eventually` depends on the time too */
     if (c->runner)
         s = abi_run_step(c, 0);
     else if (!judged)
