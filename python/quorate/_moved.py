@@ -109,6 +109,8 @@ MOVED = {
     "churn": "_soak.soak",
     "trouble": "_soak.soak",
     "byzantine": "_user.byzantine",
+    "byzantine:Mixed": "_user.derived:Derived",
+    "byzantine:honest": "_user.derived:as_written",
     "callbacks": "_user.callbacks",
     "forms": "_user.canonical",
     "livenode": "_user.live_node",

@@ -37,7 +37,7 @@ def plain_state(node: Node) -> bytes:
     return plain.encode(node.state, "self.state")
 
 
-def saved(node: Node) -> bytes:
+def save(node: Node) -> bytes:
     """What a fingerprint hashes. A node with only a plain ``self.state`` has the same bytes in Lua."""
     try:
         return plain_state(node) if own_attributes(node).keys() == {"state"} else form_of(node)
@@ -96,7 +96,8 @@ def _text(value: Any) -> str:
     try:
         if type(value) in (set, frozenset) and value:  # in the same order in every process
             return "{" + ", ".join(sorted(map(repr, value), key=lambda text: (len(text), text))) + "}"
-        return Form(for_people=True).of(value) if type(value).__repr__ is object.__repr__ else repr(value)
+        kind: Any = type(value)
+        return Form(for_people=True).of(value) if kind.__repr__ is object.__repr__ else repr(value)
     except Exception:
         return f"<{type(value).__name__}>"
 

@@ -10,7 +10,7 @@ from typing import Any
 from quorate import plain
 from quorate._bridge.ffi import bytes_at, encode, ffi, hint, lib, plain_decode, text_at, warn
 from quorate._user import requests, watchdog
-from quorate._user.attributes import copy_node, described, plain_state, saved
+from quorate._user.attributes import copy_node, described, plain_state, save
 from quorate._user.byzantine import classes_of
 from quorate._user.callbacks import Callbacks, explain
 from quorate._user.live_node import Launch
@@ -112,7 +112,7 @@ class Scripts(Callbacks):
 
     def save(self, node: Node) -> bytes:
         """The node's whole state. A live node is asked only for ``self.state``."""
-        return plain_state(node) if self.apart else saved(node)
+        return plain_state(node) if self.apart else save(node)
 
     def describe(self, node: Node) -> bytes:
         """The node's state as text for people."""
@@ -267,7 +267,7 @@ def extension_attributes(context: Any, node: int, reply: Any) -> None:
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def extension_judge(context: Any, claim: int, numbers: Any, count: int, reply: Any) -> None:
     scripts = ffi.from_handle(context)
-    nodes = {at: _nodes[number] for at, number in enumerate(ffi.unpack(numbers, count), 1) if number}
+    nodes = {at: _nodes[number] for at, number in enumerate(numbers[0:count], 1) if number}
     try:
         why, failed = scripts.specification.judge(claim, nodes, count)
     except BaseException as error:  # such as Ctrl-C

@@ -13,6 +13,7 @@ import os
 import pickle
 import traceback
 from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from types import MemberDescriptorType
 from typing import Any, NamedTuple
 
@@ -98,6 +99,10 @@ def _place(function: Any) -> str:
     return f"{os.path.basename(code.co_filename)}, line {code.co_firstlineno}" if code else ""
 
 
+def _place_in(kind: type, name: str) -> str:
+    return line_of_attribute(kind, name).get(name, f"class {kind.__name__}")
+
+
 def _declared(kind: type, name: str) -> Any:
     """A class's attribute. A method or property of that name is the class's own, and no specification."""
     value = getattr(kind, name, None)
@@ -117,13 +122,7 @@ def claims_of(protocol: type[Node]) -> list[Claim]:
     written = as_written(protocol)
     for kind in KINDS:
         value, given = _declared(written, kind), given_to(protocol).get(kind, [])
-        declared = (
-            []
-            if value is None
-            else _listed(
-                kind, value, lambda kind=kind: line_of_attribute(written, kind).get(kind, written.__name__)
-            )
-        )  # type: ignore[misc]
+        declared = [] if value is None else _listed(kind, value, partial(_place_in, written, kind))
         names, functions = [name for name, _ in given if name], [function for _, function in given]
         declared = [(name, one) for name, one in declared if name not in names and one not in functions]
         for at, (name, function) in enumerate([*declared, *given]):
