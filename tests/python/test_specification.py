@@ -218,6 +218,7 @@ def test_none_is_true_only_from_a_function_that_objects():
         assert c.check().verdicts == {"asserts": "ok", "affirms": "violated", "eventually": "violated"}
 
 
+@pytest.mark.slow
 def test_campaigns_wait_for_eventually_and_warn_of_sometimes():
     result = q.campaign(Gossip, 6, sometimes=[never], **SMALL)
     assert result.ok and result.judged["agreed"] > 0 and not result.unknown
