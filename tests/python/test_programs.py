@@ -146,6 +146,15 @@ def test_a_restart_is_a_new_process_with_the_same_log() -> None:
 
 
 @virtual
+def test_a_pause_does_not_count_as_time_for_init() -> None:
+    late = q.Program("/bin/sh", "-c", 'sleep 1; sleep 1; exec "$0" none', *command("waits.c"))
+    with q.Cluster(late, **SHORT | {"time_limit": 30}) as c:
+        c.pause(1, at=0.5, for_=20)
+        c.load()
+        assert c.check().ok
+
+
+@virtual
 def test_campaigns_do_not_depend_on_their_jobs() -> None:
     options = {**SHORT, "nemesis": "partition,kill,pause", "nemesis_interval": 0.2}
     results = [q.campaign(program("waits.c", "none"), 8, jobs=jobs, **options) for jobs in (1, 4)]
@@ -248,8 +257,8 @@ def test_exit_codes(capsys: pytest.CaptureFixture[str]) -> None:
     assert capsys.readouterr().out.endswith("ok: every property holds in 3 seeds\n")
     assert main([*FLAGS, *words("odd.py", "sleeps")]) == 3
     assert main([*FLAGS, "--seeds", "2", *words("odd.py", "raises")]) == 1
-    for wrong in (["--bin", "./missing"], ["--nemesis", "flood", *words("waits.c")]):
-        assert main([*FLAGS, *wrong]) == 2
+    for wrong in (["--bin", "./missing"], ["--nemesis", "flood"], ["--node-count", "0"]):
+        assert main([*FLAGS, "--bin", "/bin/sh", *wrong]) == 2
 
 
 # --- real time ---

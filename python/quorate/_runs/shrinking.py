@@ -74,12 +74,12 @@ def shrink_steps(
     run: str | Path | Run,
     keep: str | None = None,
     slice_ns: int = -1,
-    seconds: Seconds | None = None,
     **given: Any,
 ) -> Generator[int, None, Run]:
     """Like :func:`shrink`, in slices of `slice_ns`. After each slice it yields the number of runs so far."""
     if is_capture(run):
         raise ArgumentError("a capture cannot be shrunk: a live run cannot be repeated with a smaller plan")
+    seconds = given.pop("seconds", None)
     handle, own = replay_begun(run, **given)
     handle.call(lib.qrt_slice, slice_ns)
     with handle.held():

@@ -20,7 +20,7 @@ from quorate._runs.replays import replay_begun, replay_steps
 from quorate.cli import flags
 from quorate.cli.command import Parser
 from quorate.cli.output import EXIT, check_data, show, tell, typed, worst
-from quorate.errors import ArgumentError
+from quorate.errors import ArgumentError, RangeError
 
 WORKLOADS = [
     "echo",
@@ -111,6 +111,8 @@ def _program(arguments: argparse.Namespace) -> q.Program:
 
 def test(arguments: argparse.Namespace) -> int:
     """Runs the seeds. Then shows and saves the first one that fails, or else the first."""
+    if arguments.node_count < 1:
+        raise RangeError(f"--node-count takes a number from 1 on, not {arguments.node_count}")
     folder = Path(arguments.save or f"store/{arguments.workload}")
     fields = {"nodes": arguments.node_count, "first": arguments.seed, "jobs": arguments.jobs}
     fields |= {"options": _options(arguments), "plan": arguments.plan and Plan.load(arguments.plan)}

@@ -24,6 +24,7 @@ struct program {
     uint16_t nodes;
     bool ready; /* it has answered `init` */
     bool raised;
+    unsigned seconds;     /* without that answer; a pause counts as one */
     uint64_t lines;       /* given to it so far */
     int64_t due;          /* TIMER_STEP */
     struct buffer input;  /* for the next step */
@@ -202,7 +203,7 @@ static bool begin(struct program *p, struct outbox *out) {
     if (p->process) return true;
     p->process = p->class->start(p->class, &p->how, &e);
     if (!p->process) fail(p, out, e.text, (struct bytes){0});
-    outbox_timer(out, TIMER_INIT, INIT_SECONDS * QRT_SECOND);
+    outbox_timer(out, TIMER_INIT, QRT_SECOND);
     return p->process;
 }
 
@@ -247,6 +248,7 @@ static void on_timer(struct program *p, const struct event *e, struct outbox *ou
     if (e->as.timer.id == TIMER_SELF) deliver_own(p, e->mono, out);
     if (begin(p, out)) run(p, e, out);
     if (e->as.timer.id != TIMER_INIT || p->ready) return;
+    if (++p->seconds < INIT_SECONDS) return outbox_timer(out, TIMER_INIT, QRT_SECOND);
     if (p->output.size)
         fail(p, out, "printed no init_ok within 10 s; it has printed a line without a line feed at its end",
              bytes_of(p->output.data, p->output.size));

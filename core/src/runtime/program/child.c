@@ -82,6 +82,10 @@ struct child *child_start(const struct child_config *config, struct error *e) {
 
 bool child_step(struct child *c, int64_t mono, int64_t wall, struct bytes input, struct buffer *output, int64_t *due,
                 struct error *e) {
+    if (keeper_is_inherited(&c->keeper)) {
+        error_set(e, QRT_EUNSUPPORTED, "belongs to the process that was forked: make the cluster in this process");
+        return false;
+    }
     if (c->driven) {
         c->mono = mono;
         c->wall = wall;
