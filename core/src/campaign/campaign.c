@@ -108,6 +108,15 @@ static qrt_status parse_options(struct campaign *c, const struct fields *f) {
 static qrt_status parse_workload(struct campaign *c, const json_t *given, struct error *e) {
     struct workload w;
     if (!given || json_is_null(given)) return QRT_OK;
+    struct rpc_options served;
+    if (json_is_string(given))
+        return error_set(e, QRT_ETYPE,
+                         "named workloads are for classes and programs; a built-in protocol takes the fields of a "
+                         "workload, such as clients and mix");
+    if (c->request.protocol && request_workload(&c->request, &served))
+        return error_set(e, QRT_EINVAL,
+                         "%s serves the workload %s, which has no such fields: change it with options such as rate=",
+                         c->request.protocol->name, rpc_workload_name(served.workload));
     c->request.workload = c->workload = text_of_json(given, JSON_ENCODE_ANY);
     const char *machine = c->request.machine ? WORKLOAD_OWN : json_string_value(json_object_get(c->options, "machine"));
     workload_standard_for(&w, machine ? machine : "kv",

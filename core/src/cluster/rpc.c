@@ -97,11 +97,22 @@ static bool model_step(void *user, struct bytes state, const struct history_oper
     return value;
 }
 
-static void judge_by_model(struct cluster *c, double seconds, struct isolated *p) {
-    const struct history *h = cluster_history(c);
+static void judge_by_model(struct cluster *c, const struct rpc_summary *s, double seconds, struct isolated *p) {
+    struct history h;
     struct own_model model = {model_step, (void *)c->config.protocol->user};
     struct own_model_result r;
-    own_model_check(h, &model, (uint64_t)((seconds < 1e6 ? seconds : 1e6) * MODEL_STEPS) + 10 * h->count, &r);
+    history_clone(&h, cluster_history(c));
+    for (size_t i = 0; i < s->late_count; i++) {
+        const struct rpc_late *late = &s->late[i];
+        struct history_operation *op = &h.operations[late->operation];
+        if (!late->order) continue;
+        op->outcome = HISTORY_OK;
+        op->return_order = late->order;
+        op->return_ns = late->time;
+        op->result = late->result.size ? rpc_bytes(&late->result) : (struct bytes){0};
+    }
+    own_model_check(&h, &model, (uint64_t)((seconds < 1e6 ? seconds : 1e6) * MODEL_STEPS) + 10 * h.count, &r);
+    history_free(&h);
     set(p, r.verdict, r.text);
     p->operation = r.bad;
     p->evidence = evidence_of_operations(r.judged);
@@ -111,7 +122,7 @@ static void judge_workload(struct cluster *c, const struct rpc_summary *s, doubl
     const struct rpc_options *o = cluster_workload(c);
     struct isolated *p = add(v, rpc_property(o), LINEARIZABILITY_SAYS, evidence_of_operations(0));
     if (o->workload == RPC_MODEL)
-        judge_by_model(c, seconds, p);
+        judge_by_model(c, s, seconds, p);
     else
         judge_history(c, seconds, p, v->figures);
     if (!requests_converge(o->workload)) return;

@@ -10,9 +10,10 @@
 
 #include "base/hash.h"
 #include "base/lookup.h"
+#include "base/text.h"
 #include "base/unicode.h"
 
-#define PENALTY 6 /* answered operations that an unknown one costs */
+#define PENALTY 30 /* answered operations that an unknown one costs */
 #define MEMORY_MAX ((size_t)256 << 20)
 #define SHOWN_MAX 80
 
@@ -20,13 +21,16 @@ struct pair {
     size_t at, size; /* in `bytes`: a bit for each operation, and then the state */
     int64_t score;
     size_t answered;
-    bool unknowns; /* its answered successors exist already; those with an unknown operation are next */
+    bool unknowns; /* its likely successors exist already; the others are next */
 };
 
 struct search {
     const struct history *history;
     const struct own_model *model;
-    size_t words; /* bytes of a set */
+    size_t words;      /* bytes of a set */
+    bool *likely;      /* by operation: it was answered, or an answer shows its argument */
+    size_t *twin;      /* by operation: see twin_of */
+    size_t *next_ones; /* room for expand */
     struct buffer bytes, result, next, made;
     struct pair *pairs;
     size_t count, capacity;
@@ -108,22 +112,70 @@ static void try_operation(struct search *s, const struct pair *p, size_t i) {
     buffer_append(&s->made, s->bytes.data + p->at, s->words);
     buffer_append(&s->made, s->next.data, s->next.size);
     s->made.data[i / 8] |= (uint8_t)(1u << i % 8);
-    add_pair(s, p->score + (answered ? 1 : 0), p->answered + answered);
+    add_pair(s, p->score + s->likely[i], p->answered + answered);
 }
 
-/* Tries each operation that may come next: first the answered ones, and the others when the pair is best again. */
+/* Most operations take effect just before their answer; without an answer, soon after their invocation. */
+static uint64_t usual_place(const struct history_operation *op) {
+    return op->outcome == HISTORY_OK ? op->return_order : op->invoke_order;
+}
+
+/* The next whole number in a text; false at its end. */
+static bool next_number(struct bytes *text, uint64_t *number) {
+    uint32_t at = 0;
+    while (at < text->size && !text_is_digit((char)text->data[at])) at++;
+    if (at == text->size) return false;
+    for (*number = 0; at < text->size && text_is_digit((char)text->data[at]); at++)
+        *number = *number * 10 + (uint64_t)(text->data[at] - '0');
+    *text = bytes_of(text->data + at, text->size - at);
+    return true;
+}
+
+/* Whether a later answer has the largest number among the operation's arguments. That is a guess at its effect, and
+ * changes only the order of the search. */
+static bool is_seen(const struct history *h, size_t operation) {
+    uint64_t largest = 0, number;
+    for (struct bytes text = h->operations[operation].value; next_number(&text, &number);)
+        if (number > largest) largest = number;
+    for (size_t i = operation + 1; largest && i < h->count; i++)
+        for (struct bytes text = h->operations[i].result; next_number(&text, &number);)
+            if (number == largest) return true;
+    return false;
+}
+
+/* Of an operation with an unknown outcome: the last equal one before it, or SIZE_MAX. The earlier one can take effect
+ * whenever the later one can, so the search takes them in order. */
+static size_t twin_of(const struct history *h, size_t operation) {
+    const struct history_operation *op = &h->operations[operation];
+    for (size_t i = op->outcome == HISTORY_OK ? 0 : operation; i-- > 0;) {
+        const struct history_operation *other = &h->operations[i];
+        bool unknown = other->outcome != HISTORY_OK && other->outcome != HISTORY_FAILED;
+        if (unknown && other->function == op->function && bytes_equal(other->key, op->key) &&
+            bytes_equal(other->value, op->value))
+            return i;
+    }
+    return SIZE_MAX;
+}
+
+/* Tries each operation that may come next: first the likely ones, and the others when the pair is best again. */
 static void expand(struct search *s, size_t pair) {
     const struct history_operation *ops = s->history->operations;
     const struct pair p = s->pairs[pair];
-    size_t first = first_return(s, &p), end = first;
+    size_t first = first_return(s, &p), count = 0;
     if (s->furthest == SIZE_MAX || ops[first].return_order > ops[s->furthest].return_order) {
         s->furthest = first;
         buffer_clear(&s->expected);
     }
-    while (end < s->history->count && ops[end].invoke_order < ops[first].return_order) end++;
-    while (end-- && !s->failure.status) /* of equally good pairs, the last that was added is taken first */
-        if (!has(s, &p, end) && ops[end].outcome != HISTORY_FAILED && (ops[end].outcome != HISTORY_OK) == p.unknowns)
-            try_operation(s, &p, end);
+    for (size_t i = 0; i < s->history->count && ops[i].invoke_order < ops[first].return_order; i++) {
+        if (has(s, &p, i) || ops[i].outcome == HISTORY_FAILED || s->likely[i] == p.unknowns) continue;
+        if (s->twin[i] != SIZE_MAX && !has(s, &p, s->twin[i])) continue;
+        size_t at = count++;
+        for (; at && usual_place(&ops[s->next_ones[at - 1]]) > usual_place(&ops[i]); at--)
+            s->next_ones[at] = s->next_ones[at - 1];
+        s->next_ones[at] = i;
+    }
+    /* Of equally good pairs, the last that was added is taken first. */
+    while (count-- && !s->failure.status) try_operation(s, &p, s->next_ones[count]);
     if (p.unknowns) return;
     s->pairs[pair].unknowns = true;
     s->pairs[pair].score -= PENALTY;
@@ -159,6 +211,13 @@ void own_model_check(const struct history *h, const struct own_model *model, uin
     history_outcomes(h, outcomes);
     *out = (struct own_model_result){VERDICT_UNKNOWN, SIZE_MAX, outcomes[HISTORY_OK], "no operation was answered"};
     memset(buffer_extend(&s.made, s.words), 0, s.words);
+    s.likely = mem_alloc(h->count * sizeof *s.likely);
+    s.next_ones = mem_alloc(h->count * sizeof *s.next_ones);
+    for (size_t i = 0; i < h->count; i++)
+        s.likely[i] =
+            h->operations[i].outcome == HISTORY_OK || (h->operations[i].outcome != HISTORY_FAILED && is_seen(h, i));
+    s.twin = mem_alloc(h->count * sizeof *s.twin);
+    for (size_t i = 0; i < h->count; i++) s.twin[i] = twin_of(h, i);
     if (out->judged) add_pair(&s, 0, 0);
     while (s.heap_count && s.steps < steps && s.bytes.size < MEMORY_MAX && !s.failure.status) {
         if (s.pairs[s.heap[0]].answered == out->judged) {
@@ -179,6 +238,9 @@ void own_model_check(const struct history *h, const struct own_model *model, uin
             s.furthest, (unsigned long long)s.steps, outcomes[HISTORY_UNKNOWN]);
     struct buffer *buffers[] = {&s.bytes, &s.result, &s.next, &s.made, &s.expected};
     for (size_t i = 0; i < sizeof buffers / sizeof *buffers; i++) buffer_free(buffers[i]);
+    free(s.twin);
+    free(s.likely);
+    free(s.next_ones);
     free(s.pairs);
     free(s.heap);
     lookup_free(&s.seen);

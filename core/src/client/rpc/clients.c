@@ -54,6 +54,7 @@ struct rpc_clients {
     struct requests requests;
     struct services services;
     struct rpc_summary summary;
+    size_t late_capacity;
 };
 
 static uint16_t id_of(const struct rpc_clients *w, const struct rpc_client *c) {
@@ -278,6 +279,11 @@ static void time_out(struct rpc_clients *w, const struct rpc_io *io, struct rpc_
     if (c - w->all >= w->first_setup && !io->port->faults(io->runtime))
         complain(w, io, c->asked, c, "did not answer with topology_ok", (struct bytes){0});
     c->hint = 0;
+    if (w->options->workload == RPC_MODEL && !c->votes) {
+        struct rpc_summary *s = &w->summary;
+        s->late = mem_grow(s->late, &w->late_capacity, s->late_count + 1, sizeof *s->late);
+        s->late[s->late_count++] = (struct rpc_late){c->operation, id_of(w, c), c->number};
+    }
     finish(w, io, c, request, UNANSWERED);
     json_decref(request);
 }
@@ -380,6 +386,17 @@ static void on_reply(struct rpc_clients *w, const struct rpc_io *io, struct rpc_
     }
     json_decref(end.answer);
     json_decref(request);
+}
+
+static void on_late_reply(struct rpc_clients *w, const struct rpc_io *io, const struct message *m,
+                          const json_t *answer) {
+    for (size_t i = 0; i < w->summary.late_count && !is_byzantine(w, m->from); i++) {
+        struct rpc_late *late = &w->summary.late[i];
+        if (late->client != m->to || late->number != m->as.rpc_reply.number || late->order) continue;
+        late->order = io->history->order;
+        late->time = io->now;
+        if (!json_is_null(answer)) rpc_print(answer, &late->result);
+    }
 }
 
 static void on_call(struct rpc_clients *w, const struct rpc_io *io, const struct message *m, json_t *body) {
@@ -493,8 +510,9 @@ void rpc_clients_message(struct rpc_clients *w, const struct rpc_io *io, const s
         complain(w, io, m->from, NULL, why, text);
     } else if (call && !json_object_get(body, "in_reply_to")) { /* a service does not answer a reply */
         on_call(w, io, m, body);
-    } else if (c && c->busy) {
-        on_reply(w, io, c, m, body);
+    } else if (c) {
+        on_late_reply(w, io, m, body);
+        if (c->busy) on_reply(w, io, c, m, body);
     }
     json_decref(body);
     go_on(w, io);
@@ -548,6 +566,9 @@ struct rpc_clients *rpc_clients_clone(const struct rpc_clients *from, const stru
         c->offsets = buffer_copy(&c->offsets);
         if (c->votes) c->votes = mem_copy(c->votes, (w->nodes + 1u) * sizeof *c->votes);
     }
+    struct rpc_summary *s = &w->summary;
+    s->late = mem_copy_array(s->late, s->late_count, &w->late_capacity, sizeof *s->late);
+    for (size_t i = 0; i < s->late_count; i++) s->late[i].result = buffer_copy(&s->late[i].result);
     requests_clone(&w->requests, &from->requests, o);
     services_clone(&w->services, &from->services);
     return w;
@@ -560,6 +581,8 @@ void rpc_clients_free(struct rpc_clients *w) {
         buffer_free(&c->offsets);
         free(c->votes);
     }
+    for (size_t i = 0; i < w->summary.late_count; i++) buffer_free(&w->summary.late[i].result);
+    free(w->summary.late);
     requests_free(&w->requests);
     services_free(&w->services);
     free(w->all);

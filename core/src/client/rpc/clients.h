@@ -26,7 +26,20 @@ struct rpc_io {
     int64_t now;
 };
 
+/* An operation of a user's model whose client has stopped waiting. An answer that comes later still counts for the
+ * check, because every unknown outcome multiplies the orders that it must try. */
+struct rpc_late {
+    size_t operation;
+    uint16_t client;
+    uint64_t number;
+    uint64_t order; /* the history's position when the answer came; 0: no answer came */
+    int64_t time;
+    struct buffer result;
+};
+
 struct rpc_summary {
+    struct rpc_late *late; /* belongs to the clients */
+    size_t late_count;
     bool done;
     bool disturbed;       /* a fault came after the healing */
     uint64_t faults;      /* in the whole run; the runtime counts them */
