@@ -826,6 +826,10 @@ typedef struct qrt_extension {
     void (*copy)(void *context, uint64_t node, uint64_t from, qrt_reply *reply);
     /* The node's fields for people: name, NUL, text, NUL, and so on. "state.x" is a part of what `describe` gives. */
     void (*attributes)(void *context, uint64_t node, qrt_reply *reply);
+    /* The sequential model of "operations" in fault_model: {"push": {"value": "unique"}, "add": {"n": [1, 2]}}. Executes
+     * a call, such as {"type": "push", "value": 3}, in a state; the first state has no bytes. Reply with the result as
+     * one line of JSON, a line feed, and the next state. */
+    void (*model)(void *context, const char *call, const uint8_t *state, size_t size, qrt_reply *reply);
     qrt_script before; /* set by qrt_script_extend */
 } qrt_extension;
 /* Adds the extension to a script whose callbacks and context are set. Call it once. The extension must live as long as

@@ -91,7 +91,8 @@ local PARAMETERS <const> = { on_read = 2, on_write = 3, on_cas = 4 } -- with sel
 local function serves(class, name)
    local count = type(class[name]) == "function" and debug.getinfo(class[name], "u").nparams
    return count and (debug.getlocal(class[name], count) == "ticket"
-      or count == PARAMETERS[name] and (name == "on_read" or serves(class, "on_read")))
+      or count == PARAMETERS[name] and not requests.are_served(class)
+         and (name == "on_read" or serves(class, "on_read")))
 end
 
 --- Whether clients read and write it, and propose nothing.
@@ -284,10 +285,8 @@ local function validate(class)
       any = any or class[name] ~= nil
       arguments.is(class[name], "function nil", "a protocol's " .. name .. " is a function, not a")
    end
-   for name in pairs(class) do -- the handler of a kind of request
-      any = any or requests.HANDLERS[name] or name == "model"
-   end
-   arguments.need(any, "a protocol has at least one of on_start, on_message, on_timer, on_propose")
+   arguments.need(any or requests.are_served(class),
+      "a protocol has at least one of on_start, on_message, on_timer, on_propose")
    local root = class
    while type(getmetatable(root)) == "table" and type(getmetatable(root).__index) == "table" do
       root = getmetatable(root).__index
@@ -310,7 +309,7 @@ local function warn_of_unheard(class)
          warn_once("%s has %s, which Quorate never calls%s", title, name, hint)
       end
    end
-   if missing.on_propose and class.on_read and not is_register(class) then
+   if missing.on_propose and class.on_read and not is_register(class) and not requests.are_served(class) then
       warn_once("%s takes no requests: on_read of a register has one parameter, the ticket", title)
    end
 end
@@ -451,9 +450,7 @@ function node.driver(class, copied)
       return driver.apart and encode(driver[number].state, "self.state") or fields.saved(driver[number], known)
    end
 
-   --- Executes a call on the model. Nodes are copied, and never loaded.
-   function driver.load(_, bytes)
-      local call, state = bytes:match "^([^\n]*)\n(.*)$"
+   function driver.model(call, state)
       return requests.model_step(class.model, state, call)
    end
 

@@ -6,8 +6,22 @@ local KEYS <const> = { 0, 1, 2 } -- what an argument named `key` is drawn from
 
 local requests = {}
 
---- A table with one of these is a protocol.
-requests.HANDLERS = { on_echo = true, on_generate = true, on_txn = true, on_poll = true }
+local HANDLERS <const> = {
+   "on_request", "on_echo", "on_generate", "on_broadcast", "on_add", "on_write", "on_txn", "on_poll",
+}
+
+--- Whether the table declares a workload or a model, or has a handler with one parameter: `request`, or with
+--- `any` of any name.
+function requests.are_served(class, any)
+   for _, name in ipairs(HANDLERS) do
+      local handler = class[name]
+      local own = type(handler) == "function" and handler ~= core.Node[name] and not debug.getlocal(handler, 3)
+      if own and (any or debug.getlocal(handler, 2) == "request") then
+         return true
+      end
+   end
+   return type(class.workload) == "string" or type(class.model) == "table"
+end
 
 --- The client and the number of a request, and then the other values.
 function requests.address(request, ...)
@@ -68,16 +82,16 @@ end
 function requests.declared(class, proposes, fault_model)
    local modelled = type(class.model) == "table" and not proposes
    local clients = { workload = type(class.workload) == "string" and class.workload or modelled and "model" or nil }
-   if type(class.clients) == "table" and (clients.workload or not proposes) then
+   if type(class.clients) == "table" and (clients.workload or not proposes and requests.are_served(class, true)) then
       for name, value in pairs(class.clients) do
          clients[name] = core.format("%s", value)
       end
    end
-   if not next(clients) then
+   if not next(clients) and (proposes or not requests.are_served(class)) then
       return fault_model
    end
    local fields = arguments.copy(fault_model)
-   fields.clients, fields.source = clients, source_of(class)
+   fields.clients, fields.source = next(clients) and clients or { workload = "none" }, source_of(class)
    fields.operations = modelled and operations_of(class) or nil
    return fields
 end

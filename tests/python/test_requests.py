@@ -6,6 +6,7 @@ import math
 import pytest
 import quorate as q
 import served
+from lua_support import run_lua
 from served import Alone, Central, Echo, Flood, Gossip, Mute, Proxy, Replicas
 
 SHORT = {"time_limit": 2, "recovery": 2.5}
@@ -143,7 +144,7 @@ def test_a_required_availability_is_judged():
 def test_a_malformed_reply_names_the_node_and_shows_the_reply(workload, answer, says):
     text = judged(derived(Mute, on_request=lambda self, r: self.reply(r, answer)), workload=workload)
     text = text["valid-replies"].text
-    assert text.startswith("n") and says in text and json.dumps(answer, separators=(",", ":")) in text
+    assert text.startswith("n") and says in text and json.dumps(answer) in text
     assert "the request was" in text
 
 
@@ -195,7 +196,7 @@ def test_seq_kv_is_stale_but_never_goes_back_and_shows_a_node_its_own_writes():
 )
 def test_topologies(topology, links, of_n2):
     kind = derived(Mute, on_start=lambda self: setattr(self, "state", self.neighbors))
-    with q.Cluster(kind, nodes=8, topology=topology) as c:
+    with q.Cluster(kind, nodes=8, topology=topology, workload="echo") as c:
         assert c.state(2) == of_n2
         assert sum(len(c.state(node)) for node in c.nodes) == 2 * links
 
@@ -238,7 +239,7 @@ def test_a_fork_goes_on_like_its_original_and_the_view_names_services():
     with fork:
         fork.load()
         assert fork.hash == expected
-    assert "seq-kv" in lines
+    assert "seq-kv" in lines and ">read<" in lines
 
 
 @pytest.mark.slow
@@ -272,7 +273,7 @@ def test_sweeps_and_grades_judge_the_workload():
         Flood, over=over, seeds=2, measure=["valid", "stable_max", "p50"], workload="g-set", **SHORT
     )
     assert list(table["valid"]) == [1, 1, 0, 0] and not math.isnan(table["stable_max"][0])
-    grade = q.grade(served.CountedIds, 5, points={"unique-ids": 5})
+    grade = q.grade(served.CountedIds, 3, points={"unique-ids": 5})
     assert [p.name for p in grade.properties if not p.points] == ["unique-ids"]
     assert q.grade(Mute, 2, workload="echo").points == 0
 
@@ -323,3 +324,51 @@ def test_a_class_with_proposals_keeps_these_names_for_itself():
 
     with q.Cluster(Older) as c:
         assert c.propose("x").answer == b"[7]"
+
+
+def test_handlers_without_a_workload_give_a_warning():
+    for start in (lambda: q.Cluster(served.Counter), lambda: q.campaign(served.Counter, 1, events=100)):
+        with pytest.warns(UserWarning, match="no workload sends any"):
+            start()
+    with pytest.raises(q.QuorateError, match="serves the workload echo"):
+        q.campaign(Echo, 1, workload={"clients": 2})
+    with pytest.raises(q.QuorateError, match="for classes and programs"):
+        q.campaign("raft", 1, workload="echo")
+
+
+def test_a_reply_after_its_timeout_is_still_judged_by_the_model():
+    class Late(served.SplitQueue):
+        def on_dequeue(self, request):
+            self.send(self.id % 2 + 1, request)
+
+        def on_message(self, sender, request):
+            self.reply(request, "invented")
+
+    result = judged(Late, nodes=2, latency=0.2, request_timeout=0.1)
+    assert result.verdicts["linearizability"] == "violated" and "invented" in result["linearizability"].text
+
+
+def test_a_specification_is_judged_beside_the_workload():
+    def same(nodes):
+        return len({frozenset(node.state) for node in nodes.values()}) == 1
+
+    options = {"eventually": [same], "settle": 2, "nodes": 3, "nemesis": "partition", **SHORT}
+    assert q.campaign(Gossip, 2, **options).ok
+    assert judged(Flood, eventually=[same], settle=0.2, latency=0.05).ok  # each request restarts the wait
+    assert q.campaign(Flood, 1, **options).violations[0].properties == ("broadcast", "same")
+
+
+def test_a_table_makes_the_same_run_as_a_class():
+    code = """
+        local Ids = {}
+        function Ids:on_generate(request) self:call("lin-tso", { type = "ts" }, request) end
+        function Ids:on_answer(answer, request)
+           self:reply(request, { ts = answer.ts, node = { self.id } })
+        end
+        local c = require "quorate".cluster { protocol = Ids, workload = "unique-ids", nemesis = "pause" }
+        c:load()
+        print(c:check().hash)"""
+    kind = derived(served.Ids, on_answer=lambda self, a, r: self.reply(r, {"ts": a["ts"], "node": [self.id]}))
+    with q.Cluster(kind, nemesis="pause") as c:
+        c.load()
+        assert c.hash == run_lua(code).stdout.strip()

@@ -299,23 +299,21 @@ static qrt_status set_clients(struct own_script *s, json_t *given, struct error 
         }
     }
     s->class.topology = checked.topology;
+    s->code.expects = true;
     return QRT_OK;
 }
 
 static bool own_model(const void *class, struct bytes state, const char *call, struct buffer *out, struct error *e) {
     const struct own_script *s = ((const struct script_class *)class)->context;
     struct qrt_reply r = {.out = out};
-    struct buffer both = {0};
-    buffer_printf(&both, "%s\n", call);
-    buffer_append(&both, state.data, state.size);
-    s->user.load(s->user.context, 0, both.data, both.size, &r);
-    buffer_free(&both);
+    s->extension.model(s->user.context, call, state.data, state.size, &r);
     if (r.raised) error_set(e, QRT_ESCRIPT, "the model failed at %.100s: %.300s", call, r.text);
     return !r.raised;
 }
 
 static qrt_status set_operations(struct own_script *s, const json_t *given, struct error *e) {
     if (requests_check_own(given, e)) return e->status;
+    if (!s->extension.model) return error_set(e, QRT_EINVAL, "operations of your own need the extension's `model`");
     s->code.model = own_model;
     s->code.requests = s->requests = text_of_json(given, JSON_COMPACT | JSON_SORT_KEYS);
     return QRT_OK;

@@ -18,6 +18,7 @@
 #include "cluster/json/evidence.h"
 #include "cluster/json/values.h"
 #include "cluster/program.h"
+#include "cluster/rpc.h"
 
 #define TWICE_EVERY 100   /* every such seed runs twice and must give the same hash */
 #define TWICE_PROGRAMS 10 /* the same for programs, where the first seed does so too */
@@ -204,6 +205,9 @@ static qrt_status judge_options(struct campaign *c, struct error *e) {
 
 /* Warns of fields that change how faults or clients are drawn, if these are not drawn. */
 static void warn_of_fields(const struct draw_request *r) {
+    struct rpc_options served;
+    if (r->protocol->user && r->protocol->user->expects)
+        rpc_warning(r->protocol, request_workload(r, &served) ? &served : NULL);
     const char *faults = r->outside ? "outside" : r->damage ? "damage" : NULL;
     if (r->plan && faults) warning_set("'%s' has no effect beside a plan: it changes which faults are drawn", faults);
     const char *disk = json_string_value(json_object_get(r->options, "disk"));

@@ -38,6 +38,12 @@ qrt_status rpc_check_options(const struct cluster *c, struct error *e) {
     return s;
 }
 
+void rpc_warning(const struct protocol *p, const struct rpc_options *o) {
+    if (p->user && p->user->expects && !o && !strcmp(p->options.specs->standard, "none"))
+        warning_set("%s has handlers for requests, but no workload sends any: give one, such as workload=\"broadcast\"",
+                    p->name);
+}
+
 const char *rpc_property(const struct rpc_options *o) {
     return o->workload == RPC_LIN_KV || o->workload == RPC_MODEL ? "linearizability" : rpc_workload_name(o->workload);
 }
@@ -220,7 +226,7 @@ static void judge_progress(struct cluster *c, const struct rpc_summary *s, struc
     if (s->given && (!each || s->given == s->owed)) return;
     if (s->disturbed) return set(p, VERDICT_UNKNOWN, "a fault came after the healing: raise time_limit");
     if (!s->owed) return set(p, VERDICT_UNKNOWN, "no node runs any more");
-    if (protocol_is_program(c->config.protocol) && !json_real_value(json_object_get(v->figures, "availability")))
+    if (protocol_is_program(c->config.protocol) && json_real_value(json_object_get(v->figures, "availability")) <= 0)
         return set(p, VERDICT_UNKNOWN, "no operation succeeded, so nothing was judged: read the nodes' logs");
     p->verdict = VERDICT_VIOLATED;
     const char *although = s->faults ? "although all faults were healed" : "although there was no fault";

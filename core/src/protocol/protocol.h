@@ -467,6 +467,7 @@ struct protocol_user {
     struct node_list byzantine; /* Byzantine nodes, which checkers do not judge */
     /* RPC_CLASS or RPC_PROGRAM: it can serve named workloads, and its options begin with theirs (protocol/rpc.h). */
     uint8_t serves;
+    bool expects;         /* it has handlers for the requests of a named workload, and no others */
     bool usual;           /* its checkers are only the default, which a named workload replaces */
     const char *requests; /* JSON: its own operations, with the values of their arguments; NULL: it has none */
     /* With `requests`: executes a call, which is JSON, on its sequential model. Appends the result as a line of JSON,

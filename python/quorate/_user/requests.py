@@ -15,6 +15,7 @@ from quorate._bridge.ffi import c_text, encode, lib
 from quorate._user.callbacks import explain
 from quorate.errors import WrongTypeError
 
+_TYPES = ("request", "echo", "generate", "broadcast", "add", "write", "txn", "poll")
 _KEYS = [0, 1, 2]  # what an argument named `key` is drawn from
 
 
@@ -25,7 +26,8 @@ def _listed(value: Any) -> list[Any]:
     raise TypeError(f"a reply or a call is JSON, which has no {type(value).__name__}: {value!r:.60}")
 
 
-written = json.JSONEncoder(separators=(",", ":"), sort_keys=True, allow_nan=False, default=_listed).encode
+# The same text as Lua writes, so that a run has the same hash in both languages.
+written = json.JSONEncoder(ensure_ascii=False, sort_keys=True, allow_nan=False, default=_listed).encode
 
 
 class Neighbors:
@@ -82,17 +84,24 @@ def _operations(kind: type, model: type) -> Any:
     }
 
 
+def _parameters(kind: type) -> set[str]:
+    """The names of the parameter of the class's methods that look like handlers of requests."""
+    handlers = [vars(base).get(f"on_{name}") for base in kind.__mro__ for name in _TYPES]
+    own = [f.__code__ for f in handlers if inspect.isfunction(f) and f.__module__ != "quorate._user.node"]
+    return {code.co_varnames[1] for code in own if code.co_argcount == 2}
+
+
 def declared(kind: type, proposes: bool) -> dict[str, Any]:
     """What the class says about its clients, as fields of ``qrt_script.fault_model``."""
     model, workload, clients = model_of(kind, proposes), getattr(kind, "workload", None), {}
     if model is not None or isinstance(workload, str):
         clients["workload"] = workload if isinstance(workload, str) else "model"
-    given = getattr(kind, "clients", None)
-    if isinstance(given, Mapping) and (clients or not proposes):
+    given, handlers = getattr(kind, "clients", None), set() if proposes else _parameters(kind)
+    if isinstance(given, Mapping) and (clients or handlers):
         clients |= {name: option_text(name, value) for name, value in given.items()}
-    fields: dict[str, Any] = {"clients": clients} if clients else {}
-    if clients:
-        fields["source"] = source_of(kind)
+    if not clients and "request" not in handlers:
+        return {}
+    fields = {"clients": clients, "source": source_of(kind)}
     return fields if model is None else {**fields, "operations": _operations(kind, model)}
 
 

@@ -49,8 +49,8 @@ class Scripts(Callbacks):
         self._handle = ffi.new_handle(self)
         self.byzantine = classes_of(kind.byzantine)
         clients = requests.declared(kind, _overrides(kind, "on_propose"))
-        self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name)]
-        _warn_of_unheard(kind, self.operations)
+        self.operations = [name[3:] for name in OPERATIONS if _serves(kind, name, bool(clients))]
+        _warn_of_unheard(kind, bool(self.operations or clients))
         self._ids: list[int] = []
         model = (
             {**kind.fault_model, "byzantine": list(self.byzantine)} if self.byzantine else kind.fault_model
@@ -68,7 +68,7 @@ class Scripts(Callbacks):
             self.struct.opinion = lib.script_opinion
         self.specification = Specification(kind)
         self._texts.append(ffi.new("char[]", encode(json.dumps(self.specification.fields, default=repr))))
-        callbacks = [lib.extension_judge, lib.extension_copy, lib.extension_attributes]
+        callbacks = [lib.extension_judge, lib.extension_copy, lib.extension_attributes, lib.extension_model]
         self._extension = ffi.new("qrt_extension *", [self._texts[-1], *callbacks])
         lib.qrt_script_extend(self.struct, self._extension)
         watchdog.watch(self)
@@ -136,18 +136,18 @@ def _overrides(kind: type[Node], handler: str) -> bool:
     return getattr(kind, handler) is not getattr(Node, handler)
 
 
-def _serves(kind: type[Node], operation: str) -> bool:
+def _serves(kind: type[Node], operation: str, has_workload: bool = False) -> bool:
     """Whether the class implements a register operation. A method of that name with other parameters is the
     class's own, for example for a kind of message. So is `on_write(sender, message)` if there are no reads.
     """
     if _overrides(kind, "on_propose") or not _overrides(kind, operation):
         return False
     parameters = inspect.signature(getattr(kind, operation)).parameters
-    fits = len(parameters) == len(inspect.signature(getattr(Node, operation)).parameters)
+    fits = not has_workload and len(parameters) == len(inspect.signature(getattr(Node, operation)).parameters)
     return "ticket" in parameters or (fits and (operation == "on_read" or _serves(kind, "on_read")))
 
 
-def _warn_of_unheard(kind: type[Node], operations: list[str]) -> None:
+def _warn_of_unheard(kind: type[Node], takes_requests: bool) -> None:
     """Warns of a method that looks like a handler, and that nothing calls. A protocol that does nothing
     violates no property.
     """
@@ -155,7 +155,7 @@ def _warn_of_unheard(kind: type[Node], operations: list[str]) -> None:
     for name in dir(kind):
         if name.startswith("on_") and not hasattr(Node, name) and (meant := hint(name, missing)):
             warn(f"{kind.__name__} has {name}, which Quorate never calls{meant}")
-    if "on_propose" in missing and _overrides(kind, "on_read") and not operations:
+    if "on_propose" in missing and _overrides(kind, "on_read") and not takes_requests:
         warn(f"{kind.__name__} takes no requests: on_read of a register has one parameter, the ticket")
 
 
@@ -244,9 +244,13 @@ def script_save(context: Any, node: int, reply: Any) -> None:
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
 def script_load(context: Any, node: int, state: Any, size: int, reply: Any) -> None:
-    """Executes a call on the model. Nodes are copied, and never loaded."""
-    call, _, before = bytes_at(state, size).partition(b"\n")
-    _reply_with(ffi.from_handle(context).kind.model, reply, requests.model_step, before, call)
+    """Nodes are copied, and never loaded."""
+
+
+@ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]
+def extension_model(context: Any, call: Any, state: Any, size: int, reply: Any) -> None:
+    model = ffi.from_handle(context).kind.model
+    _reply_with(model, reply, requests.model_step, bytes_at(state, size), ffi.string(call))
 
 
 @ffi.def_extern(onerror=on_error)  # type: ignore[untyped-decorator]

@@ -533,6 +533,12 @@ static json_t *latency_value(const struct ranked *latencies) {
     return o;
 }
 
+static uint16_t rpc_client_count(const struct cluster *c) {
+    struct rpc_numbers n = {0};
+    if (cluster_workload(c)) rpc_numbers(cluster_workload(c), (uint16_t)c->config.options.nodes, &n, NULL);
+    return n.clients;
+}
+
 const char *report_load(struct cluster *c) {
     struct history_tally *t = &c->tally;
     const struct history *h = cluster_history(c);
@@ -547,11 +553,12 @@ const char *report_load(struct cluster *c) {
             json_object_set_new(each, history_function_name(f), json_integer((json_int_t)t->functions[f]));
     size_t transactions = t->functions[HISTORY_TRANSACTION];
     if (transactions) json_object_set_new(each, "transaction", json_integer((json_int_t)transactions));
-    json_t *root = json_pack(
-        "{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "clients", (json_int_t)(c->loaded ? c->workload.clients : 0),
-        "operations", (json_int_t)(t->seen + unsent), "ok", (json_int_t)t->outcomes[HISTORY_OK], "failed",
-        (json_int_t)(t->outcomes[HISTORY_FAILED] + unsent), "unknown", (json_int_t)t->outcomes[HISTORY_UNKNOWN],
-        "latency", latency_value(&t->latencies), "by_operation", each);
+    json_t *root = json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "clients",
+                             (json_int_t)(c->loaded ? c->workload.clients : rpc_client_count(c)), "operations",
+                             (json_int_t)(t->seen + unsent), "ok", (json_int_t)t->outcomes[HISTORY_OK], "failed",
+                             (json_int_t)(t->outcomes[HISTORY_FAILED] + unsent), "unknown",
+                             (json_int_t)t->outcomes[HISTORY_UNKNOWN], "latency", latency_value(&t->latencies),
+                             "by_operation", each);
     json_object_set_new(root, "pending", json_integer((json_int_t)t->outcomes[HISTORY_PENDING]));
     if (transactions)
         json_object_set_new(root, "transactions",
