@@ -40,7 +40,7 @@ ANSWER = f"""(async () => {{
 SECONDS = 60  # of a run whose speed is measured
 SIMULATE = f"""(async () => {{
   const began = performance.now();
-  const {{hash}} = await simulator('hash', {{run: state.run.number, t: {SECONDS}e9}});
+  const {{hash}} = await simulator('hash', {{setup: state.run.setup, touches: [], t: {SECONDS}e9}});
   return [(performance.now() - began) / 1000, hash];
 }})()"""
 

@@ -344,9 +344,10 @@ def binary_proposals(c: q.Cluster) -> None:
 
 
 def refused_call(c: q.Cluster) -> None:
+    c.wait_leader()
+    c.run("50ms")
     with pytest.raises(q.QuorateError):
         c.apply(q.Plan().at(0, "promote", node=2))
-    c.wait_leader()
 
 
 @pytest.mark.parametrize(

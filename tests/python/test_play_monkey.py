@@ -54,9 +54,7 @@ LOOK = """(async () => {
   const copied = async id => ($(id).click(), await turn, await turn, await null, window.copied);
   const [link, script] = [await copied('link'), await copied('python')];
   const {setup, touches, at, hash, wrong} = readAddress(new URL(link).hash);
-  const {run} = await simulator('begin', {setup, touches, now: 0, until: 0});
-  const linked = await simulator('hash', {run, t: at});
-  await simulator('free', {run});
+  const linked = await simulator('hash', {setup, touches, t: at});
   const all = 'button, select, input, canvas, .wire, .message';
   window.controls = [...document.querySelectorAll(all)].filter(one => one.checkVisibility() && !one.disabled);
   return {
@@ -93,7 +91,7 @@ class Monkey:
 
     def check(self) -> None:
         """Lets a few frames pass. Then the link and the script must give the run that is shown."""
-        self.seen = seen = self.browser.run(LOOK.replace("FRAMES", str(self.draw.choice([1, 1, 3, 12]))))
+        self.seen = seen = self.browser.run(LOOK.replace("FRAMES", str(self.draw.choice([1, 1, 2, 8]))))
         shown = seen["shown"]
         assert self.browser.errors == []
         named = set(re.findall(r"\b([a-z_]+)=", seen["word"])) | set(

@@ -7,8 +7,10 @@ function play(wanted) {
   const plays = Boolean(wanted) && !stopped();
   const stops = state.playing && !plays;
   state.playing = plays;
-  $('play').textContent = plays ? 'pause' : 'play';
-  $('play').setAttribute('aria-pressed', plays);
+  if (changed($('play'), plays)) {
+    $('play').textContent = plays ? 'pause' : 'play';
+    $('play').setAttribute('aria-pressed', plays);
+  }
   if (stops) settle();
   if (!plays) return;
   shutMenu();

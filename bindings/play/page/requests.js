@@ -32,8 +32,9 @@ const answers = {
         `until then the run has more than ${EVENTS_MAX.toLocaleString('en-US')} events, and the page keeps no more`,
       );
     }
-    const {properties} = run.judge();
-    run.known = violatedOf({properties}).map(one => one.name);
+    const properties = t < 0 ? run.judge().properties : [];
+    if (t >= 0) run.violated = other.violated.filter(one => one.t < now);
+    run.known = run.violated.map(one => one.name);
     const news = run.reach(until);
     const number = nextRun++;
     runs.set(number, run);
@@ -47,7 +48,8 @@ const answers = {
     run.bad = null;
     return {...run.state(), events: []};
   },
-  hash: ({run, t}) => runs.get(run).lookAt(t, core.hash),
+  /* The page knows the hashes of its own run. Tests and benchmarks ask for those of others. */
+  hash: ({setup, touches, t}) => new SimulatedRun(setup, touches).lookAt(t, core.hash),
   fields: ({run, t, node}) => runs.get(run).lookAt(t, cluster => core.fields(cluster, node)),
   /* The fewest nodes, from those of the setup on, with which the cluster can be made. 0: more nodes do not help. */
   fewest({protocol, options}) {

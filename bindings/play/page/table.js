@@ -17,11 +17,13 @@ function drawTable() {
   }
   const tables = [...shards].sort(([a], [b]) => a - b);
   $('table').hidden = !title;
-  const {width} = sizeOf('time');
-  if (!changed($('table'), [tables, title, width])) return;
-  $('table').replaceChildren(
-    ...tables.map(([shard, rows]) => tableOf(shard ? `${title} of shard ${shard}` : title, rows, width)),
-  );
+  const titles = tables.map(([shard]) => (shard ? `${title} of shard ${shard}` : title));
+  const lengths = tables.map(([, rows]) => rows.length);
+  if (changed($('table'), [titles, lengths])) {
+    const rowsOf = count => allNodes(count + 1).map(() => html('tr'));
+    $('table').replaceChildren(...titles.map((text, i) => html('table', {}, html('caption', {}, text), rowsOf(lengths[i]))));
+  }
+  tables.forEach(([, rows], i) => fillTable($('table').children[i], rows));
 }
 
 /* The last columns that fit. Numbered columns go on beyond the last entry, so that they keep their places. */
@@ -37,30 +39,24 @@ function columnsOf(rows, width) {
   return [...last, ...allNodes(count - last.length).map(i => [-i, ''])];
 }
 
-function tableOf(title, rows, width) {
+/* Only rows that have changed are drawn again. */
+function fillTable(table, rows) {
   const commits = rows.some(row => row.commit >= 0);
-  const columns = columnsOf(rows, width - (commits ? 92 : 36));
-  const heads = columns.map(([, name]) => html('th', {scope: 'col'}, name));
-  const rowOf = ({id, up, leads, cells, commit}) =>
-    html(
-      'tr',
-      {class: up ? leads && 'leads' : 'down'},
-      html('th', {scope: 'row'}, `n${id}`),
-      columns.map(([order]) =>
-        cellOf(
-          cells.find(cell => cell.order === order),
-          commit === order,
-        ),
-      ),
-      commits && html('td', {class: 'commit'}, commit < 0 ? '' : commit),
-    );
-  return html(
-    'table',
-    {},
-    html('caption', {}, title),
-    html('tr', {}, html('td', {class: 'corner'}), heads, commits && html('th', {scope: 'col', class: 'commit'}, 'commit')),
-    rows.map(rowOf),
-  );
+  const columns = columnsOf(rows, sizeOf('time').width - (commits ? 92 : 36));
+  const [head, ...lines] = table.rows;
+  if (changed(head, [columns, commits])) {
+    const names = columns.map(([, name]) => html('th', {scope: 'col'}, name));
+    head.replaceChildren(html('td', {class: 'corner'}), ...names);
+    if (commits) head.append(html('th', {scope: 'col', class: 'commit'}, 'commit'));
+  }
+  rows.forEach(({id, up, leads, cells, commit}, i) => {
+    lines[i].className = up ? (leads ? 'leads' : '') : 'down';
+    if (!changed(lines[i], [id, cells, commit, head.drawn])) return;
+    const byOrder = new Map(cells.map(cell => [cell.order, cell]));
+    const entries = columns.map(([order]) => cellOf(byOrder.get(order), commit === order));
+    lines[i].replaceChildren(html('th', {scope: 'row'}, `n${id}`), ...entries);
+    if (commits) lines[i].append(html('td', {class: 'commit'}, commit < 0 ? '' : commit));
+  });
 }
 
 function cellOf(cell, isCommit) {
