@@ -4,6 +4,7 @@
 # make test       the C, Python and Lua tests; also one by one: test-c, test-python, test-lua
 # make test-long  the same tests, with more seeds and larger searches
 # make play       the page of `quorate play` too: needs a compiler for WebAssembly
+# make browser-tools  Playwright, for the tests of pages
 # make site       README.md and docs/ as a website: build/site/index.html
 # make bench      the simulator's speed, in a build that is optimised like a wheel
 # make lint | format | sanitize | tsan | fuzz | hostile | wheel | rock | clean

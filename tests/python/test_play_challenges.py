@@ -71,12 +71,12 @@ NEAR_MISSES = {
         "the entry is still there": "cut~3@300,propose~3~~~~a@301&at=1200",
     },
     "blocked": {
-        "cut off, not crashed": "transact~1@10,cut~1@15&at=2000",
+        "cut off, not crashed": "transact~1@10,cut~1@16.5&at=2000",
         "paused, not crashed": "transact~1@10,pause~1@15&at=2000",
         "two crashes": "transact~1@10,crash~1@15,crash~2@15&at=2000",
-        "a participant crashes": "transact~1@10,cut~1@15,crash~2@15&at=2000",
+        "a participant crashes": "transact~1@10,cut~1@16.5,crash~2@17&at=2000",
         "the crash comes too late": "transact~1@10,crash~1@300&at=2000",
-        "blocked by a cut before the crash": "transact~1@10,cut~1@15,crash~1@1500&at=2000",
+        "blocked by a cut before the crash": "transact~1@10,cut~1@16.5,crash~1@1500&at=2000",
         "the coordinator is back": "transact~1@10,crash~1@15,restart~1@1500&at=2500",
     },
     "not-blocked": {

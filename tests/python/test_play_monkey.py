@@ -178,3 +178,17 @@ def test_the_menu_has_every_protocol(browser: Browser, tmp_path: Path) -> None:
     for protocol in reversed(PROTOCOLS):
         monkey.choose("protocol", protocol)
         monkey.check()
+
+
+def test_add_nodes_until_none_is_left(browser: Browser, tmp_path: Path) -> None:
+    """The script follows each of them. Then the button is off, so no message names the option `spares`."""
+    q.play(nodes=3).save(page := tmp_path / "play.html")
+    browser.visit()
+    browser.page.add_init_script(HARNESS)
+    browser.open(page)
+    monkey = Monkey(browser, 0)
+    for t in range(400_000_000, 1_200_000_000, 200_000_000):
+        browser.run(f"reachTime(state.run, {t}).then(() => go(state.run.shownAt({t})))")
+        browser.run("$('add').click()")
+        monkey.check()
+    assert browser.run("present()") == 7 and browser.page.is_disabled("#add")

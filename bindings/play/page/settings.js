@@ -56,5 +56,5 @@ function listenToSettings() {
     await start({...state.run.setup, recorded: false});
     play(true);
   });
-  on('fold', 'click', () => $('fold').setAttribute('aria-expanded', $('settings').classList.toggle('open')));
+  on('fold', 'click', () => $('fold').setAttribute('aria-expanded', $('settings').classList.toggle('unfolded')));
 }
