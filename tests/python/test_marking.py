@@ -190,6 +190,11 @@ def test_what_counts_as_a_hand_in(tmp_path):
     found, skipped = hand_ins.find([str(tmp_path / "all")], None, [])
     assert ([one.name for one in found], skipped) == (["a.lua", "a.py", "b"], ["c.zip", "helper.py"])
     assert hand_ins.main_file(found[2], None).name == "p.py"
+    write(
+        tmp_path / "all/b/x",
+        {"last.py": "from p import P\nclass Last(P): LIMIT = 3", "test.py": "import last"},
+    )
+    assert hand_ins.main_file(found[2], None).name == "last.py"
     assert [one.path.name for one in hand_ins.find([str(tmp_path / "one")], None, [])[0]] == ["one"]
 
 

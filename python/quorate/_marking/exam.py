@@ -188,7 +188,8 @@ def apart(folder: str) -> Iterator[list[ModuleType]]:
     """Forgets the modules that are imported from a folder meanwhile, so that other code with the same names
     gets its own. The list has them afterwards.
     """
-    path, before, found = list(sys.path), dict(sys.modules), []
+    path, before = list(sys.path), dict(sys.modules)
+    found: list[ModuleType] = []
     compiled, sys.dont_write_bytecode = sys.dont_write_bytecode, True
     try:
         yield found

@@ -173,6 +173,16 @@ def _named(given: str) -> HandIn:
     return HandIn(given, Path(path).absolute(), chosen)
 
 
+def _with_protocols(code: Sequence[Path]) -> list[Path]:
+    """The files that have handlers, or a class that is derived from one in such a file."""
+    found = [one for one in code if _has_protocol(one)]
+    for base in found:
+        names = "|".join(re.findall(r"^class (\w+)", _text(base), re.M))
+        derives = re.compile(rf"^class \w+\(.*\b({names})\b", re.M)
+        found += [one for one in code if names and one not in found and derives.search(_text(one))]
+    return found
+
+
 def main_file(hand_in: HandIn, wanted: str | None) -> Path:
     """The file that has the protocol. In a folder: the one that the exam names, or else the only file with a
     protocol that no other such file imports.
@@ -182,7 +192,7 @@ def main_file(hand_in: HandIn, wanted: str | None) -> Path:
     code = [one for one in hand_in.files() if _is_code(one)]
     found = [one for one in code if wanted and one.stem == Path(wanted).stem]
     if not found:
-        found = code if len(code) == 1 else [one for one in code if _has_protocol(one)]
+        found = code if len(code) == 1 else _with_protocols(code)
         imported = _imported(found)
         found = [one for one in found if one.stem not in imported] or found
     if len(found) == 1:

@@ -29,12 +29,13 @@ class LuaError(Exception):
 
 def _call(node: Node, name: str, given: list[Any]) -> Any:
     """Calls the core for a node. Lua passes bytes without their size, and has no unsigned numbers."""
-    values, arguments = iter(given), []
+    values = iter(given)
+    arguments: list[Any] = []
     for kind in _PARAMETERS[name]:
         if kind == "size_t":
             arguments.append(len(arguments[-1]))
             continue
-        value = next(values, None) or (b"" if "*" in kind else 0)
+        value: Any = next(values, None) or (b"" if "*" in kind else 0)
         arguments.append(encode(value) if "*" in kind else value % 2**64 if kind == "uint64_t" else value)
     result = _CALLS[name](node._x, *arguments)
     return result - 2**64 if isinstance(result, int) and result >= 2**63 else result

@@ -95,8 +95,8 @@ def mark(
     Raises UsageError for a mistake in the exam, and StorageError for a missing file. A mistake in a hand-in
     raises nothing: its grade has the reason.
     """
-    given = {"checks": checks and os.fspath(checks), "timeout": timeout, "memory": memory, "seeds": seeds}
-    given |= {"events": events, "nodes": nodes, "secret": secret, "points": points}
+    given: dict[str, Any] = {"checks": checks and os.fspath(checks), "timeout": timeout, "memory": memory}
+    given |= {"seeds": seeds, "events": events, "nodes": nodes, "secret": secret, "points": points}
     paths = [hand_ins] if isinstance(hand_ins, str | os.PathLike) else list(hand_ins)
     files = {"marks": marks, "gradescope": gradescope, "feedback": feedback}
     marking = Marking({**given, "properties": list(properties)}, {k: Path(v) for k, v in files.items() if v})
