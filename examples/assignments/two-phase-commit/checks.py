@@ -15,6 +15,11 @@ points |= {"no-exception": 0.5, "determinism": 0.5}
 
 def all_decide(run):
     """One second after the last fault, each node that has voted yes knows the outcome."""
+    for _ in range(20):  # the faults may have aborted every transaction so far
+        if run.cluster.check()["commit-validity"].judged:
+            break
+        run.cluster.propose_later("one more", node=1)
+        run.cluster.run(0.1)
     run.cluster.run(1)
     decided = {(one.instance, one.node): one.outcome for one in run.decisions}
     assert 1 in decided.values(), "no transaction has committed"
