@@ -1,0 +1,49 @@
+"""A shelf of classics: well-known algorithms, each as one class to be read beside its paper.
+
+A class says once what it assumes and what must hold. So it needs no further arguments::
+
+    from quorate import textbook
+
+    q.campaign(textbook.Safra, seeds=100)
+    q.explore(textbook.Safra, **textbook.Safra.bounds)
+    q.campaign(textbook.SafraWithoutColours)
+
+Each has a subclass with one known mistake, whose attribute `violates` names the property that it breaks.
+See docs/protocols/classics.md.
+"""
+
+from __future__ import annotations
+
+from quorate._user.node import Node
+from quorate.textbook.alternating_bit import AlternatingBit, AlternatingBitWithoutAckBit
+from quorate.textbook.causal_broadcast import CausalBroadcast, CausalBroadcastWithoutDependencies
+from quorate.textbook.chandy_lamport import ChandyLamport, ChandyLamportWithoutChannels
+from quorate.textbook.or_set import ORSet, ORSetWithoutTombstones
+from quorate.textbook.ricart_agrawala import RicartAgrawala, RicartAgrawalaWithoutTieBreak
+from quorate.textbook.safra import Safra, SafraWithoutColours
+
+# Each classic, and its subclass with the mistake.
+MISTAKES: dict[type[Node], type[Node]] = {
+    CausalBroadcast: CausalBroadcastWithoutDependencies,
+    RicartAgrawala: RicartAgrawalaWithoutTieBreak,
+    ChandyLamport: ChandyLamportWithoutChannels,
+    AlternatingBit: AlternatingBitWithoutAckBit,
+    Safra: SafraWithoutColours,
+    ORSet: ORSetWithoutTombstones,
+}
+
+__all__ = [
+    "MISTAKES",
+    "AlternatingBit",
+    "AlternatingBitWithoutAckBit",
+    "CausalBroadcast",
+    "CausalBroadcastWithoutDependencies",
+    "ChandyLamport",
+    "ChandyLamportWithoutChannels",
+    "ORSet",
+    "ORSetWithoutTombstones",
+    "RicartAgrawala",
+    "RicartAgrawalaWithoutTieBreak",
+    "Safra",
+    "SafraWithoutColours",
+]

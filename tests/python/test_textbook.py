@@ -1,0 +1,77 @@
+"""The shelf of classics. bench/textbook.py has the claims; it runs 1,000 seeds, and CI a hundredth of them."""
+
+import os
+import runpy
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import quorate as q
+from quorate import textbook
+
+ROOT = Path(__file__).parents[2]
+BENCH = runpy.run_path(str(ROOT / "bench/textbook.py"))
+LONG = bool(os.environ.get("QUORATE_LONG"))
+SEARCHED = [classic for classic in textbook.MISTAKES if hasattr(classic, "bounds")]
+long_only = pytest.mark.skipif(not LONG, reason="needs QUORATE_LONG=1")
+pytestmark = pytest.mark.slow
+
+
+@pytest.mark.parametrize("classic", SEARCHED)
+def test_seeds_violate_nothing(classic):
+    BENCH["seeds_hold"](classic, 10 if LONG else 1)
+
+
+@long_only
+@pytest.mark.parametrize("classic", SEARCHED)
+def test_seeds_find_the_mistake_and_it_shrinks_and_replays(classic):
+    BENCH["mistake_is_found"](textbook.MISTAKES[classic])
+
+
+@pytest.mark.parametrize("classic", SEARCHED)
+def test_the_search_is_complete(classic):
+    assert classic.bounds["nodes"] == (2 if classic is textbook.AlternatingBit else 3)
+    BENCH["search_is_complete"](classic)
+
+
+@pytest.mark.parametrize("classic", SEARCHED)
+def test_the_same_search_finds_the_mistake(classic):
+    BENCH["search_finds"](textbook.MISTAKES[classic])
+
+
+@pytest.mark.parametrize(
+    ("classic", "links", "violated"),
+    [
+        (textbook.ChandyLamport, "reliable", "snapshot-has-all-coins"),
+        (textbook.AlternatingBit, "any", "once-and-in-order"),
+        (textbook.RicartAgrawala, "fifo", "mutual-exclusion"),
+    ],
+)
+def test_the_assumption_on_links_is_needed(classic, links, violated):
+    result = q.explore(classic, **classic.bounds, links=links, duplicates=1 if links == "fifo" else None)
+    assert result.properties[violated] == "violated" and result.confirmed
+
+
+def test_a_mistake_overrides_no_part_of_the_specification():
+    for classic, mistake in textbook.MISTAKES.items():
+        assert mistake.__bases__ == (classic,) and mistake.__name__.startswith(f"{classic.__name__}Without")
+        assert not {"invariants", "eventually", "sometimes", "judged_by", "fault_model"} & set(vars(mistake))
+        assert f"`{mistake.__name__}`" in (ROOT / "docs/protocols/classics.md").read_text()
+
+
+@pytest.mark.parametrize("name", ["RicartAgrawala", "AlternatingBit"])
+def test_lua_has_the_same_trace_and_as_many_states(name):
+    build, lua = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")), shutil.which("lua5.4")
+    if not lua or not (build / "lua/quorate/core.so").exists():
+        pytest.skip("no lua5.4, or the Lua module is not built")
+    paths = {"LUA_PATH": f"{ROOT}/lua/?.lua;{ROOT}/lua/?/init.lua;;", "LUA_CPATH": f"{build}/lua/?.so;;"}
+    program = f"""
+    local q, classic = require "quorate", require "quorate.textbook".{name}
+    classic.bounds.protocol = classic
+    print(q.campaign {{ protocol = classic, seeds = 1, events = 100 }}.hash, q.explore(classic.bounds).distinct)
+    """
+    done = subprocess.run([lua, "-e", program], env=os.environ | paths, capture_output=True, text=True, check=False)
+    classic = getattr(textbook, name)
+    expected = [q.campaign(classic, seeds=1, events=100).hash, str(q.explore(classic, **classic.bounds).distinct)]
+    assert done.stdout.split() == expected, done.stderr
