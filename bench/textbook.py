@@ -8,6 +8,7 @@ Prints a line for each, with its processor time. Exits with 1 if one of them fai
 
 from __future__ import annotations
 
+import json
 import sys
 import tempfile
 import time
@@ -43,7 +44,8 @@ def mistake_is_found(mistake: Any) -> str:
     assert found, f"none of {SEEDS} seeds violates {mistake.violates}"
     small = q.shrink(found.run)
     with tempfile.TemporaryDirectory() as folder:
-        small.save(file := Path(folder) / "small.run.json")
+        file = Path(folder) / "small.run.json"
+        file.write_text(json.dumps(small))
         assert replays_as_violation(file, mistake.violates), "the shrunk run does not replay as a violation"
     before, after = small["shrunk"]["events"]
     return f"seed {found.seed} violates {mistake.violates}; shrunk from {before} to {after} events, and replayed"

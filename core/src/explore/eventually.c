@@ -139,7 +139,7 @@ json_t *eventually_untried(const struct wanted *w, const struct stall *stall, st
     json_t *list = json_array();
     if (stall->cut)
         json_array_append_new(list, json_string("some runs end at a bound, and their progress is not judged"));
-    if (w->protocol->model->tolerates_loss)
+    if (!w->bounds.lossless)
         json_array_append_new(list, json_string("progress is judged without lost messages; run a campaign for those"));
     for (size_t i = 0; i < json_array_size(list); i++)
         buffer_printf(text, "%s\n- %s", i ? "" : "\nwithin these bounds:", json_string_value(json_array_get(list, i)));

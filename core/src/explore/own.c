@@ -8,6 +8,7 @@
 #include "base/unicode.h"
 #include "explore/invariants.h"
 #include "explore/tickets.h"
+#include "protocol/rpc.h"
 
 #define SHOWN_MAX 400 /* characters of a node's state */
 
@@ -214,6 +215,9 @@ static bool can_judge(const struct wanted *w) {
 static qrt_status check_class(const struct wanted *w) {
     const struct protocol *p = w->own->logs.protocol;
     const struct script_class *class = protocol_class(p);
+    if (rpc_options_of(p, w->options))
+        return refuse(w, "it serves a workload, and a search has only proposals and the clients of a register; run a "
+                         "campaign of it");
     if (class->opinion)
         return refuse(w, "it has on_opinion, but a search has no clocks, and so no failure detector; suspect a peer "
                          "when a timer rings, or run a campaign of it");
