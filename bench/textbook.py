@@ -40,7 +40,9 @@ def replays_as_violation(file: str | Path, violated: str) -> bool:
 
 def mistake_is_found(mistake: Any) -> str:
     runs = (q.campaign(mistake, seeds=range(seed, seed + 1)).violations for seed in range(1, SEEDS + 1))
-    found = next((one for violations in runs for one in violations if mistake.violates in one.properties), None)
+    found = next(
+        (one for violations in runs for one in violations if mistake.violates in one.properties), None
+    )
     assert found, f"none of {SEEDS} seeds violates {mistake.violates}"
     small = q.shrink(found.run)
     with tempfile.TemporaryDirectory() as folder:
@@ -48,7 +50,9 @@ def mistake_is_found(mistake: Any) -> str:
         file.write_text(json.dumps(small))
         assert replays_as_violation(file, mistake.violates), "the shrunk run does not replay as a violation"
     before, after = small["shrunk"]["events"]
-    return f"seed {found.seed} violates {mistake.violates}; shrunk from {before} to {after} events, and replayed"
+    return (
+        f"seed {found.seed} violates {mistake.violates}; shrunk from {before} to {after} events, and replayed"
+    )
 
 
 def search_is_complete(classic: Any) -> str:

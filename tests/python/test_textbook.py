@@ -71,7 +71,12 @@ def test_lua_has_the_same_trace_and_as_many_states(name):
     classic.bounds.protocol = classic
     print(q.campaign {{ protocol = classic, seeds = 1, events = 100 }}.hash, q.explore(classic.bounds).distinct)
     """
-    done = subprocess.run([lua, "-e", program], env=os.environ | paths, capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [lua, "-e", program], env=os.environ | paths, capture_output=True, text=True, check=False
+    )
     classic = getattr(textbook, name)
-    expected = [q.campaign(classic, seeds=1, events=100).hash, str(q.explore(classic, **classic.bounds).distinct)]
+    expected = [
+        q.campaign(classic, seeds=1, events=100).hash,
+        str(q.explore(classic, **classic.bounds).distinct),
+    ]
     assert done.stdout.split() == expected, done.stderr

@@ -310,7 +310,8 @@ qrt_status own_fits(struct wanted *w) {
     w->own->eventually = w->eventually && w->goals.decided;
     w->own->clients = w->clients;
     /* A pool may be a state that no run has, and the user's functions must not see such states. */
-    w->own->untimed.pools = w->clients && !w->constrained && !(w->own->invariants.of && w->own->invariants.of->count);
+    w->own->untimed.pools = w->clients && !w->constrained && !*w->protocol->judged_by &&
+                            !(w->own->invariants.of && w->own->invariants.of->count);
     if (w->second) w->bounds.copies = w->bounds.lossless; /* to merge equal messages loses one */
     l->member_count = (uint16_t)w->nodes;
     memcpy(l->members, w->members, sizeof l->members);

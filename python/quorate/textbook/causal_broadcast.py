@@ -15,7 +15,9 @@ from quorate._user.node import Node
 def held_back(nodes: Mapping[int, CausalBroadcast]) -> bool:
     """The next message of one sender waits for a message of another sender."""
     return any(
-        stamp[sender] == node.clock[sender] + 1 for node in nodes.values() for sender, stamp, _ in node.delayed
+        stamp[sender] == node.clock[sender] + 1
+        for node in nodes.values()
+        for sender, stamp, _ in node.delayed
     )
 
 
