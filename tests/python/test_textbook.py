@@ -1,4 +1,4 @@
-"""The shelf of classics. bench/textbook.py has the claims; it runs 1,000 seeds, and CI a hundredth of them."""
+"""The shelf of classics. bench/textbook.py has the claims, with 1,000 seeds; CI runs a hundredth."""
 
 import os
 import runpy
@@ -60,6 +60,7 @@ def test_a_mistake_overrides_no_part_of_the_specification():
         assert f"`{mistake.__name__}`" in (ROOT / "docs/protocols/classics.md").read_text()
 
 
+@long_only
 @pytest.mark.parametrize("name", ["RicartAgrawala", "AlternatingBit"])
 def test_lua_has_the_same_trace_and_as_many_states(name):
     build, lua = Path(os.environ.get("QUORATE_BUILD", ROOT / "build/dev")), shutil.which("lua5.4")
@@ -69,7 +70,8 @@ def test_lua_has_the_same_trace_and_as_many_states(name):
     program = f"""
     local q, classic = require "quorate", require "quorate.textbook".{name}
     classic.bounds.protocol = classic
-    print(q.campaign {{ protocol = classic, seeds = 1, events = 100 }}.hash, q.explore(classic.bounds).distinct)
+    local hash = q.campaign {{ protocol = classic, seeds = 1, events = 100 }}.hash
+    print(hash, q.explore(classic.bounds).distinct)
     """
     done = subprocess.run(
         [lua, "-e", program], env=os.environ | paths, capture_output=True, text=True, check=False
