@@ -163,7 +163,9 @@ static void expect(const struct row *row, struct property p, enum verdict verdic
 
 static void test_every_property_has_a_violation(void **unused) {
     (void)unused;
-    struct checkers *all = checkers_of(NULL);
+    struct buffer names = {0};
+    for (size_t i = 0; checkers_name(i); i++) buffer_printf(&names, "%s%s", i ? " " : "", checkers_name(i));
+    struct checkers *all = checkers_of(buffer_text(&names));
     size_t count;
     for (const struct property *p = checkers_properties(all, &count); count--; p++) {
         bool listed = false;
@@ -174,6 +176,7 @@ static void test_every_property_has_a_violation(void **unused) {
         assert_int_equal(p->evidence.judged, 0);
     }
     checkers_free(all);
+    buffer_free(&names);
 }
 
 /* A property that only measures reports the same loss, and stays ok. */

@@ -98,8 +98,9 @@ static void properties_list(struct checkers *c) {
     }
 }
 
+/* No built-in protocol notes what an application does, so those checkers judge only where they are named. */
 bool checker_active(const struct check_config *config, const struct checker *checker) {
-    return !config->judged_by || text_lists(config->judged_by, checker->name);
+    return config->judged_by ? text_lists(config->judged_by, checker->name) : !(checker->kinds & KINDS_OF_APPLICATIONS);
 }
 
 struct checkers *checkers_new(const struct check_config *config) {
