@@ -10,6 +10,7 @@
 
 #include "check/linear/own_model.h"
 #include "client/rpc/services.h"
+#include "cluster/program.h"
 #include "cluster/rpc.h"
 #include "protocol/shared/models.h"
 #include "support/oracle.h"
@@ -63,7 +64,7 @@ static const struct protocol mock = {.name = "mock",
                                      .leaderless = true,
                                      .values = true,
                                      .options = {"mock", specs},
-                                     .options_size = sizeof(struct rpc_options),
+                                     .options_size = sizeof(struct program_options),
                                      .model = &model,
                                      .create = create,
                                      .destroy = free,
@@ -88,12 +89,20 @@ static struct rpc_verdicts run(const char *workload, const char *nemesis, uint64
     return v;
 }
 
+static const struct isolated *property(const struct rpc_verdicts *v, const char *name) {
+    size_t i = 0;
+    while (i < v->count && strcmp(v->all[i].name, name)) i++;
+    assert_true(i < v->count);
+    return &v->all[i];
+}
+
 static void assert_complaint(const char *workload, const char *reply, const char *says) {
     program.reply = reply;
     struct rpc_verdicts v = run(workload, "none", NULL);
-    assert_int_equal(v.all[0].verdict, says ? VERDICT_VIOLATED : VERDICT_OK);
-    if (says && !strstr(v.all[0].text, says)) fail_msg("'%s' lacks '%s'", v.all[0].text, says);
-    if (says) assert_true(v.all[0].text[0] == 'n' && v.all[0].text[1] >= '0' && v.all[0].text[1] <= '2');
+    const struct isolated *p = property(&v, "valid-replies");
+    assert_int_equal(p->verdict, says ? VERDICT_VIOLATED : VERDICT_OK);
+    if (says && !strstr(p->text, says)) fail_msg("'%s' lacks '%s'", p->text, says);
+    if (says) assert_true(p->text[0] == 'n' && p->text[1] >= '0' && p->text[1] <= '2');
 }
 
 /* A reply has the fields of its type and no others. Errors, and messages that answer nothing, are not malformed. */
@@ -137,7 +146,8 @@ static void test_a_request_may_be_handed_to_a_service(void **unused) {
     struct rpc_verdicts v = run("lin-kv", "partition,loss,duplicate,reorder,skew", NULL);
     assert_int_equal(v.count, RPC_PROPERTIES);
     for (size_t i = 0; i < v.count; i++) assert_int_equal(v.all[i].verdict, VERDICT_OK);
-    assert_in_range(v.all[1].evidence.judged, 250, 350); /* five requests a second for a minute */
+    assert_in_range(property(&v, "linearizability")->evidence.judged, 250,
+                    350); /* five requests a second for a minute */
 }
 
 /* ---- services ---- */
